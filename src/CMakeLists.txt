@@ -1,15 +1,15 @@
 # Lowest layer first: a folder links only to folders above it in this list.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-foreach(layer base raft membership names os store wire trust net log elector supervise kubernetes
+foreach(layer base raft membership names os datadir wire trust net log elector supervise kubernetes
     node runner cli)
   ddg_add_folder(${layer})
 endforeach()
 
 # Only the programs for users know the commit. Otherwise each commit would link all tests again. The
-# linker takes this version.cpp and not the one in ddg_store.
+# linker takes this version.cpp and not the one in ddg_datadir.
 set(version ${ddg_version})
-configure_file(store/version.cpp.in version.cpp @ONLY)
+configure_file(datadir/version.cpp.in version.cpp @ONLY)
 add_library(ddg_version OBJECT ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)
 foreach(program duckduckgoose duckduckgoose-static)
   if(TARGET ${program})
@@ -19,7 +19,7 @@ endforeach()
 
 # ddg_http and ddg_net keep exceptions, because Asio's classes differ without them, and the tests
 # include Asio too.
-ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_os ddg_processes ddg_store
+ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_os ddg_processes ddg_datadir
   ddg_disk ddg_wire ddg_trust ddg_log ddg_elector ddg_keeper_core ddg_keeper ddg_keeper_process
   ddg_supervise ddg_node)
 ddg_compile_lean(COLD ddg_elector_script ddg_kubernetes ddg_runner ddg_cli duckduckgoose)

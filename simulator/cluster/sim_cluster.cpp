@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "core/names.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "membership/bootstrap.hpp"
 #include "net/local.hpp"
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
 #include "wire/address.hpp"
 
 namespace duckduckgoose::sim {
@@ -190,8 +190,8 @@ bool SimCluster::rewrite(std::size_t place, const Change& change) {
   const auto operators = world.visit(duck.machine, [this] { return world.begin_process(); });
   bool is_done = false;
   world.call(operators, [&] {
-    store::SystemFiles files;
-    auto directory = store::Directory::open(files, duck.settings.data);
+    datadir::SystemFiles files;
+    auto directory = datadir::Directory::open(files, duck.settings.data);
     const auto record = directory->load();
     const auto changed = *record ? change(**record) : std::nullopt;
     is_done = changed && directory->save(*changed).has_value();

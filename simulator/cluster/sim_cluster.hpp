@@ -31,7 +31,7 @@ class SimCluster {
 
     node::Settings settings;
     std::optional<node::Node> node;
-    std::optional<store::FakeDisk> backup;
+    std::optional<datadir::FakeDisk> backup;
     std::optional<CoreWatcher> core;  ///< Checks the node's core. Always set.
 
    private:

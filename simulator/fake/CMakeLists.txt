@@ -9,6 +9,6 @@ add_library(ddg_fake STATIC
   # This file only calls other classes in os/, which are faked here.
   ${PROJECT_SOURCE_DIR}/src/os/vip/vip_release.cpp)
 target_link_libraries(ddg_fake
-  PUBLIC ddg_fake_disk ddg_http ddg_os ddg_store ddg_trust ddg_wire ddg_raft)
+  PUBLIC ddg_fake_disk ddg_http ddg_os ddg_datadir ddg_trust ddg_wire ddg_raft)
 # The real classes have members that the fakes do not use.
 target_compile_options(ddg_fake PRIVATE $<$<CXX_COMPILER_ID:Clang>:-Wno-unused-private-field>)

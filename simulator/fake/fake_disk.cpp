@@ -5,7 +5,7 @@
 #include <ranges>
 #include <utility>
 
-namespace duckduckgoose::store {
+namespace duckduckgoose::datadir {
 namespace {
 
 std::unexpected<std::error_code> error(std::errc code) {
@@ -452,4 +452,4 @@ Result<void> FakeDisk::remove(Handle directory, const std::string& name) {
   });
 }
 
-}  // namespace duckduckgoose::store
+}  // namespace duckduckgoose::datadir

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/prng.hpp"
-#include "store/files.hpp"
+#include "datadir/files.hpp"
 
-namespace duckduckgoose::store {
+namespace duckduckgoose::datadir {
 
 /// A simulated disk that guarantees no more than a real one. After a power failure, unsynced data
 /// can be present, missing or partly written. A failed sync loses the data that it should have
@@ -144,4 +144,4 @@ class FakeDisk : public Files {
   std::vector<std::string> calls_;
 };
 
-}  // namespace duckduckgoose::store
+}  // namespace duckduckgoose::datadir

@@ -1,15 +1,15 @@
+#include "datadir/fresh.hpp"
+#include "datadir/system_files.hpp"
 #include "fake/world.hpp"
 #include "net/address.hpp"
 #include "net/server.hpp"
-#include "store/fresh.hpp"
-#include "store/system_files.hpp"
 
 /// What a node needs from its machine: files, random bits and its addresses.
 namespace duckduckgoose {
 
 namespace {
 
-store::FakeDisk& disk() { return fake::World::the().here().disk; }
+datadir::FakeDisk& disk() { return fake::World::the().here().disk; }
 
 /// The process blocks while the disk is syncing.
 void wait_for_disk() {
@@ -24,7 +24,7 @@ void wait_for_disk() {
 
 }  // namespace
 
-std::expected<std::uint64_t, store::StoreError> store::random_bits() {
+std::expected<std::uint64_t, datadir::StoreError> datadir::random_bits() {
   return fake::World::the().prng.next();
 }
 
@@ -39,7 +39,7 @@ std::vector<std::string> net::sockaddrs_of(const wire::Address& address) {
   return {wire::to_text(address)};
 }
 
-namespace store {
+namespace datadir {
 
 Result<Handle> SystemFiles::open_directory(const std::string& path) {
   return disk().open_directory(path);
@@ -86,6 +86,6 @@ Result<void> SystemFiles::remove(Handle directory, const std::string& name) {
   return disk().remove(directory, name);
 }
 
-}  // namespace store
+}  // namespace datadir
 
 }  // namespace duckduckgoose

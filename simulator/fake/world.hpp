@@ -21,7 +21,7 @@
 #include "supervise/keeper_core/silence.hpp"
 
 /// Fake machines for complete nodes: time, disks and the network. This directory implements the
-/// classes in net/ and store/system_files.hpp. A binary links either the real classes or the fakes.
+/// classes in net/ and datadir/system_files.hpp. A binary links either the real classes or the fakes.
 namespace duckduckgoose::fake {
 
 class Connection;
@@ -49,7 +49,7 @@ struct Machine {
   bool is_on = true;
   int fast = 0;           ///< How fast the clock runs relative to the World's, in thousandths.
   Duration set_ahead{0};  ///< How far the wall clock has been set ahead.
-  store::FakeDisk disk{};
+  datadir::FakeDisk disk{};
   /// The servers that listen on this machine, by port.
   std::map<std::uint16_t, std::weak_ptr<net::Server::Impl>> listeners{};
   /// The servers on local sockets, by path.

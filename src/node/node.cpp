@@ -5,19 +5,19 @@
 #include <optional>
 #include <utility>
 
+#include "datadir/fresh.hpp"
+#include "datadir/system_files.hpp"
 #include "net/server.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node_instance.hpp"
 #include "os/platform.hpp"
 #include "raft/text.hpp"
-#include "store/fresh.hpp"
-#include "store/system_files.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::node {
 
 struct Node::Impl {
-  Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings given,
+  Impl(net::Loop& on, datadir::Directory opened, net::Server listening, Settings given,
        const std::string& address);
   ~Impl();
 
@@ -38,9 +38,9 @@ struct Node::Impl {
     };
   }
 
-  std::unique_ptr<store::SystemFiles> files;
+  std::unique_ptr<datadir::SystemFiles> files;
   Log log;
-  store::Directory directory;
+  datadir::Directory directory;
   supervise::KeeperChannel keeper;
   Keyring keyring;
   net::Server server;
@@ -80,7 +80,7 @@ std::string resuming(const Record& record) {
 
 }  // namespace
 
-Node::Impl::Impl(net::Loop& on, store::Directory opened, net::Server listening, Settings given,
+Node::Impl::Impl(net::Loop& on, datadir::Directory opened, net::Server listening, Settings given,
                  const std::string& address)
     : log{given.log, &on},
       directory{std::move(opened)},
@@ -194,7 +194,7 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
   if (stopping) return;
   const auto [in_cluster, why] = needed;
   const Record old = instance->record();
-  auto made = store::fresh_record(old.cluster.name, old.node.may_lead, net::Loop::unix_ms());
+  auto made = datadir::fresh_record(old.cluster.name, old.node.may_lead, net::Loop::unix_ms());
   if (!made) return end(failure_of(made.error()));
   Record record = std::move(*made);
   record.saves = old.saves;
@@ -289,8 +289,8 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   if (!server) return std::unexpected{failure_of(server.error())};
   settings.port = server->port();
 
-  auto files = std::make_unique<store::SystemFiles>();
-  auto directory = store::Directory::open(*files, settings.data);
+  auto files = std::make_unique<datadir::SystemFiles>();
+  auto directory = datadir::Directory::open(*files, settings.data);
   if (!directory) return std::unexpected{failure_of(directory.error())};
   auto record = load_or_make(*directory, settings);
   if (!record) return std::unexpected{record.error()};
@@ -340,8 +340,8 @@ wire::Status Node::status() const { return impl_->instance->status(); }
 std::expected<std::string, ProcessExit> init(const Settings& settings) {
   if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
   if (auto fine = check_founder(settings); !fine) return std::unexpected{fine.error()};
-  store::SystemFiles files;
-  auto directory = store::Directory::open(files, settings.data);
+  datadir::SystemFiles files;
+  auto directory = datadir::Directory::open(files, settings.data);
   if (!directory) return std::unexpected{failure_of(directory.error())};
   auto record = load_or_make(*directory, settings);
   if (!record) return std::unexpected{record.error()};

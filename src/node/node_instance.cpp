@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "datadir/fresh.hpp"
 #include "net/server.hpp"
 #include "node/context/preflight.hpp"
 #include "node/engine/death.hpp"
-#include "store/fresh.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 
@@ -39,7 +39,7 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
              .on_done = listener_.on_done,
              .on_change = [this] { reporter_.report(); }}},
       peers_{context.loop,    context.log, context.keyring,
-             identity_,       *this,       store::random_bits().value(),
+             identity_,       *this,       datadir::random_bits().value(),
              links_that_fit()},
       name_exchange_{context,
                      engine_,
@@ -184,7 +184,7 @@ void NodeInstance::send(const Effects& effects) {
   if (effects.notice) notices_.send(*effects.notice);
 }
 
-void NodeInstance::disk_failed(const store::StoreError& error) {
+void NodeInstance::disk_failed(const datadir::StoreError& error) {
   observed_.disk_failure = error.message;
   end(failure_of(error));
 }

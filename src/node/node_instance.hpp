@@ -87,7 +87,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void saving() override { work_.follow_lease(); }
   void send(const Effects& effects) override;
   void stepped(const Effects& effects) override;
-  void disk_failed(const store::StoreError& error) override;
+  void disk_failed(const datadir::StoreError& error) override;
 
   // PeersOwner
   [[nodiscard]] bool is_old_copy(const wire::Hello& joiner) override;

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "store/version.hpp"
+#include "datadir/version.hpp"
 #include "wire/runner_protocol.hpp"
 
 namespace duckduckgoose::runner {
@@ -50,7 +50,7 @@ void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
       request && from == program_)
     on_request(*request);
   if (!std::holds_alternative<names::RunnerHello>(*message)) return;
-  names::NodeHello hello{.version = std::string{store::program_version}};
+  names::NodeHello hello{.version = std::string{datadir::program_version}};
   const bool is_taken = program_ != nullptr || may_work_;
   if (is_taken) {
     hello.refused = "another process started by this command has already called ddg_join()";

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "datadir/version.hpp"
 #include "names/grant_limit.hpp"
 #include "os/job.hpp"
-#include "store/version.hpp"
 #include "wire/ids.hpp"
 #include "wire/runner_protocol.hpp"
 
@@ -35,7 +35,7 @@ static_assert(names::vip_lingers_max == keeper::address_outlives_lease_max);
 
 names::RunnerHello hello_of(const Settings& settings) {
   names::RunnerHello hello{
-      .version = std::string{store::program_version},
+      .version = std::string{datadir::program_version},
       .name = settings.name,
       .priority = settings.priority,
       .hook = !settings.job->programs.on_duck.empty() && !settings.uses_library,

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "store/version.hpp"
+#include "datadir/version.hpp"
 #include "wire/runner_status.hpp"
 
 namespace duckduckgoose::runner {
@@ -59,7 +59,7 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
     out.gauge(metric).add(value, {{"name", name_}});
   };
   out.gauge("duckduckgoose_build_info", "Always 1; the label holds the DuckDuckGoose version.")
-      .add(1, {{"version", store::program_version}});
+      .add(1, {{"version", datadir::program_version}});
   gauge(wire::name_is_goose, it.has_lease);
   gauge(wire::name_healthy, !it.has_trouble);
   gauge(wire::name_running, it.is_running);

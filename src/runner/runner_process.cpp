@@ -4,12 +4,12 @@
 #include <csignal>
 #include <utility>
 
+#include "datadir/version.hpp"
 #include "os/exit_code.hpp"
 #include "os/process/orphan_reaper.hpp"
 #include "runner/job_messages.hpp"
 #include "runner/name_lease_source.hpp"
 #include "runner/store_lease_source.hpp"
-#include "store/version.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 
 namespace duckduckgoose::runner {
@@ -60,7 +60,7 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
 }
 
 void RunnerProcess::start() {
-  log_.info("start", "duckduckgoose " + std::string{store::program_version} +
+  log_.info("start", "duckduckgoose " + std::string{datadir::program_version} +
                          " is starting the runner for service " + settings_.name);
   log_.info("containment",
             "process containment method (--contain) for the service's command and hooks: " +
@@ -98,13 +98,13 @@ void RunnerProcess::on_work(const keeper::FromKeeper& message) {
 void RunnerProcess::lock_directory() {
   std::string error = "no runtime directory is available";
   for (const std::string& folder : settings_.marker_directories) {
-    auto opened = store::Directory::open(files_, folder);
+    auto opened = datadir::Directory::open(files_, folder);
     if (opened) {
       if (settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
       directory_.emplace(*std::move(opened));
       return begin();
     }
-    if (opened.error().kind == store::StoreErrorKind::in_use) return wait_for_lock();
+    if (opened.error().kind == datadir::StoreErrorKind::in_use) return wait_for_lock();
     error = opened.error().message;
   }
   end({exit_code::disk, error});

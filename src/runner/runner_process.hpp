@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "base/process_exit.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "log/log.hpp"
 #include "net/loop.hpp"
 #include "runner/active_socket.hpp"
@@ -20,8 +22,6 @@
 #include "runner/scheduled_job.hpp"
 #include "runner/settings.hpp"
 #include "runner/start_socket.hpp"
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 
@@ -87,10 +87,10 @@ class RunnerProcess {
   Log log_;
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
-  store::SystemFiles files_;
+  datadir::SystemFiles files_;
   /// The locked directory that holds the os::RunMarker, which lets the next runner find leftover
   /// processes. None: this runner is still waiting for the lock.
-  std::optional<store::Directory> directory_;
+  std::optional<datadir::Directory> directory_;
   std::optional<LibraryChannel> library_;  ///< Set if the command uses the library under --warm.
   std::optional<supervise::SupervisorDriver> driver_;  ///< None until `directory_` is locked.
   std::optional<StartSocket> start_socket_;            ///< Set if the command is a systemd unit.

@@ -6,9 +6,9 @@
 #include <csignal>
 #include <utility>
 
+#include "datadir/version.hpp"
 #include "os/exit_code.hpp"
 #include "runner/job_messages.hpp"
-#include "store/version.hpp"
 
 namespace duckduckgoose::runner {
 namespace {
@@ -39,7 +39,7 @@ ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
                   kind_of(schedule_)},
       node_{loop,
             settings.node_paths,
-            {.version = std::string{store::program_version},
+            {.version = std::string{datadir::program_version},
              .name = settings.name,
              .job = true,
              .records = true},

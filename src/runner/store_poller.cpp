@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "store/fresh.hpp"
+#include "datadir/fresh.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -49,7 +49,7 @@ void StorePoller::read() {
 
 void StorePoller::write() {
   const Instant now = net::Loop::now();
-  const auto nonce = store::random_bits();
+  const auto nonce = datadir::random_bits();
   const auto swap = is_paused_ || !nonce ? std::nullopt : elector_.write(now, wall_clock(), *nonce);
   if (swap) {
     replaced_ = swap->version;

@@ -2,11 +2,11 @@
 # few of their files. The linker takes these copies and not the files in the libraries.
 set(weave ${CMAKE_CURRENT_SOURCE_DIR}/next_release.py)
 set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
-set(changed wire/frame.cpp node/peers/frame_link.cpp store/format.cpp)
+set(changed wire/frame.cpp node/peers/frame_link.cpp datadir/format.cpp)
 list(TRANSFORM changed PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE originals)
 list(TRANSFORM changed PREPEND ${woven_dir}/ OUTPUT_VARIABLE woven)
 set_source_files_properties(${originals} ${PROJECT_SOURCE_DIR}/src/wire/protocol.cpp
-  TARGET_DIRECTORY ddg_wire ddg_node ddg_store PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  TARGET_DIRECTORY ddg_wire ddg_node ddg_datadir PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_custom_command(
   OUTPUT ${woven}
   COMMAND ${Python3_EXECUTABLE} -B ${weave} ${PROJECT_SOURCE_DIR}/src ${woven_dir}

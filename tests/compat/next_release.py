@@ -25,7 +25,7 @@ CHANGES = {
          "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {"),
     ],
     # The record has unknown fields, and its own format.
-    "store/format.cpp": [
+    "datadir/format.cpp": [
         (1, "append(std::to_string(record_format))",
          "append(std::to_string(next::record_format()))"),
         (1, "append(written_by).append(version)", "append(written_by).append(next::version)"),

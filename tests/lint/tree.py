@@ -19,7 +19,7 @@ RANKS = {
     "raft": 10,
     "membership": 11, "names": 11,
     "os": 12,
-    "store": 20, "wire": 20,
+    "datadir": 20, "wire": 20,
     "trust": 21,
     "net": 30,
     "log": 35, "elector": 35,
@@ -56,7 +56,7 @@ ROOMS = {
 }
 VALUES = {"base", "raft", "membership", "names", "supervise/keeper_core"}
 STANDARD_LIBRARY_ONLY = VALUES | {"core", "explore", "cluster", "program"}
-NO_SHARING = STANDARD_LIBRARY_ONLY | {"store", "wire", "elector"}
+NO_SHARING = STANDARD_LIBRARY_ONLY | {"datadir", "wire", "elector"}
 # Values that are stepped from outside need none of these: I/O, clocks, threads, global random
 # numbers.
 NOT_IN_VALUES = {"atomic", "condition_variable", "ctime", "filesystem", "fstream", "future",
@@ -66,7 +66,7 @@ NOT_IN_VALUES = {"atomic", "condition_variable", "ctime", "filesystem", "fstream
 KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
            "boost/json": "wire", "boost/describe": "wire", "boost/mp11": "wire",
            "boost/throw_exception.hpp": "wire",
-           "boost/crc.hpp": "store", "boost/locale": "store",
+           "boost/crc.hpp": "datadir", "boost/locale": "datadir",
            "CLI/": "cli", "openssl/": "trust"}
 
 # Lines of code. Comments and blank lines do not count, so nobody has to leave a comment out.
@@ -223,7 +223,7 @@ def the_wall_clock_is_read_in_one_place(tree):
             for number, line in code_lines(lines):
                 if clocks.search(line):
                     yield path, number, "ask Loop::unix_ms()"
-                if folder_of(path) == "store" and re.search(r"clock_gettime|unix_ms\(", line):
+                if folder_of(path) == "datadir" and re.search(r"clock_gettime|unix_ms\(", line):
                     yield path, number, "a record depends on no clock"
 
 

@@ -89,7 +89,7 @@ void SupervisedNode::begin() {
     listener_.on_input_of_node();
     deliver(packet);
   };
-  run.directory.emplace(*store::Directory::open(run.files, "/data"));
+  run.directory.emplace(*datadir::Directory::open(run.files, "/data"));
   static const supervise::MakePublisher no_publisher;
   run.driver.emplace(supervise::DriverContext{*loop,
                                               run.log,

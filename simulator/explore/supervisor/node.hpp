@@ -5,10 +5,10 @@
 #include <string>
 
 #include "cluster/sim_process.hpp"
+#include "datadir/system_files.hpp"
 #include "explore/supervisor/checker.hpp"
 #include "explore/supervisor/world.hpp"
 #include "log/log.hpp"
-#include "store/system_files.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 
 namespace duckduckgoose::sim {
@@ -45,8 +45,8 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   struct Run {
     explicit Run(SupervisedNode& node);
     Log log;
-    store::SystemFiles files;
-    std::optional<store::Directory> directory;
+    datadir::SystemFiles files;
+    std::optional<datadir::Directory> directory;
     supervise::KeeperChannel channel;
     std::optional<supervise::SupervisorDriver> driver;
     std::optional<Instant> until;

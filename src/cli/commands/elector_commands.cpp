@@ -17,9 +17,9 @@
 #include "cli/config/elector_store.hpp"
 #include "cli/config/kubernetes.hpp"
 #include "cli/systemd/unit_record.hpp"
+#include "datadir/fresh.hpp"
 #include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
-#include "store/fresh.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 
@@ -106,7 +106,7 @@ std::string machine_in(const elector::ReadResult& read_result) {
 /// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::asks.
 Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read_result,
                                                  const std::string& to) {
-  const auto nonce = store::random_bits();
+  const auto nonce = datadir::random_bits();
   if (!nonce) return refuse(exit_code::disk, nonce.error().message);
   elector::CompareAndSwap swap{.version = read_result.version, .record = *read_result.record};
   swap.record.asks = to;
@@ -172,7 +172,7 @@ constexpr int races = 30;
 elector::LeaseRecord new_record() {
   return {.holder = "try",
           .token = Token{net::Loop::unix_ms() * 1000},
-          .nonce = store::random_bits().value_or(0)};
+          .nonce = datadir::random_bits().value_or(0)};
 }
 
 /// One attempt to replace the record, and the read that shows whether it succeeded.

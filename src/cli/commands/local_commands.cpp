@@ -12,12 +12,12 @@
 #include "cli/config/ignored_settings.hpp"
 #include "cli/config/node_files.hpp"
 #include "cli/config/node_settings.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/format.hpp"
+#include "datadir/reading.hpp"
+#include "datadir/system_files.hpp"
+#include "datadir/version.hpp"
 #include "node/node.hpp"
-#include "store/directory.hpp"
-#include "store/format.hpp"
-#include "store/reading.hpp"
-#include "store/system_files.hpp"
-#include "store/version.hpp"
 #include "trust/own_names.hpp"
 #include "trust/pem.hpp"
 #include "trust/secret.hpp"
@@ -98,8 +98,8 @@ Expected<int> run_reset(const ParsedCommand& call) {
     print_line("nothing to reset: " + *data + " does not exist");
     return exit_code::success;
   }
-  store::SystemFiles files;
-  auto directory = store::Directory::open(files, *data);
+  datadir::SystemFiles files;
+  auto directory = datadir::Directory::open(files, *data);
   if (!directory) return refused(directory.error());
   const auto kept = directory->reset();
   if (!kept) return refused(kept.error());
@@ -117,8 +117,8 @@ Expected<int> run_reset(const ParsedCommand& call) {
 Expected<int> run_record(const ParsedCommand& call) {
   const auto data = data_of_node(call);
   if (!data) return std::unexpected(data.error());
-  store::SystemFiles files;
-  const auto found = store::read_record(files, *data);
+  datadir::SystemFiles files;
+  const auto found = datadir::read_record(files, *data);
   if (!found) return refused(found.error());
   if (!found->record) {
     return refuse(exit_code::no,
@@ -159,9 +159,9 @@ Expected<int> run_copy_to(const ParsedCommand& call) {
 
 Expected<int> run_version(const ParsedCommand& /*call*/) {
   const wire::ProtocolRange spoken = wire::protocol_spoken();
-  print_line("duckduckgoose " + std::string{store::program_version} + " (protocol " +
+  print_line("duckduckgoose " + std::string{datadir::program_version} + " (protocol " +
              std::to_string(spoken.min) + " to " + std::to_string(spoken.max) + ", record format " +
-             std::to_string(store::record_format) + ")");
+             std::to_string(datadir::record_format) + ")");
   return exit_code::success;
 }
 

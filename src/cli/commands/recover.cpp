@@ -13,12 +13,12 @@
 #include "cli/args/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/config/node_files.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "membership/bootstrap.hpp"
 #include "names/messages.hpp"
 #include "net/loop.hpp"
 #include "raft/text.hpp"
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -167,8 +167,8 @@ Expected<int> run_recover(const ParsedCommand& call) {
   const auto data = data_of_node(call);
   if (!data) return std::unexpected(data.error());
   if (!may_exist(*data)) return no_record(*data);
-  store::SystemFiles files;
-  auto directory = store::Directory::open(files, *data);
+  datadir::SystemFiles files;
+  auto directory = datadir::Directory::open(files, *data);
   if (!directory) return refused(directory.error());
   const auto loaded = directory->load();
   if (!loaded) return refused(loaded.error());

@@ -30,6 +30,8 @@
 #include "cli/systemd/unit_notes.hpp"
 #include "cli/systemd/unit_record.hpp"
 #include "cli/systemd/unit_settings.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "log/log.hpp"
 #include "names/runner_protocol.hpp"
 #include "net/address.hpp"
@@ -40,8 +42,6 @@
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
 #include "runner/run.hpp"
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "wire/address.hpp"
 #include "wire/limits.hpp"
@@ -166,7 +166,7 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
   // As in a node, a broken log pipe or the file size limit must not kill this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
-  // Runners of other users share this directory, and store::Directory would create it as private.
+  // Runners of other users share this directory, and datadir::Directory would create it as private.
   const std::filesystem::path shared =
       std::filesystem::path{settings.marker_directories.front()}.parent_path();
   std::error_code ignored;  // the runner reports the failure or uses another directory
@@ -264,9 +264,9 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
   if (!settings) return std::unexpected(settings.error());
   // Without this check, the invocation would start a run that it cannot carry out.
   const auto is_usable = [](const std::string& path) {
-    store::SystemFiles files;
-    const auto opened = store::Directory::open(files, path);
-    return opened || opened.error().kind == store::StoreErrorKind::in_use;
+    datadir::SystemFiles files;
+    const auto opened = datadir::Directory::open(files, path);
+    return opened || opened.error().kind == datadir::StoreErrorKind::in_use;
   };
   if (geteuid() != 0 && std::ranges::none_of(settings->marker_directories, is_usable)) {
     return refuse(exit_code::unauthorised,

@@ -20,13 +20,13 @@
 #include "cli/config/node_settings.hpp"
 #include "cli/systemd/systemd.hpp"
 #include "cli/systemd/unit_record.hpp"
+#include "datadir/fresh.hpp"
+#include "datadir/reading.hpp"
+#include "datadir/system_files.hpp"
 #include "log/log.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node.hpp"
 #include "os/process/command_line.hpp"
-#include "store/fresh.hpp"
-#include "store/reading.hpp"
-#include "store/system_files.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "wire/ids.hpp"
 
@@ -103,11 +103,11 @@ Expected<void> check_systemd_has_credentials(const Values& values) {
 
 /// Checks whether the node would start with its state file, or as a new node if it has none.
 Expected<void> check_membership(const node::Settings& settings) {
-  store::SystemFiles files;
+  datadir::SystemFiles files;
   Record record;
   record.node.may_lead = !settings.witness;
   if (may_exist(settings.data)) {
-    auto found = store::read_record(files, settings.data);
+    auto found = datadir::read_record(files, settings.data);
     if (!found) return refused(found.error());
     if (found->record) record = *std::move(found->record);
   }

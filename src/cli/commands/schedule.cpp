@@ -12,12 +12,12 @@
 #include "cli/args/terminal.hpp"
 #include "cli/config/ignored_settings.hpp"
 #include "cli/systemd/systemd.hpp"
+#include "datadir/fresh.hpp"
 #include "names/job_table.hpp"
 #include "os/process/standard_input.hpp"
 #include "os/run_directory.hpp"
 #include "os/text_file.hpp"
 #include "os/thread.hpp"
-#include "store/fresh.hpp"
 #include "wire/duration.hpp"
 #include "wire/input.hpp"
 #include "wire/limits.hpp"
@@ -102,7 +102,7 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
         exit_code::usage,
         "--job and --name must differ, because a job and a service cannot have the same name");
   }
-  const auto invocation = store::random_bits();
+  const auto invocation = datadir::random_bits();
   if (!invocation) return refuse(exit_code::system, invocation.error().message);
   runner::Schedule schedule{
       .period = *period,

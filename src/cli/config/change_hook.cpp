@@ -2,9 +2,9 @@
 
 #include <string>
 
+#include "datadir/fresh.hpp"
 #include "log/log.hpp"
 #include "os/process/change_hook.hpp"
-#include "store/fresh.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -13,7 +13,7 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
                                                const LogSettings& log, bool keeps_all) {
   const auto command = values.find(Opt::on_change);
   if (!command || command->text.empty()) return std::nullopt;
-  const auto run_id = store::random_bits();
+  const auto run_id = datadir::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto hook = os::start_change_hook(
       {.command = command->text,

@@ -16,9 +16,9 @@
 
 #include "cli/config/job.hpp"
 #include "cli/config/kubernetes.hpp"
+#include "datadir/fresh.hpp"
 #include "os/process/program.hpp"
 #include "runner/free_record.hpp"
-#include "store/fresh.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
 
@@ -122,7 +122,7 @@ void Elector::add_variables_of(const NamedStore& store, const Environment& envir
 
 Expected<void> Elector::start_script() {
   if (kubernetes_) return {};
-  const auto run_id = store::random_bits();
+  const auto run_id = datadir::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   file_.run_id = wire::hex_text(*run_id);
   auto channels = elector::start_script(file_);

@@ -9,9 +9,9 @@
 
 #include "cli/args/terminal.hpp"
 #include "cli/config/shell_warnings.hpp"
+#include "datadir/fresh.hpp"
 #include "os/platform.hpp"
 #include "os/vip/address_guard.hpp"
-#include "store/fresh.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
@@ -126,7 +126,7 @@ Expected<void> check_program(const std::string& word) {
 }
 
 Expected<os::Containment> choose_containment(std::optional<os::Level> wanted) {
-  const auto run_id = store::random_bits();
+  const auto run_id = datadir::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
   if (containment) return *std::move(containment);

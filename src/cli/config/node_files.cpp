@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <system_error>
 
+#include "datadir/reading.hpp"
+#include "datadir/system_files.hpp"
 #include "node/context/preflight.hpp"
-#include "store/reading.hpp"
-#include "store/system_files.hpp"
 
 namespace duckduckgoose::cli {
 
@@ -23,8 +23,8 @@ bool may_exist(const std::string& path) {
 
 std::vector<std::string> voters_in(const std::string& data) {
   std::vector<std::string> voters;
-  store::SystemFiles files;
-  const auto found = store::read_record(files, data);
+  datadir::SystemFiles files;
+  const auto found = datadir::read_record(files, data);
   if (!found || !found->record) return voters;
   for (const Member& it : found->record->config.members) voters.push_back(it.address);
   return voters;
@@ -52,7 +52,7 @@ Expected<std::string> data_of_node(const ParsedCommand& call) {
                 of_service, data->text);
 }
 
-std::unexpected<CliError> refused(const store::StoreError& error) {
+std::unexpected<CliError> refused(const datadir::StoreError& error) {
   return refused(node::failure_of(error));
 }
 

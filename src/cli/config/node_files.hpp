@@ -7,13 +7,13 @@
 #include "base/process_exit.hpp"
 #include "cli/args/command.hpp"
 #include "cli/args/values.hpp"
-#include "store/error.hpp"
+#include "datadir/error.hpp"
 
 /// Finds and reads the local node's files: its data directory and its secret file.
 namespace duckduckgoose::cli {
 
 /// Converts a StoreError or a ProcessExit into a CliError with the matching exit code.
-[[nodiscard]] std::unexpected<CliError> refused(const store::StoreError& error);
+[[nodiscard]] std::unexpected<CliError> refused(const datadir::StoreError& error);
 [[nodiscard]] std::unexpected<CliError> refused(const ProcessExit& failure);
 
 /// False only if the path definitely does not exist. A command that only reads the state file must

@@ -2,8 +2,8 @@
 
 #include <vector>
 
+#include "datadir/fresh.hpp"
 #include "os/process/side_process.hpp"
-#include "store/fresh.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -14,7 +14,7 @@ Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCom
   if (work.ready.empty()) return std::nullopt;
   runner::ReadySettings settings{
       .command = work.ready, .timeout = work.health_timeout, .interval = work.health_interval};
-  const auto run_id = store::random_bits();
+  const auto run_id = datadir::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto channel = os::start({.name = "ddg-ready",
                             .run_id = wire::hex_text(*run_id),

@@ -16,10 +16,10 @@
 #include "cli/doctor/answers.hpp"
 #include "cli/doctor/findings.hpp"
 #include "cli/doctor/merged_history.hpp"
+#include "datadir/reading.hpp"
+#include "datadir/system_files.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
-#include "store/reading.hpp"
-#include "store/system_files.hpp"
 #include "wire/address.hpp"
 
 namespace duckduckgoose::cli {
@@ -204,8 +204,8 @@ bool finds_default_data(const Environment& environment, const NodeAnswer& node) 
   // find_installed_node() might have set STATE_DIRECTORY, in which case it is not set in the user's
   // shell.
   if (!data || data->source == "STATE_DIRECTORY") return false;
-  store::SystemFiles files;
-  const auto found = store::read_record(files, data->text);
+  datadir::SystemFiles files;
+  const auto found = datadir::read_record(files, data->text);
   if (!found || !found->record || found->record->is_fresh()) return false;
   return node.id == NodeId{} || node.id == found->record->node.id;
 }

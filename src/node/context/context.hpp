@@ -3,14 +3,14 @@
 #include <string>
 #include <vector>
 
+#include "datadir/directory.hpp"
+#include "datadir/version.hpp"
 #include "log/log.hpp"
 #include "net/loop.hpp"
 #include "net/server.hpp"
 #include "net/wall_clock.hpp"
 #include "node/context/settings.hpp"
 #include "node/history/history.hpp"
-#include "store/directory.hpp"
-#include "store/version.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::supervise {
@@ -21,7 +21,7 @@ namespace duckduckgoose::node {
 
 class Keyring;
 
-using store::program_version;
+using datadir::program_version;
 
 /// The settings and components shared across a node. They are fixed for the life of the process,
 /// except for `address` and `slot`, which a node can learn when it joins. All referenced objects
@@ -29,7 +29,7 @@ using store::program_version;
 struct Context {
   net::Loop& loop;
   Log& log;
-  store::Directory& directory;
+  datadir::Directory& directory;
   supervise::KeeperChannel& keeper;
   Keyring& keyring;
   net::Server& server;

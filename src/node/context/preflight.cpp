@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "datadir/fresh.hpp"
 #include "net/address.hpp"
 #include "node/context/context.hpp"
-#include "store/fresh.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/address.hpp"
 #include "wire/duration.hpp"
@@ -13,8 +13,8 @@
 
 namespace duckduckgoose::node {
 
-ProcessExit failure_of(const store::StoreError& error) {
-  using Kind = store::StoreErrorKind;
+ProcessExit failure_of(const datadir::StoreError& error) {
+  using Kind = datadir::StoreErrorKind;
   switch (error.kind) {
     case Kind::in_use:
       return {exit_code::in_use, error.message};
@@ -120,14 +120,14 @@ std::string own_address(const Settings& settings, std::uint16_t port, const Reco
   return slot_of(record, settings).value_or(listening);
 }
 
-std::expected<Record, ProcessExit> load_or_make(store::Directory& directory,
+std::expected<Record, ProcessExit> load_or_make(datadir::Directory& directory,
                                                 const Settings& settings) {
   auto loaded = directory.load();
   if (!loaded) return std::unexpected{failure_of(loaded.error())};
   if (*loaded) return std::move(**loaded);
-  auto made =
-      store::fresh_record(settings.cluster.value_or(std::string{membership::cluster_name_default}),
-                          !settings.witness, net::Loop::unix_ms());
+  auto made = datadir::fresh_record(
+      settings.cluster.value_or(std::string{membership::cluster_name_default}), !settings.witness,
+      net::Loop::unix_ms());
   if (!made) return std::unexpected{failure_of(made.error())};
   return std::move(*made);
 }

@@ -5,18 +5,18 @@
 #include <string>
 
 #include "base/process_exit.hpp"
+#include "datadir/directory.hpp"
 #include "membership/bootstrap.hpp"
 #include "net/server.hpp"
 #include "node/context/settings.hpp"
 #include "os/exit_code.hpp"
-#include "store/directory.hpp"
 #include "trust/secret.hpp"
 
 /// The checks and preparations before a node starts.
 namespace duckduckgoose::node {
 
 /// Maps an error to the process's exit code and message.
-[[nodiscard]] ProcessExit failure_of(const store::StoreError& error);
+[[nodiscard]] ProcessExit failure_of(const datadir::StoreError& error);
 [[nodiscard]] ProcessExit failure_of(const net::ListenError& error);
 [[nodiscard]] ProcessExit failure_of(const membership::Refuse& refuse);
 
@@ -58,7 +58,7 @@ namespace duckduckgoose::node {
                                       const Record& record);
 
 /// Loads the record from the data directory, or creates one for a new node. Does not save it.
-[[nodiscard]] std::expected<Record, ProcessExit> load_or_make(store::Directory& directory,
+[[nodiscard]] std::expected<Record, ProcessExit> load_or_make(datadir::Directory& directory,
                                                               const Settings& settings);
 
 /// Refuses a --grace that is too long for the promise, because the goose's command must be dead

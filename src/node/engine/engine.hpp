@@ -8,13 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "datadir/directory.hpp"
 #include "membership/address_book.hpp"
 #include "membership/reconcile.hpp"
 #include "net/loop.hpp"
 #include "node/context/context.hpp"
 #include "node/engine/step_watcher.hpp"
 #include "raft/raft.hpp"
-#include "store/directory.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "wire/metrics.hpp"
 
@@ -42,7 +42,7 @@ class EngineOwner {
 
   /// Called when a disk write has failed, so the node must exit. The engine has sent nothing that
   /// depends on the write, and does nothing further.
-  virtual void disk_failed(const store::StoreError& error) = 0;
+  virtual void disk_failed(const datadir::StoreError& error) = 0;
 };
 
 /// Drives the Raft core for one run of the node. It feeds the core events and the time, performs
@@ -148,7 +148,7 @@ class Engine {
   static constexpr std::size_t few_links_max = 64;
 
   // The interface through which perform() applies the core's effects.
-  using Error = store::StoreError;
+  using Error = datadir::StoreError;
   void withdraw(const Tenure& tenure) {
     watcher_.withdrawn(tenure);
     owner_.withdrawn();
@@ -163,7 +163,7 @@ class Engine {
  private:
   StepResult process_events();
   StepResult apply(const Event& event);
-  using Written = std::expected<void, store::StoreError>;
+  using Written = std::expected<void, datadir::StoreError>;
   [[nodiscard]] Written write(const std::function<Written()>& write_it);
   void profiles_changed(bool at_once);
   void choose_preferred();
@@ -178,9 +178,9 @@ class Engine {
   [[nodiscard]] bool is_dispensable() const;
   [[nodiscard]] Duration first_refresh_delay() const;
   void note_save_time(Duration took);
-  [[nodiscard]] std::optional<store::StoreError> disk_trouble() const;
+  [[nodiscard]] std::optional<datadir::StoreError> disk_trouble() const;
   [[nodiscard]] Record with_addresses(Record record) const;
-  void fail(const store::StoreError& error);
+  void fail(const datadir::StoreError& error);
   [[nodiscard]] Ticket ticket_for(OnAnswer on_answer);
   [[nodiscard]] std::optional<membership::LeaderView> leader_view(
       membership::Observers observers) const;

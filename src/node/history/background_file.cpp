@@ -6,24 +6,24 @@
 #include <mutex>
 #include <utility>
 
+#include "datadir/system_files.hpp"
 #include "net/loop.hpp"
-#include "store/system_files.hpp"
 #include "wire/limits.hpp"
 
 namespace duckduckgoose::node {
 
 namespace {
 
-store::Result<void> replace_file(const std::string& folder, const std::string& name,
-                                 std::string_view text, BackgroundFile::Rename rename) {
-  store::SystemFiles files;
+datadir::Result<void> replace_file(const std::string& folder, const std::string& name,
+                                   std::string_view text, BackgroundFile::Rename rename) {
+  datadir::SystemFiles files;
   const auto opened = files.open_directory(folder);
   if (!opened) return std::unexpected{opened.error()};
-  const store::OpenFile directory{files, *opened};
-  const auto made = files.open(directory.handle(), name + ".new", store::Mode::replace);
+  const datadir::OpenFile directory{files, *opened};
+  const auto made = files.open(directory.handle(), name + ".new", datadir::Mode::replace);
   if (!made) return std::unexpected{made.error()};
-  const store::OpenFile file{files, *made};
-  if (auto put = store::write_all(files, file.handle(), text); !put) return put;
+  const datadir::OpenFile file{files, *made};
+  if (auto put = datadir::write_all(files, file.handle(), text); !put) return put;
   // Without this sync, a power failure could leave the renamed file empty.
   if (auto synced = files.sync(file.handle()); !synced) return synced;
   auto renamed = files.rename(directory.handle(), name + ".new", name);
@@ -80,16 +80,16 @@ std::optional<wire::WallTime> BackgroundFile::time() const {
   return wire::WallTime{std::chrono::floor<std::chrono::milliseconds>(since_1970)};
 }
 
-store::Result<std::optional<std::string>> BackgroundFile::read() const {
-  store::SystemFiles files;
+datadir::Result<std::optional<std::string>> BackgroundFile::read() const {
+  datadir::SystemFiles files;
   const auto opened = files.open_directory(shared_->folder);
   if (!opened) return std::unexpected{opened.error()};
-  const store::OpenFile directory{files, *opened};
-  const auto found = files.open(directory.handle(), shared_->name, store::Mode::read);
-  if (!found && store::is_missing(found.error())) return std::nullopt;
+  const datadir::OpenFile directory{files, *opened};
+  const auto found = files.open(directory.handle(), shared_->name, datadir::Mode::read);
+  if (!found && datadir::is_missing(found.error())) return std::nullopt;
   if (!found) return std::unexpected{found.error()};
-  const store::OpenFile file{files, *found};
-  return store::read_all(files, file.handle(), wire::answer_bytes_max);
+  const datadir::OpenFile file{files, *found};
+  return datadir::read_all(files, file.handle(), wire::answer_bytes_max);
 }
 
 void BackgroundFile::write(std::string text) {

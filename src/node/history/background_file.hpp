@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "base/types.hpp"
-#include "store/files.hpp"
+#include "datadir/files.hpp"
 #include "wire/duration.hpp"
 
 namespace duckduckgoose::node {
@@ -27,7 +27,7 @@ class BackgroundFile {
   [[nodiscard]] std::string path() const;
 
   /// The file's contents. None: it does not exist yet. Blocks on the disk.
-  [[nodiscard]] store::Result<std::optional<std::string>> read() const;
+  [[nodiscard]] datadir::Result<std::optional<std::string>> read() const;
 
   /// The file's modification time. None: it does not exist. Blocks on the disk.
   [[nodiscard]] std::optional<wire::WallTime> time() const;

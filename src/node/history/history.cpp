@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "store/layout.hpp"
+#include "datadir/layout.hpp"
 #include "wire/limits.hpp"
 
 namespace duckduckgoose::node {
@@ -24,7 +24,7 @@ wire::WallTime wall_time_of(Instant at) {
 }  // namespace
 
 History::History(net::Loop& loop, Log& log, std::string folder)
-    : loop_{loop}, log_{log}, file_{std::move(folder), store::history_name} {}
+    : loop_{loop}, log_{log}, file_{std::move(folder), datadir::history_name} {}
 
 void History::load() {
   confirm_timer_ = loop_.timer_at(net::Loop::now() + confirm_every, [this] { confirm(); });

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "store/layout.hpp"
+#include "datadir/layout.hpp"
 
 namespace duckduckgoose::node {
 
@@ -25,7 +25,7 @@ Duration age_of(const wire::SavedJobs& file) {
 JobReplica::JobReplica(const Context& context, const Engine& engine)
     : context_{context},
       engine_{engine},
-      file_{context.directory.path(), store::jobs_name, BackgroundFile::Rename::synced},
+      file_{context.directory.path(), datadir::jobs_name, BackgroundFile::Rename::synced},
       updated_at_{net::Loop::now()} {
   const auto text = file_.read();
   if (text && !*text) return;

@@ -9,11 +9,11 @@
 #include <string_view>
 #include <vector>
 
+#include "datadir/directory.hpp"
 #include "log/log.hpp"
 #include "net/loop.hpp"
 #include "net/read_watch.hpp"
 #include "os/process/orphan_reaper.hpp"
-#include "store/directory.hpp"
 #include "supervise/driver/endpoint_publisher.hpp"
 #include "supervise/driver/keeper_channel.hpp"
 #include "supervise/driver/keeper_fallback.hpp"
@@ -29,7 +29,7 @@ struct DriverContext {
   KeeperChannel& keeper;
   const std::optional<JobSettings>& job;  ///< None: this process runs no programs.
   const MakePublisher& make_publisher;    ///< Empty: there is no --kubernetes-service.
-  const store::Directory& directory;      ///< The directory that holds the os::RunMarker.
+  const datadir::Directory& directory;    ///< The directory that holds the os::RunMarker.
   Instant began;                          ///< When this process started.
   LogVocabulary words;
 };

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "test_cluster.hpp"
 
 namespace duckduckgoose::node::testing {
@@ -176,8 +176,8 @@ TEST(Cordon, outlives_the_id_of_a_node_that_upkeep_has_replaced) {
   const NodeId old = cluster["b"].id();
   cluster.kill("b");
   {
-    store::SystemFiles files;
-    auto directory = store::Directory::open(files, "/b");
+    datadir::SystemFiles files;
+    auto directory = datadir::Directory::open(files, "/b");
     Record record = **directory->load();
     record.config.drop(old);
     record.config.mark_removed(old, RemovedBy::upkeep);

@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "datadir/directory.hpp"
 #include "name_runner.hpp"
-#include "store/directory.hpp"
 #include "wire/names_status.hpp"
 #include "wire/request.hpp"
 

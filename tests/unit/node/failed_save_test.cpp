@@ -14,9 +14,9 @@ namespace {
 /// An operator asks "a" for a change, and the save of that change fails. The save closes the old
 /// file, opens a new one, writes it, and waits for the disk in its fourth call.
 void fail_a_save(TestCluster& cluster) {
-  store::FakeDisk& disk = cluster.disk();
+  datadir::FakeDisk& disk = cluster.disk();
   disk.plan({.call = static_cast<int>(disk.calls().size()) + 4,
-             .how = store::FakeDisk::Fault::How::power_off});
+             .how = datadir::FakeDisk::Fault::How::power_off});
   fake::ask({.port = cluster["a"].port(),
              .method = net::Method::post,
              .target = "/settings",

@@ -1,9 +1,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "store/directory.hpp"
-#include "store/fresh.hpp"
-#include "store/system_files.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/fresh.hpp"
+#include "datadir/system_files.hpp"
 #include "test_cluster.hpp"
 #include "wire/ids.hpp"
 
@@ -32,10 +32,10 @@ struct Founding : ::testing::Test {
   /// Writes a record for the node `id`, in a cluster with these voters.
   static Record write(const Settings& settings, NodeId id, ConfigVersion stamp,
                       const std::vector<Member>& voters, Duration promise_max = {}) {
-    store::SystemFiles files;
-    auto directory = store::Directory::open(files, settings.data);
+    datadir::SystemFiles files;
+    auto directory = datadir::Directory::open(files, settings.data);
     EXPECT_TRUE(directory->load());
-    Record record = *store::fresh_record("default", true, net::Loop::unix_ms());
+    Record record = *datadir::fresh_record("default", true, net::Loop::unix_ms());
     record.node.id = id;
     record.saves = 1;
     record.promise_max = promise_max;

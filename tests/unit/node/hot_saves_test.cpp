@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "datadir/reading.hpp"
+#include "datadir/system_files.hpp"
 #include "node/history/history.hpp"
-#include "store/reading.hpp"
-#include "store/system_files.hpp"
 #include "test_cluster.hpp"
 
 /// The saves in an election delay the next goose. So each of them must be hot: it writes over one
@@ -15,15 +15,15 @@ namespace {
 class HotSaves : public ::testing::Test {
  protected:
   Record record_of(const std::string& name) {
-    store::SystemFiles files;
-    return store::read_record(files, "/" + name).value().record.value();
+    datadir::SystemFiles files;
+    return datadir::read_record(files, "/" + name).value().record.value();
   }
 
   /// The number of the record's file. Each save that is not hot makes a new file with another
   /// number.
   std::uint64_t file_of(const std::string& name) {
-    store::SystemFiles files;
-    const store::OpenFile directory{files, files.open_directory("/" + name).value()};
+    datadir::SystemFiles files;
+    const datadir::OpenFile directory{files, files.open_directory("/" + name).value()};
     return files.status(directory.handle(), "record")->inode;
   }
 

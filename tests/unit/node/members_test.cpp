@@ -1,8 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "store/directory.hpp"
-#include "store/system_files.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
 #include "test_cluster.hpp"
 #include "wire/ids.hpp"
 
@@ -195,8 +195,8 @@ TEST(Members, node_that_upkeep_dropped_returns_under_a_new_id) {
   const NodeId old = cluster["c"].id();
   cluster.kill("c");
   {
-    store::SystemFiles files;
-    auto directory = store::Directory::open(files, "/c");
+    datadir::SystemFiles files;
+    auto directory = datadir::Directory::open(files, "/c");
     Record record = **directory->load();
     record.config.drop(old);
     record.config.mark_removed(old, RemovedBy::upkeep);

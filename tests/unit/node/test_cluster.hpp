@@ -81,7 +81,7 @@ class TestCluster {
             const std::string& body, std::function<void(std::optional<net::Response>)> on_answer);
 
   /// The disk of all nodes. The data of "a" are in "/a".
-  [[nodiscard]] store::FakeDisk& disk() { return world().machine(machine).disk; }
+  [[nodiscard]] datadir::FakeDisk& disk() { return world().machine(machine).disk; }
   [[nodiscard]] fake::World& world() { return nodes_.world; }
   /// Of another process on the same machine.
   [[nodiscard]] net::Loop& loop() { return loop_; }

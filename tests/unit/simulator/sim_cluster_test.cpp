@@ -33,10 +33,10 @@ struct ThreeNodes {
   }
 
   /// This happens at the next call of each node, when nothing has had to be saved for a while.
-  void fail_disks(store::FakeDisk::Fault fault) {
+  void fail_disks(datadir::FakeDisk::Fault fault) {
     cluster.run_for(30s);
     for (const SimCluster::Duck& duck : cluster.ducks()) {
-      store::FakeDisk& disk = cluster.world.machine(duck.machine).disk;
+      datadir::FakeDisk& disk = cluster.world.machine(duck.machine).disk;
       fault.call = static_cast<int>(disk.calls().size()) + 1;
       disk.plan(fault);
     }
@@ -116,7 +116,7 @@ TEST(SimCluster, a_copy_of_the_goose_does_not_lead_beside_it) {
 TEST(SimCluster, a_voter_whose_disk_has_died_ends_before_its_vote_is_needed) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
-  it.fail_disks({.how = store::FakeDisk::Fault::How::power_off});
+  it.fail_disks({.how = datadir::FakeDisk::Fault::How::power_off});
   it.cluster.run_for(10min);
   ASSERT_TRUE(it.cluster.goose()) << "a majority goes on without disks, as long as it can";
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;

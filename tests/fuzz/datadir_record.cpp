@@ -1,0 +1,23 @@
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/ensure.hpp"
+#include "datadir/format.hpp"
+
+using namespace duckduckgoose;
+
+/// Reads any text as a record, once as it is and once with right checksums, where the lines before
+/// the first empty one are the hot part. A record that could be read must be written as the same
+/// text.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  const std::size_t head = std::min(text.size(), text.find("\n\n") + 1);
+  const std::string_view cold = text.substr(std::min(text.size(), head + 1));
+  for (const auto& record : {datadir::from_text(text),
+                             datadir::from_text(datadir::sealed(text.substr(0, head), cold))}) {
+    if (record) ensure(datadir::from_text(datadir::to_text(*record, "0")) == *record);
+  }
+  return 0;
+}

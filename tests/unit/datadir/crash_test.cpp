@@ -1,0 +1,154 @@
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <utility>
+
+#include "lives.hpp"
+
+namespace duckduckgoose::datadir {
+namespace {
+
+using How = FakeDisk::Fault::How;
+
+/// Ends a process on `disk` before each of its calls in turn, and passes the disk on as it is then.
+/// A call that only reads leaves nothing new to judge.
+template <class Judge>
+int at_every_crash_point(const FakeDisk& disk, int saves, Judge judge) {
+  std::optional<std::pair<FakeDisk, NodeInstance>> last;
+  for (int call = 1;; ++call) {
+    FakeDisk crashed = disk;
+    crashed.plan({.call = call, .how = How::power_off});
+    NodeInstance life = live(crashed, saves);
+    if (!crashed.was_hit()) return call - 1;
+    const bool is_new = !last || !crashed.has_same_files(last->first) ||
+                        life.saved != last->second.saved ||
+                        life.attempted != last->second.attempted;
+    if (!is_new) continue;
+    judge(crashed, life);
+    if (testing::Test::HasFailure()) return call;
+    last.emplace(std::move(crashed), std::move(life));
+  }
+}
+
+/// If a disk does not write sectors as a whole, the next start must find the record damaged.
+int expect_refusal_of_torn_sectors(const FakeDisk& crashed) {
+  const auto torn = crashed.after_torn_sector();
+  for (const FakeDisk& left : torn) {
+    const auto found = load(left);
+    EXPECT_TRUE(!found && found.error().kind == StoreErrorKind::damaged)
+        << "a torn sector was read";
+    if (testing::Test::HasFailure()) break;
+  }
+  return static_cast<int>(torn.size());
+}
+
+void expect_allowed(const FakeDisk& left, const NodeInstance& life,
+                    const std::optional<Record>& before) {
+  const auto found = load(left);
+  ASSERT_TRUE(found) << found.error().message;
+  EXPECT_TRUE(is_allowed(*found, life, before));
+}
+
+/// The next start finds the old record or the new one, or nothing if no save had returned. It never
+/// refuses, and it can save.
+void expect_survival_of_power_cuts(const FakeDisk& disk) {
+  const std::optional<Record> before = load(disk).value();
+  int outcomes = 0;
+  int torn = 0;
+  const int points =
+      at_every_crash_point(disk, 5, [&](const auto& crashed, const NodeInstance& life) {
+        for (const FakeDisk& left : crashed.after_power_cut()) {
+          ++outcomes;
+          ASSERT_NO_FATAL_FAILURE(expect_allowed(left, life, before));
+          FakeDisk next = left;
+          const NodeInstance second = live(next, 1);
+          ASSERT_FALSE(second.error) << second.error->message;
+          for (const FakeDisk& later : next.after_power_cut()) {
+            ASSERT_EQ(load(later).value(), second.saved);
+          }
+        }
+        torn += expect_refusal_of_torn_sectors(crashed);
+      });
+  EXPECT_GT(points, 30);
+  EXPECT_GT(outcomes, 100);
+  EXPECT_GT(torn, 100);
+}
+
+TEST(Crash, of_the_first_start_leaves_nothing_or_what_was_saved) {
+  expect_survival_of_power_cuts(FakeDisk{});
+}
+
+TEST(Crash, of_a_later_start_leaves_the_old_record_or_the_new_one) {
+  for (const int saves : {1, 2, 3}) expect_survival_of_power_cuts(disk_after(saves));
+}
+
+// The sector that is being written when the power goes is old or new. All others stay as they are.
+TEST(Crash, amid_a_hot_save_leaves_the_old_record_or_the_new_one) {
+  FakeDisk disk;
+  auto directory = Directory::open(disk, data_path);
+  ASSERT_TRUE(directory->load());
+  ASSERT_TRUE(directory->save(saved_record(1)));
+  disk.plan({.call = static_cast<int>(disk.calls().size()) + 4, .how = How::power_off});
+  ASSERT_FALSE(directory->save(saved_record(2)));
+  ASSERT_EQ(disk.calls().back(), "fdatasync");
+  bool is_old = false;
+  bool is_new = false;
+  for (const FakeDisk& left : disk.after_power_cut()) {
+    const auto found = load(left).value();
+    is_old = is_old || found == saved_record(1);
+    is_new = is_new || found == saved_record(2);
+    EXPECT_TRUE(found == saved_record(1) || found == saved_record(2));
+  }
+  EXPECT_TRUE(is_old && is_new) << "the disk left no choice";
+  EXPECT_GT(expect_refusal_of_torn_sectors(disk), 50);
+}
+
+// A process was killed, but the page cache stays. So the next process may read what is on no disk
+// yet.
+TEST(Crash, of_a_process_and_then_of_the_machine_leaves_no_other_record) {
+  for (const int saves : {0, 1}) {
+    const FakeDisk disk = disk_after(saves);
+    const std::optional<Record> before = load(disk).value();
+    at_every_crash_point(disk, 4, [&](const auto& killed, const NodeInstance& first) {
+      ASSERT_NO_FATAL_FAILURE(expect_allowed(killed.after_kill(), first, before));
+      const auto cut = [&](const auto& crashed, const NodeInstance& second) {
+        NodeInstance both = second;
+        if (!second.saved) {
+          both.saved = first.saved;
+          both.attempted.insert(both.attempted.end(), first.attempted.begin(),
+                                first.attempted.end());
+        }
+        for (const FakeDisk& left : crashed.after_power_cut()) {
+          ASSERT_NO_FATAL_FAILURE(expect_allowed(left, both, before));
+        }
+      };
+      at_every_crash_point(killed.after_kill(), 2, cut);
+    });
+  }
+}
+
+// If the directory is lost, so is the record. So each new directory is synced into its parent
+// before a save can return.
+TEST(Crash, never_loses_a_directory_that_was_made_for_the_record) {
+  FakeDisk disk;
+  const NodeInstance life = live(disk, 1);
+  ASSERT_FALSE(life.error);
+  for (const FakeDisk& left : disk.after_power_cut()) {
+    EXPECT_EQ(load(left).value(), life.saved);
+  }
+}
+
+TEST(Crash, does_not_hide_that_the_record_vanishes_later) {
+  at_every_crash_point(disk_after(0), 3, [&](const auto& crashed, const NodeInstance& life) {
+    if (!life.saved) return;
+    for (FakeDisk left : crashed.after_power_cut()) {
+      left.remove_at("/var/lib/duck/record");
+      const auto found = load(left);
+      ASSERT_FALSE(found) << "a node that had voted started empty";
+      EXPECT_EQ(found.error().kind, StoreErrorKind::vanished);
+    }
+  });
+}
+
+}  // namespace
+}  // namespace duckduckgoose::datadir

@@ -1,0 +1,165 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "lives.hpp"
+
+namespace duckduckgoose::datadir {
+namespace {
+
+using How = FakeDisk::Fault::How;
+using testing::AnyOf;
+using testing::ContainsRegex;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+constexpr int saves_made = 4;  ///< In each process: some whole, some hot, in any order.
+
+/// Lets each call of one process fail in turn, in each possible way.
+template <class Judge>
+int at_every_call(const FakeDisk& disk, Judge judge) {
+  int failed = 0;
+  for (const How how : {How::error, How::error_behind, How::no_write}) {
+    for (const std::errc error : {std::errc::io_error, std::errc::no_space_on_device}) {
+      for (int call = 1;; ++call) {
+        FakeDisk failing = disk;
+        failing.plan({.call = call, .how = how, .error = error});
+        const NodeInstance life = live(failing, saves_made);
+        if (!failing.was_hit()) break;
+        ++failed;
+        judge(failing, life);
+        if (testing::Test::HasFailure()) return failed;
+      }
+    }
+  }
+  return failed;
+}
+
+TEST(FailingCall, leaves_the_old_record_or_the_new_one) {
+  for (const int saves : {0, 1}) {
+    const FakeDisk disk = disk_after(saves);
+    const std::optional<Record> before = load(disk).value();
+    const int failed = at_every_call(disk, [&](const auto& failing, const NodeInstance& life) {
+      std::vector<FakeDisk> left = failing.after_power_cut();
+      left.push_back(failing.after_kill());
+      for (const FakeDisk& one : left) {
+        const auto found = load(one);
+        ASSERT_TRUE(found) << found.error().message;
+        ASSERT_TRUE(is_allowed(*found, life, before));
+      }
+    });
+    EXPECT_GT(failed, 100);
+  }
+}
+
+// The next process reads what the page cache says, and saves. That record must be right again.
+TEST(FailingCall, spoils_no_save_of_the_next_process) {
+  for (const int saves : {0, 1}) {
+    at_every_call(disk_after(saves), [&](const auto& failing, const NodeInstance&) {
+      FakeDisk next = failing.after_kill();
+      const NodeInstance second = live(next, 1);
+      ASSERT_FALSE(second.error) << second.error->message;
+      for (FakeDisk& left : next.after_power_cut()) {
+        ASSERT_EQ(load(left).value(), second.saved);
+        left.remove_at("/var/lib/duck/record");
+        ASSERT_FALSE(load(left)) << "nobody missed the record";
+      }
+    });
+  }
+}
+
+TEST(FailingCall, is_named_in_a_sentence_that_says_what_to_do) {
+  at_every_call(disk_after(1), [&](const FakeDisk&, const NodeInstance& life) {
+    if (!life.error) return;  // closing what was only read, or a lock file that is not there
+    const std::string& message = life.error->message;
+    EXPECT_THAT(life.error->kind, AnyOf(StoreErrorKind::disk, StoreErrorKind::full));
+    EXPECT_THAT(message, StartsWith("cannot "));
+    EXPECT_THAT(message, HasSubstr("/var"));
+    EXPECT_THAT(message, AnyOf(HasSubstr("Input/output error"), HasSubstr("No space left")));
+    EXPECT_THAT(message, AnyOf(HasSubstr("check the disk"), HasSubstr("free up disk space")));
+  });
+}
+
+/// The numbers of the calls with this beginning of their names that the saves of one process make
+/// on `disk`. A file that is closed was synced before. The calls that only make room for the next
+/// save do not count.
+std::vector<int> calls_of_saves(FakeDisk disk, const std::string& only = "") {
+  live(disk, saves_made);
+  const std::vector<std::string>& calls = disk.calls();
+  std::vector<int> numbers;
+  const auto first = std::ranges::find(calls, "open record.new") - calls.begin();
+  for (auto at = first; at < std::ssize(calls); ++at) {
+    const std::string& call = calls[static_cast<std::size_t>(at)];
+    if (call == "open record.new" && calls.at(static_cast<std::size_t>(at) + 2) == "close")
+      ++at;
+    else if (call != "close" && call.starts_with(only))
+      numbers.push_back(static_cast<int>(at) + 1);
+  }
+  return numbers;
+}
+
+TEST(FailingCall, of_a_save_is_always_noticed) {
+  for (const int saves : {0, 1}) {
+    const std::vector<int> numbers = calls_of_saves(disk_after(saves));
+    EXPECT_GT(numbers.size(), 20U);
+    for (const int call : numbers) {
+      for (const How how : {How::error, How::error_behind}) {
+        FakeDisk failing = disk_after(saves);
+        failing.plan({.call = call, .how = how});
+        const NodeInstance life = live(failing, saves_made);
+        ASSERT_TRUE(life.error) << "call " << call << " failed, and nobody saw it";
+        EXPECT_EQ(life.attempted.size(), 1U);
+      }
+    }
+  }
+}
+
+TEST(FailingCall, that_writes_only_a_part_is_no_failure) {
+  const FakeDisk disk = disk_after(1);
+  for (int call = 1;; ++call) {
+    FakeDisk slow = disk;
+    slow.plan({.call = call, .how = How::short_write});
+    const NodeInstance life = live(slow, saves_made);
+    if (!slow.was_hit()) break;
+    ASSERT_FALSE(life.error) << life.error->message;
+    for (const FakeDisk& left : slow.after_power_cut()) {
+      ASSERT_EQ(load(left).value(), life.saved);
+    }
+  }
+}
+
+/// After a failed fsync the kernel takes the lost pages for clean, and the next fsync reports
+/// success.
+TEST(FailingCall, m35_a_failed_fsync_is_never_retried_nor_believed) {
+  std::vector<int> syncs = calls_of_saves(disk_after(0), "fsync");
+  ASSERT_EQ(syncs.size(), 6U);  // file and names, twice, and the mark that the first save leaves
+  const std::vector<int> hot_syncs = calls_of_saves(disk_after(0), "fdatasync");
+  ASSERT_EQ(hot_syncs.size(), 2U);
+  syncs.insert(syncs.end(), hot_syncs.begin(), hot_syncs.end());
+  for (const int sync : syncs) {
+    FakeDisk disk = disk_after(0);
+    disk.plan({.call = sync});
+    auto directory = Directory::open(disk, data_path);
+    ASSERT_FALSE(directory->load().value());
+    std::uint64_t number = 0;
+    Expected<void> saved;
+    while (saved && number < saves_made) saved = directory->save(saved_record(++number));
+    ASSERT_FALSE(saved);
+    EXPECT_THAT(saved.error().message,
+                ContainsRegex("so the node must stop: (fsync|fdatasync) of "));
+
+    const std::vector<std::string> calls = disk.calls();
+    for (std::size_t at = static_cast<std::size_t>(sync); at < calls.size(); ++at) {
+      EXPECT_THAT(calls[at], AnyOf("close", "unlink record.held"));
+    }
+    const auto again = directory->save(saved_record(number));
+    ASSERT_FALSE(again);
+    EXPECT_EQ(again.error().kind, StoreErrorKind::must_stop);
+    EXPECT_THAT(again.error().message, HasSubstr(saved.error().message));
+    EXPECT_EQ(directory->load().error().kind, StoreErrorKind::must_stop);
+    EXPECT_EQ(directory->reset().error().kind, StoreErrorKind::must_stop);
+    EXPECT_EQ(disk.calls(), calls) << "a call was made after a save had failed";
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::datadir
