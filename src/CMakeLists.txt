@@ -1,7 +1,7 @@
 # Lowest layer first: a folder links only to folders above it in this list.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
-foreach(layer base raft membership names os datadir wire trust net log elector supervise kubernetes
+foreach(layer base raft membership names jobs os datadir wire trust net log elector supervise kubernetes
     node runner cli)
   ddg_add_folder(${layer})
 endforeach()
@@ -19,7 +19,7 @@ endforeach()
 
 # ddg_http and ddg_net keep exceptions, because Asio's classes differ without them, and the tests
 # include Asio too.
-ddg_compile_lean(ddg_raft ddg_base ddg_membership ddg_names ddg_fmt ddg_os ddg_processes ddg_datadir
+ddg_compile_lean(ddg_raft ddg_base ddg_jobs ddg_membership ddg_names ddg_fmt ddg_os ddg_processes ddg_datadir
   ddg_disk ddg_wire ddg_trust ddg_log ddg_elector ddg_keeper_core ddg_keeper ddg_keeper_process
   ddg_supervise ddg_node)
 ddg_compile_lean(COLD ddg_elector_script ddg_kubernetes ddg_runner ddg_cli duckduckgoose)

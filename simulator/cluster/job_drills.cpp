@@ -113,7 +113,7 @@ bool JobChecker::starts_on(std::size_t place, std::size_t attempts_before, Durat
 }
 
 void JobChecker::drill_head_start(std::size_t broken, std::size_t other) {
-  const Duration head_start = names::head_start_of(period);
+  const Duration head_start = jobs::head_start_of(period);
   const auto next_run = [this](int exit_code) {
     static_cast<void>(cluster_.run_until([this] { return have_all_exited(); }, period));
     cluster_.run_for(period);

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "names/job_table.hpp"
 #include "names/messages.hpp"
 
 /// The protocol between a runner and its local node: one JSON object per line, over a local socket.

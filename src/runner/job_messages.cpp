@@ -6,9 +6,9 @@
 
 namespace duckduckgoose::runner {
 
-std::string joined_run_message(const std::string& name, const names::JobResponse& run) {
+std::string joined_run_message(const std::string& name, const jobs::JobResponse& run) {
   std::string state = "has finished";
-  if (run.verdict != names::JobVerdict::finished) state = "is in progress";
+  if (run.verdict != jobs::JobVerdict::finished) state = "is in progress";
   if (run.exit_code)
     state =
         run.exit_code == 0 ? "succeeded" : fmt::format("failed with exit code {}", *run.exit_code);
@@ -29,7 +29,7 @@ std::string early_run_message(const std::string& name, Duration period) {
       "starting another run of job {}, because this machine invoked it twice within {}; every "
       "machine that does so runs it again; give each crontab line its own job name, set --every to "
       "the shortest gap between runs, and use --now to retry by hand",
-      name, wire::format_duration(names::window_of(period)));
+      name, wire::format_duration(jobs::window_of(period)));
 }
 
 }  // namespace duckduckgoose::runner

@@ -2,14 +2,13 @@
 
 #include <string>
 
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 
 /// The sentences with which `only --job` explains a run. `name` is the job's name.
 namespace duckduckgoose::runner {
 
 /// Describes the run that an invocation has joined, if it is running or has finished elsewhere.
-[[nodiscard]] std::string joined_run_message(const std::string& name,
-                                             const names::JobResponse& run);
+[[nodiscard]] std::string joined_run_message(const std::string& name, const jobs::JobResponse& run);
 /// `cause` is a phrase such as "by SIGTERM".
 [[nodiscard]] std::string interruption_message(const std::string& name, const std::string& cause);
 /// The warning for JobResponse::early.

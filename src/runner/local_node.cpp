@@ -72,7 +72,7 @@ void LocalNode::on_line(std::string_view text) {
     listener_.on_response(*response);
   } else if (std::holds_alternative<names::RunnerWakeup>(*message)) {
     listener_.on_wakeup();
-  } else if (const auto* const job = std::get_if<names::JobResponse>(&*message)) {
+  } else if (const auto* const job = std::get_if<jobs::JobResponse>(&*message)) {
     listener_.on_job(*job);
   } else if (const auto* const notice = std::get_if<names::RunnerNotice>(&*message)) {
     listener_.on_notice(*notice);

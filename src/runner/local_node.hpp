@@ -25,7 +25,7 @@ class LocalNode {
     std::function<void()> on_wakeup = [] {};  ///< The node has an update and wants a new request.
     /// No node is listening, or the connection has closed. Not called again until after `on_hello`.
     std::function<void()> on_lost = [] {};
-    std::function<void(const names::JobResponse& response)> on_job = [](const auto&) {};
+    std::function<void(const jobs::JobResponse& response)> on_job = [](const auto&) {};
     std::function<void(const names::RunnerNotice& notice)> on_notice = [](const auto&) {};
     std::function<void(const names::HoldResponse& response)> on_held = [](const auto&) {};
   };

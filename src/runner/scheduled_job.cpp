@@ -17,8 +17,8 @@ constexpr Duration failure_poll_interval = std::chrono::milliseconds{5};
 /// How long a wait lasts before it is explained at a terminal.
 constexpr Duration explain_interval = std::chrono::milliseconds{500};
 
-names::JobInvocation::Kind kind_of(const Schedule& schedule) {
-  using enum names::JobInvocation::Kind;
+jobs::JobInvocation::Kind kind_of(const Schedule& schedule) {
+  using enum jobs::JobInvocation::Kind;
   if (schedule.is_now) return now;
   return schedule.service.empty() ? scheduled : beside;
 }
@@ -44,7 +44,7 @@ ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
              .job = true,
              .records = true},
             {.on_hello = [this](const names::NodeHello& hello) { on_hello(hello); },
-             .on_job = [this](const names::JobResponse& response) { on_response(response); },
+             .on_job = [this](const jobs::JobResponse& response) { on_response(response); },
              .on_held = [this](const names::HoldResponse& response) { on_held(response); }}} {
   if (!schedule_.service.empty()) hold_.emplace(loop_, node_, lease_, schedule_.service);
   node_.connect_after(Duration{0});
@@ -66,10 +66,10 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
                                          hello.jobs ? "--name for jobs" : "jobs"));
   node_.leave_for(LocalNode::backoff_max);
   if (invocation_.state() == Invocation::State::saving)
-    return end(exit_for(names::JobVerdict::unconfirmed));
+    return end(exit_for(jobs::JobVerdict::unconfirmed));
   if (invocation_.state() != Invocation::State::joining) return;
   end({hello.refused ? exit_code::unauthorised : exit_code::configuration,
-       exit_for(names::JobVerdict::refused).message});
+       exit_for(jobs::JobVerdict::refused).message});
 }
 
 /// --now must not create a run that only another machine could carry out.
@@ -83,7 +83,7 @@ void ScheduledJob::on_held(const names::HoldResponse& response) {
   perform(invocation_.on_connected(net::Loop::now()));
 }
 
-void ScheduledJob::on_response(const names::JobResponse& response) {
+void ScheduledJob::on_response(const jobs::JobResponse& response) {
   response_ = response;
   if (response.early && !schedule_.is_now)
     schedule_.warn(early_run_message(settings_.name, schedule_.period));
@@ -167,7 +167,7 @@ void ScheduledJob::explain_wait() {
                             "machine ({}); an external store (DUCK_ELECTOR) cannot run jobs",
                             settings_.name, settings_.node)});
   }
-  const bool is_elsewhere = node_.is_here() && response_.verdict == names::JobVerdict::running;
+  const bool is_elsewhere = node_.is_here() && response_.verdict == jobs::JobVerdict::running;
   const std::string why = invocation_.is_yielding()
                               ? "the other machines have a head start, because this one is a "
                                 "witness or its last attempt failed"
@@ -200,8 +200,8 @@ void ScheduledJob::perform(const Invocation::Effects& effects) {
   lease_.permit(*effects.permit);
 }
 
-ProcessExit ScheduledJob::exit_for(names::JobVerdict outcome) const {
-  using enum names::JobVerdict;
+ProcessExit ScheduledJob::exit_for(jobs::JobVerdict outcome) const {
+  using enum jobs::JobVerdict;
   const std::string job = "job " + settings_.name;
   const std::string why = why_unconfirmed();
   if (exit_code_ && outcome == finished) return {*exit_code_, {}};

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "jobs/job_invocation.hpp"
 #include "log/log.hpp"
-#include "names/job_invocation.hpp"
 #include "runner/local_node.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/service_hold.hpp"
@@ -25,16 +25,16 @@ class ScheduledJob {
   [[nodiscard]] int attempt() const { return invocation_.attempt(); }
 
  private:
-  using Invocation = names::JobInvocation;
+  using Invocation = jobs::JobInvocation;
 
   void on_hello(const names::NodeHello& hello);
-  void on_response(const names::JobResponse& response);
+  void on_response(const jobs::JobResponse& response);
   void on_held(const names::HoldResponse& response);
   void judge_failure();
   void on_interrupted();
   void explain_wait();
   void perform(const Invocation::Effects& effects);
-  [[nodiscard]] ProcessExit exit_for(names::JobVerdict outcome) const;
+  [[nodiscard]] ProcessExit exit_for(jobs::JobVerdict outcome) const;
   [[nodiscard]] bool lacks_service() const;
   [[nodiscard]] std::string why_unconfirmed() const;
   void end(ProcessExit exit);
@@ -51,7 +51,7 @@ class ScheduledJob {
   std::optional<ServiceHold> hold_;  ///< None: the job is not tied to a service.
   bool is_node_unusable_ = false;    ///< The last node was too old, or rejected this user.
   bool awaits_service_ = false;  ///< The node has connected, but has not said where the service is.
-  names::JobResponse response_;  ///< The last response.
+  jobs::JobResponse response_;   ///< The last response.
   std::string explained_;  ///< What the user at the terminal was last told about, if anything.
   std::optional<Instant> failed_at_;  ///< Set while judge_failure() has not decided.
   bool is_stop_requested_ = false;    ///< abandon() was called.

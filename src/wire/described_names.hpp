@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "jobs/job_table.hpp"
 #include "names/messages.hpp"
 #include "names/runner_protocol.hpp"
 #include "wire/describe.hpp"
@@ -21,6 +22,11 @@ BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, 
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
 BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise))
+
+}  // namespace duckduckgoose::names
+
+namespace duckduckgoose::jobs {
+
 BOOST_DESCRIBE_ENUM(JobVerdict, unconfirmed, stale, waiting, running, start, finished, abandoned,
                     skipped, refused)
 BOOST_DESCRIBE_STRUCT(JobRequest, (),
@@ -31,7 +37,7 @@ BOOST_DESCRIBE_STRUCT(JobResponse, (),
                        quiet, yields))
 [[nodiscard]] std::optional<std::string> flaw_in(const JobRequest& request);
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs
 
 namespace duckduckgoose::wire {
 
@@ -99,19 +105,19 @@ inline constexpr bool mostly_usual<&names::Grant::late> = true;
 template <>
 inline constexpr bool mostly_usual<&names::RenewResponse::end> = true;
 template <>
-inline constexpr bool mostly_usual<&names::JobRequest::node> = true;
+inline constexpr bool mostly_usual<&jobs::JobRequest::node> = true;
 template <>
-inline constexpr bool mostly_usual<&names::JobRequest::now> = true;
+inline constexpr bool mostly_usual<&jobs::JobRequest::now> = true;
 template <>
-inline constexpr std::string_view other_key<&names::JobResponse::age> = "age_us";
+inline constexpr std::string_view other_key<&jobs::JobResponse::age> = "age_us";
 template <>
-inline constexpr bool mostly_usual<&names::JobResponse::address> = true;
+inline constexpr bool mostly_usual<&jobs::JobResponse::address> = true;
 template <>
-inline constexpr bool mostly_usual<&names::JobResponse::early> = true;
+inline constexpr bool mostly_usual<&jobs::JobResponse::early> = true;
 template <>
-inline constexpr bool mostly_usual<&names::JobResponse::quiet> = true;
+inline constexpr bool mostly_usual<&jobs::JobResponse::quiet> = true;
 template <>
-inline constexpr bool mostly_usual<&names::JobResponse::yields> = true;
+inline constexpr bool mostly_usual<&jobs::JobResponse::yields> = true;
 
 /// The JSON of a RenewRequest is a RenewRequestText.
 template <>

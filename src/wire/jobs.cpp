@@ -7,7 +7,7 @@
 #include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
 
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 
 BOOST_DESCRIBE_ENUM(RunState, waiting, running, succeeded, failed, interrupted, missed)
 BOOST_DESCRIBE_STRUCT(JobRecord, (),
@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(JobRecord, (),
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> flaw_in(const JobRequest& request) {
-  if (!is_name(request.name)) return "invalid job name";
+  if (!names::is_name(request.name)) return "invalid job name";
   if (request.period < period_min || request.period > wire::duration_max) return "invalid period";
   if (request.run > wire::integer_max / 2) return "invalid run";
   if (request.address.size() > wire::address_bytes_max) return "the address is too long";
@@ -29,11 +29,11 @@ std::optional<std::string> flaw_in(const JobRequest& request) {
 static std::optional<std::string> flaw_in(const JobTable& table) {
   const bool is_valid = table.jobs.size() <= jobs_max && table.clock <= clock_max &&
                         std::ranges::is_sorted(table.jobs, {}, &JobRecord::name) &&
-                        std::ranges::all_of(table.jobs, is_name, &JobRecord::name);
+                        std::ranges::all_of(table.jobs, names::is_name, &JobRecord::name);
   return is_valid ? std::nullopt : std::optional<std::string>{"invalid table of jobs"};
 }
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs
 
 namespace duckduckgoose::wire {
 
@@ -46,9 +46,9 @@ BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began, failed))
 BOOST_DESCRIBE_STRUCT(SavedJobs, (), (cluster_id, saved, table, joined))
 
 template <>
-inline constexpr bool json::mostly_usual<&names::JobRecord::node> = true;
+inline constexpr bool json::mostly_usual<&jobs::JobRecord::node> = true;
 template <>
-inline constexpr bool json::mostly_usual<&names::JobRecord::skipped_on> = true;
+inline constexpr bool json::mostly_usual<&jobs::JobRecord::skipped_on> = true;
 template <>
 inline constexpr bool json::mostly_usual<&JoinedRun::failed> = true;
 
@@ -56,9 +56,9 @@ template <class Document>
 std::string job_json(const Document& document) {
   return json::to_text_of(document);
 }
-template std::string job_json(const names::JobRequest&);
-template std::string job_json(const names::JobResponse&);
-template std::string job_json(const names::JobTable&);
+template std::string job_json(const jobs::JobRequest&);
+template std::string job_json(const jobs::JobResponse&);
+template std::string job_json(const jobs::JobTable&);
 template std::string job_json(const JobList&);
 template std::string job_json(const JobTableCall&);
 template std::string job_json(const SavedJobs&);
@@ -67,13 +67,13 @@ template <class Document>
 std::expected<Document, WireError> parse_job_json(std::string_view json) {
   return json::from_text<Document>(json, frame_bytes_max);
 }
-template std::expected<names::JobRequest, WireError> parse_job_json(std::string_view);
-template std::expected<names::JobResponse, WireError> parse_job_json(std::string_view);
-template std::expected<names::JobTable, WireError> parse_job_json(std::string_view);
+template std::expected<jobs::JobRequest, WireError> parse_job_json(std::string_view);
+template std::expected<jobs::JobResponse, WireError> parse_job_json(std::string_view);
+template std::expected<jobs::JobTable, WireError> parse_job_json(std::string_view);
 template std::expected<JobList, WireError> parse_job_json(std::string_view);
 template std::expected<JobTableCall, WireError> parse_job_json(std::string_view);
 template std::expected<SavedJobs, WireError> parse_job_json(std::string_view);
 
-std::string_view word_of(names::RunState state) { return json::word(state); }
+std::string_view word_of(jobs::RunState state) { return json::word(state); }
 
 }  // namespace duckduckgoose::wire

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 
@@ -21,7 +21,7 @@ inline constexpr std::string_view job_table_target = "/jobs/table";
 /// The latest run of a job, as GET /jobs shows it.
 struct JobStatus {
   std::string name{};
-  names::RunState state = names::RunState::waiting;
+  jobs::RunState state = jobs::RunState::waiting;
   std::uint64_t period_ms = 0;
   WallTime invoked{};
   std::uint64_t invoked_ms = 0;  ///< The time since `invoked`.
@@ -44,7 +44,7 @@ struct JobList {
 /// The goose's request to read a voter's table, or to replace it with `table`.
 struct JobTableCall {
   Term term{};
-  std::optional<names::JobTable> table{};
+  std::optional<jobs::JobTable> table{};
 };
 
 /// The run that a machine's latest invocation of a job has joined (rule J2).
@@ -59,7 +59,7 @@ struct JoinedRun {
 struct SavedJobs {
   ClusterId cluster_id{};
   WallTime saved{};  ///< The wall-clock time that corresponds to `table.clock`.
-  names::JobTable table{};
+  jobs::JobTable table{};
   std::vector<JoinedRun> joined{};
 };
 
@@ -70,6 +70,6 @@ template <class Document>
 template <class Document>
 [[nodiscard]] std::expected<Document, WireError> parse_job_json(std::string_view json);
 
-[[nodiscard]] std::string_view word_of(names::RunState state);
+[[nodiscard]] std::string_view word_of(jobs::RunState state);
 
 }  // namespace duckduckgoose::wire

@@ -247,8 +247,8 @@ std::string encode_line(const names::NodeHello& it) { return node_line(it); }
 std::string encode_line(const names::RunnerResponse& it) { return node_line(it); }
 std::string encode_line(const names::RunnerWakeup& it) { return node_line(it); }
 std::string encode_line(const names::RunnerNotice& it) { return node_line(it); }
-std::string encode_line(const names::JobRequest& it) { return runner_line(it); }
-std::string encode_line(const names::JobResponse& it) { return node_line(it); }
+std::string encode_line(const jobs::JobRequest& it) { return runner_line(it); }
+std::string encode_line(const jobs::JobResponse& it) { return node_line(it); }
 std::string encode_line(const names::HoldRequest& it) { return runner_line(it); }
 std::string encode_line(const names::HoldResponse& it) { return node_line(it); }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <variant>
 
+#include "jobs/job_table.hpp"
 #include "names/runner_protocol.hpp"
 #include "wire/error.hpp"
 
@@ -24,9 +25,9 @@ struct UnknownMessage {
 };
 
 using RunnerMessage = std::variant<names::RunnerHello, names::RunnerRequest, names::Report,
-                                   names::JobRequest, names::HoldRequest, UnknownMessage>;
+                                   jobs::JobRequest, names::HoldRequest, UnknownMessage>;
 using NodeMessage =
-    std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup, names::JobResponse,
+    std::variant<names::NodeHello, names::RunnerResponse, names::RunnerWakeup, jobs::JobResponse,
                  names::RunnerNotice, names::HoldResponse, UnknownMessage>;
 
 [[nodiscard]] std::expected<RunnerMessage, WireError> decode_runner_message(std::string_view text);
@@ -43,8 +44,8 @@ using NodeMessage =
 [[nodiscard]] std::string encode_line(const names::RunnerResponse& response);
 [[nodiscard]] std::string encode_line(const names::RunnerWakeup& wakeup);
 [[nodiscard]] std::string encode_line(const names::RunnerNotice& notice);
-[[nodiscard]] std::string encode_line(const names::JobRequest& request);
-[[nodiscard]] std::string encode_line(const names::JobResponse& response);
+[[nodiscard]] std::string encode_line(const jobs::JobRequest& request);
+[[nodiscard]] std::string encode_line(const jobs::JobResponse& response);
 [[nodiscard]] std::string encode_line(const names::HoldRequest& request);
 [[nodiscard]] std::string encode_line(const names::HoldResponse& response);
 

@@ -17,7 +17,7 @@ HOMES = ["src", "simulator"]
 RANKS = {
     "base": 1,
     "raft": 10,
-    "membership": 11, "names": 11,
+    "membership": 11, "names": 11, "jobs": 11,
     "os": 12,
     "datadir": 20, "wire": 20,
     "trust": 21,
@@ -54,7 +54,7 @@ ROOMS = {
     "cli/commands": 5,
     "cli/dispatch": 6, "cli/demo": 6,
 }
-VALUES = {"base", "raft", "membership", "names", "supervise/keeper_core"}
+VALUES = {"base", "raft", "jobs", "membership", "names", "supervise/keeper_core"}
 STANDARD_LIBRARY_ONLY = VALUES | {"core", "explore", "cluster", "program"}
 NO_SHARING = STANDARD_LIBRARY_ONLY | {"datadir", "wire", "elector"}
 # Values that are stepped from outside need none of these: I/O, clocks, threads, global random

@@ -6,7 +6,7 @@ set(listing ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)
 set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${weave} ${listing})
 
-set(mutated raft/*.?pp membership/*.?pp names/*.?pp node/*.?pp supervise/*.?pp datadir/*.?pp log/*.cpp
+set(mutated raft/*.?pp jobs/*.?pp membership/*.?pp names/*.?pp node/*.?pp supervise/*.?pp datadir/*.?pp log/*.cpp
   elector/lease_elector.cpp os/*.cpp runner/*.cpp net/local.cpp cli/*.cpp)
 list(TRANSFORM mutated PREPEND ${PROJECT_SOURCE_DIR}/src/)
 file(GLOB_RECURSE sources RELATIVE ${PROJECT_SOURCE_DIR}/src CONFIGURE_DEPENDS ${mutated})
@@ -53,7 +53,7 @@ function(ddg_add_mutated name)
     EXPORT_COMPILE_COMMANDS OFF)  # the sources that stand there twice are checked once
 endfunction()
 
-foreach(folder raft membership keeper_core names)
+foreach(folder raft jobs membership keeper_core names)
   get_target_property(tests ${folder}_tests SOURCES)
   get_target_property(home ${folder}_tests SOURCE_DIR)
   list(TRANSFORM tests PREPEND ${home}/)
@@ -107,8 +107,8 @@ file(GLOB scenarios CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/simulator
 add_test(NAME mutants.none.cluster COMMAND mutated_cluster_tests --gtest_brief=1)
 add_test(NAME mutants.none.scenarios COMMAND mutated_duckduckgoose-sim run ${scenarios})
 add_test(NAME mutants.none.nodes COMMAND mutated_duckduckgoose-sim nodes --seeds 200)
-add_test(NAME mutants.none.jobs COMMAND mutated_duckduckgoose-sim nodes --jobs --seeds 30)
-set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.jobs mutants.none.cluster
+add_test(NAME mutants.none.job_seeds COMMAND mutated_duckduckgoose-sim nodes --jobs --seeds 30)
+set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.job_seeds mutants.none.cluster
   PROPERTIES TIMEOUT 600 LABELS quick)
 
 # The runner on a fake machine, and the names of a node.

@@ -267,7 +267,7 @@ std::optional<std::string> why_not_a_service(TargetNode asked, const std::string
 }
 
 std::string trouble_with(const wire::JobStatus& job) {
-  using enum names::RunState;
+  using enum jobs::RunState;
   const auto run = fmt::format("job {}, invoked {} ago, ", job.name, time_text(job.invoked_ms));
   const std::string on = " on " + job.address.value_or("another machine");
   if (job.exit_code > 0) return fmt::format("{}failed{} (exit code {})", run, on, *job.exit_code);

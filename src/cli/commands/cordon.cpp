@@ -115,8 +115,7 @@ Expected<void> await_jobs(const ParsedCommand& call, TargetNode asked, NodeId no
     if (!jobs && jobs.error().exit_code == exit_code::protocol) return {};  // an older node
     std::vector<std::string> running;
     for (const wire::JobStatus& it : jobs.value_or(std::vector<wire::JobStatus>{})) {
-      if (it.state == names::RunState::running && it.id == node)
-        running.push_back("job " + it.name);
+      if (it.state == jobs::RunState::running && it.id == node) running.push_back("job " + it.name);
     }
     if (jobs && running.empty()) return {};
     const std::string what =

@@ -13,7 +13,7 @@
 #include "cli/config/ignored_settings.hpp"
 #include "cli/systemd/systemd.hpp"
 #include "datadir/fresh.hpp"
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 #include "os/process/standard_input.hpp"
 #include "os/run_directory.hpp"
 #include "os/text_file.hpp"
@@ -44,8 +44,8 @@ Expected<Duration> period_of_job(const Values& values) {
       wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
   if (!parsed) return bad_value(*value, parsed.error().reason + "; for a weekly job, write 1w");
   const Duration period = *parsed * (is_weeks ? 7 : 1);
-  if (period < names::period_min || period > wire::duration_max) {
-    return refuse_value(*value, "the minimum is " + wire::to_text(names::period_min) +
+  if (period < jobs::period_min || period > wire::duration_max) {
+    return refuse_value(*value, "the minimum is " + wire::to_text(jobs::period_min) +
                                     ", and the maximum is 366 days");
   }
   if (unit == "M")

@@ -135,7 +135,7 @@ void note_jobs(const Answers& answers, Findings& found) {
   for (const wire::JobStatus& it : *answers.jobs) {
     const std::string trouble = trouble_with(it);
     if (trouble.empty()) continue;
-    found.add(it.state == names::RunState::failed ? "job_failed" : "job_missed", goose->name,
+    found.add(it.state == jobs::RunState::failed ? "job_failed" : "job_missed", goose->name,
               "reports that " + trouble, {});
   }
 }

@@ -6,18 +6,18 @@ namespace duckduckgoose::node {
 
 namespace {
 
-using names::JobVerdict;
+using jobs::JobVerdict;
 
-names::JobResponse response_in(Result result) {
+jobs::JobResponse response_in(Result result) {
   if (const auto problem = problem_in(result); problem && is_older_goose(result))
     return {.verdict = JobVerdict::refused, .why = as_clause(problem->detail)};
-  return wire::parse_job_json<names::JobResponse>(json_of(std::move(result)))
-      .value_or(names::JobResponse{.why = "the goose did not respond"});
+  return wire::parse_job_json<jobs::JobResponse>(json_of(std::move(result)))
+      .value_or(jobs::JobResponse{.why = "the goose did not respond"});
 }
 
 }  // namespace
 
-void JobRelay::forward(names::JobRequest request, const OnResponse& on_response) {
+void JobRelay::forward(jobs::JobRequest request, const OnResponse& on_response) {
   const bool joins = request.run == 0;
   const bool is_cordoned = facts_.context.directory.is_cordoned();
   if (is_cordoned && joins && request.now) {
@@ -30,10 +30,10 @@ void JobRelay::forward(names::JobRequest request, const OnResponse& on_response)
   request.address = shown_address(facts_);
   if (is_cordoned && !request.exit_code) request.token.reset();
   if (joins && !request.now &&
-      (unjoined_.size() < names::jobs_max || unjoined_.contains(request.name)))
+      (unjoined_.size() < jobs::jobs_max || unjoined_.contains(request.name)))
     unjoined_[request.name] = {request, net::Loop::now() - request.age};
   if (joins) facts_.jobs.replica().add_previous(request);
-  send(request, [=, this](names::JobResponse response) {
+  send(request, [=, this](jobs::JobResponse response) {
     if (joins && response.run != 0) facts_.jobs.replica().note_joined(request, response);
     if (is_cordoned && response.verdict == JobVerdict::waiting)
       response.why = "this machine is cordoned";
@@ -44,11 +44,11 @@ void JobRelay::forward(names::JobRequest request, const OnResponse& on_response)
   });
 }
 
-void JobRelay::send(const names::JobRequest& request, const OnResponse& on_response) {
+void JobRelay::send(const jobs::JobRequest& request, const OnResponse& on_response) {
   if (!facts_.engine.leadership().leader)
     return on_response({.why = "there is no goose: " + why_of(facts_, net::Loop::now()).message});
   const auto on_result = [=, this](Result result) {
-    names::JobResponse response = response_in(std::move(result));
+    jobs::JobResponse response = response_in(std::move(result));
     const auto it = unjoined_.find(request.name);
     if (it != unjoined_.end() && it->second.request.invocation == request.invocation) {
       it->second.request.clock = response.clock;
@@ -71,8 +71,8 @@ void JobRelay::report_missed(const std::string& name) {
   if (found == unjoined_.end()) return;
   Unjoined& it = found->second;
   it.request.age = net::Loop::now() - it.began;
-  it.has_exited = it.request.age >= names::window_of(it.request.period) * 9 / 10;
-  if (it.has_exited) send(names::JobRequest{it.request}, [](const names::JobResponse&) {});
+  it.has_exited = it.request.age >= jobs::window_of(it.request.period) * 9 / 10;
+  if (it.has_exited) send(jobs::JobRequest{it.request}, [](const jobs::JobResponse&) {});
 }
 
 void JobRelay::report_all_missed() {

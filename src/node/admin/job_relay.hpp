@@ -10,8 +10,8 @@ class JobRelay {
   JobRelay(const StatusInputs& facts, LeaderForwarder& forwarder)
       : facts_{facts}, forwarder_{forwarder} {}
 
-  using OnResponse = std::function<void(const names::JobResponse&)>;
-  void forward(names::JobRequest request, const OnResponse& on_response);
+  using OnResponse = std::function<void(const jobs::JobResponse&)>;
+  void forward(jobs::JobRequest request, const OnResponse& on_response);
   /// Must be called when an invocation has exited.
   void report_missed(const std::string& name);
   /// Must be called when there is a new goose.
@@ -21,12 +21,12 @@ class JobRelay {
   /// A request that no goose has assigned to a run. If its invocation gives up, the goose is told
   /// later, so that it can show the run as missed.
   struct Unjoined {
-    names::JobRequest request;
+    jobs::JobRequest request;
     Instant began;
     bool has_exited = false;
   };
 
-  void send(const names::JobRequest& request, const OnResponse& on_response);
+  void send(const jobs::JobRequest& request, const OnResponse& on_response);
 
   const StatusInputs& facts_;
   LeaderForwarder& forwarder_;

@@ -7,13 +7,13 @@ namespace duckduckgoose::node {
 
 namespace {
 
-using names::JobVerdict;
+using jobs::JobVerdict;
 
 constexpr std::size_t pending_max = 1024;
 /// The delay before retrying a call if the voter has not seen this term yet or is not connected.
 constexpr Duration call_retry_delay = std::chrono::milliseconds{20};
 
-wire::JobStatus status_of(const names::JobRecord& job, Duration clock, names::JobLease lease) {
+wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobLease lease) {
   const auto ago = [clock](Duration time) { return std::max(clock - time, Duration{0}); };
   const auto wall_time = [&ago, now = wall_now()](Duration time) {
     return std::max(wire::WallTime{},
@@ -27,20 +27,20 @@ wire::JobStatus status_of(const names::JobRecord& job, Duration clock, names::Jo
                          .attempts = job.attempts,
                          .exit_code = job.exit_code,
                          .last_success = job.succeeded.transform(wall_time)};
-  if (job.skipped > job.invoked + names::window_of(job.period))
+  if (job.skipped > job.invoked + jobs::window_of(job.period))
     status.skipped = wall_time(*job.skipped);
   if (job.exit_code) status.lasted_ms = ms_of(job.lasted);
   if (job.attempts == 0) return status;
   status.id = job.node;
   status.address = job.address;
   status.started = wall_time(job.started);
-  if (status.state == names::RunState::running) status.lasted_ms = ms_of(ago(job.started));
+  if (status.state == jobs::RunState::running) status.lasted_ms = ms_of(ago(job.started));
   return status;
 }
 
 }  // namespace
 
-const names::JobTable& JobCoordinator::table() {
+const jobs::JobTable& JobCoordinator::table() {
   const bool is_current = is_loaded_ && term_ == engine_.record().term;
   if (!is_current) return replica_.table();
   const Instant now = net::Loop::now();
@@ -49,18 +49,18 @@ const names::JobTable& JobCoordinator::table() {
 }
 
 wire::JobList JobCoordinator::list() {
-  const names::JobTable& all = table();
+  const jobs::JobTable& all = table();
   wire::JobList list;
-  for (const names::JobRecord& it : all.jobs) {
+  for (const jobs::JobRecord& it : all.jobs) {
     if (it.is_unused(all.clock)) continue;
     list.jobs.push_back(status_of(it, all.clock, exchange_.lease_on_job(it.name)));
   }
   return list;
 }
 
-void JobCoordinator::decide(std::optional<names::JobRequest> request, OnResponse on_response) {
+void JobCoordinator::decide(std::optional<jobs::JobRequest> request, OnResponse on_response) {
   if (pending_.size() >= pending_max) {
-    return on_response(names::JobResponse{.why = "the goose has too many pending requests"});
+    return on_response(jobs::JobResponse{.why = "the goose has too many pending requests"});
   }
   pending_.push_back({std::move(request), std::move(on_response), net::Loop::now() + timeout});
   resume_at(net::Loop::now());
@@ -116,7 +116,7 @@ void JobCoordinator::resume() {
   for (Pending& it : done) it.on_response(std::move(it.response));
 }
 
-std::string JobCoordinator::why_refused(const std::optional<names::JobRequest>& request) {
+std::string JobCoordinator::why_refused(const std::optional<jobs::JobRequest>& request) {
   if (!has_quorum([](const Voter& it) { return !it.is_too_old; }))
     return "too many voters run an older version that does not support jobs; upgrade them";
   if (!request || request->run != 0) return {};  // A run that has begun is allowed to finish.
@@ -135,7 +135,7 @@ void JobCoordinator::apply(Pending& pending) {
   if (!is_loaded_) return;
   pending.response = {.verdict = JobVerdict::waiting};
   if (!pending.request) return;
-  const std::vector<names::JobRecord> before = table().jobs;
+  const std::vector<jobs::JobRecord> before = table().jobs;
   pending.response = table_.decide(*pending.request, exchange_.lease_on_job(pending.request->name));
   if (pending.response->verdict == JobVerdict::stale) return;
   // The table that was read might be on only one voter, so it has to be written back as well.
@@ -174,7 +174,7 @@ void JobCoordinator::on_reply(Voter& voter, const std::optional<ConfigVersion>& 
   if (voter.is_too_old) return;
   if (written) voter.saved = *written;
   if (written || is_loaded_) return;
-  auto theirs = wire::parse_job_json<names::JobTable>(reply.body).value_or(names::JobTable{});
+  auto theirs = wire::parse_job_json<jobs::JobTable>(reply.body).value_or(jobs::JobTable{});
   voter.has_sent_table = true;
   if (theirs.stamp == ConfigVersion{}) return;
   table_.advance(now - std::exchange(updated_at_, now));

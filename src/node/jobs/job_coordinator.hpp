@@ -17,10 +17,10 @@ class JobCoordinator {
       : context_{context}, engine_{engine}, peers_{peers}, exchange_{exchange} {}
 
   /// The callback receives no response if this node is no longer the goose.
-  using OnResponse = std::move_only_function<void(std::optional<names::JobResponse>)>;
+  using OnResponse = std::move_only_function<void(std::optional<jobs::JobResponse>)>;
   /// If `request` is none, this only waits until the table has been read, and then responds with
   /// the verdict `waiting`.
-  void decide(std::optional<names::JobRequest> request, OnResponse on_response);
+  void decide(std::optional<jobs::JobRequest> request, OnResponse on_response);
   /// Must be called when the goose or the voters have changed, or when node `linked` has connected.
   void cluster_changed(NodeId linked = {});
 
@@ -40,16 +40,16 @@ class JobCoordinator {
     ConfigVersion saved{};  ///< The stamp of the last table that the voter has saved.
   };
   struct Pending {
-    std::optional<names::JobRequest> request;
+    std::optional<jobs::JobRequest> request;
     OnResponse on_response;
     Instant until;
-    std::optional<names::JobResponse> response{};
+    std::optional<jobs::JobResponse> response{};
     ConfigVersion needs{};  ///< The table that a quorum must save before `response` is sent.
   };
 
-  [[nodiscard]] const names::JobTable& table();
+  [[nodiscard]] const jobs::JobTable& table();
   [[nodiscard]] bool has_quorum(const std::function<bool(const Voter&)>& holds);
-  [[nodiscard]] std::string why_refused(const std::optional<names::JobRequest>& request);
+  [[nodiscard]] std::string why_refused(const std::optional<jobs::JobRequest>& request);
   void apply(Pending& pending);
   void call(NodeId id);
   void on_reply(Voter& voter, const std::optional<ConfigVersion>& written,
@@ -64,7 +64,7 @@ class JobCoordinator {
   JobReplica replica_{context_, engine_};
   Term term_;  ///< The term to which the next five members belong.
   std::map<NodeId, Voter> voters_;
-  names::JobTable table_;
+  jobs::JobTable table_;
   Instant updated_at_;  ///< When the table's clock was last advanced.
   /// How far that clock is ahead of the slowest voter's. None: no voter has sent records yet.
   std::optional<Duration> lead_;

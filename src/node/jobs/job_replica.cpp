@@ -16,8 +16,8 @@ constexpr std::size_t waiting_max = 16;
 /// If the wall clock has moved backwards, the age is unknown, so the next invocation must run (J8).
 Duration age_of(const wire::SavedJobs& file) {
   const auto age = wall_now() - file.saved;
-  if (age < Duration{0}) return names::window_max;
-  return std::min<Duration>(age, names::periods_kept * wire::duration_max);
+  if (age < Duration{0}) return jobs::window_max;
+  return std::min<Duration>(age, jobs::periods_kept * wire::duration_max);
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ void JobReplica::advance() {
   saved_.table.advance(now - std::exchange(updated_at_, now));
 }
 
-const names::JobTable& JobReplica::table() {
+const jobs::JobTable& JobReplica::table() {
   advance();
   return saved_.table;
 }
@@ -86,7 +86,7 @@ void JobReplica::await_disk() {
   for (OnReply& it : std::exchange(waiting_, {})) it({.status = 200});
 }
 
-void JobReplica::add_previous(names::JobRequest& request) {
+void JobReplica::add_previous(jobs::JobRequest& request) {
   advance();
   const auto last = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   if (last == saved_.joined.end() || last->invocation == request.invocation) return;
@@ -95,19 +95,19 @@ void JobReplica::add_previous(names::JobRequest& request) {
 }
 
 /// An invocation with --now must not make the next scheduled one look like a retry (J11).
-void JobReplica::note_joined(const names::JobRequest& request, const names::JobResponse& response) {
+void JobReplica::note_joined(const jobs::JobRequest& request, const jobs::JobResponse& response) {
   advance();
   const auto found = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   const wire::JoinedRun last = found == saved_.joined.end() ? wire::JoinedRun{} : *found;
   const Duration began = response.clock - std::min(request.age, response.clock);
   std::erase_if(saved_.joined, [&](const auto& it) { return it.name == request.name; });
-  if (saved_.joined.size() >= names::jobs_max) saved_.joined.erase(saved_.joined.begin());
+  if (saved_.joined.size() >= jobs::jobs_max) saved_.joined.erase(saved_.joined.begin());
   saved_.joined.push_back({request.name, request.invocation, response.run,
                            request.now ? last.began : began, last.failed});
   save();
 }
 
-void JobReplica::note_result(const names::JobRequest& request) {
+void JobReplica::note_result(const jobs::JobRequest& request) {
   advance();
   const auto last = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   const bool failed = request.exit_code != 0;

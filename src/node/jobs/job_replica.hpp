@@ -14,7 +14,7 @@ class JobReplica {
   JobReplica(const Context& context, const Engine& engine);
 
   /// Advances the table's clock to the present, and returns the table.
-  const names::JobTable& table();
+  const jobs::JobTable& table();
 
   using OnReply = std::move_only_function<void(wire::Reply)>;
   /// Handles the goose's call (rule J6). `on_reply` might be called immediately.
@@ -23,10 +23,10 @@ class JobReplica {
   static constexpr unsigned wrong_term = 409;
 
   /// Tells the goose about this machine's previous invocation of the job (rule J2).
-  void add_previous(names::JobRequest& request);
-  void note_joined(const names::JobRequest& request, const names::JobResponse& response);
+  void add_previous(jobs::JobRequest& request);
+  void note_joined(const jobs::JobRequest& request, const jobs::JobResponse& response);
   /// Remembers whether the attempt that this request reports has failed (rule J10).
-  void note_result(const names::JobRequest& request);
+  void note_result(const jobs::JobRequest& request);
   [[nodiscard]] bool has_failed_here(const std::string& name) const;
 
  private:

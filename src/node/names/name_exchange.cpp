@@ -61,7 +61,7 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                 .on_report = [this] { sync_.changed(); },
                 .on_active = std::bind_front(&NameExchange::check_for_conflict, this),
                 .on_job =
-                    [this](names::RunnerId who, const names::JobRequest& request) {
+                    [this](names::RunnerId who, const jobs::JobRequest& request) {
                       listener_.on_job(request,
                                        [this, who](const auto& it) { runners_.send(who, it); });
                     },

@@ -49,7 +49,7 @@ class NameExchange {
         find_conflict;
     std::function<bool(const std::string& name)> has_job_record;
     /// See JobRelay.
-    std::function<void(names::JobRequest, std::function<void(const names::JobResponse&)>)> on_job;
+    std::function<void(jobs::JobRequest, std::function<void(const jobs::JobResponse&)>)> on_job;
     std::function<void(const std::string& name)> on_job_exit;
   };
   NameExchange(const Context& context, Engine& engine, Peers& peers, Listener listener);
@@ -112,7 +112,7 @@ class NameExchange {
   [[nodiscard]] bool is_service(const std::string& name) const {
     return sync_.services().contains(name) || is_disabled(name);
   }
-  [[nodiscard]] names::JobLease lease_on_job(const std::string& name) const;
+  [[nodiscard]] jobs::JobLease lease_on_job(const std::string& name) const;
 
   // ---- The rest of the node.
 

@@ -7,7 +7,7 @@ namespace duckduckgoose::node {
 
 /// If the holder is responsive, its grant is renewed long before the remaining time drops below one
 /// promise.
-names::JobLease NameExchange::lease_on_job(const std::string& name) const {
+jobs::JobLease NameExchange::lease_on_job(const std::string& name) const {
   if (!allocator_) return {};
   const Instant now = net::Loop::now();
   const auto* const entry = allocator_->entry_of(name);

@@ -119,7 +119,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   const auto* const hello = message ? std::get_if<names::RunnerHello>(&*message) : nullptr;
   const auto* const request = message ? std::get_if<names::RunnerRequest>(&*message) : nullptr;
   const auto* const report = message ? std::get_if<names::Report>(&*message) : nullptr;
-  const auto* const job = message ? std::get_if<names::JobRequest>(&*message) : nullptr;
+  const auto* const job = message ? std::get_if<jobs::JobRequest>(&*message) : nullptr;
   const auto* const hold = message ? std::get_if<names::HoldRequest>(&*message) : nullptr;
   Connection& runner = connections_.at(from);
   const bool needs_hello = request != nullptr || report != nullptr;

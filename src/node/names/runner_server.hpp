@@ -38,7 +38,7 @@ class RunnerServer {
     std::function<void()> on_report;  ///< The result of report_of() has changed for some runner.
     std::function<void(names::RunnerId)> on_active;  ///< The runner has started its service.
     /// A request on a connection with RunnerHello::records. The other callbacks ignore these.
-    std::function<void(names::RunnerId, const names::JobRequest&)> on_job;
+    std::function<void(names::RunnerId, const jobs::JobRequest&)> on_job;
     std::function<void(const std::string& name)> on_job_exit;  ///< Such a connection has closed.
     std::function<names::HoldResponse(const names::HoldRequest&)> on_hold;
   };

@@ -71,7 +71,7 @@ TEST_F(RunnerServer, end_if_they_say_something_wrong) {
 }
 
 TEST_F(RunnerServer, accepts_a_job_request_only_for_the_name_in_the_hello) {
-  const names::JobRequest done{
+  const jobs::JobRequest done{
       .name = "backup", .period = 1h, .run = 1, .token = Token{1}, .exit_code = 0};
   Caller anonymous{cluster};
   Caller other{cluster};
@@ -94,14 +94,14 @@ TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
     EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
     job.heard.clear();
     job.line->send(
-        wire::encode_line(names::JobRequest{.name = "backup", .period = 1h, .clock = clock}));
+        wire::encode_line(jobs::JobRequest{.name = "backup", .period = 1h, .clock = clock}));
     EXPECT_TRUE(cluster.until([&] { return !job.heard.empty(); }));
-    return std::get<names::JobResponse>(wire::decode_node_message(job.heard).value());
+    return std::get<jobs::JobResponse>(wire::decode_node_message(job.heard).value());
   };
-  const names::JobResponse first = send(Duration{0});
-  ASSERT_EQ(first.verdict, names::JobVerdict::stale);
+  const jobs::JobResponse first = send(Duration{0});
+  ASSERT_EQ(first.verdict, jobs::JobVerdict::stale);
   for (const char* const voter : {"b", "c"}) cluster.cut_off(voter, true);
-  EXPECT_EQ(send(first.clock).verdict, names::JobVerdict::unconfirmed);
+  EXPECT_EQ(send(first.clock).verdict, jobs::JobVerdict::unconfirmed);
 }
 
 TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {

@@ -1,4 +1,4 @@
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <vector>
 
 /// The edges of the job table that the simulator's single job does not reach.
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 namespace {
 
 using namespace std::chrono_literals;
@@ -166,4 +166,4 @@ TEST_F(Jobs, next_run_waits_while_the_last_attempt_is_in_doubt) {
 }
 
 }  // namespace
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs

@@ -1,8 +1,8 @@
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 
 #include <utility>
 
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 
 namespace {
 
@@ -154,4 +154,4 @@ JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {
   return response;
 }
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs

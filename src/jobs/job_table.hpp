@@ -12,7 +12,7 @@
 /// The records of scheduled jobs (docs/protocol.md, rules J1 to J9). A job holds its name like a
 /// service, and that lease alone keeps two copies from overlapping. The records only say whether a
 /// run is still due, so losing one can at worst repeat a run.
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 
 /// A table with this many records of the maximum size still fits into one call between nodes.
 inline constexpr std::size_t jobs_max = 128;
@@ -147,4 +147,4 @@ struct JobTable {
   void limit_lead(Duration lead);
 };
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs

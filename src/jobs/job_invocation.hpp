@@ -1,9 +1,9 @@
 #pragma once
 
 #include "base/state_machine.hpp"
-#include "names/job_table.hpp"
+#include "jobs/job_table.hpp"
 
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 
 /// The life cycle of a JobInvocation.
 struct InvocationStates {
@@ -99,4 +99,4 @@ class JobInvocation {
   std::uint8_t attempt_ = 0;
 };
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs

@@ -1,9 +1,9 @@
-#include "names/job_invocation.hpp"
+#include "jobs/job_invocation.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 
 namespace {
 
@@ -155,4 +155,4 @@ JobInvocation::Effects JobInvocation::resume(Instant now) {
   return std::exchange(out_, {});
 }
 
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs

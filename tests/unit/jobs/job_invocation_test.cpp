@@ -1,9 +1,9 @@
-#include "names/job_invocation.hpp"
+#include "jobs/job_invocation.hpp"
 
 #include <gtest/gtest.h>
 
 /// The responses that the simulator's nodes rarely or never give.
-namespace duckduckgoose::names {
+namespace duckduckgoose::jobs {
 namespace {
 
 using namespace std::chrono_literals;
@@ -105,4 +105,4 @@ TEST_F(Invocation, with_now_does_not_wait_for_the_whole_window) {
 }
 
 }  // namespace
-}  // namespace duckduckgoose::names
+}  // namespace duckduckgoose::jobs
