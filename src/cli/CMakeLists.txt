@@ -1,11 +1,7 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/(arc4random|main|static_nss).cpp")
 add_library(ddg_cli STATIC ${sources})
-target_link_libraries(ddg_cli
-  PUBLIC ddg_kubernetes ddg_elector_script ddg_runner ddg_keeper_process ddg_node ddg_processes ddg_keeper_core
-    ddg_os ddg_net ddg_wire
-    ddg_disk ddg_datadir ddg_trust ddg_raft
-  PRIVATE CLI11::CLI11)
+target_link_libraries(ddg_cli PUBLIC ddg_systemd ddg_config PRIVATE CLI11::CLI11)
 ddg_allow_exceptions(dispatch/parse.cpp)
 
 add_executable(duckduckgoose main.cpp)

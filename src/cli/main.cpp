@@ -4,17 +4,18 @@
 #include <vector>
 
 #include "base/state_machine.hpp"
-#include "cli/args/environment.hpp"
-#include "cli/args/error_output.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/config/elector_store.hpp"
 #include "cli/dispatch/dispatch.hpp"
+#include "config/elector_store.hpp"
+#include "config/error_output.hpp"
 #include "os/process/program.hpp"
 #include "wire/input.hpp"
 
 namespace cli = duckduckgoose::cli;
+namespace config = duckduckgoose::config;
 namespace exit_code = duckduckgoose::exit_code;
 using duckduckgoose::LogLevel;
 
@@ -23,7 +24,7 @@ namespace {
 /// A full disk might have truncated the output, such as a key that was redirected to a file.
 int success_if_printed() {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return exit_code::success;
-  cli::print_error("cannot write to standard output");
+  config::print_error("cannot write to standard output");
   return exit_code::disk;
 }
 
@@ -47,12 +48,12 @@ int main(int argc, char** argv) {
   const bool is_node = words.empty() || words.front().starts_with('-') ||
                        duckduckgoose::wire::is_same_name(words.front(), "run");
   if (is_node && !cli::has_terminal()) survive_signals_for_services();
-  const cli::Environment environment = cli::Environment::of_process();
+  const config::Environment environment = config::Environment::of_process();
   auto call = cli::parse(words, environment);
   if (!call) {
     const bool is_command = !words.empty() && !words.front().starts_with('-');
-    cli::report(cli::find_command(is_command ? words.front() : ""), cli::Values{{}, environment},
-                LogLevel::error, call.error().message);
+    config::report(cli::find_command(is_command ? words.front() : ""),
+                   config::Values{{}, environment}, LogLevel::error, call.error().message);
     return call.error().exit_code;
   }
   call->main_words = {argv, argv + argc};
@@ -61,10 +62,10 @@ int main(int argc, char** argv) {
     return success_if_printed();
   }
   const auto report_problem = [&call](LogLevel level, const std::string& message) {
-    cli::report(&call->command, call->values, level, message);
+    config::report(&call->command, call->values, level, message);
   };
   for (const std::string& message : environment.warnings()) report_problem(LogLevel::warn, message);
-  const std::string unused_store = cli::find_store(*call);
+  const std::string unused_store = config::find_store(*call);
   cli::find_installed_node(*call);
   auto done = call->command.run(*call);
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
@@ -73,7 +74,7 @@ int main(int argc, char** argv) {
     done.error().message += cli::other_ports(*call) + unused_store;
   }
   const bool is_misused = done.error().exit_code == exit_code::usage;
-  if (is_misused || !call->values.has_flag(cli::Opt::quiet)) {
+  if (is_misused || !call->values.has_flag(config::Opt::quiet)) {
     report_problem(LogLevel::error, done.error().message);
   }
   return done.error().exit_code;

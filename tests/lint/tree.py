@@ -26,6 +26,8 @@ RANKS = {
     "supervise": 38,
     "kubernetes": 39,
     "node": 40, "runner": 40,
+    "config": 45,
+    "systemd": 46,
     "cli": 50,
     "fake": 60,
     "core": 61,
@@ -47,12 +49,11 @@ ROOMS = {
     "node/status": 6,
     "node/admin": 7,
     "node/http": 8,
-    "cli/args": 1,
-    "cli/config": 2,
-    "cli/systemd": 3, "cli/client": 3,
-    "cli/doctor": 4,
-    "cli/commands": 5,
-    "cli/dispatch": 6, "cli/demo": 6,
+    "cli/base": 1,
+    "cli/client": 2,
+    "cli/doctor": 3,
+    "cli/commands": 4,
+    "cli/dispatch": 5, "cli/demo": 5,
 }
 VALUES = {"base", "raft", "jobs", "membership", "names", "supervise/keeper_core"}
 STANDARD_LIBRARY_ONLY = VALUES | {"core", "explore", "cluster", "program"}

@@ -11,9 +11,9 @@
 #include <thread>
 #include <utility>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/name_status.hpp"
-#include "cli/config/node_files.hpp"
+#include "config/node_files.hpp"
 #include "membership/profile.hpp"
 #include "net/address.hpp"
 #include "os/open_files.hpp"
@@ -193,14 +193,14 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
   }
   const auto timeout = values.duration(Opt::timeout);
   if (!timeout) return std::unexpected(timeout.error());
-  auto named = word.empty() ? values.find(Opt::node) : SettingValue{word, "NODE"};
+  auto named = word.empty() ? values.find(Opt::node) : config::SettingValue{word, "NODE"};
   if (named) named->text = in_brackets(named->text);
   const bool is_name =
       named && !wire::parse_address(named->text) && wire::parse_address(named->text + ":1");
   auto address = is_name ? address_called(values, named->text) : values.node_to_ask();
   if (!is_name && !word.empty()) {
     const auto read = wire::parse_address(word);
-    if (!read) return bad_value(*named, read.error().reason);
+    if (!read) return config::bad_value(*named, read.error().reason);
     address = wire::to_text(*read);
   }
   if (!address && wire::parse_duration(word)) {
@@ -214,7 +214,7 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
 
 Expected<TargetNode> inside_tls(const Values& values, TargetNode asked) {
   if (asked.credentials) return asked;
-  const auto file = find_secret_file(values, false);
+  const auto file = config::find_secret_file(values, false);
   const bool may_be_closed = file && file->source == "default";  // not explicitly configured
   if (!file || (may_be_closed && access(file->text.c_str(), R_OK) != 0)) return asked;
   const auto read = trust::read_secret_file(file->text);

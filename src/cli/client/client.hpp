@@ -8,8 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/args/cli_error.hpp"
-#include "cli/args/values.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "net/exchange.hpp"
 #include "trust/tls.hpp"
 #include "wire/names_status.hpp"

@@ -10,9 +10,9 @@
 #include <system_error>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "cli/config/ignored_settings.hpp"
+#include "config/ignored_settings.hpp"
 #include "net/address.hpp"
 #include "os/text_file.hpp"
 #include "wire/address.hpp"
@@ -28,8 +28,8 @@ std::optional<std::string> setting_in(const std::filesystem::path& path,
                                       std::string_view variable) {
   const std::string text = os::text_of_file(path, os::settings_bytes_max);
   std::optional<std::string> value;
-  for (const std::string_view line : lines_in(text)) {
-    const auto parts = key_and_value(line);
+  for (const std::string_view line : config::lines_in(text)) {
+    const auto parts = config::key_and_value(line);
     if (parts && wire::normalize(parts->first) == variable) value = wire::normalize(parts->second);
   }
   return value;
@@ -83,7 +83,7 @@ void find_port(ParsedCommand& call) {
   }
   call.values = call.values.in(call.values.environment().changed({}, settings));
   if (is_read_only(call.command) || call.values.has_flag(Opt::quiet)) return;
-  print_error("using " + local(port) + " because " + std::string{settings_file} +
+  print_error("using " + local(port) + " because " + std::string{config::settings_file} +
               " sets DUCK_PORT=" + std::to_string(port));
 }
 
@@ -110,10 +110,12 @@ void find_host(ParsedCommand& call) {
 }  // namespace
 
 std::optional<std::string> setting_of_service(std::string_view variable) {
-  return setting_in(settings_file, variable);
+  return setting_in(config::settings_file, variable);
 }
 
-std::uint16_t port_of_service() { return port_in(settings_file).value_or(wire::port_default); }
+std::uint16_t port_of_service() {
+  return port_in(config::settings_file).value_or(wire::port_default);
+}
 
 std::string unit_of_node(std::uint16_t port) {
   if (port == wire::port_default) return "duckduckgoose";
@@ -125,7 +127,7 @@ std::string unit_of_node(std::uint16_t port) {
     auto file = os::read_text_file(it, bytes_max);
     if (!file || file->is_cut) continue;
     std::erase_if(file->text, [](char c) { return std::string_view{" \t\r\"'"}.contains(c); });
-    if (std::ranges::count(lines_in(file->text), wanted) > 0) return it.filename();
+    if (std::ranges::count(config::lines_in(file->text), wanted) > 0) return it.filename();
   }
   return "duckduckgoose";
 }
@@ -144,10 +146,10 @@ std::string other_ports(const ParsedCommand& call) {
   }
   ports.erase(wire::port_default);
   std::error_code error;
-  const bool is_closed = std::filesystem::exists(settings_file, error) &&
-                         !std::ifstream{std::string{settings_file}}.is_open();
+  const bool is_closed = std::filesystem::exists(config::settings_file, error) &&
+                         !std::ifstream{std::string{config::settings_file}}.is_open();
   if (ports.empty() && is_closed) {
-    return "; " + std::string{settings_file} +
+    return "; " + std::string{config::settings_file} +
            " might set a different DUCK_PORT, but you do not have permission to read it";
   }
   // A node has a socket in /run/duckduckgoose even if its port is set in a unit or on the command

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/args/command.hpp"
+#include "cli/base/vocabulary.hpp"
 
 /// Finds the installed node, which is the one that systemd runs on this machine. Its configuration
 /// file might set a non-default port or address.

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "wire/jobs.hpp"
 #include "wire/names_status.hpp"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "wire/ids.hpp"
 #include "wire/status.hpp"
 

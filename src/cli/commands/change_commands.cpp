@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"
@@ -98,7 +98,7 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
   std::ranges::replace(setting, '_', '-');  // accept the API's spelling, as in replace_after_ms
   const std::string value = wire::normalize(text);
   const auto refused = [&](const std::string& why) {
-    return bad_value({.text = value, .source = "set " + setting}, why);
+    return config::bad_value({.text = value, .source = "set " + setting}, why);
   };
   wire::SettingsRequest request;
   const auto* const time =
@@ -111,7 +111,7 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
     }
     request.*time->second = static_cast<std::uint64_t>(*length / 1ms);
   } else if (setting == "voters") {
-    const auto number = whole_number(value, 1, Configuration::members_max);
+    const auto number = config::whole_number(value, 1, Configuration::members_max);
     if (!number) {
       return refused("invalid value " + wire::quoted(value) + ": expected a number from 1 to 63");
     }

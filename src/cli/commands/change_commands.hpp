@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/types.hpp"
-#include "cli/args/command.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "cli/client/client.hpp"
 #include "wire/request.hpp"
 

@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/args/command.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
+#include "cli/base/vocabulary.hpp"
+#include "config/machine.hpp"
 #include "elector/store.hpp"
 #include "wire/history.hpp"
 
@@ -85,10 +86,9 @@ namespace duckduckgoose::cli {
 
 // Used by `validate`.
 
-struct Machine;
 /// Returns the first error that would keep the node from starting, or else its warnings.
 [[nodiscard]] Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
-                                                            const Machine& machine);
+                                                            const config::Machine& machine);
 
 // Used by `history`.
 

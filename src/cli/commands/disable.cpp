@@ -4,12 +4,12 @@
 #include <string>
 #include <thread>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/config/name_file.hpp"
+#include "config/name_file.hpp"
 #include "wire/rules.hpp"
 
 namespace duckduckgoose::cli {
@@ -30,9 +30,11 @@ struct Switch {
 
 Expected<Switch> switch_in(const ParsedCommand& call) {
   const std::string& name = call.arguments.front();
-  if (auto valid = check_name(name, Capitals::taken); !valid) return std::unexpected(valid.error());
+  if (auto valid = config::check_name(name, config::Capitals::taken); !valid)
+    return std::unexpected(valid.error());
   const bool names_node = call.values.has_flag(Opt::node);
-  if (const auto store = read_trusted_store(name); !names_node && store && !store->place.empty()) {
+  if (const auto store = config::read_trusted_store(name);
+      !names_node && store && !store->place.empty()) {
     return refuse(exit_code::no,
                   "cannot {} {}: it uses an external store (DUCK_ELECTOR); stop or start its "
                   "runner on each machine instead",

@@ -12,14 +12,14 @@
 #include <thread>
 #include <utility>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/status_text.hpp"
-#include "cli/config/elector_store.hpp"
-#include "cli/config/kubernetes.hpp"
-#include "cli/systemd/unit_record.hpp"
+#include "config/elector_store.hpp"
+#include "config/kubernetes.hpp"
 #include "datadir/fresh.hpp"
 #include "kubernetes/lease_script.hpp"
 #include "net/loop.hpp"
+#include "systemd/unit_record.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 
@@ -31,10 +31,10 @@ class StoreClient {
  public:
   /// Fails like Elector. Must be called before any thread is started.
   [[nodiscard]] static Expected<std::unique_ptr<StoreClient>> open(const ParsedCommand& call) {
-    auto elector = Elector::in(call);
+    auto elector = config::Elector::in(call);
     if (!elector) return std::unexpected(elector.error());
     std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
-    if (const auto named = read_trusted_store(client->name())) {
+    if (const auto named = config::read_trusted_store(client->name())) {
       client->elector_.add_variables_of(*named, call.values.environment());
     }
     auto settings = client->elector_.start();
@@ -73,9 +73,9 @@ class StoreClient {
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
  private:
-  explicit StoreClient(Elector elector) : elector_{std::move(elector)} {}
+  explicit StoreClient(config::Elector elector) : elector_{std::move(elector)} {}
 
-  Elector elector_;
+  config::Elector elector_;
   std::string machine_;
   std::string place_;
   std::string trouble_;
@@ -282,7 +282,7 @@ Expected<int> run_status_of_record(const ParsedCommand& call) {
   if (!read_result) return std::unexpected(read_result.error());
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
-  const std::string here = is_quiet ? "" : state_of_store_runner((*store)->name());
+  const std::string here = is_quiet ? "" : systemd::state_of_store_runner((*store)->name());
   if (!here.empty()) print_line(Colorizer{false}(Style::plain, "on this machine: " + here));
   const std::string machine = machine_in(*read_result);
   if (machine.empty()) return exit_code::try_again;
@@ -325,7 +325,7 @@ Expected<int> run_try_elector(const ParsedCommand& call) {
 }
 
 Expected<int> run_store(const ParsedCommand& call) {
-  const auto lease = lease_in(call.arguments.front());
+  const auto lease = config::lease_in(call.arguments.front());
   if (!lease) return std::unexpected(lease.error());
   if (!*lease) {
     return refuse(exit_code::usage,
@@ -333,7 +333,7 @@ Expected<int> run_store(const ParsedCommand& call) {
                   "as kubernetes:mail",
                   wire::quoted(call.arguments.front()));
   }
-  const kubernetes::ApiAccess access = api_access_in(call.values.environment());
+  const kubernetes::ApiAccess access = config::api_access_in(call.values.environment());
   const std::string& what = call.arguments.at(1);
   std::expected<void, kubernetes::ApiError> done;
   if (what == "read") {

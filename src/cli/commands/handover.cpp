@@ -4,7 +4,7 @@
 #include <thread>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
@@ -143,7 +143,7 @@ Expected<int> run_handover(const ParsedCommand& call) {
   }
   if (const std::string& word = call.arguments.front(); !word.empty()) {
     if (to) return refuse(exit_code::usage, "specify either NODE or --to, not both");
-    to = SettingValue{.text = word, .source = "NODE"};
+    to = config::SettingValue{.text = word, .source = "NODE"};
   }
   wire::HandoverRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;

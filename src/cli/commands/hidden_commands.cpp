@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "cli/commands/commands.hpp"
-#include "cli/systemd/drop_in.hpp"
-#include "cli/systemd/unit_commands.hpp"
-#include "cli/systemd/unit_guard.hpp"
-#include "cli/systemd/unit_record.hpp"
 #include "names/messages.hpp"
 #include "net/url_probe.hpp"
 #include "os/process/program.hpp"
 #include "runner/library_channel.hpp"
+#include "systemd/drop_in.hpp"
+#include "systemd/unit_commands.hpp"
+#include "systemd/unit_guard.hpp"
+#include "systemd/unit_record.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -44,7 +44,7 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
     return run_probe(words[1]);
   }
   if (words.size() == 3 && words[1].ends_with("/generator.early")) {
-    return generate_drop_ins(words[0]);
+    return systemd::generate_drop_ins(words[0]);
   }
   if (words.size() == 2 && words[0] == "turn") {
     const Environment environment = Environment::of_process();
@@ -53,23 +53,24 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
                             words[1] == "begin" ? "begin " + token : words[1]);
   }
   if (words.size() == 3 && words[0] == "turn") return runner::run_hook(words[1], words[2]);
-  if (words.size() > 4 && words == guard_of(words[4])) return check_start(words[4]);
-  if (words == recorder_words()) return record_stop();
+  if (words.size() > 4 && words == systemd::guard_of(words[4]))
+    return systemd::check_start(words[4]);
+  if (words == systemd::recorder_words()) return systemd::record_stop();
   if (words.size() == 3 && words[0] == "unit" && words[1] == "ended") {
-    if (names::is_name(words[2])) record_end_of_unit(Environment::of_process(), words[2]);
+    if (names::is_name(words[2])) systemd::record_end_of_unit(Environment::of_process(), words[2]);
     return exit_code::success;
   }
   if (words.size() == 3 && words[0] == "unit" && words[1] == "enter") {
     return chdir(words[2].c_str()) == 0 ? 0 : errno;
   }
   if (words.size() < 4 || words.size() % 2 != 0 || words[0] != "unit") return std::nullopt;
-  std::vector<Unit> units;
+  std::vector<systemd::Unit> units;
   for (std::size_t i = 2; i < words.size(); i += 2) {
-    units.push_back(Unit::of_words(words[i], words[i + 1]));
+    units.push_back(systemd::Unit::of_words(words[i], words[i + 1]));
   }
   const std::string name = Environment::of_process().find("DUCK_NAME").value_or("");
-  if (words[1] == "follow") return follow_units(name, units);
-  if (words[1] == "end") return end_units(name, units);
+  if (words[1] == "follow") return systemd::follow_units(name, units);
+  if (words[1] == "end") return systemd::end_units(name, units);
   return std::nullopt;
 }
 

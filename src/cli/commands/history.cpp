@@ -9,9 +9,9 @@
 #include "cli/client/client.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
-#include "cli/config/node_files.hpp"
 #include "cli/doctor/merged_history.hpp"
 #include "cli/doctor/status_all.hpp"
+#include "config/node_files.hpp"
 #include "net/loop.hpp"
 #include "net/wall_clock.hpp"
 #include "node/history/history.hpp"
@@ -137,7 +137,7 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
 
 /// The history saved on this machine, for use when no node responds.
 std::optional<wire::History> kept_history(const ParsedCommand& call) {
-  const auto data = is_named(call) ? Expected<std::string>{""} : data_of_node(call);
+  const auto data = is_named(call) ? Expected<std::string>{""} : config::data_of_node(call);
   if (!data || data->empty()) return std::nullopt;
   auto history = wire::parse_history(os::text_of_file(*data + "/history", wire::answer_bytes_max));
   if (!history) return std::nullopt;
@@ -229,7 +229,8 @@ Expected<int> run_history(const ParsedCommand& call) {
   }
   const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   // Programs that parse the table expect one line per tenure.
-  const std::size_t columns = is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
+  const std::size_t columns =
+      config::is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
   if (!present) {
     const std::string text =
         *name ? no_holder_text(*asked, **name, is_unknown) : paint(Style::red, no_goose);

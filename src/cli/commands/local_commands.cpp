@@ -7,11 +7,11 @@
 #include <system_error>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/config/ignored_settings.hpp"
-#include "cli/config/node_files.hpp"
-#include "cli/config/node_settings.hpp"
+#include "config/ignored_settings.hpp"
+#include "config/node_files.hpp"
+#include "config/node_settings.hpp"
 #include "datadir/directory.hpp"
 #include "datadir/format.hpp"
 #include "datadir/reading.hpp"
@@ -49,12 +49,12 @@ void warn_if_others_can_read_output() {
 Expected<int> print_certificate(const ParsedCommand& call) {
   const auto word = call.values.word(Opt::role);
   if (!word) return std::unexpected(word.error());
-  const auto file = find_secret_file(call.values, false);
+  const auto file = config::find_secret_file(call.values, false);
   if (!file) {
     return refuse(exit_code::configuration,
                   "cannot issue a certificate: no shared secret found; run `duckduckgoose secret "
                   "{}` to generate one, or specify its file with --secret-file",
-                  default_secret_file);
+                  config::default_secret_file);
   }
   const auto read = trust::read_secret_file(file->text);
   if (!read) return refuse(exit_code::configuration, read.error());
@@ -70,12 +70,12 @@ Expected<int> print_certificate(const ParsedCommand& call) {
 }  // namespace
 
 Expected<int> run_init(const ParsedCommand& call) {
-  warn_of_ignored_settings(call);
-  const auto settings = node_settings(call.values);
+  config::warn_of_ignored_settings(call);
+  const auto settings = config::node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   // If the systemd unit uses different data and settings from this shell, the unit's node would
   // keep waiting for a cluster.
-  const auto data = data_of_node(call);
+  const auto data = config::data_of_node(call);
   if (data && *data != settings->data) {
     return refuse(
         exit_code::usage,
@@ -86,23 +86,23 @@ Expected<int> run_init(const ParsedCommand& call) {
         *data, settings->data);
   }
   const auto done = node::init(*settings);
-  if (!done) return refused(done.error());
+  if (!done) return config::refused(done.error());
   print_line(*done);
   return exit_code::success;
 }
 
 Expected<int> run_reset(const ParsedCommand& call) {
-  const auto data = data_of_node(call);
+  const auto data = config::data_of_node(call);
   if (!data) return std::unexpected(data.error());
-  if (!may_exist(*data)) {
+  if (!config::may_exist(*data)) {
     print_line("nothing to reset: " + *data + " does not exist");
     return exit_code::success;
   }
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, *data);
-  if (!directory) return refused(directory.error());
+  if (!directory) return config::refused(directory.error());
   const auto kept = directory->reset();
-  if (!kept) return refused(kept.error());
+  if (!kept) return config::refused(kept.error());
   if (*kept) {
     print_line("reset " + directory->path() +
                ": the node will start as a new node; the old state file was saved as " + **kept +
@@ -115,11 +115,11 @@ Expected<int> run_reset(const ParsedCommand& call) {
 }
 
 Expected<int> run_record(const ParsedCommand& call) {
-  const auto data = data_of_node(call);
+  const auto data = config::data_of_node(call);
   if (!data) return std::unexpected(data.error());
   datadir::SystemFiles files;
   const auto found = datadir::read_record(files, *data);
-  if (!found) return refused(found.error());
+  if (!found) return config::refused(found.error());
   if (!found->record) {
     return refuse(exit_code::no,
                   "there is no state file in {}, so no node has run there; use --data to specify "

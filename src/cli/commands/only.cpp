@@ -14,11 +14,11 @@
 #include <string>
 #include <utility>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/client/name_status.hpp"
-#include "cli/config/job.hpp"
-#include "cli/config/node_files.hpp"
+#include "config/job.hpp"
+#include "config/node_files.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
 #include "os/descriptor.hpp"
@@ -311,7 +311,7 @@ End run_while_held(Run& run, Hold& hold) {
 /// TLS. Without TLS, any process could impersonate it while it is down, and the job would run on a
 /// machine that is not the goose. The port must therefore belong to root or to this user.
 bool ignores_secret(const Values& values, TargetNode asked) {
-  const auto file = find_secret_file(values, false);
+  const auto file = config::find_secret_file(values, false);
   const auto address = wire::parse_address(asked.address);
   const bool is_default = file && file->source == "default";
   if (!is_default || !is_on_this_machine(asked) || !os::is_port_of_ours(address->port))
@@ -356,7 +356,8 @@ Expected<int> run_only(const ParsedCommand& call) {
     return run_job(call, *on_duck);
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
-  if (auto can = check_program(call.program.front()); !can) return std::unexpected(can.error());
+  if (auto can = config::check_program(call.program.front()); !can)
+    return std::unexpected(can.error());
   auto asked = trusted_node(call.values);
   if (!asked) return std::unexpected(asked.error());
   Hold hold{*std::move(asked), name->value_or("")};
@@ -366,7 +367,7 @@ Expected<int> run_only(const ParsedCommand& call) {
 
   const auto level = call.values.word(Opt::contain);
   if (!level) return std::unexpected(level.error());
-  auto containment = choose_containment(os::parse_level(level->value_or("")));
+  auto containment = config::choose_containment(os::parse_level(level->value_or("")));
   if (!containment) return std::unexpected(containment.error());
   os::adopt_orphans();
   std::signal(SIGCHLD, SIG_DFL);

@@ -9,7 +9,7 @@
 #include <string>
 #include <thread>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "cli/config/node_files.hpp"
+#include "config/node_files.hpp"
 #include "datadir/directory.hpp"
 #include "datadir/system_files.hpp"
 #include "membership/bootstrap.hpp"
@@ -164,14 +164,14 @@ std::unexpected<CliError> no_record(const std::string& path) {
 }  // namespace
 
 Expected<int> run_recover(const ParsedCommand& call) {
-  const auto data = data_of_node(call);
+  const auto data = config::data_of_node(call);
   if (!data) return std::unexpected(data.error());
-  if (!may_exist(*data)) return no_record(*data);
+  if (!config::may_exist(*data)) return no_record(*data);
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, *data);
-  if (!directory) return refused(directory.error());
+  if (!directory) return config::refused(directory.error());
   const auto loaded = directory->load();
-  if (!loaded) return refused(loaded.error());
+  if (!loaded) return config::refused(loaded.error());
   if (!*loaded) return no_record(directory->path());
   const Record& record = **loaded;
   if (const auto why = why_not(record, directory->path())) {
@@ -201,8 +201,9 @@ Expected<int> run_recover(const ParsedCommand& call) {
     return refuse(exit_code::configuration, *why);
   }
   const Record alone = membership::recovered(record, net::Loop::unix_ms());
-  if (const auto saved = directory->save(alone); !saved) return refused(saved.error());
-  if (const auto noted = directory->set_cordoned(false); !noted) return refused(noted.error());
+  if (const auto saved = directory->save(alone); !saved) return config::refused(saved.error());
+  if (const auto noted = directory->set_cordoned(false); !noted)
+    return config::refused(noted.error());
   print_line("recovered cluster " + name + " (" + wire::to_text(alone.cluster.id) + ") in " +
              directory->path() + "; start this node, then let the other nodes join it");
   return exit_code::success;

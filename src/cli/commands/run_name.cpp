@@ -17,19 +17,16 @@
 #include <system_error>
 #include <utility>
 
-#include "cli/args/error_output.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/schedule.hpp"
 #include "cli/commands/service_config.hpp"
-#include "cli/config/change_hook.hpp"
-#include "cli/config/ignored_settings.hpp"
-#include "cli/config/job.hpp"
-#include "cli/config/marks.hpp"
-#include "cli/config/ready.hpp"
-#include "cli/systemd/unit_notes.hpp"
-#include "cli/systemd/unit_record.hpp"
-#include "cli/systemd/unit_settings.hpp"
+#include "config/change_hook.hpp"
+#include "config/error_output.hpp"
+#include "config/ignored_settings.hpp"
+#include "config/job.hpp"
+#include "config/marks.hpp"
+#include "config/ready.hpp"
 #include "datadir/directory.hpp"
 #include "datadir/system_files.hpp"
 #include "log/log.hpp"
@@ -43,6 +40,9 @@
 #include "raft/text.hpp"
 #include "runner/run.hpp"
 #include "supervise/keeper/system_host.hpp"
+#include "systemd/unit_notes.hpp"
+#include "systemd/unit_record.hpp"
+#include "systemd/unit_settings.hpp"
 #include "wire/address.hpp"
 #include "wire/limits.hpp"
 
@@ -83,9 +83,9 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 
 /// The work settings in effect. A service that only holds its name ignores the settings for
 /// programs, so its marks must omit them too.
-WorkSettings job_of(const ServiceConfig& config) {
+config::WorkSettings job_of(const ServiceConfig& config) {
   if (config.has_job) return config.work;
-  WorkSettings work;
+  config::WorkSettings work;
   work.ready = config.work.ready;
   work.health_interval = config.work.health_interval;
   work.expects_spare = config.work.expects_spare;
@@ -96,35 +96,35 @@ WorkSettings job_of(const ServiceConfig& config) {
 
 /// The marks of the settings as the user wrote them.
 std::vector<std::string> marks_of_service(const ParsedCommand& call, const ServiceConfig& config,
-                                          const std::vector<Unit>& units) {
+                                          const std::vector<systemd::Unit>& units) {
   std::string program = config.file.command;
   for (const std::string& word : call.program) program += " " + word;
   std::set<std::string> sharing;
-  for (const Unit& it : units) {
+  for (const systemd::Unit& it : units) {
     program += " " + it.id();
     sharing.insert(it.services.begin(), it.services.end());
   }
   sharing.erase(config.name);
-  return marks_of(job_of(config), program, sharing);
+  return config::marks_of(job_of(config), program, sharing);
 }
 
 /// Starts the helper processes, and creates what the runner needs.
 Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConfig& config,
-                                          const std::vector<Unit>& units) {
+                                          const std::vector<systemd::Unit>& units) {
   if (!units.empty()) {
-    config.work.programs.command = unit_command("follow", units);
-    config.work.unit = (units.size() > 1 ? "one of " : "") + joined(names_of(units));
+    config.work.programs.command = systemd::unit_command("follow", units);
+    config.work.unit = (units.size() > 1 ? "one of " : "") + joined(systemd::names_of(units));
   }
   // Start the readiness check's process first. Otherwise it would inherit the sockets to the
   // store's helper processes and keep them open.
-  const auto ready = start_ready_check(call, config.name, config.work);
+  const auto ready = config::start_ready_check(call, config.name, config.work);
   if (!ready) return std::unexpected(ready.error());
   std::optional<runner::StoreSettings> external_store;
   if (config.elector) {
     if (auto can = put(config.elector->start(), external_store); !can)
       return std::unexpected(can.error());
   }
-  auto job = prepare_job(job_of(config));
+  auto job = config::prepare_job(job_of(config));
   if (!job) return std::unexpected(job.error());
   const auto data = config.values.data_directory();
   const std::string folder = data ? data->text : std::string{};
@@ -154,15 +154,15 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
       .keeper = {},
       .ignore = {},
       .log = config.log};
-  std::ranges::transform(units, std::back_inserter(settings.units), &Unit::id);
+  std::ranges::transform(units, std::back_inserter(settings.units), &systemd::Unit::id);
   if (config.elector) settings.take_lock = config.elector->lock_in(settings.marker_directories);
   return settings;
 }
 
 /// Starts the keeper and the runner, and returns the exit code.
 int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& config,
-        const std::vector<Unit>& units) {
-  std::optional<Elector>& elector = config.elector;
+        const std::vector<systemd::Unit>& units) {
+  std::optional<config::Elector>& elector = config.elector;
   // As in a node, a broken log pipe or the file size limit must not kill this process.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
@@ -171,7 +171,7 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
       std::filesystem::path{settings.marker_directories.front()}.parent_path();
   std::error_code ignored;  // the runner reports the failure or uses another directory
   std::filesystem::create_directories(shared, ignored);
-  Log log = exit_log(settings.log);
+  Log log = config::exit_log(settings.log);
   if (!has_terminal() && !settings.job->has_command()) {
     settings.ignore = [&log](int signal) {
       log.info("signal", fmt::format("ignoring {}: this runner has no command to forward it to; "
@@ -183,27 +183,29 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
     os::show_as(names::runner_process, call.main_words);
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
-    std::optional<UnitWatcher> watcher;  // Its thread must start after the fork.
+    std::optional<systemd::UnitWatcher> watcher;  // Its thread must start after the fork.
     if (!units.empty()) {
-      UnitWatcher& it = watcher.emplace(settings.name, units);
+      systemd::UnitWatcher& it = watcher.emplace(settings.name, units);
       settings.unit_problems = [&it] { return it.problems(); };
       settings.set_spare = [&it](bool is_spare) { it.set_spare(is_spare); };
     }
     const ProcessExit end = runner::run(settings);
-    if (!settings.schedule) return log_exit(settings.log, end);
+    if (!settings.schedule) return config::log_exit(settings.log, end);
     if (!end.message.empty()) print_error(end.message);
     return end.exit_code;
   };
   const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
   const Environment& environment = config.values.environment();
   const auto port = elector ? std::nullopt : std::optional{config.port};
-  if (is_runner_unit(environment, settings.name)) {
-    settings.record_hook = std::bind_front(record_last_hook, settings.name);
+  if (systemd::is_runner_unit(environment, settings.name)) {
+    settings.record_hook = std::bind_front(systemd::record_last_hook, settings.name);
   }
   if (!settings.schedule) {
-    settings.record_units = [&] { return record_units(settings.name, units, *settings.job); };
+    settings.record_units = [&] {
+      return systemd::record_units(settings.name, units, *settings.job);
+    };
   }
-  record_runner(environment, settings.name, port, std::nullopt);
+  systemd::record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code = keeper::keep(
       settings.job->programs, log, runner_main, settings.ignore,
       {.child = "the runner",
@@ -214,7 +216,7 @@ int run(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& co
     elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
                          log_error);
   }
-  record_runner(environment, settings.name, port, exit_code);
+  systemd::record_runner(environment, settings.name, port, exit_code);
   return exit_code;
 }
 
@@ -224,8 +226,8 @@ Expected<std::uint16_t> port_for_job(const Values& values) {
   if (!node) return std::unexpected(node.error());
   if (!*node) return values.port();
   if (!net::is_elsewhere((*node)->host)) return (*node)->port;
-  return bad_value(*values.find(Opt::node),
-                   "a job requires a node on this machine, such as localhost:4001");
+  return config::bad_value(*values.find(Opt::node),
+                           "a job requires a node on this machine, such as localhost:4001");
 }
 
 /// A job has no service file, and none of the variables that configure a service apply to it.
@@ -235,12 +237,12 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
     return refuse(exit_code::usage, "{} requires --job NAME",
                   values.has_flag(Opt::now) ? "--now" : "--every");
   }
-  config.name = values.find(Opt::job).value_or(SettingValue{}).text;
+  config.name = values.find(Opt::job).value_or(config::SettingValue{}).text;
   std::optional<std::string> level;
   for (const auto& done :
-       {check_name(config.name, Capitals::refused, "--job: invalid job name"),
+       {config::check_name(config.name, config::Capitals::refused, "--job: invalid job name"),
         put(port_for_job(values), config.port), put(values.word(Opt::contain), level),
-        check_program(call.program.front())}) {
+        config::check_program(call.program.front())}) {
     if (!done) return done;
   }
   config.priority = names::priority_default;
@@ -295,25 +297,27 @@ Expected<int> run_name(const ParsedCommand& call) {
   // The runner normally logs these warnings at startup. One of them might explain this failure.
   const auto refusal = [&](const CliError& why) {
     for (const auto& it : config.file.warnings)
-      report(&call.command, call.values, LogLevel::warn, it);
+      config::report(&call.command, call.values, LogLevel::warn, it);
     return std::unexpected(why);
   };
   if (auto can = read_service(call, local_machine(), config); !can) return refusal(can.error());
-  const auto units = config.units.units.empty() ? std::vector<Unit>{} : guard_units(config.units);
+  const auto units = config.units.units.empty() ? std::vector<systemd::Unit>{}
+                                                : systemd::guard_units(config.units);
   if (!units) return refusal(units.error());
-  const auto on_change = start_change_hook(call, config.values, config.log, true);
+  const auto on_change = config::start_change_hook(call, config.values, config.log, true);
   if (!on_change) return refusal(on_change.error());
   auto settings = prepare_runner(call, config, *units);
   if (!settings) return refusal(settings.error());
   if (*on_change) settings->on_change = std::bind_front(os::tell_change, **on_change);
   std::ranges::copy(config.file.warnings, std::back_inserter(settings->job->warnings));
-  if (is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
-    report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
+  if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
+    config::report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
   }
-  if (auto it = ignored_variables_warning(call, config.values, name, unit_of_node(config.port))) {
+  if (auto it =
+          config::ignored_variables_warning(call, config.values, name, unit_of_node(config.port))) {
     settings->job->warnings.push_back(*std::move(it));
   }
-  if (!units->empty()) add_units(*units, config.values, *settings);
+  if (!units->empty()) systemd::add_units(*units, config.values, *settings);
   const int exit_code = run(*settings, call, config, *units);
   if (*on_change) os::finish_changes(**on_change, last_changes_time);
   if (exit_code != 0) return refuse(exit_code, {});  // the runner has already logged why

@@ -5,21 +5,19 @@
 #include <functional>
 #include <utility>
 
-#include "cli/args/error_output.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/service_config.hpp"
-#include "cli/config/change_hook.hpp"
-#include "cli/config/elector_store.hpp"
-#include "cli/config/ignored_settings.hpp"
-#include "cli/config/job.hpp"
-#include "cli/config/kubernetes.hpp"
-#include "cli/config/name_file.hpp"
-#include "cli/config/node_files.hpp"
-#include "cli/config/node_settings.hpp"
-#include "cli/systemd/systemd.hpp"
-#include "cli/systemd/unit_record.hpp"
+#include "config/change_hook.hpp"
+#include "config/elector_store.hpp"
+#include "config/error_output.hpp"
+#include "config/ignored_settings.hpp"
+#include "config/job.hpp"
+#include "config/kubernetes.hpp"
+#include "config/name_file.hpp"
+#include "config/node_files.hpp"
+#include "config/node_settings.hpp"
 #include "datadir/fresh.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
@@ -28,6 +26,8 @@
 #include "node/node.hpp"
 #include "os/process/command_line.hpp"
 #include "supervise/keeper/system_host.hpp"
+#include "systemd/systemd.hpp"
+#include "systemd/unit_record.hpp"
 #include "wire/ids.hpp"
 
 namespace duckduckgoose::cli {
@@ -48,7 +48,7 @@ std::function<void(int)> log_ignored_signals(Log& log) {
 /// Rejects options that apply only to services. If they were ignored, the user would rely on a
 /// delay or a check that does not apply to the goose's own command.
 Expected<void> check_no_service_options(const ParsedCommand& call) {
-  for (const Opt opt : settings_in({Scope::service})) {
+  for (const Opt opt : config::settings_in({Scope::service})) {
     const auto given = call.values.find(opt);
     if (!given) continue;
     const bool is_flag = call.values.has_flag(opt);
@@ -66,15 +66,15 @@ Expected<void> check_no_service_options(const ParsedCommand& call) {
 /// Reads the settings of a node, except for its job.
 Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   if (auto can = check_no_service_options(call); !can) return std::unexpected(can.error());
-  auto settings = node_settings(call.values);
+  auto settings = config::node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   if (call.command.takes_program) {
-    const auto can = put(publisher_in(call.values), settings->make_publisher);
+    const auto can = put(config::publisher_in(call.values), settings->make_publisher);
     if (!can) return std::unexpected(can.error());
   }
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
   if (!has_no_keeper) return std::unexpected(has_no_keeper.error());
-  if (*has_no_keeper && wants_job(call)) {
+  if (*has_no_keeper && config::wants_job(call)) {
     return refuse(exit_code::usage,
                   "--no-keeper cannot be used with --vip, a command, a hook or a health check, "
                   "because these need the keeper (watchdog process) to stop them in time");
@@ -88,17 +88,18 @@ Expected<void> check_systemd_has_credentials(const Values& values) {
   constexpr int version_min = 247;
   const Environment& environment = values.environment();
   if (!environment.has("INVOCATION_ID") || environment.has("CREDENTIALS_DIRECTORY") ||
-      values.find(Opt::secret_file) || access(default_secret_file, R_OK) == 0 || errno != EACCES) {
+      values.find(Opt::secret_file) || access(config::default_secret_file, R_OK) == 0 ||
+      errno != EACCES) {
     return {};
   }
   // The output begins like "systemd 239 (239-78.el8)".
-  const std::string output = systemctl("--version 2>/dev/null").output;
-  const auto version = number_in(output.substr(output.find(' ') + 1));
+  const std::string output = systemd::systemctl("--version 2>/dev/null").output;
+  const auto version = systemd::number_in(output.substr(output.find(' ') + 1));
   if (version == 0 || version >= version_min) return {};
   return refuse(exit_code::configuration,
                 "cannot read the secret file {}: systemd {} does not support LoadCredential=; "
                 "upgrade to systemd {} or later",
-                default_secret_file, version, version_min);
+                config::default_secret_file, version, version_min);
 }
 
 /// Checks whether the node would start with its state file, or as a new node if it has none.
@@ -106,32 +107,33 @@ Expected<void> check_membership(const node::Settings& settings) {
   datadir::SystemFiles files;
   Record record;
   record.node.may_lead = !settings.witness;
-  if (may_exist(settings.data)) {
+  if (config::may_exist(settings.data)) {
     auto found = datadir::read_record(files, settings.data);
-    if (!found) return refused(found.error());
+    if (!found) return config::refused(found.error());
     if (found->record) record = *std::move(found->record);
   }
-  if (auto can = node::check_grace(settings, record); !can) return refused(can.error());
-  if (auto can = node::decide(record, settings, false); !can) return refused(can.error());
+  if (auto can = node::check_grace(settings, record); !can) return config::refused(can.error());
+  if (auto can = node::decide(record, settings, false); !can) return config::refused(can.error());
   return {};
 }
 
 }  // namespace
 
-Expected<std::vector<std::string>> check_node(const ParsedCommand& call, const Machine& machine) {
+Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
+                                              const config::Machine& machine) {
   auto settings = settings_without_job(call);
   if (!settings) return std::unexpected(settings.error());
-  const auto work = read_work(call, machine);
+  const auto work = config::read_work(call, machine);
   if (!work) return std::unexpected(work.error());
-  if (wants_job(call)) settings->job = static_cast<const supervise::JobSettings&>(*work);
-  if (auto can = node::check(*settings); !can) return refused(can.error());
-  if (auto can = node::read_secret(*settings); !can) return refused(can.error());
+  if (config::wants_job(call)) settings->job = static_cast<const supervise::JobSettings&>(*work);
+  if (auto can = node::check(*settings); !can) return config::refused(can.error());
+  if (auto can = node::read_secret(*settings); !can) return config::refused(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
   return work->warnings;
 }
 
 Expected<int> run_node(const ParsedCommand& call) {
-  warn_of_ignored_settings(call);
+  config::warn_of_ignored_settings(call);
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
   if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
   auto settings = settings_without_job(call);
@@ -142,23 +144,24 @@ Expected<int> run_node(const ParsedCommand& call) {
   }
   if (!settings) return std::unexpected(settings.error());
   const bool has_no_keeper = *call.values.is_on(Opt::no_keeper);
-  const auto work = read_work(call, local_machine());
+  const auto work = config::read_work(call, local_machine());
   if (!work) return std::unexpected(work.error());
-  const auto on_change = start_change_hook(call, call.values, settings->log, false);
+  const auto on_change = config::start_change_hook(call, call.values, settings->log, false);
   if (!on_change) return std::unexpected(on_change.error());
   settings->on_change = *on_change;
-  if (wants_job(call)) {
-    if (auto can = put(prepare_job(*work), settings->job); !can)
+  if (config::wants_job(call)) {
+    if (auto can = put(config::prepare_job(*work), settings->job); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
     for (const std::string& it : work->warnings)
-      report(&call.command, call.values, LogLevel::warn, it);
+      config::report(&call.command, call.values, LogLevel::warn, it);
   }
   settings->port_of_runner = [usual = port_of_service()](const std::string& name) {
-    const bool is_readable = access((std::string{names_folder} + "/" + name).c_str(), R_OK) == 0;
-    return is_readable ? port_in_file(name, usual) : std::nullopt;
+    const bool is_readable =
+        access((std::string{config::names_folder} + "/" + name).c_str(), R_OK) == 0;
+    return is_readable ? systemd::port_in_file(name, usual) : std::nullopt;
   };
-  settings->delay_of_runner = delay_in_file;
+  settings->delay_of_runner = systemd::delay_in_file;
   // Otherwise a broken log pipe or reaching the file size limit would kill the node. With SIGXFSZ
   // ignored, the save fails instead.
   std::signal(SIGPIPE, SIG_IGN);
@@ -168,9 +171,9 @@ Expected<int> run_node(const ParsedCommand& call) {
     if (channel) os::show_as("ddg-node", call.main_words);
     settings->keeper = channel;
     settings->liveness = std::move(liveness);
-    return log_exit(settings->log, node::run(*settings));
+    return config::log_exit(settings->log, node::run(*settings));
   };
-  Log log = exit_log(settings->log);
+  Log log = config::exit_log(settings->log);
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Job> kept;
   if (settings->job) kept = settings->job->programs;

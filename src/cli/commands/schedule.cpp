@@ -9,15 +9,15 @@
 #include <memory>
 #include <string>
 
-#include "cli/args/terminal.hpp"
-#include "cli/config/ignored_settings.hpp"
-#include "cli/systemd/systemd.hpp"
+#include "cli/base/terminal.hpp"
+#include "config/ignored_settings.hpp"
 #include "datadir/fresh.hpp"
 #include "jobs/job_table.hpp"
 #include "os/process/standard_input.hpp"
 #include "os/run_directory.hpp"
 #include "os/text_file.hpp"
 #include "os/thread.hpp"
+#include "systemd/systemd.hpp"
 #include "wire/duration.hpp"
 #include "wire/input.hpp"
 #include "wire/limits.hpp"
@@ -26,7 +26,7 @@ namespace duckduckgoose::cli {
 namespace {
 
 void inform(const std::string& message) {
-  if (is_terminal(STDERR_FILENO)) print_error(message);
+  if (config::is_terminal(STDERR_FILENO)) print_error(message);
 }
 
 /// Unlike other durations, a period can be given in weeks.
@@ -42,11 +42,12 @@ Expected<Duration> period_of_job(const Values& values) {
                           [&unit](const char* it) { return wire::is_same_name(unit, it); });
   const auto parsed =
       wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
-  if (!parsed) return bad_value(*value, parsed.error().reason + "; for a weekly job, write 1w");
+  if (!parsed)
+    return config::bad_value(*value, parsed.error().reason + "; for a weekly job, write 1w");
   const Duration period = *parsed * (is_weeks ? 7 : 1);
   if (period < jobs::period_min || period > wire::duration_max) {
-    return refuse_value(*value, "the minimum is " + wire::to_text(jobs::period_min) +
-                                    ", and the maximum is 366 days");
+    return config::refuse_value(*value, "the minimum is " + wire::to_text(jobs::period_min) +
+                                            ", and the maximum is 366 days");
   }
   if (unit == "M")
     inform("--every " + value->text +
@@ -56,8 +57,9 @@ Expected<Duration> period_of_job(const Values& values) {
 
 /// Cron does not pass on the variables in the configuration file.
 bool uses_external_store(const Values& values) {
-  const std::string file = os::text_of_file(std::string{settings_file}, os::settings_bytes_max);
-  const Environment configured{variables_in_environment_file(file)};
+  const std::string file =
+      os::text_of_file(std::string{config::settings_file}, os::settings_bytes_max);
+  const Environment configured{config::variables_in_environment_file(file)};
   return std::ranges::any_of(std::array{&values.environment(), &configured}, [](const auto* it) {
     return !it->find("DUCK_ELECTOR").value_or("").empty();
   });
@@ -83,7 +85,9 @@ class ShutdownQuery {
   }
 
  private:
-  static bool ask() { return systemctl("is-system-running 2>/dev/null").output == "stopping\n"; }
+  static bool ask() {
+    return systemd::systemctl("is-system-running 2>/dev/null").output == "stopping\n";
+  }
 
   bool is_stopping_ = false;
   std::atomic<bool> has_response_ = false;
@@ -97,7 +101,7 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
   if (!period) return std::unexpected(period.error());
   const auto service = values.name();
   if (!service) return std::unexpected(service.error());
-  if (*service == values.find(Opt::job).value_or(SettingValue{}).text) {
+  if (*service == values.find(Opt::job).value_or(config::SettingValue{}).text) {
     return refuse(
         exit_code::usage,
         "--job and --name must differ, because a job and a service cannot have the same name");
@@ -116,7 +120,7 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
       .rewind_input = [input = std::make_shared<os::StandardInput>()] { return input->rewind(); },
       .is_shutting_down = [query = std::make_shared<ShutdownQuery>()] { return query->poll(); }};
   if (*service && os::RunDirectory{**service}.has(os::RunDirectory::groups))
-    schedule.service_lag += unit_poll_interval;
+    schedule.service_lag += systemd::unit_poll_interval;
   return schedule;
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
-#include "cli/args/cli_error.hpp"
-#include "cli/args/values.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "runner/settings.hpp"
 
 namespace duckduckgoose::cli {

@@ -8,14 +8,14 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/config/job.hpp"
-#include "cli/config/kubernetes.hpp"
-#include "cli/config/node_settings.hpp"
-#include "cli/config/shell_warnings.hpp"
-#include "cli/systemd/unit_guard.hpp"
-#include "cli/systemd/unit_settings.hpp"
+#include "config/job.hpp"
+#include "config/kubernetes.hpp"
+#include "config/node_settings.hpp"
+#include "config/shell_warnings.hpp"
 #include "net/address.hpp"
 #include "os/process/program.hpp"
+#include "systemd/unit_guard.hpp"
+#include "systemd/unit_settings.hpp"
 #include "wire/check_url.hpp"
 #include "wire/input.hpp"
 
@@ -33,7 +33,7 @@ constexpr std::size_t without_node = 3;
 Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
   const auto shared =
       std::span{shared_options}.first(has_elector ? without_node : shared_options.size());
-  for (const Opt opt : node_options()) {
+  for (const Opt opt : config::node_options()) {
     const bool is_shared = std::ranges::find(shared, opt) != shared.end();
     if (is_shared || !call.values.has_flag(opt)) continue;
     const std::string flag{spec_of(opt).flag};
@@ -59,7 +59,7 @@ Environment environment_for(const ParsedCommand& call, const Environment::Variab
   std::vector<std::string_view> without{spec_of(Opt::on_change).variable};
   if (call.values.find(Opt::elector)) return call.values.environment().changed(without, own);
   without.push_back(spec_of(Opt::priority).variable);
-  for (const Opt opt : settings_in({Scope::work, Scope::run, Scope::service})) {
+  for (const Opt opt : config::settings_in({Scope::work, Scope::run, Scope::service})) {
     without.push_back(spec_of(opt).variable);
   }
   return call.values.environment().changed(without, own);
@@ -67,17 +67,20 @@ Environment environment_for(const ParsedCommand& call, const Environment::Variab
 
 /// Prefixes the error with the file's path if it concerns one of the file's settings. Otherwise
 /// users would look for the setting in /etc/default/duckduckgoose.
-CliError with_place(CliError why, const NameFile& file) {
+CliError with_place(CliError why, const config::NameFile& file) {
   if (file.settings.contains(why.setting)) why.message = file.path + ": " + why.message;
   return why;
 }
 
 /// A --warm command might pass its name to the library, which accepts uppercase letters.
-Capitals capitals_for(const ParsedCommand& call, const std::string& name, const Machine& machine) {
-  if (call.values.is_on(Opt::warm).value_or(false)) return Capitals::taken;
-  if (!call.program.empty() || !check_name(name, Capitals::taken)) return Capitals::refused;
+config::Capitals capitals_for(const ParsedCommand& call, const std::string& name,
+                              const config::Machine& machine) {
+  if (call.values.is_on(Opt::warm).value_or(false)) return config::Capitals::taken;
+  if (!call.program.empty() || !config::check_name(name, config::Capitals::taken))
+    return config::Capitals::refused;
   const auto file = machine.read_file(name);
-  return file && file->settings.contains("DUCK_WARM") ? Capitals::taken : Capitals::refused;
+  return file && file->settings.contains("DUCK_WARM") ? config::Capitals::taken
+                                                      : config::Capitals::refused;
 }
 
 bool is_local_url(const std::string& check) {
@@ -86,11 +89,11 @@ bool is_local_url(const std::string& check) {
 }
 
 /// Warns about each of the service's virtual IPs that is also set in another file in names.d.
-void warn_of_shared_addresses(ServiceConfig& config, const Machine& machine) {
+void warn_of_shared_addresses(ServiceConfig& config, const config::Machine& machine) {
   if (config.work.programs.addresses.empty()) return;
   for (const auto& [other, text] : machine.service_files()) {
     if (other == config.name) continue;
-    for (const std::string& word : wire::items_in(value_in_name_file(text, "DUCK_VIP"))) {
+    for (const std::string& word : wire::items_in(config::value_in_name_file(text, "DUCK_VIP"))) {
       const auto address = os::parse_virtual_address(word);
       if (!address || std::ranges::count(config.work.programs.addresses, address->bytes,
                                          &os::VirtualAddress::bytes) == 0)
@@ -98,13 +101,13 @@ void warn_of_shared_addresses(ServiceConfig& config, const Machine& machine) {
       config.work.warnings.push_back(fmt::format(
           "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
           "if that file is a backup copy, move it to another directory",
-          address->text, names_folder, other));
+          address->text, config::names_folder, other));
     }
   }
 }
 
-void warn_of_risks(ServiceConfig& config, const Machine& machine) {
-  WorkSettings& work = config.work;
+void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
+  config::WorkSettings& work = config.work;
   if (!work.has_command() && !work.ready.empty() && work.programs.health.empty()) {
     work.warnings.emplace_back(
         "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
@@ -116,7 +119,7 @@ void warn_of_risks(ServiceConfig& config, const Machine& machine) {
         "DUCK_READY probes the same local URL as DUCK_HEALTH, but the service does not run on a "
         "spare; if that is the service's own URL, no machine will ever be ready");
   }
-  if (const std::string flaw = flaw_in_command(config.file.command, false, machine);
+  if (const std::string flaw = config::flaw_in_command(config.file.command, false, machine);
       !flaw.empty()) {
     work.warnings.push_back("CMD: " + flaw);
   }
@@ -124,26 +127,28 @@ void warn_of_risks(ServiceConfig& config, const Machine& machine) {
 }
 
 /// Reads everything that the service file can affect.
-Expected<void> read_settings(const ParsedCommand& call, const Machine& machine,
+Expected<void> read_settings(const ParsedCommand& call, const config::Machine& machine,
                              ServiceConfig& config) {
-  const NameFile& file = config.file;
+  const config::NameFile& file = config.file;
   const Values& values = config.values = call.values.in(environment_for(call, file.settings));
-  if (auto can = put(read_units(call, values, file, config.name, machine), config.units); !can)
+  if (auto can = put(systemd::read_units(call, values, file, config.name, machine), config.units);
+      !can)
     return can;
   ParsedCommand whole = call;
   whole.values = values;
   if (!file.command.empty()) whole.program = os::by_shell(file.command);
-  if (!config.units.units.empty()) whole.program = unit_command("follow", {});
+  if (!config.units.units.empty()) whole.program = systemd::unit_command("follow", {});
   if (!config.elector) {  // The elector might be set in the service file.
-    if (auto can = put(Elector::in(whole), config.elector); !can) return can;
+    if (auto can = put(config::Elector::in(whole), config.elector); !can) return can;
   }
   if (config.elector)
     config.elector->add_variables_of(file.external_store, call.values.environment());
   int priority = 0;
   for (const auto& done :
-       {put(publisher_in(values), config.make_publisher), put(values.port(), config.port),
-        put(priority_in(values), priority), put(log_settings_in(values), config.log),
-        put(read_work(whole, machine), config.work)}) {
+       {put(config::publisher_in(values), config.make_publisher), put(values.port(), config.port),
+        put(config::priority_in(values), priority),
+        put(config::log_settings_in(values), config.log),
+        put(config::read_work(whole, machine), config.work)}) {
     if (!done) return done;
   }
   config.priority = static_cast<std::uint8_t>(priority);
@@ -151,20 +156,22 @@ Expected<void> read_settings(const ParsedCommand& call, const Machine& machine,
     return refuse(exit_code::usage,
                   "--port 0 cannot be used for a service; specify the port of the local node");
   }
-  config.has_job = wants_job(whole);
+  config.has_job = config::wants_job(whole);
   warn_of_risks(config, machine);
   return {};
 }
 
 }  // namespace
 
-Expected<void> read_service(const ParsedCommand& call, const Machine& machine,
+Expected<void> read_service(const ParsedCommand& call, const config::Machine& machine,
                             ServiceConfig& config) {
-  if (auto can = put(Elector::in(call), config.elector); !can) return can;
+  if (auto can = put(config::Elector::in(call), config.elector); !can) return can;
   const auto given = call.values.find(Opt::name);
-  config.name = config.elector ? config.elector->name() : given.value_or(SettingValue{}).text;
+  config.name =
+      config.elector ? config.elector->name() : given.value_or(config::SettingValue{}).text;
   // The name of a Lease can contain characters that a service name cannot.
-  if (auto can = check_name(config.name, capitals_for(call, config.name, machine)); !can && given)
+  if (auto can = config::check_name(config.name, capitals_for(call, config.name, machine));
+      !can && given)
     return can;
   if (auto can = check_options(call, config.elector.has_value()); !can) return can;
   if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
@@ -174,16 +181,18 @@ Expected<void> read_service(const ParsedCommand& call, const Machine& machine,
   return can ? can : std::unexpected(with_place(can.error(), config.file));
 }
 
-Machine local_machine() {
-  return {
-      .is_root = geteuid() == 0,
-      .check_address = os::check_virtual_address,
-      .has_interface = os::has_interface,
-      .check_program = check_program,
-      .read_file = [](const std::string& name) { return read_name_file(name); },
-      .service_files = texts_of_service_files,
-      .has_runner = [](const std::string& name) { return has_runner(name, startup_seconds_max); },
-      .units = ask_systemd_at_startup};
+config::Machine local_machine() {
+  return {.is_root = geteuid() == 0,
+          .check_address = os::check_virtual_address,
+          .has_interface = os::has_interface,
+          .check_program = config::check_program,
+          .read_file = [](const std::string& name) { return config::read_name_file(name); },
+          .service_files = config::texts_of_service_files,
+          .has_runner =
+              [](const std::string& name) {
+                return systemd::has_runner(name, systemd::startup_seconds_max);
+              },
+          .units = systemd::ask_systemd_at_startup};
 }
 
 }  // namespace duckduckgoose::cli

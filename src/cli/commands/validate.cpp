@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "cli/commands/service_config.hpp"
-#include "cli/config/ignored_settings.hpp"
-#include "cli/config/job.hpp"
-#include "cli/systemd/unit_notes.hpp"
+#include "config/ignored_settings.hpp"
+#include "config/job.hpp"
 #include "names/messages.hpp"
 #include "os/text_file.hpp"
+#include "systemd/unit_notes.hpp"
 #include "wire/error.hpp"
 
 namespace duckduckgoose::cli {
@@ -35,7 +35,7 @@ class Validator {
 
   void check_node_file() {
     const std::string& path = node_file_;
-    if (!defaults_ && (defaults_.error() != ENOENT || path != settings_file)) {
+    if (!defaults_ && (defaults_.error() != ENOENT || path != config::settings_file)) {
       return report(path, refuse(exit_code::configuration, "cannot read the file: {}",
                                  defaults_.error() == 0
                                      ? "not a regular file"
@@ -45,9 +45,9 @@ class Validator {
         Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.changed(
             {}, variables_);
     const ParsedCommand call{.command = node_, .values = {{}, environment}};
-    warn(path, ignored_settings(call.values, path));
+    warn(path, config::ignored_settings(call.values, path));
     // A machine whose services use an external store needs no node.
-    const bool has_node = std::ranges::any_of(node_options(), [this](Opt it) {
+    const bool has_node = std::ranges::any_of(config::node_options(), [this](Opt it) {
       return it != Opt::log_level && it != Opt::log_format &&
              variables_.contains(spec_of(it).variable);
     });
@@ -62,12 +62,13 @@ class Validator {
 
   /// `name` is empty if the user has not said which service the file is for.
   void check_service_file(const std::string& path, std::string name) {
-    const auto file = read_service_file(path);
+    const auto file = config::read_service_file(path);
     if (!file) return report(path, std::unexpected(file.error()));
     warn(path, file->warnings);
     std::error_code ignored;
     const std::filesystem::path whole = std::filesystem::absolute(path, ignored);
-    if (name.empty() && std::filesystem::equivalent(whole.parent_path(), names_folder, ignored)) {
+    if (name.empty() &&
+        std::filesystem::equivalent(whole.parent_path(), config::names_folder, ignored)) {
       name = whole.filename();
     }
     auto checked = check_service(*file, name);
@@ -81,12 +82,12 @@ class Validator {
   void check_installed_services() {
     std::vector<std::string> paths;
     std::error_code error;
-    for (std::filesystem::directory_iterator it{names_folder, error}; !error && it != end(it);
-         it.increment(error)) {
+    for (std::filesystem::directory_iterator it{config::names_folder, error};
+         !error && it != end(it); it.increment(error)) {
       paths.push_back(it->path());
     }
     if (error && error != std::errc::no_such_file_or_directory) {
-      report(std::string{names_folder},
+      report(std::string{config::names_folder},
              refuse(exit_code::configuration, "cannot read the directory: {}", error.message()));
     }
     std::ranges::sort(paths);
@@ -102,9 +103,9 @@ class Validator {
   [[nodiscard]] bool has_errors() const { return !invalid_.empty(); }
 
  private:
-  [[nodiscard]] Expected<Warnings> check_service(const NameFile& file,
+  [[nodiscard]] Expected<Warnings> check_service(const config::NameFile& file,
                                                  const std::string& name) const {
-    Machine machine = machine_of_units();
+    config::Machine machine = machine_of_units();
     machine.read_file = [&file](const std::string& /*service*/) { return file; };
     Values::Flags flags{{Opt::name, name.empty() ? "name" : name}};
     if (name.empty()) {
@@ -119,10 +120,10 @@ class Validator {
     if (auto can = read_service(call, machine, config); !can) return std::unexpected(can.error());
     // The runner collects these notes in the background, because they take many calls to systemd.
     Warnings warnings;
-    for (const UnitProperties& it : config.units.states) {
-      std::ranges::copy(notes_on_dependencies(it, machine.units).value_or(Warnings{}),
+    for (const config::UnitProperties& it : config.units.states) {
+      std::ranges::copy(systemd::notes_on_dependencies(it, machine.units).value_or(Warnings{}),
                         std::back_inserter(warnings));
-      std::ranges::copy(notes_on_settings(it), std::back_inserter(warnings));
+      std::ranges::copy(systemd::notes_on_settings(it), std::back_inserter(warnings));
     }
     std::ranges::copy(config.work.warnings, std::back_inserter(warnings));
     return warnings;
@@ -131,18 +132,18 @@ class Validator {
   /// Looks up a program using the PATH and working directory that systemd gives the packaged units.
   [[nodiscard]] Expected<void> check_program_of_unit(const std::string& program) const {
     if (program.contains('/'))
-      return check_program((std::filesystem::path{"/"} / program).lexically_normal());
+      return config::check_program((std::filesystem::path{"/"} / program).lexically_normal());
     std::istringstream path{Environment{variables_}.find("PATH").value_or(
         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")};
     for (std::string folder; std::getline(path, folder, ':');) {
-      if (check_program(std::filesystem::path{folder} / program)) return {};
+      if (config::check_program(std::filesystem::path{folder} / program)) return {};
     }
     return refuse(exit_code::not_found, "cannot find program {} in PATH", wire::quoted(program));
   }
 
   /// The packaged units get their privileges from systemd, so the caller's do not matter.
-  [[nodiscard]] Machine machine_of_units() const {
-    Machine machine = local_machine();
+  [[nodiscard]] config::Machine machine_of_units() const {
+    config::Machine machine = local_machine();
     machine.is_root = true;
     machine.check_program = std::bind_front(&Validator::check_program_of_unit, this);
     machine.check_address = os::check_address_is_free;
@@ -178,7 +179,7 @@ class Validator {
   std::expected<os::TextFile, int> defaults_ =
       os::read_text_file(node_file_, os::settings_bytes_max);
   Environment::Variables variables_ =
-      variables_in_environment_file(defaults_ ? defaults_->text : "");
+      config::variables_in_environment_file(defaults_ ? defaults_->text : "");
   std::set<std::string> invalid_;  ///< The paths with an error.
 };
 
@@ -202,9 +203,9 @@ Expected<int> run_validate(const ParsedCommand& call) {
     return refuse(exit_code::usage, "cannot use --name with {} files: a service has only one file",
                   paths.size());
   }
-  if (*name && paths.empty()) paths.push_back(std::string{names_folder} + "/" + **name);
+  if (*name && paths.empty()) paths.push_back(std::string{config::names_folder} + "/" + **name);
   const auto copy = call.values.find(Opt::node_file);
-  const std::string node_file = copy ? copy->text : std::string{settings_file};
+  const std::string node_file = copy ? copy->text : std::string{config::settings_file};
   Validator validator{node_file, call.values.has_flag(Opt::strict)};
   if (copy || paths.empty()) validator.check_node_file();
   for (const std::string& path : paths) {

@@ -35,7 +35,7 @@ Descriptor block_signals() {
 
 Console::Console(bool draws, const Colorizer& paint) : paint_{paint}, signals_{block_signals()} {
   termios now{};
-  if (!draws || !is_terminal(STDIN_FILENO) || !is_terminal(STDOUT_FILENO) ||
+  if (!draws || !config::is_terminal(STDIN_FILENO) || !config::is_terminal(STDOUT_FILENO) ||
       tcgetattr(STDIN_FILENO, &now) != 0) {
     return;
   }

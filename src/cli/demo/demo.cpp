@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/args/cli_error.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "cli/demo/console.hpp"
 #include "cli/demo/demo_cluster.hpp"
 #include "cli/demo/view.hpp"

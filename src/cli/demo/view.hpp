@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/demo/demo_cluster.hpp"
 
 /// Renders the demo's screen as lines of text. These functions depend only on the nodes' responses,

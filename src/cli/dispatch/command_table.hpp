@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "cli/args/command.hpp"
+#include "cli/base/vocabulary.hpp"
 
 /// The two halves of the command table, and their shared definitions. The help lists commands in
 /// table order, so those in the same group must be adjacent.

@@ -33,7 +33,7 @@ std::string without_apostrophes(std::string_view text) {
 std::string bash_script() {
   std::string without_words;
   std::string values;
-  for (const OptionSpec& spec : all_options()) {
+  for (const OptionSpec& spec : config::all_options()) {
     if (!spec.has_value()) continue;
     std::string pattern{spec.flag};
     if (!spec.short_flag.empty()) pattern += "|" + std::string{spec.short_flag};

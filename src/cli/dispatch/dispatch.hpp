@@ -6,9 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/args/cli_error.hpp"
-#include "cli/args/command.hpp"
-#include "cli/args/environment.hpp"
+#include "cli/base/vocabulary.hpp"
 
 /// Turns a command line into a command: the command table, the parser, the help and the shell
 /// completions.

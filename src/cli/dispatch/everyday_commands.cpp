@@ -15,7 +15,7 @@ const std::vector<Command> everyday_table{
                 "already has data stays in its existing cluster and ignores --join. On SIGTERM or "
                 "SIGINT, the node hands over if it is the goose, and then exits.\n\n"
                 "Run `duckduckgoose help COMMAND` for details of a command.",
-     .options = settings_in({Scope::node, Scope::process, Scope::work}),
+     .options = config::settings_in({Scope::node, Scope::process, Scope::work}),
      .examples = {{"duckduckgoose --port 4001", "Create a cluster, with this node as the goose"},
                   {"DUCK_PORT=4002 DUCK_JOIN=localhost:4001 duckduckgoose",
                    "Join that cluster with a second node"},
@@ -132,8 +132,8 @@ const std::vector<Command> everyday_table{
          "With --elector, no node is needed: a lease record in an external store determines "
          "which machine runs CMD. Two machines are enough.",
      .options = options_in(
-         {std::array{Opt::name},
-          settings_in({Scope::node, Scope::process, Scope::work, Scope::run, Scope::service})}),
+         {std::array{Opt::name}, config::settings_in({Scope::node, Scope::process, Scope::work,
+                                                      Scope::run, Scope::service})}),
      .examples = {{"duckduckgoose run --port 4001 -- worker --queue mail",
                    "Run one worker for the whole cluster"},
                   {"duckduckgoose run --once --port 4002 --join localhost:4001 \\\n"

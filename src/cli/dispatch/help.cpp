@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 #include "cli/commands/commands.hpp"
 
 // packaging/manual.awk, packaging/texts.sh and tests/support/help_text.py parse this layout.
@@ -103,7 +103,7 @@ std::string option_details(const Command& command, Opt opt) {
   if (opt == Opt::timeout) {
     add(fmt::format("Default: {}s", command.timeout / std::chrono::seconds{1}));
   }
-  if (const std::string it = default_of(spec); !it.empty()) add("Default: " + it);
+  if (const std::string it = config::default_of(spec); !it.empty()) add("Default: " + it);
   if (!spec.variable.empty()) add(fmt::format("Environment: {}", spec.variable));
   return text;
 }
@@ -129,7 +129,7 @@ std::string option_sections(const Command& command, HelpStyle style) {
 
 std::string example_section(const Command& command) {
   std::string text = "\nExamples:";
-  for (const Example& example : command.examples) {
+  for (const config::Example& example : command.examples) {
     text += "\n" + prefixed("  # ", example.effect) + prefixed("  ", example.line);
   }
   return text;

@@ -21,7 +21,7 @@ std::vector<OptionGroup> candidate_groups(const Command& command) {
                                     {"Process options"},
                                     {"External store options"},
                                     {"General options"}};
-    for (const OptionSpec& it : all_options())
+    for (const OptionSpec& it : config::all_options())
       groups.at(std::to_underlying(it.setting.group)).options.push_back(it.opt);
     return groups;
   }

@@ -11,8 +11,8 @@
 #include <optional>
 #include <utility>
 
-#include "cli/args/did_you_mean.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
+#include "config/did_you_mean.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
@@ -54,7 +54,7 @@ std::string flag_meant(const Command& command, std::string_view typed) {
     const bool is_short = !spec.short_flag.empty() && name.starts_with(spec.short_flag.substr(1));
     if (is_short) typed_flag = spec.short_flag;
   }
-  const std::string_view meant = closest("--" + name, flags);
+  const std::string_view meant = config::closest("--" + name, flags);
   return meant.empty() ? typed_flag : std::string{meant};
 }
 
@@ -78,9 +78,9 @@ std::optional<CliError> word_processor_error(const Command& command,
                    " starts with a typographic quote, which the shell does not recognise; use " +
                    text.front() + " instead");
     }
-    const auto spec = std::ranges::find(all_options(), word, &OptionSpec::flag);
-    is_text =
-        spec != all_options().end() && spec->has_value() && spec->setting.syntax != Syntax::plain;
+    const auto spec = std::ranges::find(config::all_options(), word, &OptionSpec::flag);
+    is_text = spec != config::all_options().end() && spec->has_value() &&
+              spec->setting.syntax != config::Syntax::plain;
   }
   return std::nullopt;
 }
@@ -125,9 +125,9 @@ CliError unknown_option(const Command& command, const std::string& word,
   std::vector<std::string_view> flags;
   for (const Opt opt : options_of(command)) flags.push_back(spec_of(opt).flag);
   // Another command's option is not a typo: `leave --name b` does not mean --node.
-  const bool is_known =
-      std::ranges::find(all_options(), flag, &OptionSpec::flag) != all_options().end();
-  const std::string_view meant = is_known ? "" : closest(flag, flags);
+  const bool is_known = std::ranges::find(config::all_options(), flag, &OptionSpec::flag) !=
+                        config::all_options().end();
+  const std::string_view meant = is_known ? "" : config::closest(flag, flags);
   return usage(
       fmt::format("`{}` has no option {}{}", words_of(command), wire::quoted(flag),
                   meant.empty() ? see_help(command) : fmt::format("; did you mean {}?", meant)));
@@ -141,7 +141,7 @@ CliError not_expected(const Command& command, const std::string& word,
     return usage("the command must come first: duckduckgoose " + word + " ...");
   }
   const auto here = std::ranges::find(all, word);
-  if (yes_or_no(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
+  if (config::yes_or_no(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
     return usage(*std::prev(here) + " takes no value: omit " + wire::quoted(word) +
                  " to turn the option on, or omit the option to leave it off" + see_help(command));
   }

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/args/did_you_mean.hpp"
 #include "cli/dispatch/dispatch.hpp"
+#include "config/did_you_mean.hpp"
 #include "wire/error.hpp"
 #include "wire/input.hpp"
 
@@ -76,7 +76,7 @@ std::string advice_for_word(const std::string& word) {
   if (found != foreign_commands.end()) return std::string{found->message};
   std::vector<std::string_view> names;
   for (const Command& it : all_commands()) names.push_back(it.name);
-  const std::string_view meant = closest(word, names);
+  const std::string_view meant = config::closest(word, names);
   return meant.empty() ? "" : "did you mean " + wire::quoted(meant) + "?";
 }
 

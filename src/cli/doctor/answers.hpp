@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "cli/args/values.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "wire/history.hpp"
 #include "wire/jobs.hpp"
 #include "wire/names_status.hpp"

@@ -12,10 +12,10 @@
 #include "cli/client/client.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/client/name_status.hpp"
-#include "cli/config/node_files.hpp"
 #include "cli/doctor/answers.hpp"
 #include "cli/doctor/findings.hpp"
 #include "cli/doctor/merged_history.hpp"
+#include "config/node_files.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
 #include "net/address.hpp"
@@ -51,8 +51,8 @@ std::vector<std::string> addresses_to_join(const ParsedCommand& call) {
 
 /// The members in the local node's state file, including the node itself.
 std::vector<std::string> addresses_in_record(const ParsedCommand& call) {
-  const auto data = data_of_node(call);
-  return data ? voters_in(*data) : std::vector<std::string>{};
+  const auto data = config::data_of_node(call);
+  return data ? config::voters_in(*data) : std::vector<std::string>{};
 }
 
 void add_new(std::vector<NodeAnswer>& nodes, NodeAnswer node) {
@@ -235,8 +235,8 @@ Expected<Answers> collect_answers(const ParsedCommand& call) {
   const auto own = target_node(call.values, probe_timeout, call.arguments.front());
   if (!own) return std::unexpected(own.error());
   Answers answers;
-  if (may_exist("/var/lib/duckduckgoose") ||
-      may_exist("/lib/systemd/system/duckduckgoose.service")) {
+  if (config::may_exist("/var/lib/duckduckgoose") ||
+      config::may_exist("/lib/systemd/system/duckduckgoose.service")) {
     answers.service_port = port_of_service();
   }
   ask_all(call, *own, answers);

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/args/command.hpp"
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
+#include "cli/base/vocabulary.hpp"
 #include "cli/doctor/answers.hpp"
 #include "wire/survey.hpp"
 

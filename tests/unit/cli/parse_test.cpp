@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "cli/args/did_you_mean.hpp"
+#include "config/did_you_mean.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -220,7 +220,7 @@ TEST_P(EveryCommand, has_a_help_with_its_options_and_examples) {
   const std::string help = help_text(command, HelpStyle::details);
   EXPECT_THAT(help, HasSubstr("Usage: " + words_of(command)));
   EXPECT_THAT(command.examples, Not(IsEmpty()));
-  for (const Example& example : command.examples) {
+  for (const config::Example& example : command.examples) {
     EXPECT_THAT(example.effect, Not(IsEmpty())) << example.line;
     EXPECT_THAT(help, HasSubstr(std::string{example.line.substr(0, example.line.find('\n'))}));
   }
@@ -240,7 +240,7 @@ TEST_P(EveryCommand, has_each_option_in_exactly_one_group) {
 
 // The parser accepts each command line that the help shows.
 TEST_P(EveryCommand, has_examples_that_can_be_typed) {
-  for (const Example& example : GetParam()->examples) {
+  for (const config::Example& example : GetParam()->examples) {
     const std::string_view begin = "duckduckgoose ";
     if (!example.line.starts_with(begin)) continue;
     std::vector<std::string> words;
@@ -285,10 +285,10 @@ INSTANTIATE_TEST_SUITE_P(Commands, EveryCommand, testing::ValuesIn(pointers()),
 TEST(Completion, exists_only_for_known_shells) { EXPECT_FALSE(completion_script("csh")); }
 
 TEST(Closest, is_empty_if_no_word_is_similar) {
-  EXPECT_EQ(closest("handovre", {"handover", "help"}), "handover");
-  EXPECT_EQ(closest("watch", {"wait", "version"}), "");
-  EXPECT_EQ(closest("", {"", "demo"}), "");
-  EXPECT_EQ(closest(std::string(100000, 'a'), {"wait"}), "");
+  EXPECT_EQ(config::closest("handovre", {"handover", "help"}), "handover");
+  EXPECT_EQ(config::closest("watch", {"wait", "version"}), "");
+  EXPECT_EQ(config::closest("", {"", "demo"}), "");
+  EXPECT_EQ(config::closest(std::string(100000, 'a'), {"wait"}), "");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "cli/args/terminal.hpp"
+#include "cli/base/terminal.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

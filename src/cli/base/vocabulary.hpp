@@ -1,0 +1,30 @@
+#pragma once
+
+#include "config/command.hpp"
+#include "config/console.hpp"
+#include "config/text.hpp"
+
+/// The `duckduckgoose` binary: parses the command line, runs the command and prints the result.
+namespace duckduckgoose::cli {
+
+// Nearly every command uses these, so they need no `config::`.
+using config::Argument;
+using config::CliError;
+using config::Command;
+using config::count_text;
+using config::Environment;
+using config::Expected;
+using config::few_of;
+using config::HelpStyle;
+using config::Opt;
+using config::OptionSpec;
+using config::ParsedCommand;
+using config::print_error;
+using config::put;
+using config::refuse;
+using config::Scope;
+using config::shell_word;
+using config::spec_of;
+using config::Values;
+
+}  // namespace duckduckgoose::cli

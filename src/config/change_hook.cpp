@@ -1,0 +1,28 @@
+#include "config/change_hook.hpp"
+
+#include <string>
+
+#include "datadir/fresh.hpp"
+#include "log/log.hpp"
+#include "os/process/change_hook.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::config {
+
+Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const Values& values,
+                                               const LogSettings& log, bool keeps_all) {
+  const auto command = values.find(Opt::on_change);
+  if (!command || command->text.empty()) return std::nullopt;
+  const auto run_id = datadir::random_bits();
+  if (!run_id) return refuse(exit_code::disk, run_id.error().message);
+  auto hook = os::start_change_hook(
+      {.command = command->text,
+       .run_id = wire::hex_text(*run_id),
+       .say = [&log](const std::string& message) { Log{log}.warn("hook", message); },
+       .main_words = call.main_words,
+       .keeps_all = keeps_all});
+  if (!hook) return refuse(exit_code::try_again, "cannot run the on-change hook: {}", hook.error());
+  return hook->release();
+}
+
+}  // namespace duckduckgoose::config

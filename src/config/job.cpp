@@ -1,0 +1,221 @@
+#include "config/job.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "config/shell_warnings.hpp"
+#include "config/text.hpp"
+#include "datadir/fresh.hpp"
+#include "os/platform.hpp"
+#include "os/vip/address_guard.hpp"
+#include "wire/address.hpp"
+#include "wire/error.hpp"
+#include "wire/ids.hpp"
+
+namespace duckduckgoose::config {
+namespace {
+
+/// The maximum number of addresses in --vip. It is limited because every node sends its addresses
+/// to all the others.
+constexpr std::size_t addresses_max = 16;
+
+/// Rejects a virtual IP in --join, because it points to the current goose rather than a fixed node.
+Expected<void> check_join(const Values& values, const os::VirtualAddress& address) {
+  const auto join = values.find(Opt::join);
+  const auto nodes = join ? wire::parse_addresses(join->text) : std::vector<wire::Address>{};
+  if (!nodes || std::ranges::find(*nodes, address.text, &wire::Address::host) == nodes->end()) {
+    return {};
+  }
+  return bad_value(*join, address.text +
+                              " is a virtual IP (--vip), which moves whenever the goose changes; "
+                              "use the nodes' permanent addresses");
+}
+
+Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values,
+                                                            const Machine& machine) {
+  const auto words = values.list(Opt::vip);
+  if (!words) return std::unexpected(words.error());
+  if (words->size() > addresses_max) {
+    return bad_value(
+        *values.find(Opt::vip),
+        fmt::format("too many virtual IPs: {} given, but the maximum is {}; split them across "
+                    "several services, or route a whole subnet to one virtual IP",
+                    words->size(), addresses_max));
+  }
+  std::vector<os::VirtualAddress> addresses;
+  for (const std::string& word : *words) {
+    const SettingValue given = *values.find(Opt::vip);
+    auto address = os::parse_virtual_address(word);
+    if (!address) {
+      return bad_value(given, wire::quoted(word) + " " + address.error());
+    }
+    if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
+    const auto refuse_address = [&](int code, const std::string& why) {
+      return std::unexpected(
+          CliError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
+    };
+    if (const auto can = machine.check_address(*address); !can) {
+      return refuse_address(exit_code::configuration, can.error());
+    }
+    // The interface might not exist yet at boot. This exit code makes the service manager retry.
+    if (!machine.has_interface(*address)) {
+      return refuse_address(exit_code::try_again,
+                            "this machine has no interface named " + address->interface);
+    }
+    addresses.push_back(*std::move(address));
+  }
+  return addresses;
+}
+
+void warn_of_signal_to_shell(WorkSettings& settings) {
+  const os::Job& job = settings.programs;
+  if (job.kill_mode != os::KillMode::mixed || !os::stays_in_shell(job.command)) return;
+  settings.warnings.emplace_back(
+      "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
+      "programs it started are killed without a clean shutdown; put `exec` before the last "
+      "program, as in CMD=cd /srv && exec celery worker");
+}
+
+/// Problems in shell commands are only warnings, because a missing program might be installed or
+/// mounted later.
+void warn_of_commands(WorkSettings& work, const Values& values, const Machine& machine) {
+  for (const OptionSpec& it : all_options()) {
+    const auto given = it.setting.syntax == Syntax::shell ? values.find(it.opt) : std::nullopt;
+    if (!given) continue;
+    const bool is_check = it.setting.group == Group::checks;
+    if (is_check && os::is_url_check(std::get<std::string>(it.setting.field.get(work)))) continue;
+    const std::string flaw = flaw_in_command(given->text, is_check, machine);
+    if (!flaw.empty()) work.warnings.push_back(given->source + ": " + flaw);
+  }
+}
+
+Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
+  const os::Job& job = settings.programs;
+  const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
+  if (!settings.has_command()) {
+    return refused("requires a command; add one after --");
+  }
+  if (!values.find(Opt::name) && !values.find(Opt::elector)) {
+    return refused(
+        "requires --name or --elector; otherwise, restarting the node would also stop the command");
+  }
+  if (job.on_goose.empty() != job.on_duck.empty()) {
+    return refused(
+        "requires both --on-goose and --on-duck; if the command uses the duckduckgoose library "
+        "instead of hooks, omit both");
+  }
+  if (settings.once || settings.on_exit != supervise::OnExit::restart) {
+    return refused("always restarts the command, so it cannot be used with --once or --on-exit");
+  }
+  if (settings.contain == os::Level::pidns) {
+    return refused("cannot be used with --contain pidns, which hides the command from the hooks");
+  }
+  return {};
+}
+
+}  // namespace
+
+Expected<void> check_program(const std::string& word) {
+  auto can = os::check_program(word);
+  if (can) return {};
+  return refuse(can.error().exit_code, std::move(can.error().message));
+}
+
+Expected<os::Containment> choose_containment(std::optional<os::Level> wanted) {
+  const auto run_id = datadir::random_bits();
+  if (!run_id) return refuse(exit_code::disk, run_id.error().message);
+  auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
+  if (containment) return *std::move(containment);
+  if (!wanted) return refuse(exit_code::configuration, std::move(containment.error()));
+  return refuse(
+      exit_code::configuration,
+      "cannot use --contain {} on this machine: {}; choose another method or omit --contain",
+      os::to_text(*wanted), containment.error());
+}
+
+bool wants_job(const ParsedCommand& call) {
+  const auto is_given = [&call](Opt opt) {
+    return !call.values.find(opt).value_or(SettingValue{}).text.empty();
+  };
+  return !call.program.empty() || is_given(Opt::vip) || is_given(Opt::on_goose) ||
+         is_given(Opt::on_duck) || is_given(Opt::health) || is_given(Opt::takeover_delay);
+}
+
+Expected<WorkSettings> read_fields(const Values& values) {
+  WorkSettings work;
+  for (const OptionSpec& it : all_options()) {
+    if (it.setting.field.parse == nullptr || !values.find(it.opt)) continue;
+    const auto parsed = it.setting.field.parse(values, it.opt, work);
+    if (parsed) continue;
+    if (!it.setting.is_lenient || values.has_flag(it.opt)) return std::unexpected(parsed.error());
+    work.warnings.push_back(parsed.error().message + "; using " + default_of(it));
+  }
+  return work;
+}
+
+Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machine) {
+  const Values& values = call.values;
+  auto work = read_fields(values);
+  if (!work) return work;
+  if (work->takeover_delay > Duration{0} && values.find(Opt::elector)) {
+    return bad_value(
+        *values.find(Opt::takeover_delay),
+        "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "
+        "time the service needs to stop, and DUCK_LEASE to at least twice that");
+  }
+  work->programs.command = call.program;
+  work->once = work->once && work->has_command();
+  work->is_warm = work->is_warm && wants_job(call);
+  for (const auto& done :
+       {work->has_command() ? check_program(call.program.front()) : Expected<void>{},
+        put(virtual_addresses(values, machine), work->programs.addresses),
+        // Unlike the other containment levels, pid1 can be chosen without creating anything.
+        work->contain == os::Level::pid1
+            ? put(choose_containment(work->contain), work->programs.containment)
+            : Expected<void>{},
+        work->is_warm ? check_warm(*work, values) : Expected<void>{}}) {
+    if (!done) return std::unexpected(done.error());
+  }
+  warn_of_signal_to_shell(*work);
+  warn_of_commands(*work, values, machine);
+  return work;
+}
+
+Expected<supervise::JobSettings> prepare_job(const WorkSettings& work) {
+  supervise::JobSettings settings{static_cast<const supervise::JobSettings&>(work)};
+  os::Job& job = settings.programs;
+  for (os::VirtualAddress& it : job.addresses) {
+    it.is_guarded = os::AddressGuard::works_for(it);
+    if (!os::lacks_arp(it)) continue;
+    settings.warnings.push_back(fmt::format(
+        "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "
+        "routes (with WireGuard, AllowedIPs) follow the address, for example with an on-goose hook",
+        it.interface, it.text));
+  }
+  if (auto old = os::old_kernel_warning()) settings.warnings.push_back(*std::move(old));
+  if (auto can = put(choose_containment(work.contain), job.containment); !can) {
+    return std::unexpected(can.error());
+  }
+  if (!job.health.empty()) {
+    job.health_output = std::make_shared<os::OutputPipe>();
+    if (!job.health_output->open()) return refuse(exit_code::system, os::last_error("pipe"));
+  }
+  if (work.is_warm) job.warm = work.stop_timeout;
+  if (work.uses_library()) {
+    // These hooks are simple commands, so they also run in an image without a shell.
+    job.on_goose = shell_word(own_program()) + " turn begin";
+    job.on_duck = shell_word(own_program()) + " turn end";
+  }
+  return settings;
+}
+
+std::string own_program() {
+  std::error_code error;
+  return std::filesystem::read_symlink("/proc/self/exe", error);
+}
+
+}  // namespace duckduckgoose::config

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "config/work_settings.hpp"
+
+namespace duckduckgoose::config {
+
+/// The marks that machines use to compare their settings for a service (names::Report::job).
+/// Settings that are allowed to differ, such as the priority and the interface, have no mark.
+/// Equivalent spellings of a setting produce the same mark.
+///
+/// `program` is the command as the user wrote it, or the IDs of the service's units. `sharing`
+/// lists the other services whose files name one of those units.
+[[nodiscard]] std::vector<std::string> marks_of(const WorkSettings& work,
+                                                const std::string& program,
+                                                const std::set<std::string>& sharing);
+
+}  // namespace duckduckgoose::config

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "config/machine.hpp"
+
+namespace duckduckgoose::config {
+
+/// Explains why a shell would fail to run `command`, without quoting its arguments. Empty: no
+/// problem was found. With `is_check`, the user might have meant a URL.
+[[nodiscard]] std::string flaw_in_command(std::string_view command, bool is_check,
+                                          const Machine& machine);
+
+}  // namespace duckduckgoose::config

@@ -1,0 +1,49 @@
+#include "systemd/oneshot_marker.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "systemd/systemd.hpp"
+
+namespace duckduckgoose::systemd {
+
+OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
+    : directory_{name},
+      started_{fmt::format("{}/{}.started", os::RunDirectory::oneshots, id)},
+      stopped_{fmt::format("{}/{}.stopped", os::RunDirectory::oneshots, id)},
+      doubt_{fmt::format("{}/{}.starting", os::RunDirectory::oneshots, id)} {}
+
+std::optional<OneshotMarker> OneshotMarker::of_own_unit(const std::string& name) {
+  for (const std::filesystem::path file : os::RunDirectory{name}.list(os::RunDirectory::oneshots)) {
+    if (const std::string id = file.stem(); is_own_unit(id)) return OneshotMarker{name, id};
+  }
+  return std::nullopt;
+}
+
+os::RunDirectory::Result OneshotMarker::create() const {
+  return exists() ? os::RunDirectory::Result{} : directory_.write(stopped_, "");
+}
+
+bool OneshotMarker::exists() const { return directory_.has(started_) || directory_.has(stopped_); }
+
+os::RunDirectory::Result OneshotMarker::remove() const {
+  for (const std::string& it : {started_, stopped_}) {
+    if (auto removed = directory_.remove(it); !removed) return removed;
+  }
+  return directory_.remove(doubt_);
+}
+
+WorkRecord OneshotMarker::read() const {
+  if (!directory_.has(started_)) return WorkRecord::stopped;
+  return directory_.has(doubt_) ? WorkRecord::in_doubt : WorkRecord::started;
+}
+
+bool OneshotMarker::write(WorkRecord record) const {
+  return print_if_failed(record == WorkRecord::stopped ? directory_.rename(started_, stopped_)
+                                                       : directory_.rename(stopped_, started_)) &&
+         print_if_failed(record == WorkRecord::in_doubt ? directory_.write(doubt_, "")
+                                                        : directory_.remove(doubt_));
+}
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,55 @@
+#include "systemd/stop_times.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "config/name_file.hpp"
+#include "os/clock.hpp"
+#include "os/text_file.hpp"
+#include "systemd/systemd.hpp"
+#include "systemd/turn_log.hpp"
+#include "wire/duration.hpp"
+
+namespace duckduckgoose::systemd {
+
+os::RunDirectory::Result StopTimes::save(const std::string& name, Duration takeover_delay,
+                                         Duration stop_timeout) {
+  return os::RunDirectory{name}.write_or_remove(
+      os::RunDirectory::times,
+      std::to_string(takeover_delay.count()) + " " + std::to_string(stop_timeout.count()));
+}
+
+StopTimes::StopTimes(std::string name) : name_{std::move(name)} {
+  std::string delay;
+  std::string timeout;
+  std::istringstream{os::RunDirectory{name_}.read(os::RunDirectory::times)} >> delay >> timeout;
+  takeover_delay_ = Duration{number_in(delay)};
+  stop_timeout_ = Duration{number_in(timeout)};
+  is_saved_ = !delay.empty();
+  if (is_saved_) return;
+  // The runner is an older version that kept running through an upgrade.
+  const std::string file =
+      os::text_of_file(std::string{config::names_folder} + "/" + name_, os::settings_bytes_max);
+  const auto in_file =
+      wire::parse_duration(config::value_in_name_file(file, "DUCK_TAKEOVER_DELAY"));
+  takeover_delay_ = stop_timeout_ = in_file.value_or(Duration{0});
+}
+
+/// The keeper enforces the stop time while `unit follow` is running, and always allows at least the
+/// time computed here. The last quarter is held in reserve, so that the units are killed before the
+/// next machine starts the service and before the keeper kills `unit end`.
+StopTimes::Deadlines StopTimes::from(Instant began) const {
+  const Duration time = std::min(takeover_delay_, stop_timeout_);
+  return {.next_unit = began + time / 3, .kill = began + time * 3 / 4};
+}
+
+StopTimes::Deadlines StopTimes::begin() const {
+  const TurnLog log{name_};
+  const auto earlier = log.first(TurnLog::stopping);
+  const Instant began = earlier ? Instant{Duration{number_in(*earlier)}} : os::now();
+  log.add(TurnLog::stopping, std::to_string(began.time_since_epoch().count()));
+  return from(began);
+}
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/types.hpp"
+#include "os/run_directory.hpp"
+
+namespace duckduckgoose::systemd {
+
+/// The time budget for stopping a service with oneshot units, shared by several processes.
+class StopTimes {
+ public:
+  /// Saves the runner's timeouts for the commands that stop the units of `name`. They cannot be
+  /// passed as arguments, because the binary might be downgraded while the runner is running.
+  [[nodiscard]] static os::RunDirectory::Result save(const std::string& name,
+                                                     Duration takeover_delay,
+                                                     Duration stop_timeout);
+
+  explicit StopTimes(std::string name);
+
+  struct Deadlines {
+    Instant next_unit;  ///< See UnitGroup::leave().
+    Instant kill;       ///< The end of the stop time.
+  };
+  /// The deadlines of a stop that began at this time.
+  [[nodiscard]] Deadlines from(Instant began) const;
+  /// Starts the clock for the stop, unless another process has already done so.
+  [[nodiscard]] Deadlines begin() const;
+  /// See StopPlan::start_wait.
+  [[nodiscard]] Duration start_wait() const { return takeover_delay_ / 2; }
+  /// The time limit for a planned stop. None: the runner is an older version.
+  [[nodiscard]] std::optional<Duration> stop_timeout() const {
+    return is_saved_ ? std::optional{stop_timeout_} : std::nullopt;
+  }
+
+ private:
+  std::string name_;
+  Duration takeover_delay_{0};
+  Duration stop_timeout_{0};  ///< The time limit for the on-duck hook, including `unit end`.
+  bool is_saved_ = false;
+};
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,230 @@
+#include "systemd/systemd.hpp"
+
+#include <fmt/format.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstddef>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+
+#include "config/console.hpp"
+#include "config/environment.hpp"
+#include "config/text.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/process/processes.hpp"
+
+namespace duckduckgoose::systemd {
+namespace {
+
+constexpr std::size_t reply_bytes_max = std::size_t{16} << 20U;
+
+/// systemd shell-quotes names that contain a backslash: "srv-my\\x2ddisk.mount".
+std::string without_quotes(const std::string& word) {
+  if (word.size() < 2 || !word.starts_with('"') || !word.ends_with('"')) return word;
+  std::string text;
+  for (std::size_t i = 1; i + 1 < word.size(); ++i) text += word[word[i] == '\\' ? ++i : i];
+  return text;
+}
+
+/// `systemctl show` does not escape line breaks in a command, so "ExecStart={ path=..." extends to
+/// the line that ends with the command's status, whatever the lines in between look like.
+bool starts_command(std::string_view value) {
+  return value.starts_with("{ path=") && value.contains(" ; argv[]=");
+}
+bool ends_command(std::string_view line) {
+  return line.ends_with(" }") && line.contains(" ; pid=") && line.contains(" ; status=");
+}
+
+/// The rest of `text` after the first `mark`, or all of it if there is no such mark.
+std::string_view text_after(std::string_view text, std::string_view mark) {
+  const std::size_t at = text.find(mark);
+  return at == std::string_view::npos ? text : text.substr(at + mark.size());
+}
+
+}  // namespace
+
+SystemctlResult systemctl(const std::string& words, int seconds) {
+  const std::string command =
+      "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + words;
+  FILE* const pipe = popen(command.c_str(), "re");
+  if (pipe == nullptr) return {};
+  SystemctlResult reply;
+  std::array<char, 4096> part{};
+  while (reply.output.size() <= reply_bytes_max) {
+    const std::size_t bytes = std::fread(part.data(), 1, part.size(), pipe);
+    if (bytes == 0) break;
+    reply.output.append(part.data(), bytes);
+  }
+  const bool is_whole = std::feof(pipe) != 0;
+  const int status = pclose(pipe);
+  reply.is_ok = is_whole && status == 0;
+  reply.is_late = WIFSIGNALED(status);  // timeout(1) kills its whole process group
+  return reply;
+}
+
+std::string value_of(const UnitProperties& unit, std::string_view key) {
+  const auto found = unit.find(key);
+  return found == unit.end() ? std::string{} : found->second;
+}
+
+std::vector<std::string> words_of(const UnitProperties& unit,
+                                  std::initializer_list<std::string_view> keys) {
+  std::vector<std::string> all;
+  for (const std::string_view key : keys) {
+    std::istringstream list{value_of(unit, key)};
+    for (std::string word; list >> word;) all.push_back(without_quotes(word));
+  }
+  return all;
+}
+
+std::int64_t number_in(std::string_view text) {
+  std::int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+/// Each line is "{ path=P ; argv[]=WORDS ; ignore_errors=no ; ... ; code=exited ; status=0 }". The
+/// words can contain anything, so the other fields are searched from the end.
+std::vector<ExecCommand> commands_of(const UnitProperties& unit, std::string_view key) {
+  std::vector<ExecCommand> commands;
+  const std::string text = value_of(unit, key);
+  for (const std::string_view line : config::lines_in(text)) {
+    if (line.empty()) continue;
+    const std::size_t end = std::min(line.rfind(" ; ignore_errors="), line.size());
+    const std::string_view fields = line.substr(end);
+    ExecCommand& it = commands.emplace_back();
+    it.words = text_after(line.substr(0, end), " ; argv[]=");
+    it.ignores_errors = fields.starts_with(" ; ignore_errors=yes");
+    if (!fields.contains(" ; code=") || fields.contains(" ; code=(null)")) continue;
+    const std::string_view status = text_after(fields, " ; status=");
+    it.status = status.substr(0, status.find(' '));
+  }
+  return commands;
+}
+
+bool is_oneshot(const UnitProperties& unit) {
+  return value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes";
+}
+
+std::string control_group_of(const UnitProperties& unit) {
+  const auto version = [] {
+    // The output is a number such as "257.8-1", which some distributions prefix with "v".
+    const std::string text =
+        systemctl("show --value --property=Version", startup_seconds_max).output;
+    return static_cast<int>(number_in(text.substr(text.starts_with('v') ? 1 : 0)));
+  };
+  return os::Cgroup::of_unit(value_of(unit, "Slice"), value_of(unit, "Id"), version).path();
+}
+
+std::string unit_of_group(std::string_view path) {
+  path.remove_prefix(path.rfind('/') + 1);
+  return std::string{path.substr(path.starts_with('_') ? 1 : 0)};
+}
+
+/// With Delegate=, the process can be in a subgroup of its unit's control group.
+bool is_in_unit(const std::string& groups, const std::string& id) {
+  return std::ranges::any_of(config::lines_in(groups), [&id](const std::filesystem::path& line) {
+    return std::ranges::any_of(
+        line, [&id](const auto& part) { return unit_of_group(part.native()) == id; });
+  });
+}
+
+bool is_own_unit(const std::string& id) {
+  return is_in_unit(os::contents_of("/proc/self/cgroup"), id);
+}
+
+/// Resets the environment, because this process runs as root and inherits the unit's variables.
+/// Those must not be able to select or configure the programs that this process runs.
+std::optional<UnitProperties> ask_about_own_unit(int attempts) {
+  const config::Environment environment = config::Environment::of_process();
+  if (!environment.has("INVOCATION_ID")) return std::nullopt;
+  std::string path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+  if (const auto own = environment.find("PATH"); own && !own->empty()) path += ":" + *own;
+  clearenv();                       // NOLINT(concurrency-mt-unsafe): there is only one thread
+  setenv("PATH", path.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
+  std::string id;
+  const std::string groups = os::contents_of("/proc/self/cgroup");
+  for (const std::string_view line : config::lines_in(groups)) {
+    if (!line.starts_with("0::")) continue;
+    for (const auto& part : std::filesystem::path{line}) {
+      if (part.extension() == ".service") id = unit_of_group(part.native());
+    }
+  }
+  std::optional<UnitProperties> unit;
+  while (!id.empty() && !unit && attempts-- > 0) unit = ask_systemd(id);
+  return unit;
+}
+
+bool print_if_failed(const os::RunDirectory::Result& result) {
+  if (!result) config::print_error(result.error());
+  return result.has_value();
+}
+
+bool queue_job(const std::string& job, const std::string& unit) {
+  const SystemctlResult reply =
+      systemctl(job + " --no-block " + config::shell_word(unit) + " 2>&1");
+  if (reply.is_ok) return true;
+  const std::string why =
+      reply.is_late ? "systemd is not responding" : reply.output.substr(0, reply.output.find('\n'));
+  config::print_error(fmt::format("`systemctl {} {}` failed: {}", job, unit, why));
+  return false;
+}
+
+/// `systemctl show` prints only the job's number. Each line of the list is "JOB UNIT TYPE STATE".
+bool has_restart_job(const UnitProperties& unit) {
+  if (!unit.contains("Job")) return false;
+  std::istringstream jobs{systemctl("list-jobs --no-legend --full").output};
+  for (std::string number, id, type, state; jobs >> number >> id >> type >> state;) {
+    if (number == value_of(unit, "Job")) return type == "restart";
+  }
+  return false;
+}
+
+std::optional<UnitProperties> ask_systemd(const std::string& unit, int seconds) {
+  auto all = ask_systemd_for_all({unit}, seconds);
+  return all ? std::optional{std::move(all->front())} : std::nullopt;
+}
+
+std::vector<UnitProperties> parse_properties(std::string_view output) {
+  std::vector<UnitProperties> all(1);
+  std::string* open_command = nullptr;
+  for (const std::string_view line : config::lines_in(output)) {
+    if (open_command != nullptr) {
+      open_command->append(" ").append(line);
+    } else if (line.empty()) {
+      // Other values can contain line breaks too, but they are all printed before ActiveState.
+      if (all.back().contains("ActiveState")) all.emplace_back();
+    } else if (const auto property = config::key_and_value(line)) {
+      std::string& value = all.back()[property->first];
+      value += (value.empty() ? "" : "\n") + property->second;
+      if (starts_command(property->second)) open_command = &value;
+    }
+    if (ends_command(line)) open_command = nullptr;
+  }
+  return all;
+}
+
+std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
+    const std::vector<std::string>& units, int seconds) {
+  // systemctl parses "-.mount" as an option unless it follows "--".
+  std::string words = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
+  for (const std::string& unit : units) words += " " + config::shell_word(unit);
+  const SystemctlResult reply = systemctl(words, seconds);
+  if (!reply.is_ok) return std::nullopt;
+  auto all = parse_properties(reply.output);
+  if (all.size() != units.size()) return std::nullopt;
+  return all;
+}
+
+std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
+    const std::vector<std::string>& units) {
+  return ask_systemd_for_all(units, startup_seconds_max);
+}
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,101 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/types.hpp"
+#include "os/run_directory.hpp"
+#include "systemd/unit_properties.hpp"
+
+/// Talks to systemd through systemctl(1). Each call blocks until it completes or times out.
+namespace duckduckgoose::systemd {
+
+/// How often an active unit is polled. Only polling detects a stop while no process has exited.
+inline constexpr Duration unit_poll_interval = std::chrono::seconds{10};
+/// The minimum and maximum poll intervals while a unit is starting or stopping.
+inline constexpr Duration unit_backoff_min = std::chrono::milliseconds{10};
+inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
+/// The maximum interval while a oneshot unit is stopping. Waiting eats into the takeover delay.
+inline constexpr Duration oneshot_backoff_max = unit_backoff_max / 4;
+
+/// How long to wait for a response from systemd when a failover might depend on it.
+inline constexpr int reply_seconds_max = 3;
+/// How long a runner waits for systemd at startup. systemd does not respond during a reload, and
+/// runners that start together each request one.
+inline constexpr int startup_seconds_max = 60;
+
+/// The result of one run of systemctl.
+struct SystemctlResult {
+  bool is_ok = false;    ///< systemctl exited with 0, and `output` is complete.
+  bool is_late = false;  ///< systemctl timed out and was killed.
+  std::string output;    ///< Its stdout.
+};
+/// Runs systemctl for at most `seconds`. A shell parses `words`, so the caller must quote them.
+/// More than 16 MiB of output is treated as a failure.
+[[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = reply_seconds_max);
+
+/// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
+[[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
+
+/// The value of one property. Empty: the unit has no such property.
+[[nodiscard]] std::string value_of(const UnitProperties& unit, std::string_view key);
+/// All items in the list-valued properties `keys`, such as "Wants".
+[[nodiscard]] std::vector<std::string> words_of(const UnitProperties& unit,
+                                                std::initializer_list<std::string_view> keys);
+
+/// The number at the start of a text. 0: there is none.
+[[nodiscard]] std::int64_t number_in(std::string_view text);
+
+/// One command of a setting such as ExecStop=.
+struct ExecCommand {
+  std::string words;            ///< The program and its arguments, separated by spaces.
+  bool ignores_errors = false;  ///< The command has the prefix "-".
+  /// The real exit code or signal: "0", "9/KILL". None: systemd has not recorded an exit.
+  std::optional<std::string> status{};
+};
+[[nodiscard]] std::vector<ExecCommand> commands_of(const UnitProperties& unit,
+                                                   std::string_view key);
+
+/// True if the unit can be active without a process: see Unit::is_oneshot.
+[[nodiscard]] bool is_oneshot(const UnitProperties& unit);
+
+/// The path of the control group in which systemd starts the unit. Might call systemd.
+[[nodiscard]] std::string control_group_of(const UnitProperties& unit);
+/// The ID of the unit whose control group has this path.
+[[nodiscard]] std::string unit_of_group(std::string_view path);
+/// True if `groups`, the contents of /proc/PID/cgroup, put that process in the unit `id`.
+[[nodiscard]] bool is_in_unit(const std::string& groups, const std::string& id);
+/// True if this process is in the control group of the unit `id`, such as "nginx.service".
+[[nodiscard]] bool is_own_unit(const std::string& id);
+/// The properties of the unit that this process runs in. None: systemd did not start this process,
+/// or did not respond to any of the `attempts`. Resets this process's environment.
+[[nodiscard]] std::optional<UnitProperties> ask_about_own_unit(int attempts);
+
+/// Prints the error, if there is one. False: there was an error.
+bool print_if_failed(const os::RunDirectory::Result& result);
+
+/// Queues a systemd job, such as "start", without waiting for it to finish. False: the job was not
+/// queued, and the reason was printed.
+bool queue_job(const std::string& job, const std::string& unit);
+
+/// True if systemd reports that the unit's job is a restart. That job becomes a start job once the
+/// unit has stopped.
+[[nodiscard]] bool has_restart_job(const UnitProperties& unit);
+
+/// Fetches a unit's properties. None: systemd is not responding.
+[[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit,
+                                                        int seconds = reply_seconds_max);
+/// Fetches the properties of several units in one call, and returns one item per unit. None:
+/// systemd is not responding.
+[[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
+    const std::vector<std::string>& units, int seconds = reply_seconds_max);
+/// Like ask_systemd_for_all(), but waits for up to `startup_seconds_max`.
+[[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
+    const std::vector<std::string>& units);
+
+}  // namespace duckduckgoose::systemd

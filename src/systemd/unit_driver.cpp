@@ -1,0 +1,179 @@
+#include "systemd/unit_driver.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <filesystem>
+#include <utility>
+
+#include "config/console.hpp"
+#include "config/text.hpp"
+#include "os/clock.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/process/processes.hpp"
+#include "systemd/oneshot_marker.hpp"
+#include "systemd/turn_log.hpp"
+
+namespace duckduckgoose::systemd {
+namespace {
+
+/// The systemctl arguments for each UnitJob.
+constexpr auto job_words =
+    std::to_array<const char*>({"", "start", "start --job-mode=ignore-dependencies", "stop",
+                                "stop --job-mode=fail", "stop --job-mode=ignore-dependencies"});
+
+/// An alias no longer resolves once it is masked, and a oneshot unit must be found even then.
+std::string name_for_systemd(const Unit& unit) { return unit.is_oneshot ? unit.id() : unit.name; }
+
+pid_t control_process_of(const UnitProperties& unit) {
+  return static_cast<pid_t>(number_in(value_of(unit, "ControlPID")));
+}
+
+/// systemd gives each command its own session, but a program such as su(1) opens another one.
+bool belongs_to(pid_t process, pid_t command) {
+  for (auto it = os::find_process(process); it && it->id > 1; it = os::find_process(it->parent)) {
+    if (it->id == command || getsid(it->id) == command) return true;
+  }
+  return false;
+}
+
+void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& report) {
+  report.record = marker.read();
+  if (must_reset_failure(report)) {
+    static_cast<void>(systemctl("reset-failed " + config::shell_word(unit.id())));
+  }
+  const WorkRecord next = next_record(report);
+  if (next == report.record) return;
+  marker.write(next);
+  report.earlier_record = report.record = next;
+}
+
+/// Why a oneshot unit's work might still be running although the unit has stopped.
+std::string why_work_remains(const std::string& name, const Unit& unit, const PolledUnit& polled) {
+  const auto advice = [&unit](std::string_view cause, const std::string& fix) {
+    return fmt::format(
+        "{} {}, so whatever it started might still be running; clean up manually, then {}",
+        unit.name, cause, fix);
+  };
+  const std::string word = config::shell_word(unit.id());
+  if (polled.report.record == WorkRecord::in_doubt) {
+    const std::string file = config::shell_word(OneshotMarker{name, unit.id()}.doubt_file());
+    return advice("has not run its ExecStop= successfully", "run `rm " + file + "`");
+  }
+  if (polled.report.has_stop_command) {
+    return advice("failed", "run `systemctl reset-failed " + word + "`");
+  }
+  const UnitProperties& state = polled.properties;
+  if (value_of(state, "LoadState") != "masked") {
+    return advice("no longer has an ExecStop=",
+                  "restore the unit file and run `systemctl daemon-reload`");
+  }
+  const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
+  // If the unit is an instance of a template, the template might be what is masked.
+  const std::string file = std::filesystem::path{value_of(state, "FragmentPath")}.filename();
+  return advice("is masked and its ExecStop= did not run",
+                fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "",
+                            file.ends_with("@.service") ? config::shell_word(file) : word));
+}
+
+}  // namespace
+
+std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
+                                                  std::span<const Unit> units) {
+  std::vector<std::string> names;
+  std::vector<PolledUnit> all;
+  for (const Unit& it : units) {
+    const auto group = os::Cgroup::at(it.group);
+    names.push_back(name_for_systemd(it));
+    all.push_back({.properties = {},
+                   .report = {.has_processes = !group.is_empty(),
+                              .earlier_record = OneshotMarker{name, it.id()}.read()},
+                   .processes = group.processes()});
+  }
+  auto states = ask_systemd_for_all(names);
+  if (!states) return std::nullopt;
+  const auto uptime =
+      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+  for (std::size_t i = 0; i < units.size(); ++i) {
+    const auto group = os::Cgroup::at(units[i].group);
+    auto& [properties, report, processes] = all[i];
+    properties = std::move((*states)[i]);
+    const UnitReport before = std::exchange(report, report_of(properties, uptime));
+    report.has_processes = before.has_processes || !group.is_empty();
+    const auto is_command = [id = control_process_of(properties)](pid_t it) { return it == id; };
+    report.only_cleans_up =
+        report.is(UnitPhase::cleaning_up) && std::ranges::all_of(group.processes(), is_command);
+    if (!units[i].is_oneshot) continue;
+    report.earlier_record = before.earlier_record;
+    update_record(OneshotMarker{name, units[i].id()}, units[i], report);
+  }
+  return all;
+}
+
+bool perform(UnitJob job, const Unit& unit) {
+  return job == UnitJob::none ||
+         queue_job(job_words.at(std::to_underlying(job)), name_for_systemd(unit));
+}
+
+void perform(GroupAction action, const Unit& unit, const PolledUnit& polled) {
+  const auto group = os::Cgroup::at(unit.group);
+  switch (action) {
+    case GroupAction::none:
+      return;
+    case GroupAction::freeze:
+      if (os::contents_of(unit.group + "/cgroup.freeze").starts_with('1')) return;
+      [[fallthrough]];
+    case GroupAction::freeze_and_kill:
+      return static_cast<void>(group.freeze_and_kill());
+    case GroupAction::thaw:
+      return group.thaw();
+    case GroupAction::kill:
+      return group.kill();
+    case GroupAction::kill_leftovers:
+      for (const pid_t it : polled.processes) {
+        const Descriptor process = os::descriptor_of(it);
+        if (process.is_open() && !belongs_to(it, control_process_of(polled.properties)))
+          os::kill_process(process);
+      }
+  }
+}
+
+void check(std::span<const Transition> transitions) {
+  for (const Transition& it : transitions) {
+    if (it.is_listed) continue;
+    config::print_error(fmt::format("{} changed from {} to {} unexpectedly; please report this bug",
+                                    it.machine, it.from, it.to));
+  }
+}
+
+StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop) {
+  const auto all = poll_units(name, {&unit, 1});
+  const PolledUnit polled = all ? all->front() : PolledUnit{};
+  StopStep step{.effects = stop.step(os::now(), all ? std::optional{polled.report} : std::nullopt),
+                .is_silent = !all};
+  check(step.effects.transitions);
+  if (step.effects.job == UnitJob::refused_start) TurnLog{name}.add(TurnLog::repeated, unit.name);
+  perform(step.effects.group, unit, polled);
+  perform(step.effects.job, unit);
+  if (stop.is_confirmed()) return step;
+  const bool is_blocked =
+      stop.is_over() && all && polled.report.has_ended() && !polled.report.has_processes;
+  step.why_unconfirmed = is_blocked
+                             ? why_work_remains(name, unit, polled)
+                             : fmt::format(
+                                   "{} has not stopped yet, so whatever it started might still be "
+                                   "running; check `systemctl status {}`",
+                                   unit.name, config::shell_word(unit.name));
+  return step;
+}
+
+int report_silent_systemd() {
+  config::print_error("systemd is not responding to `systemctl show`");
+  return exit_code::try_again;
+}
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "systemd/unit.hpp"
+#include "systemd/unit_report.hpp"
+#include "systemd/unit_stop.hpp"
+
+/// The I/O for UnitStop and UnitGroup: collects the reports that they need and performs their
+/// effects.
+namespace duckduckgoose::systemd {
+
+/// One poll of a unit.
+struct PolledUnit {
+  UnitProperties properties;
+  UnitReport report;
+  /// The processes that were in the control group before the poll. A command that systemd started
+  /// later is not listed, so it cannot be mistaken for a leftover process.
+  std::vector<pid_t> processes;
+};
+
+/// Polls the units of the service `name`, and updates the records of its oneshot units. None:
+/// systemd is not responding.
+[[nodiscard]] std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
+                                                                std::span<const Unit> units);
+
+/// Queues the job, if there is one. False: systemd refused it, and the reason was printed.
+bool perform(UnitJob job, const Unit& unit);
+void perform(GroupAction action, const Unit& unit, const PolledUnit& polled = {});
+/// Prints any transition that its state table does not allow.
+void check(std::span<const Transition> transitions);
+
+/// The result of step_stop().
+struct StopStep {
+  StopEffects effects;
+  bool is_silent = false;  ///< systemd is not responding.
+  /// Why the unit's work might still be running, with the fix. Empty: the stop is confirmed.
+  std::string why_unconfirmed{};
+};
+/// Polls the unit, steps `stop`, and performs the effects.
+[[nodiscard]] StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop);
+
+/// Prints that systemd is not responding, and returns the exit code for that.
+[[nodiscard]] int report_silent_systemd();
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,232 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <cstddef>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "config/console.hpp"
+#include "os/clock.hpp"
+#include "os/descriptor.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/process/processes.hpp"
+#include "os/run_directory.hpp"
+#include "runner/active_socket.hpp"
+#include "systemd/drop_in.hpp"
+#include "systemd/stop_times.hpp"
+#include "systemd/turn_log.hpp"
+#include "systemd/unit_commands.hpp"
+#include "systemd/unit_driver.hpp"
+#include "systemd/unit_group.hpp"
+#include "systemd/unit_sandbox.hpp"
+
+namespace duckduckgoose::systemd {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Stopping a oneshot unit does not make any process exit, so only polling systemd can detect it.
+constexpr Duration oneshot_poll_interval = 2s;
+
+volatile std::sig_atomic_t has_sigterm = 0;
+
+std::vector<StopPlan> plans_for(std::span<const Unit> units, const StopTimes& times) {
+  std::vector<StopPlan> plans;
+  for (const Unit& it : units) {
+    plans.push_back(
+        {.method = it.is_oneshot ? StopPlan::Method::ask_oneshot : StopPlan::Method::ask,
+         .start_wait = times.start_wait()});
+  }
+  return plans;
+}
+
+bool has_lost_main_process(const PolledUnit& unit) {
+  const auto process = static_cast<pid_t>(number_in(value_of(unit.properties, "MainPID")));
+  return unit.report.is_active() && process != 0 && !os::is_alive(process);
+}
+
+/// Drives a UnitGroup for follow_units(). If systemd hangs, the keeper kills the units.
+///
+/// Each poll of systemd spawns a process, so this polls with backoff while a unit is starting or
+/// stopping. Once all are active, it polls only every 10 s, or when a unit's main process or all of
+/// its processes have exited.
+class UnitFollower {
+ public:
+  UnitFollower(std::string name, std::span<const Unit> units)
+      : name_{std::move(name)},
+        units_{units},
+        times_{name_},
+        group_{plans_for(units, times_), times_.stop_timeout()} {}
+
+  int run() {
+    // Thaw them all up front, because a unit might pull in a later one.
+    for (const Unit& it : units_) {
+      if (!it.is_oneshot) perform(GroupAction::thaw, it);
+    }
+    TurnLog{name_}.begin();
+    for (bool can_continue = apply(group_.begin()); can_continue;) {
+      if (has_new_sigterm()) {
+        backoff_ = unit_backoff_min;
+        if (!apply(group_.leave(has_oneshot() ? times_.begin().next_unit : Instant::max()))) break;
+      }
+      const bool has_answer = poll();
+      if (has_new_sigterm()) continue;  // the signal hits systemctl too
+      if (!has_answer && !might_have_work()) return report_silent_systemd();
+      if (has_answer) can_continue = step();
+      if (group_.has_ended()) return finish();
+      if (can_continue) wait(has_answer ? poll_interval() : unit_backoff_max);
+    }
+    return exit_code::try_again;
+  }
+
+ private:
+  [[nodiscard]] bool has_new_sigterm() const { return has_sigterm != 0 && !group_.is_leaving(); }
+  [[nodiscard]] bool has_oneshot() const { return std::ranges::any_of(units_, &Unit::is_oneshot); }
+
+  /// True if a unit's work might be running, regardless of what systemd would report.
+  [[nodiscard]] bool might_have_work() const { return has_oneshot() || !populated().empty(); }
+
+  [[nodiscard]] std::vector<os::Cgroup> populated() const {
+    std::vector<os::Cgroup> groups;
+    for (const Unit& it : units_) groups.push_back(os::Cgroup::at(it.group));
+    std::erase_if(groups, [](const os::Cgroup& it) { return it.is_empty(); });
+    return groups;
+  }
+
+  /// Fetches the state of all units. False: systemd is not responding.
+  bool poll() {
+    // Read the groups first, so that wait() notices a process that exits after the poll.
+    populated_ = populated();
+    auto polled = poll_units(name_, units_);
+    if (!polled) return false;
+    polled_ = *std::move(polled);
+    for (auto& [properties, report, processes] : polled_) {
+      report.is_restarting = has_sigterm == 0 &&
+                             report.is(UnitPhase::terminating, UnitPhase::cleaning_up) &&
+                             has_restart_job(properties);
+    }
+    return true;
+  }
+
+  bool step() {
+    std::vector<UnitReport> reports(polled_.size());
+    std::ranges::transform(polled_, reports.begin(), &PolledUnit::report);
+    const GroupEffects effects = group_.step(os::now(), reports);
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      if (!group_.awaits_leftovers(i) || !with_leftovers_.insert(i).second) continue;
+      config::print_error("waiting for leftover processes in the control group of " +
+                          units_[i].name + " to exit");
+    }
+    return apply(effects);
+  }
+
+  /// False: systemd refused to stop an ordinary unit, so the keeper will kill it.
+  bool apply(const GroupEffects& effects) {
+    check(effects.transitions);
+    for (const auto& [unit, kill] : effects.kills) {
+      config::print_error(units_[unit].name +
+                          " did not stop in time; killing its leftover processes");
+      perform(kill, units_[unit], polled_[unit]);
+    }
+    if (!group_.is_running()) {
+      active_.close();
+    } else if (!active_.is_open()) {
+      active_ =
+          runner::announce_active(os::RunDirectory{name_}.path(os::RunDirectory::active_socket));
+    }
+    if (effects.job == UnitJob::none) return true;
+    if (!effects.transitions.empty() || effects.job == UnitJob::start) backoff_ = unit_backoff_min;
+    const Unit& unit = units_[effects.unit];
+    if (perform(effects.job, unit)) return true;
+    if (effects.job != UnitJob::start) return unit.is_oneshot;
+    check(group_.on_start_refused(effects.unit).transitions);
+    return true;
+  }
+
+  Duration poll_interval() {
+    const Duration backoff = std::exchange(backoff_, std::min(2 * backoff_, unit_backoff_max));
+    if (group_.is_stopping() && has_oneshot()) return std::min(backoff, oneshot_backoff_max);
+    // wait() cannot watch a unit whose processes have left its group, or arrived after the poll.
+    const bool is_watched = std::ranges::all_of(units_, [](const Unit& it) {
+      return it.is_oneshot || !os::Cgroup::at(it.group).is_empty();
+    });
+    if (!group_.is_running() || !is_watched || populated().size() != populated_.size())
+      return backoff;
+    return has_oneshot() ? oneshot_poll_interval : unit_poll_interval;
+  }
+
+  /// Waits until `limit` has passed, SIGTERM arrives, or a unit appears to have stopped. A unit can
+  /// leave processes running, so this also watches its main process.
+  void wait(Duration limit) {
+    for (const Instant end = os::now() + limit; !has_new_sigterm();) {
+      const Duration left = end - os::now();
+      if (left <= 0s) return;
+      os::Cgroup::await_end_of_any(populated_, std::min<Duration>(left + 1ms, 1s));
+      if (std::ranges::any_of(populated_, &os::Cgroup::is_empty) ||
+          std::ranges::any_of(polled_, has_lost_main_process)) {
+        backoff_ = unit_backoff_min;
+        return;
+      }
+    }
+  }
+
+  /// Why a stopped unit counts as failed. Empty: it did not fail.
+  ///
+  /// systemd reports success for a skipped start, and forgets the details when it unloads the unit.
+  /// Only the guard can distinguish a skipped start from a unit that ran and exited between two
+  /// polls.
+  [[nodiscard]] std::string failure_of(std::size_t unit) const {
+    const auto& [state, report, processes] = polled_[unit];
+    const bool has_stopped_cleanly =
+        group_.is_leaving() && units_[unit].is_oneshot && report.record == WorkRecord::stopped;
+    if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};
+    const std::string result = value_of(state, "Result");
+    if (result != "success") return "failed with result " + result;
+    const bool has_passed_all =
+        is_guard_last(state) && TurnLog{name_}.has(TurnLog::permitted, units_[unit].id());
+    if (group_.was_seen_started(unit) || has_passed_all || has_sigterm != 0) return {};
+    // The directory might not have been mounted yet when the runner checked it.
+    if (const std::string why = why_working_directory_blocks_guard(state); !why.empty())
+      return "did not start: " + why;
+    return "did not start: either a start condition was not met or a dependency failed";
+  }
+
+  /// Called once all units have stopped. Prints the ones that failed, and returns the exit code.
+  [[nodiscard]] int finish() const {
+    bool has_failed = group_.was_start_refused();
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      const std::string failure = failure_of(i);
+      if (failure.empty()) continue;
+      config::print_error(
+          fmt::format("{0} {1}; see `systemctl status {0}`", units_[i].name, failure));
+      has_failed = true;
+    }
+    TurnLog{name_}.end();
+    return has_failed ? exit_code::try_again : exit_code::success;
+  }
+
+  std::string name_;
+  std::span<const Unit> units_;
+  StopTimes times_;
+  UnitGroup group_;
+  std::vector<PolledUnit> polled_;
+  std::vector<os::Cgroup> populated_;     ///< The groups that had processes at the last poll.
+  std::set<std::size_t> with_leftovers_;  ///< The units whose leftovers have been reported.
+  Descriptor active_;  ///< Open while all units are active. See runner::ActiveSocket.
+  Duration backoff_ = unit_backoff_min;
+};
+
+}  // namespace
+
+int follow_units(const std::string& name, std::span<const Unit> units) {
+  struct sigaction on_end{};
+  on_end.sa_handler = [](int) { has_sigterm = 1; };
+  on_end.sa_flags = SA_RESTART;  // poll(2) is still interrupted
+  sigaction(SIGTERM, &on_end, nullptr);
+  return UnitFollower{name, units}.run();
+}
+
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,319 @@
+#include "systemd/unit_notes.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <iterator>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "config/text.hpp"
+#include "os/process/cgroup.hpp"
+#include "os/process/processes.hpp"
+#include "os/runner_unit.hpp"
+#include "os/thread.hpp"
+#include "raft/text.hpp"
+#include "systemd/drop_in.hpp"
+#include "systemd/unit_guard.hpp"
+#include "systemd/unit_sandbox.hpp"
+
+namespace duckduckgoose::systemd {
+namespace {
+
+using UnitsById = std::map<std::string, UnitProperties>;
+
+constexpr std::size_t walked_units_max = 2000;
+/// The number of units per systemctl call. It is small enough that a slow machine does not time
+/// out.
+constexpr std::size_t units_of_one_call = 40;
+constexpr std::size_t named_units_max = 6;
+constexpr int poll_seconds_max = 60;
+
+/// The units that systemd starts together with this one. See systemd.unit(5).
+std::vector<std::string> pulled_in_by(const UnitProperties& unit) {
+  return words_of(unit, {"Requires", "Wants", "BindsTo", "Upholds"});
+}
+
+/// The units in `next` and everything that they pull in. The walk skips the units in `seen`.
+std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::string> seen,
+                                   const AskForUnits& ask) {
+  UnitsById found;
+  while (found.size() < walked_units_max) {
+    std::vector<std::string> asked;
+    for (; !next.empty() && asked.size() < units_of_one_call; next.pop_back()) {
+      if (seen.insert(next.back()).second) asked.push_back(next.back());
+    }
+    if (asked.empty()) break;
+    const auto units = ask(asked);
+    if (!units) return std::nullopt;
+    for (const UnitProperties& unit : *units) {
+      for (std::string& it : pulled_in_by(unit)) next.push_back(std::move(it));
+      found.emplace(value_of(unit, "Id"), unit);
+    }
+  }
+  return found;
+}
+
+/// True if the unit does real work and no service stops it during a failover.
+bool stays_behind(const UnitProperties& unit) {
+  const std::string id = value_of(unit, "Id");
+  const bool is_passive =
+      id.ends_with(".target") || id.ends_with(".slice") || id.ends_with(".device");
+  return !is_passive && value_of(unit, "LoadState") == "loaded" &&
+         value_of(unit, "Perpetual") != "yes" && !has_drop_in(unit);
+}
+
+/// Advice on how to keep the unit from starting at boot. `starters` are the boot-time units that
+/// pull it in. Empty: it does not start at boot.
+std::string how_to_disable(const UnitProperties& unit, const std::vector<std::string>& starters) {
+  const std::string id = value_of(unit, "Id");
+  const std::string state = value_of(unit, "UnitFileState");
+  if (state == "enabled" || (state == "generated" && !starters.empty())) {
+    return "is enabled; run `systemctl disable --now " + config::shell_word(id) + "`";
+  }
+  constexpr std::string_view postgresql = "postgresql@";
+  if (state == "enabled-runtime" && id.starts_with(postgresql)) {
+    std::string cluster = id.substr(postgresql.size(), id.rfind('.') - postgresql.size());
+    if (const auto dash = cluster.find('-'); dash != std::string::npos) cluster[dash] = '/';
+    return "is enabled by /etc/postgresql/" + cluster +
+           "/start.conf; set the mode in that file to `manual` and run `systemctl daemon-reload`";
+  }
+  if (state == "enabled-runtime") {
+    return fmt::format(
+        "is enabled for {} by a symlink in /run/systemd; run `systemctl disable --runtime --now "
+        "{}`, or disable the generator that creates the symlink",
+        config::few_of(words_of(unit, {"WantedBy", "RequiredBy"}), named_units_max),
+        config::shell_word(id));
+  }
+  if (starters.empty()) return {};
+  return "is started at boot by " + config::few_of(starters, named_units_max) +
+         "; remove that dependency";
+}
+
+/// A warning if the unit's work might keep running after the service has left this machine. Empty:
+/// no such work was found.
+std::string note_on_work(const Unit& unit, const UnitProperties& state) {
+  const bool is_init_script =
+      value_of(state, "Type") == "forking" || value_of(state, "ExecStart").contains("/init.d/");
+  if (unit.is_oneshot && !is_init_script) return {};
+  if (value_of(state, "SubState") == "exited" && os::Cgroup::at(unit.group).is_empty()) {
+    return unit.name +
+           " is active but its control group is empty, so a daemon that it started cannot be "
+           "killed or waited for; if it uses `su -`, use `runuser` instead, or make sure that its "
+           "stop command waits until the daemon has exited";
+  }
+  const std::string groups = os::contents_of("/proc/" + value_of(state, "MainPID") + "/cgroup");
+  return note_on_main_process(state, groups);
+}
+
+/// A warning for each other service file that names the unit, such as a backup copy.
+void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
+                         std::vector<std::string>& notes) {
+  for (const std::string& other : services_of(unit)) {
+    if (other == name) continue;
+    notes.push_back(fmt::format(
+        "{0} is also listed in {2}/{1}, so it could run on two machines at once if service {1} is "
+        "ever started; if that file is a backup copy, move it to another directory",
+        value_of(unit, "Id"), other, os::names_folder));
+  }
+}
+
+/// A value that changes when the file or directory is recreated.
+auto identity_of(const std::string& path) {
+  struct stat file{};
+  lstat(path.c_str(), &file);
+  return std::tuple{file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
+}
+
+}  // namespace
+
+std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperties& unit,
+                                                              const AskForUnits& ask) {
+  const std::string id = value_of(unit, "Id");
+  const auto aliases = words_of(unit, {"Id", "Names"});
+  const std::set<std::string> itself{aliases.begin(), aliases.end()};
+  // The runner's own unit pulls these in too, so they run on every spare anyway.
+  const std::vector<std::string> of_runner{"sysinit.target", "basic.target",
+                                           "network-online.target", "duckduckgoose.service"};
+  std::set<std::string> seen = itself;
+  seen.insert(of_runner.begin(), of_runner.end());
+  auto pulled = walk_from(pulled_in_by(unit), seen, ask);
+  if (!pulled) return std::nullopt;
+  std::erase_if(*pulled, [](const auto& it) { return !stays_behind(it.second); });
+
+  // Booting involves hundreds of units, so read them only if necessary.
+  auto starters = words_of(unit, {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"});
+  std::vector<std::string> roots;
+  if (!pulled->empty() || !starters.empty()) {
+    roots = of_runner;
+    roots.emplace_back("default.target");
+  }
+  const auto at_boot = walk_from(roots, itself, ask);
+  if (!at_boot) return std::nullopt;
+  std::erase_if(starters, [&](const auto& it) { return !at_boot->contains(it); });
+  std::vector<std::string> others;
+  for (const auto& [other, properties] : *pulled) {
+    if (!at_boot->contains(other)) others.push_back(other);
+  }
+
+  std::vector<std::string> notes;
+  if (const std::string how = how_to_disable(unit, starters); !how.empty()) {
+    notes.push_back(
+        id + " " + how +
+        "; otherwise, if duckduckgoose ever stops managing the unit (after a typo in names.d or an "
+        "uninstall), it will start at boot and run on two machines at once");
+  }
+  if (!others.empty()) {
+    notes.push_back(
+        id + " pulls in " + config::few_of(others, named_units_max) +
+        "; dependencies do not move with the service, so make sure that they can safely run on "
+        "all machines at once");
+  }
+  return notes;
+}
+
+std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
+  std::vector<std::string> notes;
+  if (std::string note = note_on_sandbox(unit); !note.empty()) notes.push_back(std::move(note));
+  const auto stops = commands_of(unit, "ExecStop");
+  if (is_oneshot(unit) && std::ranges::any_of(stops, &ExecCommand::ignores_errors)) {
+    notes.push_back(value_of(unit, "Id") +
+                    " has an ExecStop= with a \"-\" prefix, but any failed ExecStop= blocks a "
+                    "failover, even if the work has already died; remove the prefix, and make the "
+                    "command succeed when there is nothing to stop");
+  }
+  return notes;
+}
+
+std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
+  const std::string id = value_of(unit, "Id");
+  for (const std::string_view line : config::lines_in(groups)) {
+    if (!line.starts_with("0::") || is_in_unit(std::string{line}, id)) continue;
+    const bool has_session = unit.contains("PAMName");
+    return fmt::format(
+        "the main process of {} is in {}, outside the unit's control group, so it cannot be killed "
+        "during a failover and might still be running after another machine takes over; {}",
+        id, line.substr(line.rfind('/') + 1),
+        has_session ? "remove PAMName= from the unit"
+                    : "keep the process in the unit's control group");
+  }
+  return {};
+}
+
+std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
+  // The runner accepts a oneshot unit only if there is a takeover delay, so assume one.
+  if (std::string why = why_no_unit_for_names(state, true); !why.empty()) return why;
+  if (!has_drop_in(state)) {
+    return unit.name +
+           " is no longer listed in any file in names.d, so systemd could start it on any machine; "
+           "add it back to UNIT=, or disable the service's runner";
+  }
+  const bool has_moved = !value_of(state, "Slice").empty() && control_group_of(state) != unit.group;
+  if (is_oneshot(state) != unit.is_oneshot || has_moved) {
+    return "the Type=, RemainAfterExit= or Slice= setting of " + unit.name +
+           " has changed, which affects how the unit must be stopped; restart the service's runner";
+  }
+  if (const std::string group = value_of(state, "ControlGroup"); !unit.group.ends_with(group)) {
+    return fmt::format(
+        "systemd runs {} in the control group {} instead of {}, so it cannot be killed during a "
+        "failover; rename the unit or its slice",
+        unit.name, group, unit.group);
+  }
+  if (std::string why = why_drop_in_is_overridden(state); !why.empty()) return why;
+  const auto upholders = words_of(state, {"UpheldBy"});
+  if (upholders.empty()) return {};
+  return fmt::format(
+      "systemd keeps trying to start {} on spares, which can hold up a failover; remove it from "
+      "Upholds= in {}, and run `systemctl daemon-reload`",
+      unit.name, upholders.front());
+}
+
+UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
+    : name_{std::move(name)}, units_{std::move(units)}, safety_net_{name_} {
+  if (auto thread = os::make_thread([this](const std::stop_token& stop) { watch(stop); })) {
+    thread_ = *std::move(thread);
+  } else {
+    on_dependencies_.push_back("cannot check " + joined(names_of(units_)) + ": " +
+                               thread.error().message());
+  }
+}
+
+runner::UnitProblems UnitWatcher::problems() const {
+  const std::scoped_lock lock{mutex_};
+  runner::UnitProblems all = others_;
+  all.risks.insert(all.risks.end(), on_dependencies_.begin(), on_dependencies_.end());
+  return all;
+}
+
+/// A machine can have hundreds of runners, so they poll systemd only when something might have
+/// changed. `systemctl disable` triggers a reload, which recreates the generator directory. Each
+/// start recreates the control group, and the main process might leave it a few seconds later. A
+/// oneshot unit's group might exist only briefly, but its invocation link persists.
+void UnitWatcher::watch(const std::stop_token& stop) {
+  const std::string generated = "/run/systemd/generator";
+  auto loaded = identity_of(generated);
+  const auto identity_of_groups = [this] {
+    std::vector<decltype(loaded)> all;
+    for (const Unit& it : units_) {
+      all.push_back(identity_of(it.group));
+      all.push_back(identity_of("/run/systemd/units/invocation:" + it.id()));
+    }
+    return all;
+  };
+  auto group = identity_of_groups();
+  bool knows_dependencies = false;
+  bool was_spare = false;
+  int backoff = 1;
+  for (int left = 0; !stop.stop_requested(); --left) {
+    const auto loaded_before = std::exchange(loaded, identity_of(generated));
+    const auto group_before = std::exchange(group, identity_of_groups());
+    const bool is_new = std::exchange(was_spare, is_spare_) != is_spare_ ||
+                        loaded != loaded_before || group != group_before;
+    if (loaded != loaded_before) knows_dependencies = false;
+    if (is_new) backoff = 1;
+    if (is_new || left <= 0 || safety_net_.is_stopping()) {
+      knows_dependencies = poll(!knows_dependencies, stop) || knows_dependencies;
+      left = backoff;
+      backoff = std::min(2 * backoff, poll_seconds_max);
+    }
+    std::unique_lock lock{mutex_};
+    sleep_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
+  }
+}
+
+/// Returns true if the dependencies were read. Keeps the old notes if systemd is not responding.
+bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
+  const auto ask = [&stop](const std::vector<std::string>& units) {
+    return stop.stop_requested() ? std::nullopt : ask_systemd_for_all(units);
+  };
+  const bool was_spare = is_spare_;
+  const auto states = ask(names_of(units_));
+  if (!states) return false;
+  runner::UnitProblems others = safety_net_.check(units_, *states, was_spare && is_spare_);
+  std::vector<std::string> on_dependencies;
+  for (std::size_t i = 0; i < units_.size(); ++i) {
+    const Unit& unit = units_[i];
+    const UnitProperties& state = (*states)[i];
+    const auto notes = at_dependencies ? notes_on_dependencies(state, ask) : std::nullopt;
+    at_dependencies = notes.has_value();
+    if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
+    if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
+    if (others.trouble.empty()) others.trouble = why_shared(state, name_, reply_seconds_max);
+    add_notes_on_copies(name_, state, others.risks);
+    std::ranges::move(notes_on_settings(state), std::back_inserter(others.risks));
+    if (std::string note = note_on_work(unit, state); !note.empty()) {
+      others.risks.push_back(std::move(note));
+    }
+  }
+  const std::scoped_lock lock{mutex_};
+  others_ = std::move(others);
+  if (at_dependencies) on_dependencies_ = std::move(on_dependencies);
+  return at_dependencies;
+}
+
+}  // namespace duckduckgoose::systemd

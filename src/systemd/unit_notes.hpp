@@ -1,0 +1,71 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "runner/settings.hpp"
+#include "systemd/safety_net.hpp"
+#include "systemd/systemd.hpp"
+#include "systemd/unit.hpp"
+
+namespace duckduckgoose::systemd {
+
+/// A function that asks systemd for the properties of several units, like ask_systemd_for_all().
+/// Tests pass a fake.
+using AskForUnits =
+    std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
+
+/// One warning for each way in which `unit`, or part of its work, could run on a machine that does
+/// not hold the name: for example, if the unit starts at boot or pulls in other units. None:
+/// systemd is not responding.
+[[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
+    const UnitProperties& unit, const AskForUnits& ask);
+
+/// One warning for each of the unit's own settings that can block a start or a failover.
+[[nodiscard]] std::vector<std::string> notes_on_settings(const UnitProperties& unit);
+
+/// A warning if the unit's main process is outside the unit's control group. `groups` is that
+/// process's /proc/PID/cgroup. Empty: the process is in the group, or has exited.
+[[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,
+                                               const std::string& groups);
+
+/// Explains why a runner that started with `unit` can no longer run it safely, given its current
+/// `state`. Empty: it can.
+[[nodiscard]] std::string trouble_of_unit(const Unit& unit, const UnitProperties& state);
+
+/// Watches a service's units for the risks that `status --all` reports as notes. A separate thread
+/// polls systemd, because systemd can hang and the runner must not.
+class UnitWatcher {
+ public:
+  UnitWatcher(std::string name, std::vector<Unit> units);
+
+  /// The problems found by the last poll. Never waits for systemd.
+  [[nodiscard]] runner::UnitProblems problems() const;
+  /// The SafetyNet acts only while this machine is a spare.
+  void set_spare(bool is_spare) { is_spare_ = is_spare; }
+
+ private:
+  void watch(const std::stop_token& stop);
+  [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
+
+  std::string name_;  ///< The name of the service.
+  std::vector<Unit> units_;
+  SafetyNet safety_net_;  ///< Used only by the polling thread.
+  std::atomic<bool> is_spare_ = false;
+  mutable std::mutex mutex_;  ///< Protects the two results below.
+  /// The polling thread waits on this between polls, so that a stop request wakes it.
+  std::condition_variable_any sleep_;
+  /// The latest warnings about the units' dependencies.
+  std::vector<std::string> on_dependencies_;
+  runner::UnitProblems others_;  ///< All other problems at the latest poll.
+  std::jthread thread_;
+};
+
+}  // namespace duckduckgoose::systemd

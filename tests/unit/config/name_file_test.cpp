@@ -1,0 +1,240 @@
+#include "config/name_file.hpp"
+
+#include <gtest/gtest.h>
+
+#include <utility>
+
+#include "config/values.hpp"
+
+namespace duckduckgoose::config {
+namespace {
+
+Expected<NameFile> parse(std::string_view text) { return parse_name_file(text, "names.d/mail"); }
+
+std::string command_in(std::string_view text) {
+  const auto file = parse(text);
+  return file ? file->command : "refused: " + file.error().message;
+}
+
+TEST(NameFile, has_a_command_as_people_write_it) {
+  constexpr std::string_view meant = "/usr/bin/mailer --queue mail";
+  for (const std::string_view text :
+       {"CMD=/usr/bin/mailer --queue mail", "CMD = /usr/bin/mailer --queue mail\r\n",
+        "# comment\n\n  export CMD=\"/usr/bin/mailer --queue mail\"\n",
+        "\357\273\277cmd='/usr/bin/mailer --queue mail'",  // a byte order mark
+        "CMD=/usr/bin/mailer \\\n--queue mail\n"}) {
+    const std::string command = command_in(text);
+    EXPECT_EQ(command.find("refused"), std::string::npos) << text << command;
+    EXPECT_TRUE(command == meant || command == "/usr/bin/mailer  --queue mail") << command;
+  }
+}
+
+TEST(NameFile, keeps_the_quotes_of_words) {
+  EXPECT_EQ(command_in("CMD='my mailer' 'a b'"), "'my mailer' 'a b'");
+  EXPECT_EQ(command_in(R"(CMD="mailer \"a b\" \$HOME")"), R"(mailer "a b" $HOME)");
+  EXPECT_EQ(command_in("CMD=mailer --subject='a b'"), "mailer --subject='a b'");
+  EXPECT_EQ(command_in("CMD=mailer \\\n# --loud \\\n--fast"), "mailer  --fast");
+  EXPECT_EQ(parse("CMD=mailer \\\n# --loud\nDUCK_GRACE=1s")->settings.size(), 1U);
+}
+
+TEST(NameFile, may_have_comments_behind_its_values) {
+  EXPECT_EQ(command_in("HOLD=yes # only the address"), "");
+  EXPECT_EQ(command_in("CMD='worker -v'  # the loud one"), "worker -v");
+  EXPECT_EQ(command_in("CMD=worker -v # the shell reads this"), "worker -v # the shell reads this");
+  EXPECT_EQ(command_in("CMD='my worker' 'no #1'"), "'my worker' 'no #1'");
+  EXPECT_EQ(command_in("CMD=\"worker #1\""), "worker #1");
+  const auto file = parse("HOLD=yes\nDUCK_VIP=10.0.0.7@eth0 # web\nDUCK_ON_GOOSE=log '# 1'\n");
+  ASSERT_TRUE(file);
+  const Environment::Variables meant{{"DUCK_ON_GOOSE", "log '# 1'"}, {"DUCK_VIP", "10.0.0.7@eth0"}};
+  EXPECT_EQ(file->settings, meant);
+}
+
+TEST(NameFile, has_settings_for_the_command) {
+  const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nduck-health = 'true'\n");
+  ASSERT_TRUE(file);
+  const Environment::Variables meant{{"DUCK_HEALTH", "true"}, {"DUCK_VIP", "10.0.0.7@eth0"}};
+  EXPECT_EQ(file->settings, meant);
+  EXPECT_TRUE(file->warnings.empty());
+}
+
+TEST(NameFile, names_settings_without_effect) {
+  const auto file = parse("CMD=x\nDUCK_JOIN=a:4001\nDUCK_VPI=1\n");
+  ASSERT_TRUE(file);
+  ASSERT_EQ(file->warnings.size(), 2U);
+  EXPECT_EQ(file->warnings[0],
+            "line 2 of names.d/mail: ignoring DUCK_JOIN: it is a node setting and has no effect on "
+            "a service");
+  EXPECT_TRUE(file->warnings[1].ends_with("did you mean DUCK_VIP?")) << file->warnings[1];
+  EXPECT_TRUE(file->settings.empty());
+}
+
+// CMD and HOLD have no DUCK_ in front, so people leave it out elsewhere, too.
+TEST(NameFile, says_what_to_write_for_a_setting_without_its_prefix) {
+  const auto warning = [](const std::string& line) {
+    const auto file = parse("CMD=x\n" + line);
+    EXPECT_TRUE(file && file->settings.empty() && file->warnings.size() == 1) << line;
+    return file && !file->warnings.empty() ? file->warnings[0] : "";
+  };
+  EXPECT_EQ(
+      warning("VIP=10.0.0.7@eth0"),
+      "line 2 of names.d/mail: ignoring unknown setting VIP (did you mean DUCK_VIP?); to pass an "
+      "environment variable to the command, set it with `systemctl edit duckduckgoose@NAME`");
+  for (const auto& [line, meant] : {std::pair{"export\tvip = 10.0.0.7", "did you mean DUCK_VIP?"},
+                                    {"VPI=10.0.0.7", "did you mean DUCK_VIP?"},
+                                    {"on-goose=true", "did you mean DUCK_ON_GOOSE?"},
+                                    {"HEALHT=true", "did you mean DUCK_HEALTH?"},
+                                    {"Environment=\"DUCK_GRACE=3s\"", "did you mean DUCK_GRACE?"},
+                                    {"TZ=UTC", "ignoring unknown setting TZ;"},
+                                    {"DUCKVIP=10.0.0.7", "did you mean DUCK_VIP?"},
+                                    {"DUCK_CMD=y", "did you mean CMD?"}}) {
+    EXPECT_NE(warning(line).find(meant), std::string::npos) << warning(line);
+  }
+}
+
+TEST(NameFile, names_lines_that_a_later_one_replaces) {
+  const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nDUCK_VIP=10.0.0.8@eth0\n");
+  ASSERT_TRUE(file);
+  ASSERT_EQ(file->warnings.size(), 1U);
+  EXPECT_EQ(file->warnings[0],
+            "line 3 of names.d/mail: DUCK_VIP is set more than once, so the earlier value is "
+            "ignored; list all values on one line, separated by commas");
+  EXPECT_EQ(file->settings.at("DUCK_VIP"), "10.0.0.8@eth0");
+}
+
+// People copy these lines from a unit.
+TEST(NameFile, names_lines_of_a_unit) {
+  const auto file = parse("CMD=x\nUser=worker\n");
+  ASSERT_TRUE(file);
+  ASSERT_EQ(file->warnings.size(), 1U);
+  EXPECT_TRUE(file->warnings[0].ends_with("runs as the user of its systemd unit"))
+      << file->warnings[0];
+  const std::string refusal = command_in("ExecStart=/usr/bin/mailer\n");
+  EXPECT_NE(refusal.find("does not define what to run"), std::string::npos) << refusal;
+  EXPECT_NE(refusal.find("line 1 of names.d/mail: ignoring unknown setting EXECSTART"),
+            std::string::npos);
+}
+
+TEST(NameFile, only_holds_the_name_if_it_says_so) {
+  EXPECT_EQ(command_in("HOLD=yes"), "");
+  EXPECT_EQ(command_in("HOLD=maybe"),
+            "refused: line 1 of names.d/mail: invalid HOLD \"maybe\": expected yes or no");
+  for (const std::string_view text : {"", "# CMD=x", "HOLD=no", "CMD=", "CMD=x\nHOLD=yes",
+                                      "/usr/bin/mailer --queue=mail", "CMD: x"}) {
+    const auto file = parse(text);
+    ASSERT_FALSE(file) << text;
+    EXPECT_EQ(file.error().exit_code, exit_code::configuration);
+    EXPECT_NE(file.error().message.find("names.d/mail"), std::string::npos);
+  }
+}
+
+using Units = std::vector<std::string>;
+
+TEST(NameFile, may_name_a_service_of_systemd) {
+  for (const std::string_view text : {"UNIT=nginx", "unit = \"nginx.service\" # web\r\n",
+                                      "\357\273\277export UNIT='nginx'", "UNIT=x\nUNIT=nginx"}) {
+    const auto file = parse(text);
+    ASSERT_TRUE(file) << text;
+    EXPECT_EQ(file->units, Units{"nginx.service"}) << text;
+    EXPECT_EQ(file->command, "") << text;
+    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
+  }
+  EXPECT_EQ(parse("UNIT=postgresql@15-main")->units, Units{"postgresql@15-main.service"});
+  for (const std::string_view text : {"UNIT=", "UNIT=,", "UNIT=../a", "UNIT=-a", "UNIT=$(a)"}) {
+    EXPECT_FALSE(parse(text)) << text;
+    EXPECT_EQ(units_in_name_file(text), Units{}) << text;
+  }
+}
+
+TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
+  const Units both{"redis.service", "app.service"};
+  for (const std::string_view text : {"UNIT=redis app", "UNIT=redis,app.service # db",
+                                      "UNIT=\"redis,\t app\"", "UNIT=redis \\\n app"}) {
+    EXPECT_EQ(parse(text).value().units, both) << text;
+    EXPECT_EQ(units_in_name_file(text), both) << text;
+  }
+}
+
+TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
+  for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "writing to a shared disk"},
+                                  {"UNIT=app,srv.automount", "writing to a shared disk"},
+                                  {"UNIT=app app.service", "app.service is listed twice"},
+                                  {"UNIT=../a app", "systemd services"},
+                                  {"UNIT=app\t# not ssh", "systemd services"}}) {
+    const auto file = parse(text);
+    ASSERT_FALSE(file) << text;
+    EXPECT_TRUE(file.error().message.contains(why)) << file.error().message;
+    EXPECT_EQ(units_in_name_file(text), Units{"app.service"}) << text;
+  }
+}
+
+TEST(NameFile, has_at_most_32_units) {
+  std::string text = "UNIT=";
+  for (int i = 0; i < 32; ++i) text += " app@" + std::to_string(i);
+  EXPECT_TRUE(parse(text));
+  EXPECT_FALSE(parse(text + " db"));
+}
+
+// Its runner refuses to start. systemd must not start the service instead, on all machines.
+TEST(NameFile, names_its_service_although_another_line_is_wrong) {
+  for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
+                                      "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
+    EXPECT_FALSE(parse(text)) << text;
+    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
+  }
+}
+
+TEST(NameFile, with_a_store_has_variables_for_its_script) {
+  const auto file = parse(
+      "PGHOST = db # the primary\nCMD=x\nhttps_proxy=a\nHTTPS_PROXY=b\nDUCK_GRACE=1s\n"
+      "export PGPASSWORD='a # b'\nDUCK_ELECTOR=script:/pg.sh\n");
+  ASSERT_TRUE(file);
+  const Environment::Variables meant{
+      {"HTTPS_PROXY", "b"}, {"PGHOST", "db"}, {"PGPASSWORD", "a # b"}, {"https_proxy", "a"}};
+  EXPECT_EQ(file->external_store.variables, meant);
+  EXPECT_EQ(file->external_store.place, "script:/pg.sh");
+  EXPECT_EQ(file->settings.size(), 2U);
+  EXPECT_EQ(file->warnings, std::vector<std::string>{});
+  EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->external_store.variables.empty());
+}
+
+TEST(NameFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
+  for (const std::string line : {"VIP=10.0.0.7@eth0", "User=worker", "DUCK_VPI=1", "DUCK_NAME=x"}) {
+    const auto file = parse("CMD=x\nDUCK_ELECTOR=script:/pg.sh\n" + line);
+    ASSERT_TRUE(file) << line;
+    EXPECT_EQ(file->warnings.size(), 1U) << line;
+  }
+}
+
+TEST(NameFile, has_only_so_many_warnings) {
+  std::string text = "CMD=x\n";
+  for (int i = 0; i < 1000; ++i) text += "A=1\n";
+  EXPECT_LT(parse(text)->warnings.size(), 110U);
+}
+
+TEST(NameFile, must_be_a_file) {
+  for (const auto& [name, why] :
+       {std::pair{"tmp", "not a regular file"}, {"nosuch", "No such file"}}) {
+    const auto file = read_name_file(name, "/");
+    ASSERT_FALSE(file) << name;
+    EXPECT_EQ(file.error().exit_code, exit_code::configuration);
+    EXPECT_NE(file.error().message.find(why), std::string::npos) << file.error().message;
+  }
+}
+
+TEST(NameOfService, is_checked_as_typed) {
+  for (const char* const fine : {"mail", "mail-2", "a.b_c", "7"}) EXPECT_TRUE(check_name(fine));
+  for (const char* const typed :
+       {"Mail", "mail@host", "mail.service", "duckduckgoose@mail", "duckduckgoose@mail.service"}) {
+    const auto checked = check_name(typed);
+    ASSERT_FALSE(checked) << typed;
+    EXPECT_TRUE(checked.error().message.ends_with("; use mail")) << checked.error().message;
+  }
+  for (const char* const typed : {"", "-mail", "mail/2", "a b", "p\xC3\xB6st"}) {
+    const auto checked = check_name(typed);
+    ASSERT_FALSE(checked) << typed;
+    EXPECT_NE(checked.error().message.find("1 to 64 lowercase letters"), std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::config

@@ -1,0 +1,100 @@
+#include "systemd/drop_in.hpp"
+
+#include <gtest/gtest.h>
+
+#include <csignal>
+#include <string>
+#include <vector>
+
+namespace duckduckgoose::systemd {
+namespace {
+
+/// A command as `systemctl show` prints it. An empty `status`: it has not exited.
+std::string command(const std::string& words, const std::string& status = "",
+                    bool ignores_errors = false) {
+  return "{ path=x ; argv[]=" + words + " ; ignore_errors=" + (ignores_errors ? "yes" : "no") +
+         " ; pid=0 ; code=" +
+         (status.empty() ? "(null) ; status=0/0" : "exited ; status=" + status) + " }\n";
+}
+std::string recorder() { return command("duckduckgoose unit ended --record-stop"); }
+std::string guard() { return command("duckduckgoose only -E 1 --name web -- true unit-guard"); }
+
+UnitProperties unit_with(UnitProperties settings) {
+  settings.insert({{"Id", "web.service"},
+                   {"LoadState", "loaded"},
+                   {"Type", "oneshot"},
+                   {"ExecCondition", guard()},
+                   {"ExecStop", command("down") + recorder()}});
+  return settings;
+}
+
+TEST(Recorder, proves_a_stop_only_by_real_exit_codes) {
+  struct Row {
+    std::string step, commands, success;
+    bool is_proven;
+    std::string flaw;
+  };
+  const std::string erased = "a daemon-reload erased the exit code of ExecStop=a";
+  const std::vector<Row> rows{
+      {"stop", command("a", "0") + command("b", "0") + recorder(), "1", true, ""},
+      {"stop", command("a", "1") + recorder(), "1", false, "ExecStop=a failed with status 1"},
+      {"stop", command("a", "2", true) + command("b", "0") + recorder(), "", false,
+       "ExecStop=a failed with status 2"},
+      {"stop", command("a") + command("b", "0") + recorder(), "", true, ""},
+      {"stop", command("a", "", true) + recorder(), "", false, erased},
+      {"stop", command("a") + recorder(), "143", false, erased},
+      {"stop", command("a", "0") + recorder() + command("b"), "", false, ""},
+      {"stop", recorder(), "", false, "it is masked or has no ExecStop="},
+      {"stop-post", command("a", "0") + recorder() + command("b", "0"), "", true, ""},
+      {"stop-post", command("a") + recorder(), "", false, "ExecStop=a did not run"},
+      {"stop-post", command("a ; code=exited ; status=0 }"), "", false,
+       "ExecStop=a ; code=exited ; status=0 } did not run"}};
+  for (const Row& it : rows) {
+    const StopProof proof = judge_stop(unit_with(
+        {{"SubState", it.step}, {"ExecStop", it.commands}, {"SuccessExitStatus", it.success}}));
+    EXPECT_EQ(proof.is_proven, it.is_proven) << it.commands;
+    EXPECT_EQ(proof.flaw, it.flaw) << it.commands;
+  }
+}
+
+TEST(Guard, refuses_with_an_exit_that_the_unit_does_not_count_as_a_success) {
+  const auto listing = [](const std::string& list) {
+    return unit_with({{"SuccessExitStatus", list}});
+  };
+  EXPECT_EQ(refusing_exit(listing("143")), ExitStatus{1});
+  EXPECT_EQ(refusing_exit(listing("0 1 2 12")), ExitStatus{3});
+  EXPECT_EQ(failing_exit(listing("1")), ExitStatus{255});
+  EXPECT_EQ(failing_exit(listing("255 KILL")), (ExitStatus{SIGUSR1, true}));
+  std::string all = "KILL USR1 USR2 ALRM";
+  for (int code = 1; code < 255; ++code) all += " " + std::to_string(code);
+  EXPECT_EQ(refusing_exit(listing(all)), ExitStatus{255});
+  EXPECT_TRUE(why_guard_is_lost(listing(all + " 255")).contains("its SuccessExitStatus="));
+}
+
+TEST(DropIn, commands_are_not_confused_with_similar_commands_of_the_unit) {
+  EXPECT_TRUE(has_guard(unit_with({})));
+  for (const char* const words : {"/opt/app/unit-guard", "check --name web unit-guard"}) {
+    EXPECT_FALSE(has_guard(unit_with({{"ExecCondition", command(words)}}))) << words;
+  }
+  const UnitProperties unit = unit_with({{"ExecStop", command("appctl --record-stop")}});
+  EXPECT_FALSE(has_recorder(unit));
+  EXPECT_TRUE(has_stop_command(unit));
+}
+
+TEST(DropIn, that_another_file_overrides_names_the_directive_and_the_file) {
+  EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"SuccessExitStatus", "1"}})), "");
+  EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"ExecStop", command("down")}})), "");
+  const std::vector<std::pair<std::string, std::string>> settings{
+      {"ExecCondition", command("true")},
+      {"RefuseManualStop", "yes"},
+      {"CollectMode", "inactive-or-failed"},
+      {"ExecStop", command("down", "", true)}};
+  for (const auto& [key, value] : settings) {
+    const std::string why =
+        why_drop_in_is_overridden(unit_with({{key, value}, {"DropInPaths", "/a.conf /zzz.conf"}}));
+    EXPECT_TRUE(why.contains("/zzz.conf, overrides the " + key + "=")) << why;
+  }
+}
+
+}  // namespace
+}  // namespace duckduckgoose::systemd

@@ -1,0 +1,57 @@
+#include "systemd/unit_sandbox.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace duckduckgoose::systemd {
+namespace {
+
+std::string obstacle_in(const UnitProperties& unit) {
+  return why_sandbox_blocks_guard(unit, "/usr/bin/duckduckgoose");
+}
+
+TEST(UnitSandbox, is_accepted_if_our_commands_can_work_in_it) {
+  const std::vector<UnitProperties> units{
+      {{"TemporaryFileSystem", "/var:ro /running /run/app"}, {"BindPaths", "/srv:/opt:rbind"}},
+      {{"RootDirectory", "/jail"}, {"RootDirectoryStartOnly", "yes"}, {"Type", "oneshot"}},
+      {{"RootDirectory", "/jail"}, {"BindReadOnlyPaths", "/usr:/usr:rbind -/run:/run"}},
+      {{"RootDirectory", "/"}, {"Type", "oneshot"}},
+      {{"TemporaryFileSystem", "/run"},
+       {"BindPaths", "/run/duckduckgoose-names:/run/duckduckgoose-names:rbind"},
+       {"PrivateNetwork", "yes"}}};
+  for (const UnitProperties& it : units) {
+    EXPECT_EQ(obstacle_in(it), "");
+    EXPECT_EQ(note_on_sandbox(it), "");
+  }
+}
+
+TEST(UnitSandbox, is_refused_with_the_setting_and_the_fix) {
+  const std::vector<std::pair<UnitProperties, std::string>> rows{
+      {{{"RootDirectory", "/jail"}}, "RootDirectory= hides /usr; add RootDirectoryStartOnly=yes"},
+      {{{"RootImage", "/app.raw"}}, "RootImage= hides /usr; add RootDirectoryStartOnly=yes"},
+      {{{"RootDirectory", "/jail"}, {"BindPaths", "/usr:/usr"}}, "RootDirectory= hides /run/"},
+      {{{"TemporaryFileSystem", "/:ro"}},
+       "TemporaryFileSystem= hides /usr; add BindReadOnlyPaths=/usr "},
+      {{{"TemporaryFileSystem", "/usr/lib"}}, "TemporaryFileSystem= hides /usr/lib;"},
+      {{{"BindPaths", "/jail/bin:/usr/bin"}}, "add BindReadOnlyPaths=/usr/bin/duckduckgoose "},
+      {{{"MountImages", "-/tools.img:/usr:root:ro"}}, "MountImages= hides /usr"},
+      {{{"BindPaths", "/srv/run:/run"}, {"PrivateNetwork", "yes"}}, "BindPaths= hides /run/"},
+      {{{"BindReadOnlyPaths", "/run:/run"}, {"Type", "oneshot"}},
+       "BindReadOnlyPaths= write-protects /run/"},
+      {{{"TemporaryFileSystem", "/run/systemd"}, {"Type", "oneshot"}}, "hides /run/systemd"}};
+  for (const auto& [unit, expected] : rows) {
+    EXPECT_TRUE(obstacle_in(unit).contains(expected)) << expected << ": " << obstacle_in(unit);
+  }
+}
+
+TEST(UnitSandbox, gets_only_a_note_if_the_guard_can_still_ask_the_node) {
+  const UnitProperties unit{{"TemporaryFileSystem", "/run:ro"}};
+  EXPECT_EQ(obstacle_in(unit), "");
+  EXPECT_TRUE(note_on_sandbox(unit).contains("add BindPaths=/run/duckduckgoose-names"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::systemd

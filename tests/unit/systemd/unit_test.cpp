@@ -1,0 +1,265 @@
+#include "systemd/unit.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include "os/process/cgroup.hpp"
+#include "systemd/drop_in.hpp"
+#include "systemd/unit_notes.hpp"
+#include "systemd/unit_report.hpp"
+
+namespace duckduckgoose::systemd {
+namespace {
+
+std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
+  UnitProperties unit{{"Id", "web.service"}, {"LoadState", "loaded"}, {"Type", "forking"}};
+  for (const auto& [key, value] : more) unit[key] = value;
+  return why_no_unit_for_names(unit, has_delay);
+}
+
+TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
+  EXPECT_EQ(refusal_of({}), "");
+  EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
+            "web.service is triggered by web.socket, but must be started only by duckduckgoose; "
+            "run `systemctl mask --now web.socket`, or use CMD= to run the program directly");
+}
+
+TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
+  for (const char* const key : {"Requires", "BindsTo"}) {
+    const std::string refusal =
+        refusal_of({{"TriggeredBy", "web.timer web.socket"}, {key, "sysinit.target web.socket"}});
+    EXPECT_TRUE(refusal.contains("does not require web.socket")) << refusal;
+    EXPECT_FALSE(refusal.contains("mask")) << refusal;
+  }
+}
+
+TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
+  const auto units = parse_properties(
+      "ExecStopPost={ path=/bin/sh ; argv[]=/bin/sh -c printf \"Subject: stopped\n\nJob=1\n{ a; }\n"
+      "\" ; ignore_errors=no ; pid=0 ; code=(null) ; status=0/0 }\n"
+      "ExecStopPost={ path=/bin/true ; argv[]=/bin/true ; pid=0 ; code=killed ; status=9/KILL }\n"
+      "LogExtraFields=A=x\n\ny\nActiveState=inactive\n\nActiveState=active\n");
+  ASSERT_EQ(units.size(), 2U);
+  EXPECT_TRUE(report_of(units[0]).has_ended());
+  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=(null)"));
+  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=killed"));
+  EXPECT_TRUE(report_of(units[1]).is_active());
+}
+
+TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(stop_timeout_in("5s"), 5s);
+  EXPECT_EQ(stop_timeout_in("1min 30s"), 90s);
+  EXPECT_EQ(stop_timeout_in("2min 1s 500ms"), 121500ms);
+  EXPECT_EQ(stop_timeout_in("1h"), 4min);
+  EXPECT_EQ(stop_timeout_in("infinity"), 4min);
+}
+
+TEST(Unit, has_processes) {
+  const std::string refusal =
+      refusal_of({{"Id", "postgresql.service"},
+                  {"Type", "oneshot"},
+                  {"ConsistsOf", "other.service postgresql@15-main.service"}});
+  EXPECT_TRUE(
+      refusal.ends_with("; use one of its instances, such as UNIT=postgresql@15-main.service"))
+      << refusal;
+  EXPECT_NE(refusal_of({{"Type", "oneshot"}}).find("use CMD="), std::string::npos);
+  EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("use CMD="), std::string::npos);
+}
+
+TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
+  for (const char* const type : {"oneshot", "forking"}) {
+    UnitProperties unit{{"Type", type}, {"RemainAfterExit", "yes"}, {"ExecStop", "{ path=down }"}};
+    EXPECT_TRUE(refusal_of(unit).contains("set DUCK_TAKEOVER_DELAY"));
+    EXPECT_EQ(refusal_of(unit, true), "");
+    unit["TriggeredBy"] = "web.timer";
+    EXPECT_TRUE(refusal_of(unit, true).contains("is triggered by web.timer"));
+    unit.erase("ExecStop");
+    EXPECT_TRUE(refusal_of(unit, true).contains("add an ExecStop="));
+  }
+  EXPECT_TRUE(refusal_of({{"Type", "oneshot"}, {"ExecStop", "{ path=down }"}}, true)
+                  .contains("add RemainAfterExit=yes"));
+}
+
+TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
+  const UnitProperties db{{"Id", "db.service"}};
+  const UnitProperties cache{{"Id", "cache.service"}};
+  const UnitProperties app{{"Id", "app.service"}, {"After", "basic.target db.service"}};
+  EXPECT_EQ(why_not_in_order(std::vector{db, cache, app}), "");
+  EXPECT_TRUE(why_not_in_order(std::vector{app, cache, db})
+                  .ends_with("list db.service before app.service"));
+  EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("listed twice"));
+}
+
+TEST(Units, have_the_sum_of_their_times_to_stop) {
+  using namespace std::chrono_literals;
+  const Unit unit{.name = {}, .group = {}, .stop_timeout = 90s};
+  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit}), 3min);
+  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit, unit}), 4min);
+}
+
+TEST(Unit, is_one_that_systemd_knows) {
+  EXPECT_NE(refusal_of({{"LoadState", "not-found"}}).find("/etc/systemd/system"),
+            std::string::npos);
+  EXPECT_EQ(refusal_of({{"LoadState", "masked"}}),
+            "web.service is masked; see `systemctl status web.service`");
+}
+
+/// The path of a unit's control group, relative to the root of systemd's hierarchy.
+std::string group_of(std::string_view slice, const std::string& unit, int systemd_version = 252) {
+  const auto version = [systemd_version] { return systemd_version; };
+  const std::string root = os::Cgroup::of_unit("-.slice", "", version).path();
+  return os::Cgroup::of_unit(slice, unit, version).path().substr(root.size());
+}
+
+// Slices lie in each other as their names say: systemd.slice(5).
+TEST(Unit, has_its_control_group_below_its_slices) {
+  EXPECT_EQ(group_of("-.slice", "web.service"), "web.service");
+  EXPECT_EQ(group_of("system.slice", "web.service"), "system.slice/web.service");
+  EXPECT_EQ(group_of("a-b-c.slice", "web.service"), "a.slice/a-b.slice/a-b-c.slice/web.service");
+}
+
+TEST(Unit, has_an_escaped_control_group_if_its_name_is_reserved) {
+  EXPECT_EQ(group_of("cpu-heavy.slice", "memory.service"),
+            "_cpu.slice/cpu-heavy.slice/_memory.service");
+  EXPECT_EQ(group_of("-.slice", "io.web.service", 253), "io.web.service");
+  EXPECT_EQ(group_of("-.slice", "io.web.service", 254), "_io.web.service");
+  for (const std::string id :
+       {"memory.service", "_web.service", "cgroup.web.service", "web.service"}) {
+    const std::string group = "/" + group_of("system.slice", id);
+    EXPECT_EQ(Unit::of_words("alias", group).id(), id);
+    EXPECT_TRUE(is_in_unit("0::" + group + "/.control\n", id)) << group;
+    EXPECT_FALSE(is_in_unit("0::" + group + "\n", "_" + id)) << group;
+  }
+}
+
+/// A systemd that knows web.service and these units. All others are loaded, and pull in nothing.
+struct FakeSystemd {
+  std::map<std::string, UnitProperties> units{
+      {"default.target", {{"Id", "multi-user.target"}, {"Wants", "cron.service"}}}};
+
+  std::vector<std::string> notes(UnitProperties web) {
+    web.emplace("Id", "web.service");
+    units[web["Id"]] = web;
+    const auto ask = [this](const std::vector<std::string>& names) {
+      std::vector<UnitProperties> all;
+      for (const std::string& name : names) {
+        all.push_back(units[name]);
+        all.back().insert({{"Id", name}, {"LoadState", "loaded"}});
+      }
+      return std::optional{all};
+    };
+    return notes_on_dependencies(web, ask).value();
+  }
+
+  /// The only note, up to the end of its first sentence.
+  std::string note(const UnitProperties& web) {
+    const auto all = notes(web);
+    EXPECT_LE(all.size(), 1U);
+    if (all.empty()) return "";
+    const std::string& text = all.front();
+    return text.substr(0, std::min(text.find("; otherwise, "), text.find("; dependencies ")));
+  }
+};
+
+TEST(UnitNotes, say_how_to_disable_the_unit) {
+  FakeSystemd it;
+  EXPECT_EQ(it.note({{"UnitFileState", "disabled"}}), "");
+  EXPECT_EQ(it.note({{"UnitFileState", "enabled"}}),
+            "web.service is enabled; run `systemctl disable --now web.service`");
+  EXPECT_EQ(it.note({{"Id", "postgresql@15-my-db.service"}, {"UnitFileState", "enabled-runtime"}}),
+            "postgresql@15-my-db.service is enabled by /etc/postgresql/15/my-db/start.conf; set "
+            "the mode in that file to `manual` and run `systemctl daemon-reload`");
+  EXPECT_TRUE(it.note({{"UnitFileState", "enabled-runtime"}, {"WantedBy", "vpn.service"}})
+                  .contains("for vpn.service by a symlink in /run/systemd"));
+}
+
+TEST(UnitNotes, name_the_units_of_the_boot_that_start_it) {
+  FakeSystemd it;
+  EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"WantedBy", "idle.service"}}), "");
+  EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"RequiredBy", "cron.service idle.service"}}),
+            "web.service is started at boot by cron.service; remove that dependency");
+  EXPECT_TRUE(it.note({{"UnitFileState", "generated"}, {"WantedBy", "multi-user.target"}})
+                  .contains("disable --now"));
+}
+
+TEST(UnitNotes, name_all_that_it_pulls_in) {
+  FakeSystemd it;
+  it.units["stack.target"] = {{"Wants", "redis.service"}};
+  it.units["redis.service"] = {{"Requires", R"("srv-a\\x2db.mount" web.service)"}};
+  EXPECT_EQ(
+      it.note({{"Requires", "stack.target"}, {"BindsTo", "a.service"}, {"Upholds", "b.path"}}),
+      R"(web.service pulls in a.service, b.path, redis.service, srv-a\x2db.mount)");
+  EXPECT_EQ(it.note({{"Wants", "1.mount 2.mount 3.mount 4.mount 5.mount 6.mount 7.mount 8.mount"}}),
+            "web.service pulls in 1.mount, 2.mount, 3.mount, 4.mount, 5.mount, 6.mount and 2 more");
+}
+
+TEST(UnitNotes, leave_out_what_runs_anyway_or_never) {
+  FakeSystemd it;
+  it.units["cron.service"] = {{"Requires", "var.mount"}};
+  it.units["network-online.target"] = {{"Wants", "wait-online.service"}};
+  it.units["-.mount"] = {{"Perpetual", "yes"}};
+  it.units["tmp.mount"] = {{"LoadState", "not-found"}};
+  it.units["db.service"] = {{"DropInPaths", "/run/db.service.d/" + drop_in_of("db")}};
+  EXPECT_EQ(it.note({{"Requires", "-.mount var.mount system.slice db.service dev-sda.device"},
+                     {"Wants", "tmp.mount network-online.target wait-online.service"}}),
+            "");
+}
+
+TEST(UnitNotes, name_what_the_boot_starts_only_through_this_unit) {
+  FakeSystemd it;
+  it.units["default.target"]["Wants"] = "www.service";
+  it.units["www.service"] = {{"Id", "web.service"}, {"Requires", "srv.mount"}};
+  EXPECT_EQ(it.note({{"Names", "web.service www.service"}, {"Requires", "srv.mount"}}),
+            "web.service pulls in srv.mount");
+}
+
+TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
+  const auto silent = [](const auto&) { return std::nullopt; };
+  EXPECT_FALSE(notes_on_dependencies({{"Wants", "a.service"}}, silent));
+  EXPECT_FALSE(notes_on_dependencies({{"WantedBy", "a.service"}}, silent));
+}
+
+TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
+  const UnitProperties state{{"LoadState", "loaded"},
+                             {"DropInPaths", "/" + drop_in_of("web")},
+                             {"ExecCondition", "only -E 1 --name web -- true unit-guard"}};
+  UnitProperties moved = state;
+  moved["Slice"] = "other.slice";
+  EXPECT_TRUE(
+      trouble_of_unit(Unit::of_words("web.service", "/web.service"), moved).contains("Slice="));
+  EXPECT_EQ(trouble_of_unit(Unit::of_words("web.service", "/web.service"), state), "");
+  UnitProperties elsewhere = state;
+  elsewhere["ControlGroup"] = "/_web.service";
+  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "/web.service"), elsewhere)
+                  .contains("in the control group /_web.service"));
+  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "oneshot:/web.service"), state)
+                  .ends_with("restart the service's runner"));
+}
+
+TEST(UnitNotes, warn_that_a_oneshot_unit_cannot_ignore_a_failed_stop) {
+  UnitProperties unit{{"Id", "web.service"},
+                      {"ExecStop", "{ path=down ; argv[]=down ; ignore_errors=yes }"}};
+  EXPECT_TRUE(notes_on_settings(unit).empty());
+  unit["RemainAfterExit"] = "yes";
+  ASSERT_EQ(notes_on_settings(unit).size(), 1U);
+  EXPECT_TRUE(notes_on_settings(unit).front().contains("blocks a failover"));
+  unit["ExecStop"] = "{ path=down ; argv[]=down ; ignore_errors=no }";
+  EXPECT_TRUE(notes_on_settings(unit).empty());
+}
+
+TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
+  const UnitProperties web{{"Id", "web.service"}, {"PAMName", "login"}};
+  EXPECT_EQ(note_on_main_process(web, ""), "");
+  EXPECT_EQ(note_on_main_process(web, "1:cpu:/\n0::/system.slice/web.service\n"), "");
+  EXPECT_EQ(note_on_main_process(web, "0::/system.slice/web.service/workers\n"), "");
+  EXPECT_NE(note_on_main_process(web, "0::/system.slice/my-web.service\n"), "");
+  const std::string note = note_on_main_process(web, "0::/user.slice/session-3.scope\n");
+  EXPECT_TRUE(note.contains("is in session-3.scope, outside") && note.contains("PAMName=")) << note;
+}
+
+}  // namespace
+}  // namespace duckduckgoose::systemd
