@@ -17,6 +17,7 @@
 #include "config/job.hpp"
 #include "config/kubernetes.hpp"
 #include "datadir/fresh.hpp"
+#include "os/diagnostics.hpp"
 #include "os/process/program.hpp"
 #include "runner/free_record.hpp"
 #include "wire/error.hpp"

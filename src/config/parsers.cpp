@@ -4,7 +4,8 @@
 #include <chrono>
 
 #include "names/messages.hpp"
-#include "os/process/program.hpp"
+#include "os/exit_code.hpp"
+#include "os/process/check_command.hpp"
 #include "wire/check_url.hpp"
 #include "wire/duration.hpp"
 #include "wire/error.hpp"

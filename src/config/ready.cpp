@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "datadir/fresh.hpp"
+#include "os/process/check_command.hpp"
 #include "os/process/side_process.hpp"
 #include "wire/ids.hpp"
 

@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "os/process/program.hpp"
+#include "os/diagnostics.hpp"
 
 namespace duckduckgoose::os {
 namespace {

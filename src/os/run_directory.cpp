@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "os/descriptor.hpp"
-#include "os/process/program.hpp"
+#include "os/diagnostics.hpp"
 #include "os/text_file.hpp"
 
 namespace duckduckgoose::os {

@@ -22,6 +22,7 @@
 #include "net/address.hpp"
 #include "net/loop.hpp"
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 #include "os/ports.hpp"
 #include "os/process/containment.hpp"
 #include "os/process/watchdog_process.hpp"

@@ -15,6 +15,7 @@
 #include "cli/demo/sockets.hpp"
 #include "net/exchange.hpp"
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
 

@@ -15,8 +15,8 @@
 #include <sstream>
 #include <system_error>
 
+#include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
-#include "os/process/program.hpp"
 #include "os/vip/netlink.hpp"
 
 namespace duckduckgoose::cli::demo {

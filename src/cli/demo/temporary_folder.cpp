@@ -15,7 +15,7 @@
 #include <tuple>
 #include <utility>
 
-#include "os/process/program.hpp"
+#include "os/diagnostics.hpp"
 
 namespace duckduckgoose::cli::demo {
 namespace {

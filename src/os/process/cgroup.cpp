@@ -19,8 +19,8 @@
 #include <utility>
 
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
-#include "os/process/program.hpp"
 
 namespace duckduckgoose::os {
 namespace {

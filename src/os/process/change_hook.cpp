@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "os/diagnostics.hpp"
+#include "os/process/command_line.hpp"
 #include "os/process/side_process.hpp"
 
 namespace duckduckgoose::os {

@@ -10,6 +10,7 @@
 
 #include "base/types.hpp"
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 
 namespace duckduckgoose::os {
 

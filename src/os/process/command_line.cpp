@@ -67,6 +67,8 @@ void show_only_as(std::string_view name, std::span<char* const> words) {
   std::ranges::fill(memory.subspan(std::min(name.size(), memory.size())), '\0');
 }
 
+std::vector<std::string> by_shell(const std::string& text) { return {"/bin/sh", "-c", text}; }
+
 std::optional<std::vector<std::string>> simple_command(std::string_view text) {
   std::vector<std::string> words;
   bool is_in_word = false;

@@ -17,6 +17,9 @@ void show_as(std::string_view name, std::span<char* const> words);
 /// Like show_as(), but also erases the arguments, so that `pkill -f` cannot match them.
 void show_only_as(std::string_view name, std::span<char* const> words);
 
+/// Returns the argument vector that runs `text` in a shell.
+[[nodiscard]] std::vector<std::string> by_shell(const std::string& text);
+
 /// Splits a simple shell command (just a program and its arguments, optionally quoted) into words.
 /// None: it might need a shell, because it uses other shell syntax or might start with a builtin.
 [[nodiscard]] std::optional<std::vector<std::string>> simple_command(std::string_view text);

@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "os/diagnostics.hpp"
 #include "os/process/memory_holder.hpp"
 #include "os/process/pid_namespace.hpp"
 #include "os/shared_memory.hpp"

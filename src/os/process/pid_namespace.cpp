@@ -14,6 +14,7 @@
 #include <string>
 
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {

@@ -5,9 +5,7 @@
 #include <array>
 #include <csignal>
 #include <cstdint>
-#include <expected>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "os/exit_code.hpp"
@@ -49,27 +47,6 @@ inline constexpr std::array passed_on{SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGUSR1,
 /// The signals that logrotate and similar tools send to make a service reopen its log.
 inline constexpr std::array for_services{SIGHUP, SIGUSR1};
 
-/// Returns the argument vector that runs `text` in a shell.
-[[nodiscard]] std::vector<std::string> by_shell(const std::string& text);
-
-/// True if a health or readiness check is a URL for the built-in probe, not a shell command.
-[[nodiscard]] bool is_url_check(std::string_view check);
-
-/// Returns the argument vector that runs a health or readiness check.
-[[nodiscard]] std::vector<std::string> check_command(const std::string& check);
-
-/// True if `words` come from by_shell() and the shell would remain the main process instead of
-/// exec'ing the program. That happens if the command is not a simple one and has no `exec`. It
-/// matters because a shell does not forward signals.
-[[nodiscard]] bool stays_in_shell(const std::vector<std::string>& words);
-
-/// Why a program cannot be started, with the exit code that a shell would report.
-struct CannotRun {
-  int exit_code = exit_code::not_found;
-  std::string message;
-};
-[[nodiscard]] std::expected<void, CannotRun> check_program(const std::string& word);
-
 /// Sets the variable `name` in `entries`, replacing any existing value.
 void set_variable(std::vector<std::string>& entries, const std::string& name,
                   const std::string& value);
@@ -93,13 +70,5 @@ void add_unless_ignored(int signal, sigset_t& set);
 /// own process group, default signal handlers, and the signal mask `mask`. If exec fails, prints
 /// the reason to standard error and exits.
 [[noreturn]] void become(const Program& program, const sigset_t& mask);
-
-/// Returns "CALL failed: REASON", based on errno.
-[[nodiscard]] std::string last_error(const std::string& call);
-
-/// Writes "duckduckgoose: MESSAGE" to standard error in one system call, so it works even just
-/// before exec. It can block if nothing is reading, so the node and the keeper use their
-/// non-blocking log instead.
-void say(const std::string& message);
 
 }  // namespace duckduckgoose::os

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "os/clock.hpp"
+#include "os/diagnostics.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/containment.hpp"
 #include "os/process/output_pipe.hpp"

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <utility>
 
+#include "os/process/command_line.hpp"
 #include "os/process/program.hpp"
 
 namespace duckduckgoose::supervise {

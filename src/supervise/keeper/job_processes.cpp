@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "os/process/check_command.hpp"
+#include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
 

@@ -20,6 +20,7 @@
 
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
+#include "os/diagnostics.hpp"
 #include "os/memory.hpp"
 #include "os/process/controlling_terminal.hpp"
 #include "os/process/memory_holder.hpp"

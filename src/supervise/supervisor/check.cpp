@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "os/process/check_command.hpp"
 #include "os/process/program.hpp"
 #include "wire/check_url.hpp"
 #include "wire/duration.hpp"

@@ -10,6 +10,8 @@
 #include <sstream>
 #include <thread>
 
+#include "os/diagnostics.hpp"
+#include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/side_process.hpp"
 

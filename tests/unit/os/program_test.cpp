@@ -1,4 +1,5 @@
 #include "os/process/program.hpp"
+#include "os/process/shell_advice.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "os/process/command_line.hpp"
-#include "os/process/program.hpp"
+#include "os/process/shell_advice.hpp"
 
 /// Which commands need no shell. Their words are those that the shell of this machine makes of the
 /// same text.
