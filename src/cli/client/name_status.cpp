@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/client/job_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "names/messages.hpp"
 #include "wire/duration.hpp"
@@ -227,35 +228,6 @@ std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& name
   return lines;
 }
 
-Expected<std::vector<wire::JobStatus>> ask_jobs(const TargetNode& asked) {
-  auto answer = ask_for(asked, std::string{wire::jobs_path}, wire::parse_job_json<wire::JobList>);
-  if (!answer) return std::unexpected(answer.error());
-  return std::move(answer->second.jobs);
-}
-
-std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
-                                    const Colorizer& paint) {
-  if (jobs.empty()) return {};
-  Table table{{"  JOB", "EVERY", "LAST RUN", "ON", "TOOK", "RESULT"}};
-  for (const wire::JobStatus& it : jobs) {
-    std::string result{wire::word_of(it.state)};
-    if (it.exit_code > 0) result += fmt::format(" (exit code {})", *it.exit_code);
-    if (it.attempts > 1) result += fmt::format(", attempt {}", it.attempts);
-    table.add({{"  " + it.name},
-               {time_text(it.period_ms)},
-               {time_text(it.invoked_ms) + " ago"},
-               {it.address.value_or("-")},
-               {it.lasted_ms ? time_text(*it.lasted_ms) : "-"},
-               {result, trouble_with(it).empty() ? Style::plain : Style::red}});
-  }
-  return table.lines(paint);
-}
-
-std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs) {
-  return std::string{json.substr(0, json.rfind('}'))} + "," +
-         wire::job_json(wire::JobList{std::move(jobs)}).substr(1);
-}
-
 std::optional<std::string> why_not_a_service(TargetNode asked, const std::string& name) {
   asked.timeout = std::min(asked.timeout, goose_query_timeout);
   const auto jobs = ask_jobs(asked);
@@ -264,16 +236,6 @@ std::optional<std::string> why_not_a_service(TargetNode asked, const std::string
   if (const auto service = name_like(asked, name); service && service->name == name) return {};
   return name + " is a scheduled job, not a service. To see its latest run, use `duckduckgoose " +
          "status`.";
-}
-
-std::string trouble_with(const wire::JobStatus& job) {
-  using enum jobs::RunState;
-  const auto run = fmt::format("job {}, invoked {} ago, ", job.name, time_text(job.invoked_ms));
-  const std::string on = " on " + job.address.value_or("another machine");
-  if (job.exit_code > 0) return fmt::format("{}failed{} (exit code {})", run, on, *job.exit_code);
-  if (job.state == missed) return run + "was missed because no machine could start it in time";
-  if (job.state == interrupted) return run + "was interrupted" + on + " and has not finished";
-  return job.skipped ? run + "ran for so long" + on + " that a later run was skipped" : "";
 }
 
 }  // namespace duckduckgoose::cli

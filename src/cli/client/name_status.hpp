@@ -5,10 +5,9 @@
 
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
-#include "wire/jobs.hpp"
 #include "wire/names_status.hpp"
 
-/// Queries and formats the cluster's services and jobs.
+/// Queries and formats the cluster's services.
 namespace duckduckgoose::cli {
 
 /// "disabled since 2026-12-26 09:30:00: restoring a backup"
@@ -52,16 +51,8 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& names,
                                                      NodeId cordoned);
 
-/// The counterparts of ask_names() and names_lines() for scheduled jobs.
-[[nodiscard]] Expected<std::vector<wire::JobStatus>> ask_jobs(const TargetNode& asked);
-[[nodiscard]] std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
-                                                  const Colorizer& paint);
-/// Adds the key `jobs` to the JSON object `json`.
-[[nodiscard]] std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs);
 /// Explains that `name` is a job and not a service. None: it is not a job, or the request failed.
 [[nodiscard]] std::optional<std::string> why_not_a_service(TargetNode asked,
                                                            const std::string& name);
-/// What went wrong with the job's latest run, as a clause. Empty: nothing.
-[[nodiscard]] std::string trouble_with(const wire::JobStatus& job);
 
 }  // namespace duckduckgoose::cli

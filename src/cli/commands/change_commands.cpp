@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/base/terminal.hpp"
+#include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/commands.hpp"

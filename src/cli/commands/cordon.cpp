@@ -9,6 +9,7 @@
 
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
+#include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"

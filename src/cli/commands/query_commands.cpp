@@ -11,6 +11,7 @@
 
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
+#include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/status_all.hpp"

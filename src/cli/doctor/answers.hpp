@@ -8,6 +8,7 @@
 
 #include "base/types.hpp"
 #include "cli/base/vocabulary.hpp"
+#include "cli/client/job_status.hpp"
 #include "wire/history.hpp"
 #include "wire/jobs.hpp"
 #include "wire/names_status.hpp"

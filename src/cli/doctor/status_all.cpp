@@ -11,6 +11,7 @@
 
 #include "cli/client/client.hpp"
 #include "cli/client/installed_node.hpp"
+#include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/doctor/answers.hpp"
 #include "cli/doctor/findings.hpp"

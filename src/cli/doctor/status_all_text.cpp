@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"

@@ -6,15 +6,17 @@
 namespace duckduckgoose::node {
 
 /// Handles the requests about names that only the goose can answer: listing, moving, disabling and
-/// enabling them.
+/// enabling services, and deciding whether a job runs.
 class NameRequests {
  public:
   NameRequests(AdminContext& node, const StatusInputs& facts) : node_{node}, facts_{facts} {}
 
-  void list(const AdminRequest& request, OnResult on_result);        ///< GET /names?after=NAME.
-  void move(const AdminRequest& request, OnResult on_result);        ///< POST /names/NAME/handover.
-  void disable(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/disable.
-  void enable(const AdminRequest& request, OnResult on_result);      ///< POST /names/NAME/enable.
+  void list(const AdminRequest& request, OnResult on_result);     ///< GET /names?after=NAME.
+  void move(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/handover.
+  void disable(const AdminRequest& request, OnResult on_result);  ///< POST /names/NAME/disable.
+  void enable(const AdminRequest& request, OnResult on_result);   ///< POST /names/NAME/enable.
+
+  // job_requests.cpp
   void list_jobs(const AdminRequest& request, OnResult on_result);   ///< GET /jobs.
   void decide_job(const AdminRequest& request, OnResult on_result);  ///< POST /jobs/request.
 

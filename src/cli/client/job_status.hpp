@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/base/terminal.hpp"
+#include "cli/client/client.hpp"
+#include "wire/jobs.hpp"
+
+/// Queries and formats the cluster's scheduled jobs.
+namespace duckduckgoose::cli {
+
+/// Requests the latest run of every job. Fails like ask_for().
+[[nodiscard]] Expected<std::vector<wire::JobStatus>> ask_jobs(const TargetNode& asked);
+/// The table of jobs that `status` prints. Empty: the cluster has none.
+[[nodiscard]] std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
+                                                  const Colorizer& paint);
+/// Adds the key `jobs` to the JSON object `json`.
+[[nodiscard]] std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs);
+/// What went wrong with the job's latest run, as a clause. Empty: nothing.
+[[nodiscard]] std::string trouble_with(const wire::JobStatus& job);
+
+}  // namespace duckduckgoose::cli

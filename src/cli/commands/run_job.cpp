@@ -1,0 +1,94 @@
+#include "cli/commands/commands.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cli/commands/runner_startup.hpp"
+#include "cli/commands/schedule.hpp"
+#include "config/job.hpp"
+#include "datadir/directory.hpp"
+#include "datadir/system_files.hpp"
+#include "net/address.hpp"
+#include "os/process/watchdog_process.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// The local node's port, which --node can specify as it does for plain `only`.
+Expected<std::uint16_t> port_for_job(const Values& values) {
+  const auto node = values.address(Opt::node);
+  if (!node) return std::unexpected(node.error());
+  if (!*node) return values.port();
+  if (!net::is_elsewhere((*node)->host)) return (*node)->port;
+  return config::bad_value(*values.find(Opt::node),
+                           "a job requires a node on this machine, such as localhost:4001");
+}
+
+/// A job has no service file, and none of the variables that configure a service apply to it.
+Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
+  const Values& values = config.values = call.values;
+  if (!values.has_flag(Opt::job)) {
+    return refuse(exit_code::usage, "{} requires --job NAME",
+                  values.has_flag(Opt::now) ? "--now" : "--every");
+  }
+  config.name = values.find(Opt::job).value_or(config::SettingValue{}).text;
+  std::optional<std::string> level;
+  for (const auto& done :
+       {config::check_name(config.name, config::Capitals::refused, "--job: invalid job name"),
+        put(port_for_job(values), config.port), put(values.word(Opt::contain), level),
+        config::check_program(call.program.front())}) {
+    if (!done) return done;
+  }
+  config.priority = names::priority_default;
+  config.work.contain = os::parse_level(level.value_or(""));
+  config.work.on_exit = supervise::OnExit::stop;
+  config.work.programs.command = call.program;
+  config.work.programs.is_foreground = true;
+  const bool debugs = values.word(Opt::log_level) == "debug";
+  config.log.level = debugs ? LogLevel::debug : LogLevel::error;
+  return {};
+}
+
+}  // namespace
+
+Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
+  ServiceConfig config;
+  if (auto can = read_job(call, config); !can) return std::unexpected(can.error());
+  auto schedule = read_schedule(call.values, exit_code_elsewhere);
+  if (!schedule) return std::unexpected(schedule.error());
+  auto settings = prepare_runner(call, config, {});
+  if (!settings) return std::unexpected(settings.error());
+  // Without this check, the invocation would start a run that it cannot carry out.
+  const auto is_usable = [](const std::string& path) {
+    datadir::SystemFiles files;
+    const auto opened = datadir::Directory::open(files, path);
+    return opened || opened.error().kind == datadir::StoreErrorKind::in_use;
+  };
+  if (geteuid() != 0 && std::ranges::none_of(settings->marker_directories, is_usable)) {
+    return refuse(exit_code::unauthorised,
+                  "cannot run job {}: this user has no writable home directory; use root's "
+                  "crontab, with `-- runuser -u USER -- CMD`",
+                  config.name);
+  }
+  settings->schedule = *std::move(schedule);
+  // `pkill -9 -f` on the job's command line kills both the keeper and the runner. No unit cleans up
+  // after a job, and the node might be unable to see its processes.
+  os::Containment& containment = settings->job->programs.containment;
+  std::optional<os::WatchdogProcess> watchdog{std::in_place, containment, Instant::max(),
+                                              call.main_words};
+  const pid_t watchdog_id = watchdog->id();
+  containment.spare(watchdog_id);
+  const int exit_code = run_runner(*settings, call, config, {});
+  watchdog.reset();
+  if (watchdog_id > 0) waitpid(watchdog_id, nullptr, 0);
+  if (exit_code != 0) return refuse(exit_code, {});
+  return exit_code::success;
+}
+
+}  // namespace duckduckgoose::cli

@@ -1,0 +1,207 @@
+#include "cli/commands/runner_startup.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include "cli/base/terminal.hpp"
+#include "cli/client/installed_node.hpp"
+#include "config/error_output.hpp"
+#include "config/job.hpp"
+#include "config/marks.hpp"
+#include "config/ready.hpp"
+#include "log/log.hpp"
+#include "names/runner_protocol.hpp"
+#include "net/local.hpp"
+#include "os/process/command_line.hpp"
+#include "os/run_directory.hpp"
+#include "raft/text.hpp"
+#include "runner/run.hpp"
+#include "supervise/keeper/system_host.hpp"
+#include "systemd/unit_notes.hpp"
+#include "systemd/unit_record.hpp"
+#include "systemd/unit_settings.hpp"
+#include "wire/address.hpp"
+#include "wire/limits.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+/// Where the next runner for this service looks for whatever this one leaves behind. The first
+/// directory is the same for all users, and survives a restart of the node's or the runner's unit,
+/// but not a reboot. `elector` is the node's port or the store. With a store, two runners on one
+/// machine can wait for the same service if each has its own --data.
+std::vector<std::string> marker_directories_for(const Values& values, const std::string& name,
+                                                const std::string& elector,
+                                                const std::string& data) {
+  if (values.find(Opt::elector) && values.find(Opt::data)) return {data + "/names/" + name};
+  std::vector folders{os::RunDirectory{name}.path(elector)};
+  if (const auto runtime = values.environment().find("XDG_RUNTIME_DIR")) {
+    folders.push_back(*runtime + "/duckduckgoose-names/" + name + "/" + elector);
+  }
+  if (!data.empty()) folders.push_back(data + "/names/" + name);
+  return folders;
+}
+
+/// The sockets on which the node with this port might be listening. Only the packaged unit can
+/// write to /run/duckduckgoose, so the node of a second cluster, or one run by a copy of an older
+/// release's unit, listens in its unit's data directory.
+std::vector<std::string> places_of_node(std::uint16_t port, const std::string& data,
+                                        const std::string& unit) {
+  std::vector<std::string> paths = net::local_paths(port, data);
+  if (port == wire::port_default || unit != "duckduckgoose") {
+    paths.push_back("/var/lib/" + unit + "/runners.sock");
+  }
+  return paths;
+}
+
+/// The work settings in effect. A service that only holds its name ignores the settings for
+/// programs, so its marks must omit them too.
+config::WorkSettings job_of(const ServiceConfig& config) {
+  if (config.has_job) return config.work;
+  config::WorkSettings work;
+  work.ready = config.work.ready;
+  work.health_interval = config.work.health_interval;
+  work.expects_spare = config.work.expects_spare;
+  work.contain = config.work.contain;
+  work.warnings = config.work.warnings;
+  return work;
+}
+
+/// The marks of the settings as the user wrote them.
+std::vector<std::string> marks_of_service(const ParsedCommand& call, const ServiceConfig& config,
+                                          const std::vector<systemd::Unit>& units) {
+  std::string program = config.file.command;
+  for (const std::string& word : call.program) program += " " + word;
+  std::set<std::string> sharing;
+  for (const systemd::Unit& it : units) {
+    program += " " + it.id();
+    sharing.insert(it.services.begin(), it.services.end());
+  }
+  sharing.erase(config.name);
+  return config::marks_of(job_of(config), program, sharing);
+}
+
+}  // namespace
+
+Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConfig& config,
+                                          const std::vector<systemd::Unit>& units) {
+  if (!units.empty()) {
+    config.work.programs.command = systemd::unit_command("follow", units);
+    config.work.unit = (units.size() > 1 ? "one of " : "") + joined(systemd::names_of(units));
+  }
+  // Start the readiness check's process first. Otherwise it would inherit the sockets to the
+  // store's helper processes and keep them open.
+  const auto ready = config::start_ready_check(call, config.name, config.work);
+  if (!ready) return std::unexpected(ready.error());
+  std::optional<runner::StoreSettings> external_store;
+  if (config.elector) {
+    if (auto can = put(config.elector->start(), external_store); !can)
+      return std::unexpected(can.error());
+  }
+  auto job = config::prepare_job(job_of(config));
+  if (!job) return std::unexpected(job.error());
+  const auto data = config.values.data_directory();
+  const std::string folder = data ? data->text : std::string{};
+  const std::string number = std::to_string(config.port);
+  const bool is_service = config.values.environment().has("INVOCATION_ID");
+  const bool is_usual = config.port == wire::port_default;
+  const std::string key = external_store ? elector::word_of(external_store->place) : number;
+  const std::string node_unit = unit_of_node(config.port);
+  runner::Settings settings{
+      .name = config.name,
+      .external_store = std::move(external_store),
+      .priority = config.priority,
+      .node_paths = places_of_node(config.port, folder, node_unit),
+      .node = "port " + number,
+      // A node that predates services might be running, in which case `start` would do nothing.
+      .how_to_start_node = is_service
+                               ? "`systemctl restart " + shell_word(node_unit) + "`"
+                               : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
+      .marker_directories = marker_directories_for(config.values, config.name, key, folder),
+      .take_lock = {},
+      .ready = *ready,
+      .expects_spare = config.work.expects_spare,
+      .marks = marks_of_service(call, config, units),
+      .uses_library = config.work.uses_library(),
+      .job = *std::move(job),
+      .make_publisher = config.make_publisher,
+      .keeper = {},
+      .ignore = {},
+      .log = config.log};
+  std::ranges::transform(units, std::back_inserter(settings.units), &systemd::Unit::id);
+  if (config.elector) settings.take_lock = config.elector->lock_in(settings.marker_directories);
+  return settings;
+}
+
+int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceConfig& config,
+               const std::vector<systemd::Unit>& units) {
+  std::optional<config::Elector>& elector = config.elector;
+  // As in a node, a broken log pipe or the file size limit must not kill this process.
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);
+  // Runners of other users share this directory, and datadir::Directory would create it as private.
+  const std::filesystem::path shared =
+      std::filesystem::path{settings.marker_directories.front()}.parent_path();
+  std::error_code ignored;  // the runner reports the failure or uses another directory
+  std::filesystem::create_directories(shared, ignored);
+  Log log = config::exit_log(settings.log);
+  if (!has_terminal() && !settings.job->has_command()) {
+    settings.ignore = [&log](int signal) {
+      log.info("signal", fmt::format("ignoring {}: this runner has no command to forward it to; "
+                                     "use SIGTERM to stop the runner",
+                                     signal == SIGHUP ? "SIGHUP" : "SIGUSR1"));
+    };
+  }
+  const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
+    os::show_as(names::runner_process, call.main_words);
+    settings.keeper = channel;
+    settings.liveness = std::move(liveness);
+    std::optional<systemd::UnitWatcher> watcher;  // Its thread must start after the fork.
+    if (!units.empty()) {
+      systemd::UnitWatcher& it = watcher.emplace(settings.name, units);
+      settings.unit_problems = [&it] { return it.problems(); };
+      settings.set_spare = [&it](bool is_spare) { it.set_spare(is_spare); };
+    }
+    const ProcessExit end = runner::run(settings);
+    if (!settings.schedule) return config::log_exit(settings.log, end);
+    if (!end.message.empty()) print_error(end.message);
+    return end.exit_code;
+  };
+  const auto log_error = [&log](const std::string& message) { log.error("keeper", message); };
+  const Environment& environment = config.values.environment();
+  const auto port = elector ? std::nullopt : std::optional{config.port};
+  if (systemd::is_runner_unit(environment, settings.name)) {
+    settings.record_hook = std::bind_front(systemd::record_last_hook, settings.name);
+  }
+  if (!settings.schedule) {
+    settings.record_units = [&] {
+      return systemd::record_units(settings.name, units, *settings.job);
+    };
+  }
+  systemd::record_runner(environment, settings.name, port, std::nullopt);
+  const int exit_code = keeper::keep(
+      settings.job->programs, log, runner_main, settings.ignore,
+      {.child = "the runner",
+       .owner = settings.name,
+       .told = elector ? "a lease release was requested" : "its node was notified",
+       .not_told = elector ? "its lease was not released" : "its node could not be reached"});
+  if (elector) {
+    elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
+                         log_error);
+  }
+  systemd::record_runner(environment, settings.name, port, exit_code);
+  return exit_code;
+}
+
+}  // namespace duckduckgoose::cli
