@@ -78,7 +78,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
   settings.listen = "0.0.0.0";
   settings.insecure = true;
   if (plan_.has_keepers) settings.keeper = 0;
-  if (plan_.has_programs) settings.job = make_job();
+  if (plan_.has_programs) settings.job = make_workload();
   for (std::size_t place = 0; place < plan_.founders; ++place) {
     const std::string host =
         plan_.has_names ? name_of_place(place) : "10.0.0." + std::to_string(place + 1);

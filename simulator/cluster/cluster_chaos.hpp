@@ -57,7 +57,7 @@ class ClusterChaos {
   [[nodiscard]] bool settles_until(Instant end);
 
   // cluster_work.cpp
-  [[nodiscard]] supervise::JobSettings make_job();
+  [[nodiscard]] supervise::WorkloadSettings make_workload();
   [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
   [[nodiscard]] fake::Behaviour bad_behaviour_of(SimProgram program);
   [[nodiscard]] Duration keeper_delay();

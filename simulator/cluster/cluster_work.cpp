@@ -18,7 +18,7 @@ constexpr Duration stop_time = milliseconds{2000};
 
 }  // namespace
 
-supervise::JobSettings ClusterChaos::make_job() {
+supervise::WorkloadSettings ClusterChaos::make_workload() {
   const auto containment = os::Containment::choose({}, "");
   std::vector<os::VirtualAddress> addresses;
   if (plan_.has_vip) addresses.push_back({.text = "10.0.9.9", .interface = "eth0"});

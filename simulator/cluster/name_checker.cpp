@@ -65,7 +65,7 @@ void NameChecker::start() {
       const auto [at, is_new] = runners_.try_emplace({duck.machine, name}, nullptr);
       if (is_new && (are_everywhere_ || prng_.below(3) == 0)) {
         at->second = &cluster_.add_runner(duck.machine, name);
-        supervise::JobSettings& settings = *at->second->settings.job;
+        supervise::WorkloadSettings& settings = *at->second->settings.job;
         settings.takeover_delay = delay_of(name);
         if (name == warm_name) {
           settings.programs.on_goose = name + " up";

@@ -13,7 +13,7 @@
 #include "core/chaos.hpp"
 #include "fake/world.hpp"
 #include "node/node.hpp"
-#include "runner/free_record.hpp"
+#include "runner/lease_releaser.hpp"
 #include "runner/runner_process.hpp"
 
 namespace duckduckgoose::sim {
@@ -36,7 +36,7 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override;
-    [[nodiscard]] os::Job* job() override {
+    [[nodiscard]] os::Workload* job() override {
       return settings.job ? &settings.job->programs : nullptr;
     }
     void begin() override;
@@ -52,14 +52,14 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override { return true; }
-    [[nodiscard]] os::Job* job() override { return &settings.job->programs; }
+    [[nodiscard]] os::Workload* job() override { return &settings.job->programs; }
     void begin() override;
     void clear() override { process_.reset(); }
     void take_mail() override;
     void clear_mail() override { free_record_.reset(); }
 
     std::optional<runner::RunnerProcess> process_;
-    std::optional<runner::FreeRecord> free_record_;
+    std::optional<runner::LeaseReleaser> free_record_;
   };
 
   explicit SimCluster(std::uint64_t seed);

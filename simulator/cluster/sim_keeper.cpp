@@ -37,7 +37,7 @@ SimKeeper::~SimKeeper() {
   if (its.mapped().end) its.mapped().end();
 }
 
-void SimKeeper::watch(fake::ProcessId node, std::optional<os::Job> job) {
+void SimKeeper::watch(fake::ProcessId node, std::optional<os::Workload> job) {
   world_.pair(process_, node);
   keeper_.emplace(*this, static_cast<pid_t>(node), std::move(job));
 }

@@ -38,7 +38,7 @@ class SimKeeper final : public keeper::Host {
   SimKeeper& operator=(const SimKeeper&) = delete;
 
   /// Called when the node's process has started.
-  void watch(fake::ProcessId node, std::optional<os::Job> job);
+  void watch(fake::ProcessId node, std::optional<os::Workload> job);
   void node_ended(int exit_code, std::optional<int> signal);
   void take_signal(int number);
 

@@ -113,7 +113,7 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
     if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
     names::RunnerRequest request = runner.ask(now);
     if (world_.has_last_resorts) {
-      request.link = names::LinkState::down;
+      request.link = names::CarrierState::down;
       request.last_resort =
           request.is == names::ClaimState::waits && (machine.place == 0 || runner.token());
     }

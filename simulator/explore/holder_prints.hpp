@@ -12,7 +12,7 @@
 
 #include "explore/fingerprint.hpp"
 #include "explore/holder_machine.hpp"
-#include "names/grant_witness.hpp"
+#include "names/grant_history.hpp"
 #include "names/name_agent.hpp"
 #include "names/name_allocator.hpp"
 #include "names/runner_lease.hpp"
@@ -55,7 +55,7 @@ inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.c
 inline auto parts(const names::NameAgent& it) { return it.state(); }
 inline auto parts(const names::NameAllocator& it) { return it.state(); }
 inline auto parts(const names::GrantLimit& it) { return it.state(); }
-inline auto parts(const names::GrantWitness& it) { return it.state(); }
+inline auto parts(const names::GrantHistory& it) { return it.state(); }
 inline auto parts(const names::RunnerLease& it) { return it.state(); }
 
 /// Hashes many values into one number. Collisions are negligibly unlikely.

@@ -20,7 +20,7 @@ HolderSearch::HolderSearch(const HolderWorld& world)
     : world_(world),
       disabled_{{.name = holder_name(0), .delay = world.delay * fast_step}},
       machines_(world, mails_) {
-  witnesses_.keep({}, print_of(names::GrantWitness{}));
+  witnesses_.keep({}, print_of(names::GrantHistory{}));
   for (std::size_t clocks = 0; clocks < std::size_t{1} << world.machines; ++clocks) {
     State first{.promise = world.was_longer ? Promise::is_long : Promise::is_short};
     for (std::size_t place = 0; place < world.machines; ++place) {
@@ -232,13 +232,13 @@ void HolderSearch::hear_heartbeat(State& state) {
   if (!world_.has_witness) return;
   const bool is_cautious = world_.older == state.goose ||
                            allocators_[state.allocator].is_cautious(now_at(state, state.goose));
-  names::GrantWitness witness = witnesses_[state.witness];
+  names::GrantHistory witness = witnesses_[state.witness];
   witness.on_heartbeat(Term{state.term}, Round{}, is_cautious,
                        time_at(true, state.step) + holder_promise);
   keep_witness(state, std::move(witness));
 }
 
-void HolderSearch::keep_witness(State& state, names::GrantWitness witness) {
+void HolderSearch::keep_witness(State& state, names::GrantHistory witness) {
   const std::uint64_t print = print_of(witness);
   state.witness = witnesses_.keep(std::move(witness), print);
 }
@@ -317,7 +317,7 @@ void HolderSearch::lead(State& state, std::size_t place) {
   const Tenure tenure{.who = {}, .term = Term{state.term}, .token = Token{state.term}};
   const Duration promise = authority(state, false).promise;
   const Instant now = now_at(state, place);
-  names::GrantWitness witness = witnesses_[state.witness];
+  names::GrantHistory witness = witnesses_[state.witness];
   names::EarlierGrants earlier;
   if (world_.has_witness && world_.older != place) {
     const auto left = witness.grants_left(time_at(true, state.step), promise);

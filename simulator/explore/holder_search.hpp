@@ -12,7 +12,7 @@
 #include "explore/holder_machine.hpp"
 #include "explore/holder_world.hpp"
 #include "explore/table.hpp"
-#include "names/grant_witness.hpp"
+#include "names/grant_history.hpp"
 #include "names/name_allocator.hpp"
 
 namespace duckduckgoose::sim {
@@ -90,7 +90,7 @@ class HolderSearch {
     Index allocator = none;  ///< The goose's NameAllocator. None: there is no goose.
     /// The NameAllocator of a goose that has not yet noticed that its lease has expired.
     Index old_allocator = none;
-    Index witness = 0;  ///< The GrantWitness. 0: it has heard nothing.
+    Index witness = 0;  ///< The GrantHistory. 0: it has heard nothing.
     /// For each name, the highest token with which a command has started.
     std::array<std::uint32_t, holder_names_max> tokens{};
     HolderTally left{};  ///< The remaining budget for each kind of event.
@@ -124,7 +124,7 @@ class HolderSearch {
   [[nodiscard]] AllocatorStep computed(const State& state, Index question, bool is_old);
   void lead(State& state, std::size_t place);
   void hear_heartbeat(State& state);
-  void keep_witness(State& state, names::GrantWitness witness);
+  void keep_witness(State& state, names::GrantHistory witness);
   void end_tenure(State& state);
   void crash(State& state, std::size_t place, bool whole_machine);
   static void post(State& state, Index mail);
@@ -153,7 +153,7 @@ class HolderSearch {
   Kept<HolderMail> mails_;
   HolderMachines machines_;
   Kept<names::NameAllocator> allocators_;
-  Kept<names::GrantWitness> witnesses_;
+  Kept<names::GrantHistory> witnesses_;
   std::deque<AllocatorStep> allocator_steps_;
   Table step_of_allocator_;
   std::deque<State> states_;

@@ -224,7 +224,7 @@ void VoterSearch::check(const State& state) {
 void VoterSearch::check_election(const State& state, Nodes electors, std::size_t winner) {
   constexpr Term term{voters_term.value + 1};
   const Instant now = state.now;
-  names::GrantWitness witness = state.all.at(winner).witness;
+  names::GrantHistory witness = state.all.at(winner).witness;
   std::vector<NodeId> ids;
   ids.reserve(nodes);
   for (std::size_t i = 0; i < nodes; ++i) {

@@ -12,8 +12,8 @@
 
 #include "core/violation.hpp"
 #include "explore/table.hpp"
+#include "names/grant_history.hpp"
 #include "names/grant_limit.hpp"
-#include "names/grant_witness.hpp"
 
 namespace duckduckgoose::sim {
 
@@ -35,7 +35,7 @@ struct VoterWorld {
 };
 [[nodiscard]] const std::vector<VoterWorld>& voter_worlds();
 
-/// Checks rules N14 and N15 with a real GrantWitness on every node, while the voters change under
+/// Checks rules N14 and N15 with a real GrantHistory on every node, while the voters change under
 /// rule 7. The goose makes the longest grants that its GrantLimit allows. In each state, every
 /// quorum that could elect a successor must make that successor wait for those grants and their
 /// virtual IPs to expire.
@@ -74,7 +74,7 @@ class VoterSearch {
   };
 
   struct Node {
-    names::GrantWitness witness{};
+    names::GrantHistory witness{};
     std::size_t version = 0;  ///< The version of the node's newest configuration.
     /// What the goose has learned from the node's replies, as in Lease and Leader::Progress.
     std::size_t acknowledged = 0;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 #include "config/option.hpp"
 #include "config/values.hpp"
 

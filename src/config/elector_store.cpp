@@ -14,12 +14,12 @@
 #include <system_error>
 #include <utility>
 
-#include "config/job.hpp"
 #include "config/kubernetes.hpp"
+#include "config/workload.hpp"
 #include "datadir/fresh.hpp"
 #include "os/diagnostics.hpp"
 #include "os/process/program.hpp"
-#include "runner/free_record.hpp"
+#include "runner/lease_releaser.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
 
@@ -181,7 +181,7 @@ void Elector::free_record(const runner::StoreSettings& store, const std::string&
   for (const int it : {SIGINT, SIGTERM}) sigaddset(&stops, it);
   pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);  // the keeper blocked them
   loop.on_signal([&loop](int /*signal*/) { loop.stop(); });
-  const runner::FreeRecord free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
+  const runner::LeaseReleaser free{loop, store, run_id, log_error, [&loop] { loop.stop(); }};
   loop.run();
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "config/command.hpp"
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "elector/script.hpp"
 #include "kubernetes/lease_store.hpp"
 #include "os/descriptor.hpp"

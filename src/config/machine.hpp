@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "os/vip/virtual_address.hpp"
 
 namespace duckduckgoose::config {
@@ -23,7 +23,7 @@ struct Machine {
   std::function<bool(const os::VirtualAddress&)> has_interface;
   /// Fails if the runner's shell would be unable to start this program.
   std::function<Expected<void>(const std::string& program)> check_program;
-  std::function<Expected<NameFile>(const std::string& service)> read_file;
+  std::function<Expected<ServiceFile>(const std::string& service)> read_file;
   /// The contents of every file in names.d, by service name.
   std::function<std::map<std::string, std::string>()> service_files;
   /// True if the service's runner is enabled, running or failed.

@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::config {
 
-std::unexpected<CliError> refused(const ProcessExit& failure) {
+std::unexpected<CommandError> refused(const ProcessExit& failure) {
   return refuse(failure.exit_code, failure.message);
 }
 
@@ -52,7 +52,7 @@ Expected<std::string> data_of_node(const ParsedCommand& call) {
                 of_service, data->text);
 }
 
-std::unexpected<CliError> refused(const datadir::StoreError& error) {
+std::unexpected<CommandError> refused(const datadir::StoreError& error) {
   return refused(node::failure_of(error));
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 #include "config/values.hpp"
 #include "node/context/settings.hpp"
 

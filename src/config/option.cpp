@@ -14,10 +14,10 @@
 namespace duckduckgoose::config {
 namespace {
 
-/// Accesses `member` in `work` or, if it belongs to os::Job, in `work.programs`.
+/// Accesses `member` in `work` or, if it belongs to os::Workload, in `work.programs`.
 template <class T, class Owner>
 auto& member_of(auto& work, T Owner::* member) {
-  if constexpr (std::same_as<Owner, os::Job>) {
+  if constexpr (std::same_as<Owner, os::Workload>) {
     return work.programs.*member;
   } else {
     return work.*member;
@@ -110,12 +110,12 @@ constexpr auto table = std::to_array<OptionSpec>({
      "address, add the prefix length: 10.0.0.5/24@eth0."},
     {Opt::on_goose, "--on-goose", "DUCK_ON_GOOSE", "CMD",
      {.scope = Scope::work, .group = Group::hooks, .syntax = shell,
-      .field = field<&os::Job::on_goose, parser::text>, .compared = yes},
+      .field = field<&os::Workload::on_goose, parser::text>, .compared = yes},
      "Hook to run when this node becomes the goose",
      "This shell command runs before anything else is started."},
     {Opt::on_duck, "--on-duck", "DUCK_ON_DUCK", "CMD",
      {.scope = Scope::work, .group = Group::hooks, .syntax = shell,
-      .field = field<&os::Job::on_duck, parser::text>, .compared = yes},
+      .field = field<&os::Workload::on_duck, parser::text>, .compared = yes},
      "Hook to run when this node stops being the goose",
      "This shell command also runs when the node starts, and is retried until it succeeds."},
     {Opt::on_change, "--on-change", "DUCK_ON_CHANGE", "CMD",
@@ -126,7 +126,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "changes, and gets DUCK_STATE."},
     {Opt::health, "--health", "DUCK_HEALTH", "CHECK",
      {.scope = Scope::work, .group = Group::checks, .syntax = shell,
-      .field = field<&os::Job::health, parser::command_or_url>, .compared = yes},
+      .field = field<&os::Workload::health, parser::command_or_url>, .compared = yes},
      "Health check to run on the goose",
      "CHECK is a shell command, or an http://, https:// or tcp:// URL. If it keeps failing, the "
      "goose hands over."},
@@ -189,7 +189,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "election timeout.", "a quarter of the election timeout"},
     {Opt::kill_mode, "--kill-mode", "DUCK_KILL_MODE", "MODE",
      {.scope = Scope::work, .group = Group::command,
-      .field = field<&os::Job::kill_mode, parser::word>, .compared = always},
+      .field = field<&os::Workload::kill_mode, parser::word>, .compared = always},
      "Which processes get SIGTERM: control-group or mixed",
      "With control-group, all of CMD's processes get the signal. With mixed, only the main "
      "process gets it and is responsible for stopping the others.", "", "control-group mixed"},

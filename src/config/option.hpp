@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 
 namespace duckduckgoose::config {
 
@@ -122,7 +122,7 @@ enum class Syntax : std::uint8_t {
   shell,     ///< A shell command, which is used as written and might contain a password.
 };
 
-/// Whether the machines of a service must agree on a setting: see marks_of().
+/// Whether the machines of a service must agree on a setting: see fingerprints_of().
 enum class Compared : std::uint8_t {
   no,
   /// The setting is compared. Its default value has no mark, so that a runner that predates the

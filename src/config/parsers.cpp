@@ -14,7 +14,7 @@
 namespace duckduckgoose::config::parser {
 namespace {
 
-std::unexpected<CliError> expected_form(const SettingValue& given, std::string_view form) {
+std::unexpected<CommandError> expected_form(const SettingValue& given, std::string_view form) {
   return refuse(exit_code::usage, "{}: invalid value {}: expected {}", given.source,
                 wire::quoted(given.text), form);
 }
@@ -32,7 +32,7 @@ Expected<std::string> command_or_url(const Values& values, Opt opt) {
   const auto parsed = wire::parse_check_url(url);
   if (parsed) return url;
   return std::unexpected(
-      CliError{exit_code::usage, given.source + ": " + parsed.error().reason, given.source});
+      CommandError{exit_code::usage, given.source + ": " + parsed.error().reason, given.source});
 }
 
 Expected<bool> on_or_off(const Values& values, Opt opt) { return values.is_on(opt); }

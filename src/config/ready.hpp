@@ -10,7 +10,7 @@
 namespace duckduckgoose::config {
 
 /// Starts the process that runs the readiness check (--ready) for the service `name`. None: no
-/// check is configured. Call this before prepare_job().
+/// check is configured. Call this before prepare_workload().
 [[nodiscard]] Expected<std::optional<runner::ReadySettings>> start_ready_check(
     const ParsedCommand& call, const std::string& name, const WorkSettings& work);
 

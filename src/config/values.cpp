@@ -40,7 +40,7 @@ bool is_placeholder(std::string_view value) {
   return has_pair('{', '}') || has_pair('<', '>') || has_pair('`', '`');
 }
 
-std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule) {
+std::unexpected<CommandError> bad_value(const SettingValue& value, std::string_view rule) {
   std::string mistake = wire::common_mistake(value.text);
   // common_mistake() misses two kinds of placeholder: it treats backquotes as stray quotes, and it
   // accepts %H, which other programs use.
@@ -48,10 +48,10 @@ std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view 
   if (has_hidden_one && is_placeholder(value.text)) mistake = wire::common_mistake("$");
   const std::string why =
       mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake;
-  return std::unexpected(CliError{exit_code::usage, value.source + ": " + why, value.source});
+  return std::unexpected(CommandError{exit_code::usage, value.source + ": " + why, value.source});
 }
 
-std::unexpected<CliError> refuse_value(const SettingValue& value, std::string_view flaw) {
+std::unexpected<CommandError> refuse_value(const SettingValue& value, std::string_view flaw) {
   return bad_value(value, fmt::format("invalid value {}: {}", wire::quoted(value.text), flaw));
 }
 

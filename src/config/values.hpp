@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 #include "config/environment.hpp"
 #include "config/option.hpp"
 #include "wire/address.hpp"
@@ -95,12 +95,13 @@ class Values {
 /// Builds the error for an invalid value: its source, such as "--port", followed by `rule`, which
 /// says what is allowed. If the value contains a common mistake, such as a trailing comment, the
 /// message points that out instead.
-[[nodiscard]] std::unexpected<CliError> bad_value(const SettingValue& value, std::string_view rule);
+[[nodiscard]] std::unexpected<CommandError> bad_value(const SettingValue& value,
+                                                      std::string_view rule);
 
 /// Like bad_value(), but quotes the value and appends `flaw`, such as "expected a number from 1 to
 /// 255".
-[[nodiscard]] std::unexpected<CliError> refuse_value(const SettingValue& value,
-                                                     std::string_view flaw);
+[[nodiscard]] std::unexpected<CommandError> refuse_value(const SettingValue& value,
+                                                         std::string_view flaw);
 
 /// Parses 1, true, yes, on, y, t or 0, false, no, off, n, f, in any case. None: any other word.
 [[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);

@@ -3,13 +3,13 @@
 #include <optional>
 #include <string>
 
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 
 namespace duckduckgoose::config {
 
 /// What a machine runs while it is the goose or holds a service. The table in option.cpp maps each
 /// setting to a field, whose initial value is the setting's default.
-struct WorkSettings : supervise::JobSettings {
+struct WorkSettings : supervise::WorkloadSettings {
   std::string ready{};  ///< The shell command or URL of --ready. Empty: there is none.
   bool expects_spare = true;
   bool is_warm = false;

@@ -13,7 +13,7 @@
 /// one machine at a time, which the goose chooses. N1 to N15 are rules in docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It tracks which node holds each name, and grants free names.
-/// - GrantWitness: a voter's side. It tells the next goose when the earlier grants will expire.
+/// - GrantHistory: a voter's side. It tells the next goose when the earlier grants will expire.
 /// - NameAgent: the node's side. It talks to the goose on behalf of all runners on its machine.
 /// - RunnerLease: the runner's side. A runner is one `duckduckgoose run --name mail -- CMD`.
 ///
@@ -116,19 +116,19 @@ inline constexpr Duration link_settle_time = std::chrono::seconds{6};
 
 /// The state of the network links that carry a service's virtual IPs on one machine, from best to
 /// worst. It is down if any of the links is down.
-enum class LinkState : std::uint8_t {
+enum class CarrierState : std::uint8_t {
   up,         ///< Up for at least `link_settle_time`, unknown, or the service has no virtual IP.
   just_up,    ///< Up for less than `link_settle_time`.
   just_down,  ///< Down for less than `link_settle_time`.
   down
 };
 
-[[nodiscard]] constexpr bool is_down(LinkState link) { return link >= LinkState::just_down; }
+[[nodiscard]] constexpr bool is_down(CarrierState link) { return link >= CarrierState::just_down; }
 
 /// The worst link state that the target of a planned move can have, given that the service's
 /// current machine has the link state `from`.
-[[nodiscard]] constexpr LinkState worst_target(LinkState from) {
-  return is_down(from) ? LinkState::down : LinkState::just_up;
+[[nodiscard]] constexpr CarrierState worst_target(CarrierState from) {
+  return is_down(from) ? CarrierState::down : CarrierState::just_up;
 }
 
 /// One name in a RenewRequest, with its state on the requesting node.
@@ -157,7 +157,7 @@ struct Claim {
   /// The service might still be running on this machine without a grant, so the name must not be
   /// granted to any machine (docs/protocol.md, rule N12). Set only with `over`.
   bool blocks = false;
-  LinkState link = LinkState::up;
+  CarrierState link = CarrierState::up;
   /// True: the node offers the name only because it is cordoned. Set only with `leaves`.
   bool cordoned = false;
   /// The machine is standing aside after a failure, and takes the name only if it is free and no

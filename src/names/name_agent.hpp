@@ -115,8 +115,8 @@ class NameAgent {
     bool must_end = false;   ///< The goose wants the name for another node.
     Duration delay{0};       ///< Claim::delay, from the last runner to send a request.
     bool blocks = false;     ///< Claim::blocks, from the runner's last request.
-    LinkState link = LinkState::up;  ///< Claim::link, from the runner's last request.
-    bool last_resort = false;        ///< Claim::last_resort, from the runner's last request.
+    CarrierState link = CarrierState::up;  ///< Claim::link, from the runner's last request.
+    bool last_resort = false;              ///< Claim::last_resort, from the runner's last request.
     /// The number of the last request without Claim::keeps_vip. Set only while this name's claims
     /// have that flag.
     std::optional<std::uint64_t> keeps_vip_after{};

@@ -218,7 +218,7 @@ class NameAllocator {
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
                                            bool or_last_resort = false) const;
   [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but,
-                                   LinkState worst = LinkState::down) const;
+                                   CarrierState worst = CarrierState::down) const;
   [[nodiscard]] bool gives_way(Instant now, const Claim& claim, NodeId holder) const;
   [[nodiscard]] Node* choose(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;

@@ -30,7 +30,7 @@ const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const s
 }
 
 bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but,
-                                  LinkState worst) const {
+                                  CarrierState worst) const {
   return std::ranges::any_of(nodes_, [&](const auto& it) {
     const Claim* const claim = waiting_claim(now, it.second, name);
     return it.first != but && claim != nullptr && claim->link <= worst;
@@ -44,12 +44,12 @@ bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId b
 bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
   const bool offers = claim.is == ClaimState::leaves;
   const bool fails = claim.is == ClaimState::runs && claim.failed;
-  const bool is_unplugged = has_name(claim.is) && claim.link == LinkState::down &&
+  const bool is_unplugged = has_name(claim.is) && claim.link == CarrierState::down &&
                             now >= entries_.at(claim.name).since + link_settle_time;
   if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
-  const LinkState worst = claim.cordoned ? worst_target(claim.link) : LinkState::down;
+  const CarrierState worst = claim.cordoned ? worst_target(claim.link) : CarrierState::down;
   if (offers) return another_waits(now, claim.name, holder, worst);
-  if (is_unplugged && another_waits(now, claim.name, holder, LinkState::up)) return true;
+  if (is_unplugged && another_waits(now, claim.name, holder, CarrierState::up)) return true;
   return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
            const Claim* const other = waiting_claim(now, it.second, claim.name);
            return other != nullptr && !other->failed;
@@ -123,7 +123,8 @@ NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
   if (now < blocked_until(name)) return Moved::blocked;
   const auto at = nodes_.find(holder);
   const Claim* const held = at == nodes_.end() ? nullptr : claim_in(at->second, name);
-  const LinkState worst = heir || held == nullptr ? LinkState::down : worst_target(held->link);
+  const CarrierState worst =
+      heir || held == nullptr ? CarrierState::down : worst_target(held->link);
   if (!another_waits(now, name, holder, worst)) return Moved::links_down;
   entry.moves = true;
   entry.heir = heir;

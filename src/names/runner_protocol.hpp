@@ -91,12 +91,12 @@ struct RunnerRequest {
   std::optional<ClusterId> cluster_id{};
   /// The time remaining on the runner's lease. Set only with `runs` and `leaves`.
   Duration left{0};
-  bool frees_vip = false;          ///< The node passes this on as Claim::frees_vip.
-  Duration stop{0};                ///< The node passes this on as Claim::stop.
-  bool failed = false;             ///< The node passes this on as Claim::failed.
-  bool blocks = false;             ///< The node passes this on as Claim::blocks.
-  LinkState link = LinkState::up;  ///< The node passes this on as Claim::link.
-  bool last_resort = false;        ///< The node passes this on as Claim::last_resort.
+  bool frees_vip = false;                ///< The node passes this on as Claim::frees_vip.
+  Duration stop{0};                      ///< The node passes this on as Claim::stop.
+  bool failed = false;                   ///< The node passes this on as Claim::failed.
+  bool blocks = false;                   ///< The node passes this on as Claim::blocks.
+  CarrierState link = CarrierState::up;  ///< The node passes this on as Claim::link.
+  bool last_resort = false;              ///< The node passes this on as Claim::last_resort.
   bool operator==(const RunnerRequest&) const = default;
 };
 

@@ -6,7 +6,7 @@
 
 #include "datadir/version.hpp"
 #include "names/grant_limit.hpp"
-#include "os/job.hpp"
+#include "os/workload.hpp"
 #include "wire/ids.hpp"
 #include "wire/runner_protocol.hpp"
 
@@ -25,8 +25,8 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 
 /// True if there are no hooks, health checks or virtual IPs. Nothing then remains to be done after
 /// the command exits, and the name is free immediately.
-bool has_only_command(const supervise::JobSettings& settings) {
-  const os::Job& job = settings.programs;
+bool has_only_command(const supervise::WorkloadSettings& settings) {
+  const os::Workload& job = settings.programs;
   return settings.has_command() && job.on_goose.empty() && job.on_duck.empty() &&
          job.health.empty() && job.addresses.empty();
 }
@@ -298,7 +298,7 @@ void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
   failed_until_ = failed_until;
 }
 
-void NameLeaseSource::set_link(names::LinkState link) {
+void NameLeaseSource::set_link(names::CarrierState link) {
   if (std::exchange(link_, link) != link && node_.is_here()) ask();
 }
 

@@ -53,7 +53,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
-  void set_link(names::LinkState link) override;
+  void set_link(names::CarrierState link) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
   void add_to(StateFacts& facts) const override;
 
@@ -90,7 +90,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   bool is_disabled_ = false;
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
   Instant restart_at_;    ///< The command is not restarted before this time.
-  names::LinkState link_ = names::LinkState::up;
+  names::CarrierState link_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   /// Times out give_back() if no other machine takes the name.
   net::Timer offer_timer_;

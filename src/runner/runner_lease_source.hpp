@@ -88,7 +88,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// machines should be preferred for a free lease.
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
   /// Forwards the state of the --vip interfaces to the goose. An external store ignores it.
-  virtual void set_link(names::LinkState /*link*/) {}
+  virtual void set_link(names::CarrierState /*link*/) {}
   /// Sets the result of --ready. A machine that is not ready does not request a lease.
   void set_ready(bool is_ready);
   /// The environment variables that describe this lease to the command: "DUCK_TOKEN=7".

@@ -16,7 +16,7 @@
 #include "os/liveness.hpp"
 #include "os/run_directory.hpp"
 #include "supervise/driver/endpoint_publisher.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -32,7 +32,7 @@ struct StoreSettings {
       open;
   /// The socket address, in the format used by connect(2), that triggers the release after a crash.
   /// If the runner dies, its keeper connects to this address once all the runner's programs are
-  /// dead, which starts a FreeRecord.
+  /// dead, which starts a LeaseReleaser.
   std::string mailbox;
   std::optional<std::uint16_t> probe_port{};  ///< The ProbeServer's port. None: there is none.
 };
@@ -119,7 +119,7 @@ struct Settings {
   bool uses_library = false;
   /// The programs to run, and their timeouts. Always set. A job without a command only holds the
   /// name.
-  std::optional<supervise::JobSettings> job;
+  std::optional<supervise::WorkloadSettings> job;
   supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The socket to the keeper. None: there is no keeper.
   std::optional<int> keeper;

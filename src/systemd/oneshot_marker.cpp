@@ -34,16 +34,16 @@ os::RunDirectory::Result OneshotMarker::remove() const {
   return directory_.remove(doubt_);
 }
 
-WorkRecord OneshotMarker::read() const {
-  if (!directory_.has(started_)) return WorkRecord::stopped;
-  return directory_.has(doubt_) ? WorkRecord::in_doubt : WorkRecord::started;
+OneshotState OneshotMarker::read() const {
+  if (!directory_.has(started_)) return OneshotState::stopped;
+  return directory_.has(doubt_) ? OneshotState::in_doubt : OneshotState::started;
 }
 
-bool OneshotMarker::write(WorkRecord record) const {
-  return print_if_failed(record == WorkRecord::stopped ? directory_.rename(started_, stopped_)
-                                                       : directory_.rename(stopped_, started_)) &&
-         print_if_failed(record == WorkRecord::in_doubt ? directory_.write(doubt_, "")
-                                                        : directory_.remove(doubt_));
+bool OneshotMarker::write(OneshotState record) const {
+  return print_if_failed(record == OneshotState::stopped ? directory_.rename(started_, stopped_)
+                                                         : directory_.rename(stopped_, started_)) &&
+         print_if_failed(record == OneshotState::in_doubt ? directory_.write(doubt_, "")
+                                                          : directory_.remove(doubt_));
 }
 
 }  // namespace duckduckgoose::systemd

@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::systemd {
 
-/// Stores the WorkRecord of a oneshot unit below /run. The guard sets it when it permits a start,
+/// Stores the OneshotState of a oneshot unit below /run. The guard sets it when it permits a start,
 /// and the recorder clears it when the stop has succeeded.
 ///
 /// systemd's `failed` state cannot replace this marker, because the unit might have failed before
@@ -30,9 +30,9 @@ class OneshotMarker {
   [[nodiscard]] bool exists() const;
   [[nodiscard]] os::RunDirectory::Result remove() const;
 
-  [[nodiscard]] WorkRecord read() const;
+  [[nodiscard]] OneshotState read() const;
   /// False: the record could not be changed, and the reason was printed.
-  bool write(WorkRecord record) const;
+  bool write(OneshotState record) const;
   /// The file that an operator must remove to lift a block while the record is `in_doubt`.
   [[nodiscard]] std::string doubt_file() const { return directory_.path(doubt_); }
 

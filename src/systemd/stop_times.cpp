@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "os/clock.hpp"
 #include "os/text_file.hpp"
 #include "systemd/systemd.hpp"

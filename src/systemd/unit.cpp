@@ -10,7 +10,7 @@
 #include <sstream>
 #include <utility>
 
-#include "config/job.hpp"
+#include "config/workload.hpp"
 #include "raft/text.hpp"
 #include "systemd/drop_in.hpp"
 #include "systemd/oneshot_marker.hpp"
@@ -112,7 +112,7 @@ bool remove_runtime_drop_ins(const UnitRequest& request) {
 /// which would lift the block.
 std::optional<Unit> unstoppable_unit(const UnitProperties& unit, const std::string& name) {
   const std::string id = value_of(unit, "Id");
-  if (has_stop_command(unit) || OneshotMarker{name, id}.read() == WorkRecord::stopped)
+  if (has_stop_command(unit) || OneshotMarker{name, id}.read() == OneshotState::stopped)
     return std::nullopt;
   if (value_of(unit, "LoadState") == "loaded" && !is_oneshot(unit)) return std::nullopt;
   const auto recorded = recorded_units(name);
@@ -132,7 +132,7 @@ config::Expected<void> make_markers(const UnitRequest& request,
       const auto done = is_oneshot(states[i]) ? it.create() : it.remove();
       if (!done) return config::refuse(exit_code::disk, done.error());
     }
-    if (report_of(states[i]).has_started()) marker.write(WorkRecord::started);
+    if (report_of(states[i]).has_started()) marker.write(OneshotState::started);
   }
   return {};
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 #include "systemd/systemd.hpp"
 
 namespace duckduckgoose::systemd {

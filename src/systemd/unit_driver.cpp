@@ -46,7 +46,7 @@ void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& re
   if (must_reset_failure(report)) {
     static_cast<void>(systemctl("reset-failed " + config::shell_word(unit.id())));
   }
-  const WorkRecord next = next_record(report);
+  const OneshotState next = next_record(report);
   if (next == report.record) return;
   marker.write(next);
   report.earlier_record = report.record = next;
@@ -60,7 +60,7 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
         unit.name, cause, fix);
   };
   const std::string word = config::shell_word(unit.id());
-  if (polled.report.record == WorkRecord::in_doubt) {
+  if (polled.report.record == OneshotState::in_doubt) {
     const std::string file = config::shell_word(OneshotMarker{name, unit.id()}.doubt_file());
     return advice("has not run its ExecStop= successfully", "run `rm " + file + "`");
   }

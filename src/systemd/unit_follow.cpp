@@ -181,7 +181,7 @@ class UnitFollower {
   [[nodiscard]] std::string failure_of(std::size_t unit) const {
     const auto& [state, report, processes] = polled_[unit];
     const bool has_stopped_cleanly =
-        group_.is_leaving() && units_[unit].is_oneshot && report.record == WorkRecord::stopped;
+        group_.is_leaving() && units_[unit].is_oneshot && report.record == OneshotState::stopped;
     if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};
     const std::string result = value_of(state, "Result");
     if (result != "success") return "failed with result " + result;

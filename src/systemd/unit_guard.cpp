@@ -16,9 +16,9 @@
 #include <system_error>
 
 #include "config/console.hpp"
-#include "config/job.hpp"
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "config/text.hpp"
+#include "config/workload.hpp"
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/exit_code.hpp"
@@ -140,12 +140,12 @@ int check_start(const std::string& name) {
         return refuse_in(ask_about_own_unit(1), true);
       }
       // Without the record, a start that fails halfway would not block the next machine.
-      if (marker && !marker->write(WorkRecord::started))
+      if (marker && !marker->write(OneshotState::started))
         return refuse_in(ask_about_own_unit(1), true);
       if (own) TurnLog{service}.add(TurnLog::permitted, own->name);
       return exit_code::success;
     }
-    might_have_work = might_have_work || (marker && marker->read() != WorkRecord::stopped);
+    might_have_work = might_have_work || (marker && marker->read() != OneshotState::stopped);
     has_answer = has_answer || answer.has_value();
   }
   if (!has_answer && !might_have_work && does_node_permit_start(name)) return exit_code::success;
@@ -159,22 +159,22 @@ int record_stop() {
   std::vector<OneshotMarker> markers;
   for (const std::string& service : os::RunDirectory::services()) {
     const auto marker = OneshotMarker::of_own_unit(service);
-    if (marker && marker->read() != WorkRecord::stopped) markers.push_back(*marker);
+    if (marker && marker->read() != OneshotState::stopped) markers.push_back(*marker);
   }
   if (markers.empty()) return exit_code::success;
-  const auto write = [&markers](WorkRecord record) {
+  const auto write = [&markers](OneshotState record) {
     for (const OneshotMarker& it : markers) it.write(record);
   };
   const auto unit = ask_about_own_unit(recorder_attempts);
   const StopProof proof = unit ? judge_stop(*unit) : StopProof{.flaw = "systemd is not responding"};
-  if (proof.is_proven) write(WorkRecord::stopped);
+  if (proof.is_proven) write(OneshotState::stopped);
   if (proof.flaw.empty()) return exit_code::success;
   // A skipped start always leaves the unit inactive, which would look like a lifted block.
   if (unit && value_of(*unit, "Result") == "exec-condition") {
-    if (!has_passed_guard(*unit)) write(WorkRecord::in_doubt);
+    if (!has_passed_guard(*unit)) write(OneshotState::in_doubt);
     return exit_code::success;
   }
-  write(WorkRecord::started);
+  write(OneshotState::started);
   if (unit && value_of(*unit, "Result") != "success") return exit_code::success;
   config::print_error("cannot confirm that this unit has stopped: " + proof.flaw);
   return refuse_in(unit, true);

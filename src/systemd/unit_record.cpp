@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "config/job.hpp"
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "config/text.hpp"
+#include "config/workload.hpp"
 #include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
 #include "systemd/stop_times.hpp"
@@ -31,7 +31,7 @@ void write_unit_record(const std::string& name, wire::UnitRecord record) {
 }  // namespace
 
 os::RunDirectory::Result record_units(const std::string& name, std::span<const Unit> units,
-                                      const supervise::JobSettings& settings) {
+                                      const supervise::WorkloadSettings& settings) {
   // A service with the same name in a second cluster has its own lock, but shares the directory.
   if (units.empty() && is_runner_listening(name)) return {};
   const os::RunDirectory directory{name};

@@ -9,7 +9,7 @@
 #include "base/types.hpp"
 #include "config/environment.hpp"
 #include "os/run_directory.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 #include "systemd/unit.hpp"
 
 /// Writes a service's wire::UnitRecord. A failed write is not an error for the runner, because the
@@ -30,7 +30,7 @@ void record_runner(const config::Environment& environment, const std::string& na
 /// Records the service's units for recorded_units(), and their StopTimes. `units` can be empty.
 [[nodiscard]] os::RunDirectory::Result record_units(const std::string& name,
                                                     std::span<const Unit> units,
-                                                    const supervise::JobSettings& settings);
+                                                    const supervise::WorkloadSettings& settings);
 /// The units recorded by the latest runner for `name`, in stop order.
 [[nodiscard]] std::vector<Unit> recorded_units(const std::string& name);
 

@@ -39,18 +39,20 @@ UnitReport report_of(const UnitProperties& unit, Duration uptime) {
   return report;
 }
 
-WorkRecord next_record(const UnitReport& unit) {
+OneshotState next_record(const UnitReport& unit) {
   using enum UnitPhase;
   if (unit.record != unit.earlier_record) return unit.record;
   // A stop during a start or a reload skips ExecStop=.
-  if (unit.has_started()) return unit.is(active) ? WorkRecord::started : WorkRecord::in_doubt;
-  if (unit.record == WorkRecord::stopped) return unit.record;
-  if (unit.is(failed, stopping) || !unit.has_stop_command) return WorkRecord::started;
-  return unit.has_ended() && unit.record == WorkRecord::started ? WorkRecord::stopped : unit.record;
+  if (unit.has_started()) return unit.is(active) ? OneshotState::started : OneshotState::in_doubt;
+  if (unit.record == OneshotState::stopped) return unit.record;
+  if (unit.is(failed, stopping) || !unit.has_stop_command) return OneshotState::started;
+  return unit.has_ended() && unit.record == OneshotState::started ? OneshotState::stopped
+                                                                  : unit.record;
 }
 
 bool must_reset_failure(const UnitReport& unit) {
-  return unit.is(UnitPhase::failed) && !unit.has_stop_command && unit.record != WorkRecord::stopped;
+  return unit.is(UnitPhase::failed) && !unit.has_stop_command &&
+         unit.record != OneshotState::stopped;
 }
 
 bool is_stray(const UnitReport& unit, bool has_drop_in, bool is_held) {

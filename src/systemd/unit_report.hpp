@@ -24,7 +24,7 @@ enum class UnitPhase : std::uint8_t {
 };
 
 /// Our own record of a oneshot unit's work, which OneshotMarker stores.
-enum class WorkRecord : std::uint8_t {
+enum class OneshotState : std::uint8_t {
   stopped,
   /// The work might be running. If the unit is inactive, an operator has lifted the block, because
   /// the recorder leaves a unit failed after any stop that it cannot prove.
@@ -49,8 +49,8 @@ struct UnitReport {
   bool cleanup_was_missed = false;  ///< An ExecStopPost= command has no exit status.
   /// The record before and after the poll. The two differ if the guard or the recorder ran during
   /// the poll, in which case `phase` might be older than `record`.
-  WorkRecord earlier_record = WorkRecord::stopped;
-  WorkRecord record = WorkRecord::stopped;
+  OneshotState earlier_record = OneshotState::stopped;
+  OneshotState record = OneshotState::stopped;
 
   [[nodiscard]] bool is(auto... phases) const { return ((phase == phases) || ...); }
   /// True if the unit is not running and no job will start it.
@@ -78,7 +78,7 @@ struct UnitReport {
 
 /// The record that a oneshot unit must have after this report. The guard and the recorder normally
 /// update the record, but not when a block is lifted or the unit has lost our drop-in.
-[[nodiscard]] WorkRecord next_record(const UnitReport& unit);
+[[nodiscard]] OneshotState next_record(const UnitReport& unit);
 
 /// True if `systemctl reset-failed` must be run. A unit without a stop command stays blocked even
 /// after the reset, and restoring that command must be enough to lift the block.

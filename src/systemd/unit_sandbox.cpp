@@ -9,8 +9,8 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "config/job.hpp"
 #include "config/text.hpp"
+#include "config/workload.hpp"
 #include "os/run_directory.hpp"
 #include "systemd/systemd.hpp"
 

@@ -5,8 +5,8 @@
 #include <ranges>
 #include <utility>
 
-#include "config/job.hpp"
 #include "config/text.hpp"
+#include "config/workload.hpp"
 #include "os/process/program.hpp"
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
@@ -65,7 +65,7 @@ std::string setting_of(const UnitRequest& request) {
 
 /// Fills in the rest of `request`, and rejects settings that cannot be used with units.
 config::Expected<void> complete_request(UnitRequest& request, const config::Values& values,
-                                        const config::NameFile& file) {
+                                        const config::ServiceFile& file) {
   request.place = request.is_option ? "--unit" : file.path;
   if (values.find(config::Opt::elector)) {
     return config::refuse(
@@ -90,8 +90,9 @@ config::Expected<void> complete_request(UnitRequest& request, const config::Valu
 }  // namespace
 
 config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
-                                         const config::Values& values, const config::NameFile& file,
-                                         const std::string& name, const config::Machine& machine) {
+                                         const config::Values& values,
+                                         const config::ServiceFile& file, const std::string& name,
+                                         const config::Machine& machine) {
   UnitRequest request{
       .name = name, .units = file.units, .is_option = values.has_flag(config::Opt::unit)};
   if (request.is_option) {
@@ -122,8 +123,8 @@ std::vector<std::string> unit_command(const std::string& verb, std::span<const U
 
 void add_units(std::span<const Unit> units, const config::Values& values,
                runner::Settings& runner) {
-  supervise::JobSettings& settings = *runner.job;
-  os::Job& job = settings.programs;
+  supervise::WorkloadSettings& settings = *runner.job;
+  os::Workload& job = settings.programs;
   const bool is_first_since_boot = !std::filesystem::exists(runner.marker_directories.front());
   if (is_first_since_boot) stop_units_of_systemd(units);
   const os::RunDirectory directory{runner.name};

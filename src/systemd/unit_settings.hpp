@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "config/cli_error.hpp"
 #include "config/command.hpp"
-#include "config/name_file.hpp"
+#include "config/command_error.hpp"
+#include "config/service_file.hpp"
 #include "runner/settings.hpp"
 #include "systemd/unit.hpp"
 
@@ -17,7 +17,7 @@ namespace duckduckgoose::systemd {
 /// `values` combines the options in `call` with the settings in the file.
 [[nodiscard]] config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
                                                        const config::Values& values,
-                                                       const config::NameFile& file,
+                                                       const config::ServiceFile& file,
                                                        const std::string& name,
                                                        const config::Machine& machine);
 

@@ -45,7 +45,7 @@ void UnitStop::on_silence(StopEffects& out) {
 
 void UnitStop::ask(Instant now, const UnitReport& unit, StopEffects& out) {
   if (unit.has_ended() && !unit.has_processes) {
-    const bool is_proven = !is_oneshot() || unit.record == WorkRecord::stopped;
+    const bool is_proven = !is_oneshot() || unit.record == OneshotState::stopped;
     // If the record changed during the poll, this report might not match it, so wait for the next
     // one.
     if (unit.record != unit.earlier_record) return;

@@ -14,7 +14,7 @@
 namespace duckduckgoose::names {
 
 BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
-BOOST_DESCRIBE_ENUM(LinkState, up, just_up, just_down, down)
+BOOST_DESCRIBE_ENUM(CarrierState, up, just_up, just_down, down)
 BOOST_DESCRIBE_STRUCT(Claim, (),
                       (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
                        link, cordoned, last_resort, keeps_vip))
@@ -91,8 +91,8 @@ inline constexpr bool mostly_usual<&names::Claim::cordoned> = true;
 template <>
 inline constexpr bool mostly_usual<&names::Claim::last_resort> = true;
 template <>
-inline constexpr std::optional<names::LinkState> unknown_word<names::LinkState>{
-    names::LinkState::up};
+inline constexpr std::optional<names::CarrierState> unknown_word<names::CarrierState>{
+    names::CarrierState::up};
 template <>
 inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
     names::ServiceState::unknown};

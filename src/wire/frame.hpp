@@ -138,7 +138,7 @@ struct AboutNames {
   /// The key `names`: a RenewResponse on a heartbeat, or a RenewRequest on a heartbeat_reply.
   std::variant<std::monostate, names::RenewRequest, names::RenewResponse> renewal{};
   bool cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
-  /// On a vote_reply: the result of names::GrantWitness::grants_left().
+  /// On a vote_reply: the result of names::GrantHistory::grants_left().
   std::optional<Duration> grants_left{};
   bool operator==(const AboutNames&) const = default;
 };

@@ -16,7 +16,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
 BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped, ran_on))
-BOOST_DESCRIBE_STRUCT(SharedName, (),
+BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
                        delay_ms, stopping, disabled, link_down, units))
@@ -34,17 +34,17 @@ inline constexpr bool json::informative<NameStatus> = true;
 template <>
 inline constexpr bool json::mostly_usual<&MachineState::unready> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::vips> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::vips> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::units> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::units> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::differs> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::differs> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::spare_optional> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::spare_optional> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::machines> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::machines> = true;
 template <>
-inline constexpr bool json::mostly_usual<&SharedName::link_down> = true;
+inline constexpr bool json::mostly_usual<&ServiceStatus::link_down> = true;
 template <>
 inline constexpr bool json::mostly_usual<&WaitingNode::link_down> = true;
 template <>
@@ -86,12 +86,12 @@ std::expected<NameStatus, WireError> parse_status_of(std::string_view name, std:
   return NameStatus{*std::move(status)};
 }
 
-std::optional<std::string> flaw_in(const SharedName& name) {
+std::optional<std::string> flaw_in(const ServiceStatus& name) {
   if (names::is_name(name.name)) return std::nullopt;
   return "name: " + wire::quoted(name.name) + " is not a valid service name";
 }
 
-std::string trouble_with(const SharedName& name) {
+std::string trouble_with(const ServiceStatus& name) {
   if (name.cause) return *name.cause;
   if (!name.free_in_ms) return {};
   static constexpr std::uint64_t shown_max = 3'600'000;  // the value comes from external input

@@ -61,7 +61,7 @@ struct Disabled {
 };
 
 /// The goose's view of one name.
-struct SharedName {
+struct ServiceStatus {
   std::string name{};
   /// The holder: the node whose machine is running the service. It might be unresponsive: see
   /// `free_in_ms`. None: the name has no holder, or the holder has not yet reported to a new
@@ -107,26 +107,26 @@ struct SharedName {
   std::optional<Disabled> disabled{};  ///< None: the service is enabled.
   bool link_down = false;  ///< The network link for one of the virtual IPs is down on the holder.
   std::vector<std::string> units{};  ///< The service's systemd units on its holder.
-  bool operator==(const SharedName&) const = default;
+  bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
 };
 /// Validates the name (names::is_name()), because it appears in commands that users are told to
 /// run. Returns the error, or none.
-[[nodiscard]] std::optional<std::string> flaw_in(const SharedName& name);
+[[nodiscard]] std::optional<std::string> flaw_in(const ServiceStatus& name);
 /// Explains why no machine is known to be running the service: "c:4001 is not responding; another
 /// machine can take over in 1.1 s". Empty: a machine holds the name or is about to.
-[[nodiscard]] std::string trouble_with(const SharedName& name);
+[[nodiscard]] std::string trouble_with(const ServiceStatus& name);
 /// True if a planned move to the machine `to` would take the service from a machine whose network
 /// link is up to one whose link is down.
-[[nodiscard]] inline bool would_lose_link(const SharedName& name, const WaitingNode& to) {
+[[nodiscard]] inline bool would_lose_link(const ServiceStatus& name, const WaitingNode& to) {
   return to.link_down && name.goose && !name.link_down;
 }
 
 /// The response to GET /names, sorted by name. A duck fetches it from the goose in pages, because
 /// frames are limited in size.
 struct NamesPage {
-  std::vector<SharedName> names{};
+  std::vector<ServiceStatus> names{};
   /// The name after which the next page begins. None: this is the last page.
   std::optional<std::string> next{};
   bool operator==(const NamesPage&) const = default;
@@ -149,7 +149,7 @@ struct NameStatus : Status {
   /// The service's health on this machine. False: the runner reports that the machine cannot run
   /// the service. This member hides Status::healthy, which describes the node.
   std::optional<bool> healthy{};
-  /// The service's state on its holder, as in SharedName. None: no machine holds the service.
+  /// The service's state on its holder, as in ServiceStatus. None: no machine holds the service.
   std::optional<names::ServiceState> state{};
   std::optional<std::string> why{};    ///< The reason for `state`, as a clause.
   std::vector<std::string> vips{};     ///< The virtual IP addresses of the service.

@@ -38,7 +38,7 @@ struct RunnerRequestText {
   Duration stop{0};
   bool failed = false;
   bool blocks = false;
-  names::LinkState link = names::LinkState::up;
+  names::CarrierState link = names::CarrierState::up;
   bool last_resort = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),

@@ -16,12 +16,12 @@ constexpr Duration lease_length = 980ms;
 constexpr Duration renewal_interval = 200ms;
 constexpr Duration election_time = 100ms;
 
-supervise::JobSettings job_of(const SupervisorWorld& setup) {
-  os::Job job{.command = {"command"},
-              .on_goose = setup.has_hooks ? "on-goose" : "",
-              .on_duck = setup.has_hooks ? "on-duck" : "",
-              .health = setup.has_check ? "health" : "",
-              .containment = *os::Containment::choose({}, "")};
+supervise::WorkloadSettings workload_of(const SupervisorWorld& setup) {
+  os::Workload job{.command = {"command"},
+                   .on_goose = setup.has_hooks ? "on-goose" : "",
+                   .on_duck = setup.has_hooks ? "on-duck" : "",
+                   .health = setup.has_check ? "health" : "",
+                   .containment = *os::Containment::choose({}, "")};
   if (setup.has_address) {
     job.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
   }
@@ -42,7 +42,7 @@ SupervisedNode::SupervisedNode(fake::World& world, const SupervisorWorld& setup,
       setup_{setup},
       checker_{checker},
       listener_{std::move(listener)},
-      job_{job_of(setup)} {}
+      job_{workload_of(setup)} {}
 
 SupervisedNode::Run::Run(SupervisedNode& node)
     : log{{.level = node.writes_log ? LogLevel::info : LogLevel::off,

@@ -66,7 +66,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
 
   // SimProcess
   [[nodiscard]] bool needs_keeper() const override { return true; }
-  [[nodiscard]] os::Job* job() override { return &job_->programs; }
+  [[nodiscard]] os::Workload* job() override { return &job_->programs; }
   void begin() override;
   void clear() override { run_.reset(); }
   void proven_dead() override { checker_.on_release(); }
@@ -90,7 +90,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   const SupervisorWorld& setup_;
   WorkChecker& checker_;
   Listener listener_;
-  std::optional<supervise::JobSettings> job_;
+  std::optional<supervise::WorkloadSettings> job_;
   std::optional<Run> run_;
 };
 

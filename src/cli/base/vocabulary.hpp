@@ -9,8 +9,8 @@ namespace duckduckgoose::cli {
 
 // Nearly every command uses these, so they need no `config::`.
 using config::Argument;
-using config::CliError;
 using config::Command;
+using config::CommandError;
 using config::count_text;
 using config::Environment;
 using config::Expected;

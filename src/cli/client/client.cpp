@@ -263,18 +263,18 @@ Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view meth
         "; this command used TLS because a shared secret is configured; to connect without TLS, "
         "use --insecure (on isolated test networks only)";
   }
-  return std::unexpected(CliError{.exit_code = exit_code_for(kind),
-                                  .message = std::move(message),
-                                  .no_answer = answer.error().text()});
+  return std::unexpected(CommandError{.exit_code = exit_code_for(kind),
+                                      .message = std::move(message),
+                                      .no_answer = answer.error().text()});
 }
 
-CliError not_understood(const TargetNode& asked, std::string_view why) {
+CommandError not_understood(const TargetNode& asked, std::string_view why) {
   return {.exit_code = exit_code::protocol,
           .message = asked.address +
                      " sent a response that this version does not understand: " + std::string{why}};
 }
 
-CliError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
+CommandError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
   const auto problem = wire::parse_problem(answer.body);
   if (!problem) {
     return not_understood(asked, "HTTP status " + std::to_string(answer.status) +

@@ -67,10 +67,10 @@ struct TargetNode {
                                                 std::string_view body = {});
 
 /// The error for a response whose HTTP status is neither 200 nor 202.
-[[nodiscard]] CliError error_in(const TargetNode& asked, const net::ClientResponse& answer);
+[[nodiscard]] CommandError error_in(const TargetNode& asked, const net::ClientResponse& answer);
 
 /// The error for a response that does not look like a node's. `why` says what is wrong with it.
-[[nodiscard]] CliError not_understood(const TargetNode& asked, std::string_view why);
+[[nodiscard]] CommandError not_understood(const TargetNode& asked, std::string_view why);
 
 /// Sends a GET and parses the response with `parse`. Returns the raw body and the parsed value.
 /// Fails like ask(), or with exit code 76 if the node's version does not support the path.

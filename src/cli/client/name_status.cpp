@@ -19,7 +19,7 @@ std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<boo
 }
 
 /// "spares: a:4001, b:4001 and 3 more"
-std::string waiting_text(const wire::SharedName& name) {
+std::string waiting_text(const wire::ServiceStatus& name) {
   if (name.waiting.empty()) return "no spare is available";
   std::string text = joined(name.waiting, [](const wire::WaitingNode& it) {
     return place_of(it) + (it.link_down ? " (link down)" : "");
@@ -49,12 +49,12 @@ constexpr const char* differs_text =
 
 constexpr const char* link_down_text = "unreachable: the link for its virtual IP is down";
 
-std::string leaves_text(const wire::SharedName& name) {
+std::string leaves_text(const wire::ServiceStatus& name) {
   return "will move to another machine as soon as it has stopped on " + place_of(*name.goose);
 }
 
 /// Describes the service's most serious problem for an operator. Empty: there is none.
-std::string remark_on(const wire::SharedName& name) {
+std::string remark_on(const wire::ServiceStatus& name) {
   if (name.disabled && !name.stopping) return disabled_text(*name.disabled);
   if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
@@ -68,12 +68,12 @@ std::string remark_on(const wire::SharedName& name) {
 }
 
 /// True for a disabled service that no machine is holding or still stopping.
-bool is_switched_off(const wire::SharedName& name) {
+bool is_switched_off(const wire::ServiceStatus& name) {
   return name.disabled && !name.goose && !name.stopping;
 }
 
 /// While the active machine is unresponsive, it is unknown whether it still holds the service.
-Table::Row row_of(const wire::SharedName& name, bool shows_addresses) {
+Table::Row row_of(const wire::ServiceStatus& name, bool shows_addresses) {
   const std::string remark = remark_on(name);
   const bool is_sure = name.goose && !name.free_in_ms;
   const auto silence = name.goose ? name.goose->heard_ms : std::nullopt;
@@ -107,11 +107,11 @@ std::string state_text(const wire::NameStatus& status) {
 
 /// The service named `word`, or else one whose name differs only in case. None: there is no such
 /// service, or the request failed.
-std::optional<wire::SharedName> name_like(TargetNode asked, const std::string& word) {
+std::optional<wire::ServiceStatus> name_like(TargetNode asked, const std::string& word) {
   if (!names::is_name(word)) return std::nullopt;
   asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
-  auto found = std::ranges::find(names, word, &wire::SharedName::name);
+  const auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
+  auto found = std::ranges::find(names, word, &wire::ServiceStatus::name);
   if (found == names.end()) {
     found = std::ranges::find_if(
         names, [&word](const auto& it) { return wire::is_same_name(it.name, word); });
@@ -126,20 +126,21 @@ std::string disabled_text(const wire::Disabled& disabled) {
          (disabled.because ? ": " + *disabled.because : "");
 }
 
-Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked) {
+Expected<std::vector<wire::ServiceStatus>> ask_names(const TargetNode& asked) {
   auto response = ask_for(asked, std::string{wire::names_path}, wire::parse_names);
   if (!response) return std::unexpected(response.error());
   return std::move(response->second.names);
 }
 
-std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names) {
+std::optional<std::string> why_no_names(const std::vector<wire::ServiceStatus>& names) {
   const auto stuck = std::ranges::find_if(
       names, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
   if (stuck == names.end()) return std::nullopt;
   return "no machine can take over " + stuck->name + " right now: " + *stuck->cause;
 }
 
-std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word, CliError why) {
+std::optional<CommandError> no_node_but_name(TargetNode asked, const std::string& word,
+                                             CommandError why) {
   const auto found = name_like(std::move(asked), word);
   if (!found) return std::nullopt;
   why.message = found->name + " is a service" +
@@ -149,7 +150,7 @@ std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& wo
   return why;
 }
 
-CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why) {
+CommandError with_other_spelling(TargetNode asked, const std::string& name, CommandError why) {
   // The node might not know that the name is a job's, because only voters keep the records.
   why.message = why_not_a_service(asked, name).value_or(why.message);
   const auto found = name_like(std::move(asked), name);
@@ -159,23 +160,23 @@ CliError with_other_spelling(TargetNode asked, const std::string& name, CliError
   return why;
 }
 
-std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,
+std::vector<std::string> names_lines(const std::vector<wire::ServiceStatus>& names,
                                      const Colorizer& paint) {
   if (names.empty()) return {};
   std::vector<std::string> titles{"  SERVICE", "ON", "STATE", "TOKEN", "FOR", "RUNNERS"};
   const bool has_addresses =
-      std::ranges::any_of(names, [](const wire::SharedName& it) { return !it.vips.empty(); });
+      std::ranges::any_of(names, [](const wire::ServiceStatus& it) { return !it.vips.empty(); });
   if (has_addresses) titles.insert(std::ranges::find(titles, "TOKEN"), "ADDRESS");
-  const bool has_trouble =
-      std::ranges::any_of(names, [](const wire::SharedName& it) { return !remark_on(it).empty(); });
+  const bool has_trouble = std::ranges::any_of(
+      names, [](const wire::ServiceStatus& it) { return !remark_on(it).empty(); });
   if (has_trouble) titles.emplace_back("TROUBLE");
   Table table{titles};
-  for (const wire::SharedName& it : names) table.add(row_of(it, has_addresses));
+  for (const wire::ServiceStatus& it : names) table.add(row_of(it, has_addresses));
   return table.lines(paint);
 }
 
-std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::SharedName* known,
-                                    const Colorizer& paint) {
+std::vector<std::string> name_lines(const wire::NameStatus& status,
+                                    const wire::ServiceStatus* known, const Colorizer& paint) {
   std::string first = status.name;
   const bool is_unhealthy = status.goose && !status.cause.empty();
   if (status.goose) {
@@ -215,10 +216,10 @@ std::vector<std::string> name_lines(const wire::NameStatus& status, const wire::
   return lines;
 }
 
-std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& names,
+std::vector<std::string> staying_lines(const std::vector<wire::ServiceStatus>& names,
                                        NodeId cordoned) {
   std::vector<std::string> lines;
-  for (const wire::SharedName& it : names) {
+  for (const wire::ServiceStatus& it : names) {
     const bool is_there = it.goose && it.goose->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
     const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);

@@ -14,41 +14,44 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::string disabled_text(const wire::Disabled& disabled);
 /// True if no reachable machine has or expects a runner for the service, for example because the
 /// service has been removed.
-[[nodiscard]] inline bool is_without_runners(const wire::SharedName& name) {
+[[nodiscard]] inline bool is_without_runners(const wire::ServiceStatus& name) {
   return !name.goose && name.waiting.empty() && name.machines.empty();
 }
 
 /// Requests all services in the cluster, in alphabetical order. Fails like ask_for().
-[[nodiscard]] Expected<std::vector<wire::SharedName>> ask_names(const TargetNode& asked);
+[[nodiscard]] Expected<std::vector<wire::ServiceStatus>> ask_names(const TargetNode& asked);
 
 /// Why the goose is currently granting no names, taken from the first enabled service that has both
 /// a `cause` and runners. None: it is granting names. A service without runners is skipped, because
 /// its `cause` only says that the machines are refusing that service.
-[[nodiscard]] std::optional<std::string> why_no_names(const std::vector<wire::SharedName>& names);
+[[nodiscard]] std::optional<std::string> why_no_names(
+    const std::vector<wire::ServiceStatus>& names);
 
 /// Improves `why`, an error saying that there is no node `word`. Users often type `status mail`
 /// when they mean `status --name mail`, so if `word` is a service, the returned error suggests
 /// --name. None: there is no such service.
-[[nodiscard]] std::optional<CliError> no_node_but_name(TargetNode asked, const std::string& word,
-                                                       CliError why);
+[[nodiscard]] std::optional<CommandError> no_node_but_name(TargetNode asked,
+                                                           const std::string& word,
+                                                           CommandError why);
 
 /// Improves `why`, an error saying that there is no service `name`, by suggesting a service whose
 /// name differs only in case. If such a service exists and `name` has uppercase letters, the exit
 /// code becomes 2. If `name` is a job, the error says so instead.
-[[nodiscard]] CliError with_other_spelling(TargetNode asked, const std::string& name, CliError why);
+[[nodiscard]] CommandError with_other_spelling(TargetNode asked, const std::string& name,
+                                               CommandError why);
 
 /// The table of services that `status` prints. Empty: the cluster has none.
-[[nodiscard]] std::vector<std::string> names_lines(const std::vector<wire::SharedName>& names,
+[[nodiscard]] std::vector<std::string> names_lines(const std::vector<wire::ServiceStatus>& names,
                                                    const Colorizer& paint);
 
 /// The lines that `status --name` prints. `known` is the goose's entry for the service, or null if
 /// the goose could not be queried.
 [[nodiscard]] std::vector<std::string> name_lines(const wire::NameStatus& status,
-                                                  const wire::SharedName* known,
+                                                  const wire::ServiceStatus* known,
                                                   const Colorizer& paint);
 
 /// One line for each service that stays on the cordoned node because it has no spare.
-[[nodiscard]] std::vector<std::string> staying_lines(const std::vector<wire::SharedName>& names,
+[[nodiscard]] std::vector<std::string> staying_lines(const std::vector<wire::ServiceStatus>& names,
                                                      NodeId cordoned);
 
 /// Explains that `name` is a job and not a service. None: it is not a job, or the request failed.

@@ -26,7 +26,8 @@ using namespace std::chrono_literals;
 
 /// The error for a change that might still be in progress when this command exits. `text` describes
 /// the current state.
-CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const std::string& text) {
+CommandError unfinished(const ParsedCommand& call, const TargetNode& asked,
+                        const std::string& text) {
   const std::string_view command = call.command.name;
   const auto name = call.values.find(Opt::name);
   std::string check = command == "remove" || command == "leave" ? "members" : "status";
@@ -40,7 +41,7 @@ CliError unfinished(const ParsedCommand& call, const TargetNode& asked, const st
 
 /// Explains a timeout. If the node responds to other requests, it is still working on the change: a
 /// workload can take longer to stop than this command waits.
-CliError why_no_answer(const ParsedCommand& call, TargetNode asked, CliError error) {
+CommandError why_no_answer(const ParsedCommand& call, TargetNode asked, CommandError error) {
   if (error.exit_code != exit_code::try_again) return error;
   const auto name = call.values.find(Opt::name);
   asked.timeout = goose_query_timeout;

@@ -38,7 +38,7 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
 
 /// The extra time to wait for these services. It is their longest takeover delay, because a stop
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
-[[nodiscard]] Duration extra_wait(const Values& values, std::span<const wire::SharedName> names);
+[[nodiscard]] Duration extra_wait(const Values& values, std::span<const wire::ServiceStatus> names);
 
 /// The time from now until `end`, in whole seconds: "35 s".
 [[nodiscard]] std::string time_until(std::chrono::steady_clock::time_point end);
@@ -52,7 +52,7 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
 /// Fails with exit code 1 if one of these services is blocked by a machine whose on-duck hook is
 /// failing, in which case there is no point in waiting for it to move.
 [[nodiscard]] Expected<void> check_blocks(const Values& values,
-                                          std::span<const wire::SharedName> names);
+                                          std::span<const wire::ServiceStatus> names);
 
 /// Finds the node that `text` refers to, like node_meant(). Fetches the member list only if `text`
 /// is not a full ID.

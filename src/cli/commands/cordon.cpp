@@ -21,14 +21,14 @@ namespace duckduckgoose::cli {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using NameList = std::vector<wire::SharedName>;
+using NameList = std::vector<wire::ServiceStatus>;
 
 constexpr Duration names_poll_interval = std::chrono::milliseconds{100};
 /// After this long without output, the user starts to wonder whether the command is stuck.
 constexpr Duration silence_max = std::chrono::seconds{1};
 
 /// True if the service stays where it is because the links of all its spares are down.
-bool lacks_spare_with_link(const wire::SharedName& name) {
+bool lacks_spare_with_link(const wire::ServiceStatus& name) {
   return !name.waiting.empty() && !name.leaves.value_or(false) && !name.free_in_ms &&
          std::ranges::all_of(name.waiting,
                              [&name](const auto& it) { return wire::would_lose_link(name, it); });
@@ -37,7 +37,7 @@ bool lacks_spare_with_link(const wire::SharedName& name) {
 /// The services that might still be on `node` and are due to move. Right after a change of goose,
 /// it is not yet known which machine holds a service.
 NameList leaving(NameList names, NodeId node) {
-  std::erase_if(names, [node](const wire::SharedName& it) {
+  std::erase_if(names, [node](const wire::ServiceStatus& it) {
     const bool may_be_there = it.goose      ? it.goose->id == node
                               : it.stopping ? it.stopping->id == node
                                             : it.free_in_ms.has_value();
@@ -49,7 +49,7 @@ NameList leaving(NameList names, NodeId node) {
 /// "mail, web have not moved yet"
 std::string still_there_text(const NameList& left) {
   std::vector<std::string> names(left.size());
-  std::ranges::transform(left, names.begin(), &wire::SharedName::name);
+  std::ranges::transform(left, names.begin(), &wire::ServiceStatus::name);
   return few_of(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
 }
 
@@ -159,7 +159,8 @@ std::vector<Held> held_by(TargetNode asked, NodeId node) {
   const auto own = ask_status(asked);
   if (!own || !own->status.goose) return held;
   add({}, own->status.goose);
-  for (const wire::SharedName& it : ask_names(asked).value_or(NameList{})) add(it.name, it.goose);
+  for (const wire::ServiceStatus& it : ask_names(asked).value_or(NameList{}))
+    add(it.name, it.goose);
   return held;
 }
 
@@ -171,7 +172,7 @@ std::vector<std::string> stranded(const NameList& names, const std::vector<Held>
   for (const Held& it : held) {
     if (!it.name.empty()) services.insert(it.name);
   }
-  for (const wire::SharedName& it : names) {
+  for (const wire::ServiceStatus& it : names) {
     const bool is_there = it.goose ? it.goose->id == node : it.stopping && it.stopping->id == node;
     if (is_there) {
       services.insert(it.name);
@@ -288,7 +289,7 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
     if (!names) return std::unexpected(names.error());
     auto obstacles = find_obstacles(call.values, asked, node, stranded(*names, held, node));
     const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, [&](const Obstacle& it) {
-      const auto service = std::ranges::find(*names, it.what, &wire::SharedName::name);
+      const auto service = std::ranges::find(*names, it.what, &wire::ServiceStatus::name);
       return it.is_transient && (service == names->end() || !lacks_spare_with_link(*service));
     });
     if (might_pass && Clock::now() < end) continue;
@@ -301,7 +302,7 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
 }
 
 /// The error lists everything that could not move, but gives causes only for the first item.
-std::unexpected<CliError> refuse_drain(const std::vector<Obstacle>& obstacles) {
+std::unexpected<CommandError> refuse_drain(const std::vector<Obstacle>& obstacles) {
   std::vector<std::string> stuck;
   std::vector<std::string> causes;
   for (const Obstacle& it : obstacles) {

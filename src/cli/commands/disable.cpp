@@ -9,7 +9,7 @@
 #include "cli/client/status_text.hpp"
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 #include "wire/rules.hpp"
 
 namespace duckduckgoose::cli {
@@ -54,15 +54,16 @@ Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std:
 }
 
 /// The goose's view of the service. None: there is no goose, or it does not list the service.
-std::optional<wire::SharedName> look_up(Switch it) {
+std::optional<wire::ServiceStatus> look_up(Switch it) {
   it.asked.timeout = std::min(it.asked.timeout, goose_query_timeout);
-  const auto names = ask_names(it.asked).value_or(std::vector<wire::SharedName>{});
-  const auto found = std::ranges::find(names, it.name, &wire::SharedName::name);
+  const auto names = ask_names(it.asked).value_or(std::vector<wire::ServiceStatus>{});
+  const auto found = std::ranges::find(names, it.name, &wire::ServiceStatus::name);
   return found == names.end() ? std::nullopt : std::optional{*found};
 }
 
 /// Adds the machines on which a stop might have failed.
-void add_suspects(const std::optional<wire::SharedName>& service, std::set<std::string>& machines) {
+void add_suspects(const std::optional<wire::ServiceStatus>& service,
+                  std::set<std::string>& machines) {
   if (!service) return;
   if (service->goose && !service->free_in_ms) machines.insert(place_of(*service->goose));
   if (service->stopping && !service->free_in_ms) machines.insert(place_of(*service->stopping));
@@ -117,8 +118,8 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
 
 /// A sentence, with a leading space, that says where the service was running. Empty: the machine is
 /// unknown, because a new goose might not know where the service ran under its predecessor.
-std::string where_it_ran(const std::optional<wire::SharedName>& before,
-                         const std::optional<wire::SharedName>& after) {
+std::string where_it_ran(const std::optional<wire::ServiceStatus>& before,
+                         const std::optional<wire::ServiceStatus>& after) {
   std::string machine;
   if (before && before->goose) machine = place_of(*before->goose);
   if (after && after->disabled && after->disabled->ran_on)

@@ -188,12 +188,12 @@ struct SwapAttempt {
   [[nodiscard]] bool has_won() const { return seen && seen->record == written; }
 };
 
-std::unexpected<CliError> flaw(const std::string& message) {
+std::unexpected<CommandError> flaw(const std::string& message) {
   return refuse(exit_code::no, "the script failed the test: {}", message);
 }
 
 /// The error for a swap that had no effect. `what` describes the record that was not replaced.
-std::unexpected<CliError> does_not_write(const StoreClient& store, const std::string& what) {
+std::unexpected<CommandError> does_not_write(const StoreClient& store, const std::string& what) {
   return flaw("`swap` did not replace " + what +
               (store.trouble().empty() ? "" : ": " + store.trouble()));
 }

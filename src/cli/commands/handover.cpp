@@ -36,9 +36,9 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
 }
 
 /// The service `name`, if it has a takeover delay. Otherwise the list is empty.
-std::vector<wire::SharedName> with_delay(const TargetNode& asked, const std::string& name) {
+std::vector<wire::ServiceStatus> with_delay(const TargetNode& asked, const std::string& name) {
   if (name.empty()) return {};
-  auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
+  auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
   std::erase_if(names, [&name](const auto& it) { return it.name != name || !it.delay_ms; });
   return names;
 }
@@ -47,8 +47,8 @@ std::vector<wire::SharedName> with_delay(const TargetNode& asked, const std::str
 /// up.
 void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::string& to) {
   asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto names = ask_names(asked).value_or(std::vector<wire::SharedName>{});
-  const auto service = std::ranges::find(names, name, &wire::SharedName::name);
+  const auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
+  const auto service = std::ranges::find(names, name, &wire::ServiceStatus::name);
   if (service == names.end()) return;
   const auto target = std::ranges::find_if(
       service->waiting, [&to](const auto& it) { return wire::to_text(it.id) == to; });
@@ -97,7 +97,7 @@ Expected<int> hand_over(const Values& values, const TargetNode& asked,
   return undone ? done : std::unexpected(undone.error());
 }
 
-Duration extra_wait(const Values& values, std::span<const wire::SharedName> names) {
+Duration extra_wait(const Values& values, std::span<const wire::ServiceStatus> names) {
   Duration longest{0};
   if (values.has_flag(Opt::timeout)) return longest;
   for (const auto& it : names)
@@ -119,8 +119,8 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
                 name.empty() ? "" : "for " + name + " ", address, *there->status.on_duck_failure);
 }
 
-Expected<void> check_blocks(const Values& values, std::span<const wire::SharedName> names) {
-  for (const wire::SharedName& it : names) {
+Expected<void> check_blocks(const Values& values, std::span<const wire::ServiceStatus> names) {
+  for (const wire::ServiceStatus& it : names) {
     if (!it.stopping || it.free_in_ms) continue;
     const std::string address = place_of(*it.stopping);
     const auto there = ask_status_at(values, address, goose_query_timeout, it.name);

@@ -17,8 +17,8 @@
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/client/name_status.hpp"
-#include "config/job.hpp"
 #include "config/node_files.hpp"
+#include "config/workload.hpp"
 #include "net/address.hpp"
 #include "net/loop.hpp"
 #include "os/descriptor.hpp"
@@ -171,9 +171,9 @@ class Hold {
   wire::NameStatus status_;
   Duration promise_{0};
   Instant until_;
-  bool has_full_hold_ = false;           ///< The last request got a full-length hold.
-  bool is_leaving_ = false;              ///< The node declined a hold although it had a lease.
-  std::optional<CliError> final_error_;  ///< Set if a retry cannot help.
+  bool has_full_hold_ = false;               ///< The last request got a full-length hold.
+  bool is_leaving_ = false;                  ///< The node declined a hold although it had a lease.
+  std::optional<CommandError> final_error_;  ///< Set if a retry cannot help.
 };
 
 /// The program that `only` runs, from its start until all its processes are dead. If this process

@@ -118,7 +118,7 @@ Expected<int> run_status(const ParsedCommand& call) {
   if (!asked) return std::unexpected(asked.error());
   auto answer = ask_status(*asked, name->value_or(""));
   if (!answer) {
-    CliError& why = answer.error();
+    CommandError& why = answer.error();
     // If the service has neither a holder nor a spare, avoid exit code 1, which would mean that
     // another machine holds it.
     if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
@@ -133,8 +133,8 @@ Expected<int> run_status(const ParsedCommand& call) {
   if (!is_quiet && call.values.has_flag(Opt::json)) {
     print_body(status.goose && !*name ? json_with_jobs(*asked, answer->body) : answer->body);
   } else if (!is_quiet && *name) {
-    const auto all = ask_names(*asked).value_or(std::vector<wire::SharedName>{});
-    const auto known = std::ranges::find(all, **name, &wire::SharedName::name);
+    const auto all = ask_names(*asked).value_or(std::vector<wire::ServiceStatus>{});
+    const auto known = std::ranges::find(all, **name, &wire::ServiceStatus::name);
     print_lines(name_lines(status, known == all.end() ? nullptr : &*known, paint));
   } else if (!is_quiet) {
     note_trouble_of_goose(call.values, *asked, status);
@@ -159,7 +159,7 @@ Expected<int> run_wait(const ParsedCommand& call) {
   const Clock::time_point begin = Clock::now();
   const bool must_be_goose = call.values.has_flag(Opt::goose);
   std::optional<wire::NameStatus> last;
-  std::optional<CliError> error;
+  std::optional<CommandError> error;
   while (since(begin) < asked->timeout) {
     const Duration left = asked->timeout - since(begin);
     const auto answer =

@@ -71,7 +71,7 @@ StatusAnswers ask_at_all(const Record& record) {
 }
 
 /// Why a node did not respond, without the advice that assumes it should be running.
-std::string reason_in(const CliError& error) {
+std::string reason_in(const CommandError& error) {
   return error.no_answer.empty() ? error.message : error.no_answer;
 }
 
@@ -156,7 +156,7 @@ void wait_for_grants(Instant asked) {
   }
 }
 
-std::unexpected<CliError> no_record(const std::string& path) {
+std::unexpected<CommandError> no_record(const std::string& path) {
   return refuse(exit_code::configuration,
                 "there is no state file in {}; use --data to specify another directory", path);
 }

@@ -11,7 +11,7 @@
 
 #include "cli/commands/runner_startup.hpp"
 #include "cli/commands/schedule.hpp"
-#include "config/job.hpp"
+#include "config/workload.hpp"
 #include "datadir/directory.hpp"
 #include "datadir/system_files.hpp"
 #include "net/address.hpp"

@@ -29,7 +29,7 @@ Expected<int> run_name(const ParsedCommand& call) {
   ServiceConfig config;
   const std::string& name = config.name;
   // The runner normally logs these warnings at startup. One of them might explain this failure.
-  const auto refusal = [&](const CliError& why) {
+  const auto refusal = [&](const CommandError& why) {
     for (const auto& it : config.file.warnings)
       config::report(&call.command, call.values, LogLevel::warn, it);
     return std::unexpected(why);

@@ -13,11 +13,11 @@
 #include "config/elector_store.hpp"
 #include "config/error_output.hpp"
 #include "config/ignored_settings.hpp"
-#include "config/job.hpp"
 #include "config/kubernetes.hpp"
-#include "config/name_file.hpp"
 #include "config/node_files.hpp"
 #include "config/node_settings.hpp"
+#include "config/service_file.hpp"
+#include "config/workload.hpp"
 #include "datadir/fresh.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
@@ -74,7 +74,7 @@ Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
   }
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
   if (!has_no_keeper) return std::unexpected(has_no_keeper.error());
-  if (*has_no_keeper && config::wants_job(call)) {
+  if (*has_no_keeper && config::wants_workload(call)) {
     return refuse(exit_code::usage,
                   "--no-keeper cannot be used with --vip, a command, a hook or a health check, "
                   "because these need the keeper (watchdog process) to stop them in time");
@@ -125,7 +125,8 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
   if (!settings) return std::unexpected(settings.error());
   const auto work = config::read_work(call, machine);
   if (!work) return std::unexpected(work.error());
-  if (config::wants_job(call)) settings->job = static_cast<const supervise::JobSettings&>(*work);
+  if (config::wants_workload(call))
+    settings->job = static_cast<const supervise::WorkloadSettings&>(*work);
   if (auto can = node::check(*settings); !can) return config::refused(can.error());
   if (auto can = node::read_secret(*settings); !can) return config::refused(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
@@ -149,8 +150,8 @@ Expected<int> run_node(const ParsedCommand& call) {
   const auto on_change = config::start_change_hook(call, call.values, settings->log, false);
   if (!on_change) return std::unexpected(on_change.error());
   settings->on_change = *on_change;
-  if (config::wants_job(call)) {
-    if (auto can = put(config::prepare_job(*work), settings->job); !can)
+  if (config::wants_workload(call)) {
+    if (auto can = put(config::prepare_workload(*work), settings->job); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
     for (const std::string& it : work->warnings)
@@ -175,7 +176,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   };
   Log log = config::exit_log(settings->log);
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
-  std::optional<os::Job> kept;
+  std::optional<os::Workload> kept;
   if (settings->job) kept = settings->job->programs;
   const int exit_code = has_no_keeper
                             ? node_main({}, {})

@@ -17,9 +17,9 @@
 #include "cli/base/terminal.hpp"
 #include "cli/client/installed_node.hpp"
 #include "config/error_output.hpp"
-#include "config/job.hpp"
-#include "config/marks.hpp"
+#include "config/fingerprints.hpp"
 #include "config/ready.hpp"
+#include "config/workload.hpp"
 #include "log/log.hpp"
 #include "names/runner_protocol.hpp"
 #include "net/local.hpp"
@@ -67,7 +67,7 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 
 /// The work settings in effect. A service that only holds its name ignores the settings for
 /// programs, so its marks must omit them too.
-config::WorkSettings job_of(const ServiceConfig& config) {
+config::WorkSettings workload_of(const ServiceConfig& config) {
   if (config.has_job) return config.work;
   config::WorkSettings work;
   work.ready = config.work.ready;
@@ -89,7 +89,7 @@ std::vector<std::string> marks_of_service(const ParsedCommand& call, const Servi
     sharing.insert(it.services.begin(), it.services.end());
   }
   sharing.erase(config.name);
-  return config::marks_of(job_of(config), program, sharing);
+  return config::fingerprints_of(workload_of(config), program, sharing);
 }
 
 }  // namespace
@@ -109,7 +109,7 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
     if (auto can = put(config.elector->start(), external_store); !can)
       return std::unexpected(can.error());
   }
-  auto job = config::prepare_job(job_of(config));
+  auto job = config::prepare_workload(workload_of(config));
   if (!job) return std::unexpected(job.error());
   const auto data = config.values.data_directory();
   const std::string folder = data ? data->text : std::string{};

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <utility>
 
-#include "config/job.hpp"
 #include "config/kubernetes.hpp"
 #include "config/node_settings.hpp"
 #include "config/shell_warnings.hpp"
+#include "config/workload.hpp"
 #include "net/address.hpp"
 #include "os/exit_code.hpp"
 #include "os/process/command_line.hpp"
@@ -68,7 +68,7 @@ Environment environment_for(const ParsedCommand& call, const Environment::Variab
 
 /// Prefixes the error with the file's path if it concerns one of the file's settings. Otherwise
 /// users would look for the setting in /etc/default/duckduckgoose.
-CliError with_place(CliError why, const config::NameFile& file) {
+CommandError with_place(CommandError why, const config::ServiceFile& file) {
   if (file.settings.contains(why.setting)) why.message = file.path + ": " + why.message;
   return why;
 }
@@ -130,7 +130,7 @@ void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
 /// Reads everything that the service file can affect.
 Expected<void> read_settings(const ParsedCommand& call, const config::Machine& machine,
                              ServiceConfig& config) {
-  const config::NameFile& file = config.file;
+  const config::ServiceFile& file = config.file;
   const Values& values = config.values = call.values.in(environment_for(call, file.settings));
   if (auto can = put(systemd::read_units(call, values, file, config.name, machine), config.units);
       !can)
@@ -157,7 +157,7 @@ Expected<void> read_settings(const ParsedCommand& call, const config::Machine& m
     return refuse(exit_code::usage,
                   "--port 0 cannot be used for a service; specify the port of the local node");
   }
-  config.has_job = config::wants_job(whole);
+  config.has_job = config::wants_workload(whole);
   warn_of_risks(config, machine);
   return {};
 }

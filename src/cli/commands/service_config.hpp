@@ -16,7 +16,7 @@ namespace duckduckgoose::cli {
 /// The settings of one service, which have been validated without starting anything.
 struct ServiceConfig {
   std::string name{};
-  config::NameFile file{};             ///< Empty if the command line says what to run.
+  config::ServiceFile file{};          ///< Empty if the command line says what to run.
   Values values{{}, Environment{{}}};  ///< The options, with the variables that apply.
   config::WorkSettings work{};
   bool has_job = true;  ///< False: the machine only holds the name, and runs at most --ready.

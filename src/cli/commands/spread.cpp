@@ -15,10 +15,10 @@
 namespace duckduckgoose::cli {
 namespace {
 
-using NameList = std::vector<wire::SharedName>;
+using NameList = std::vector<wire::ServiceStatus>;
 
 /// The machine that holds the service, if that is certain.
-std::optional<wire::WaitingNode> machine_of(const wire::SharedName& name) {
+std::optional<wire::WaitingNode> machine_of(const wire::ServiceStatus& name) {
   if (!name.goose || name.free_in_ms) return std::nullopt;
   return wire::WaitingNode{name.goose->id, name.goose->address};
 }
@@ -36,7 +36,7 @@ std::map<NodeId, Share> shares_of(const NameList& names) {
     share.machine = place_of(node);
     share.names += more;
   };
-  for (const wire::SharedName& it : names) {
+  for (const wire::ServiceStatus& it : names) {
     if (const auto machine = machine_of(it)) add(*machine, 1);
     for (const wire::WaitingNode& node : it.waiting) add(node, 0);
   }
@@ -80,7 +80,7 @@ std::optional<Move> next_move(const NameList& names, const BarredMoves& barred) 
   const auto shares = shares_of(names);
   std::optional<Move> best;
   int most = 1;  // a difference of one is already balanced
-  for (const wire::SharedName& it : names) {
+  for (const wire::ServiceStatus& it : names) {
     const auto from = machine_of(it);
     if (!from || barred.moved.contains(it.name)) continue;
     for (const wire::WaitingNode& to : it.waiting) {

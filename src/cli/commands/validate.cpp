@@ -15,7 +15,7 @@
 
 #include "cli/commands/service_config.hpp"
 #include "config/ignored_settings.hpp"
-#include "config/job.hpp"
+#include "config/workload.hpp"
 #include "names/messages.hpp"
 #include "os/text_file.hpp"
 #include "systemd/unit_notes.hpp"
@@ -103,7 +103,7 @@ class Validator {
   [[nodiscard]] bool has_errors() const { return !invalid_.empty(); }
 
  private:
-  [[nodiscard]] Expected<Warnings> check_service(const config::NameFile& file,
+  [[nodiscard]] Expected<Warnings> check_service(const config::ServiceFile& file,
                                                  const std::string& name) const {
     config::Machine machine = machine_of_units();
     machine.read_file = [&file](const std::string& /*service*/) { return file; };

@@ -37,7 +37,7 @@ constexpr Duration election_max = 30s;   ///< How long to wait for a new goose.
 constexpr std::size_t events_max = 200;  ///< More than fit on any screen.
 constexpr int voters_max = 5;            ///< The default of Limits::voters.
 
-CliError ended_by(int signal) {
+CommandError ended_by(int signal) {
   return {.exit_code = exit_code::signalled + signal,
           .message = "interrupted by signal " + std::to_string(signal) + "; cleaning up"};
 }

@@ -22,7 +22,7 @@ namespace {
 
 std::string see_help(const Command& command) { return "; see `" + words_of(command) + " --help`"; }
 
-CliError usage(std::string message) {
+CommandError usage(std::string message) {
   return {.exit_code = exit_code::usage, .message = std::move(message)};
 }
 
@@ -60,8 +60,8 @@ std::string flag_meant(const Command& command, std::string_view typed) {
 
 /// Chat tools, wikis and word processors mangle the dashes and quotes of a pasted command. An
 /// option then arrives as an argument, and quoted text as several words.
-std::optional<CliError> word_processor_error(const Command& command,
-                                             const std::vector<std::string>& words) {
+std::optional<CommandError> word_processor_error(const Command& command,
+                                                 const std::vector<std::string>& words) {
   bool is_text = false;  // Whether the word is the value of a free-text option.
   for (const std::string& word : words) {
     const std::size_t dashes = dashes_of(word);
@@ -87,13 +87,13 @@ std::optional<CliError> word_processor_error(const Command& command,
 
 /// The error for several words that arrived as one, because they were quoted or were separated by
 /// non-breaking spaces copied from a web page.
-CliError is_one_word(std::string_view word) {
+CommandError is_one_word(std::string_view word) {
   return usage(wire::quoted(wire::normalize(word)) +
                " was passed as a single argument; remove any quotes and retype the spaces, which "
                "might be non-breaking spaces");
 }
 
-CliError no_such_command(const std::vector<std::string>& words) {
+CommandError no_such_command(const std::vector<std::string>& words) {
   const std::string& word = words.front();
   if (word.starts_with("DUCK_") && word.contains('=')) {
     const std::size_t value = word.find('=') + 1;
@@ -107,8 +107,8 @@ CliError no_such_command(const std::vector<std::string>& words) {
 }
 
 /// Explains an option that the command does not have. `all` is every word after the command.
-CliError unknown_option(const Command& command, const std::string& word,
-                        const std::vector<std::string>& all) {
+CommandError unknown_option(const Command& command, const std::string& word,
+                            const std::vector<std::string>& all) {
   const auto later = std::ranges::find_if(
       all, [](const std::string& it) { return !it.empty() && find_command(it) != nullptr; });
   if (command.name.empty() && later != all.end()) {
@@ -134,8 +134,8 @@ CliError unknown_option(const Command& command, const std::string& word,
 }
 
 /// Explains a word that CLI11 did not recognise: an unknown option or an extra argument.
-CliError not_expected(const Command& command, const std::string& word,
-                      const std::vector<std::string>& all) {
+CommandError not_expected(const Command& command, const std::string& word,
+                          const std::vector<std::string>& all) {
   if (word.starts_with('-') && word != "-") return unknown_option(command, word, all);
   if (command.name.empty() && find_command(word) != nullptr) {
     return usage("the command must come first: duckduckgoose " + word + " ...");
@@ -234,7 +234,7 @@ class OptionReader {
   }
 
  private:
-  CliError error_for(const CLI::ParseError& error) const {
+  CommandError error_for(const CLI::ParseError& error) const {
     const std::string text = error.what();
     for (const auto& [opt, option] : given_) {
       const std::string flag{spec_of(opt).flag};

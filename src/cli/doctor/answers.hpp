@@ -75,7 +75,7 @@ struct Answers {
   std::vector<NodeAnswer> nodes{};
   std::vector<wire::PastTenure> tenures{};  ///< The merged history of all nodes.
   /// The cluster's services. Empty: there are none, or there is no goose.
-  std::vector<wire::SharedName> names{};
+  std::vector<wire::ServiceStatus> names{};
   /// The latest run of each scheduled job. None: the goose could not list them.
   std::optional<std::vector<wire::JobStatus>> jobs{};
   /// The node that supplied the member list. 0: no node responded.
@@ -130,7 +130,7 @@ void probe_all(const Values& values, Duration limit, Depth depth, std::vector<No
 void probe_through_relays(const Values& values, Duration limit, Answers& answers);
 
 /// Asks the node for the cluster's services. Empty: there are none, or the node did not respond.
-[[nodiscard]] std::vector<wire::SharedName> probe_names(const Values& values, Duration limit,
-                                                        const NodeAnswer& node);
+[[nodiscard]] std::vector<wire::ServiceStatus> probe_names(const Values& values, Duration limit,
+                                                           const NodeAnswer& node);
 
 }  // namespace duckduckgoose::cli

@@ -17,7 +17,7 @@ namespace duckduckgoose::cli::rules {
 namespace {
 
 /// The cordoned machines that are waiting for the service. Empty if any other machine is waiting.
-std::vector<std::string> cordoned_runners(const Evidence& it, const wire::SharedName& name) {
+std::vector<std::string> cordoned_runners(const Evidence& it, const wire::ServiceStatus& name) {
   std::vector<std::string> cordoned;
   for (const wire::WaitingNode& node : name.waiting) {
     const auto member = std::ranges::find(it.members, node.id, &NodeAnswer::id);
@@ -93,7 +93,7 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
 
 void find_lost_names(const Evidence& it, Findings& found) {
   if (!it.goose) return;
-  for (const wire::SharedName& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.answers.names) {
     if (name.goose && !name.free_in_ms) continue;
     if (name.disabled && !name.goose && !name.stopping) continue;
     std::string why = wire::trouble_with(name);
@@ -117,7 +117,7 @@ void find_lost_names(const Evidence& it, Findings& found) {
 
 void note_disabled_services(const Answers& answers, Findings& found) {
   const auto goose = goose_in(answers);
-  for (const wire::SharedName& it : answers.names) {
+  for (const wire::ServiceStatus& it : answers.names) {
     if (!goose || !it.disabled) continue;
     const std::string_view hint =
         is_without_runners(it)
@@ -145,7 +145,7 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     const std::string& address = member->status->address;
     for (const std::string& name : member->figures.ill_names) {
-      const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
+      const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
       // Already reported as down, with the reason.
       const bool is_listed = shared != it.answers.names.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
@@ -167,7 +167,7 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
 void find_names_without_failover(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
-  for (const wire::SharedName& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.answers.names) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
     if (name.disabled || is_spare_optional(it, name.name)) continue;

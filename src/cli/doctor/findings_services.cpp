@@ -199,7 +199,7 @@ void find_broken_services(const Evidence& it, Findings& found) {
   // The goose was queried just after the runners, so it might already report an active machine, or
   // no runner at all.
   for (const std::string& name : unexplained) {
-    const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
+    const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
     const bool is_lost = shared != it.answers.names.end() && (!shared->goose || shared->free_in_ms);
     if (is_lost) continue;  // Already reported by find_lost_names().
     // The goose said nothing, and the service might be running on its machine.
@@ -211,7 +211,7 @@ void find_broken_services(const Evidence& it, Findings& found) {
 }
 
 void find_unreachable_services(const Evidence& it, Findings& found) {
-  for (const wire::SharedName& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.answers.names) {
     if (!name.link_down || !name.goose || name.free_in_ms || name.disabled) continue;
     found.add("vip_trouble", place_of(*name.goose),
               "is the active machine for " + name.name +
@@ -223,7 +223,7 @@ void find_unreachable_services(const Evidence& it, Findings& found) {
 void find_other_services(const Evidence& it, Findings& found) {
   for (const NodeAnswer* const member : it.members) {
     for (const std::string& name : member->figures.foreign_names) {
-      const auto shared = std::ranges::find(it.answers.names, name, &wire::SharedName::name);
+      const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
       // Nodes on the same machine see the same units.
       const bool is_ours = std::ranges::any_of(it.members, [&](const NodeAnswer* other) {
         return remote_host(other->address) == remote_host(member->address) &&

@@ -169,14 +169,14 @@ void probe_through_relays(const Values& values, Duration limit, Answers& answers
   }
 }
 
-std::vector<wire::SharedName> probe_names(const Values& values, Duration limit,
-                                          const NodeAnswer& node) {
+std::vector<wire::ServiceStatus> probe_names(const Values& values, Duration limit,
+                                             const NodeAnswer& node) {
   auto asked = target_at(values, first_hop_of(node), limit);
   if (!asked) return {};
-  if (!node.relay) return ask_names(*asked).value_or(std::vector<wire::SharedName>{});
+  if (!node.relay) return ask_names(*asked).value_or(std::vector<wire::ServiceStatus>{});
   const auto body = NodeProbe{*std::move(asked), node}.get("/names");
   auto page = wire::parse_names(body.value_or(""));
-  return page ? std::move(page->names) : std::vector<wire::SharedName>{};
+  return page ? std::move(page->names) : std::vector<wire::ServiceStatus>{};
 }
 
 }  // namespace duckduckgoose::cli

@@ -173,7 +173,7 @@ void add_cordoned_runners(Answers& answers) {
   for (const NodeAnswer* const member : members_in(answers)) {
     if (!rules::is_cordoned(*member->status)) continue;
     for (const std::string& name : member->figures.names) {
-      auto it = std::ranges::find(answers.names, name, &wire::SharedName::name);
+      auto it = std::ranges::find(answers.names, name, &wire::ServiceStatus::name);
       if (it == answers.names.end()) it = answers.names.insert(it, {.name = name});
       const bool has_it = it->goose && it->goose->id == member->id;
       if (!has_it) it->waiting.push_back({.id = member->id, .address = member->address});
@@ -185,11 +185,12 @@ void add_cordoned_runners(Answers& answers) {
 /// runners' own nodes know about them.
 void add_names_not_taken(const ParsedCommand& call, Answers& answers) {
   const auto is_new = [&](const std::string& name) {
-    return std::ranges::find(answers.names, name, &wire::SharedName::name) == answers.names.end();
+    return std::ranges::find(answers.names, name, &wire::ServiceStatus::name) ==
+           answers.names.end();
   };
   for (const NodeAnswer* const member : members_in(answers)) {
     if (std::ranges::none_of(member->figures.ill_names, is_new)) continue;
-    for (wire::SharedName& it : probe_names(call.values, discovery_timeout, *member)) {
+    for (wire::ServiceStatus& it : probe_names(call.values, discovery_timeout, *member)) {
       if (is_new(it.name)) answers.names.push_back(std::move(it));
     }
   }

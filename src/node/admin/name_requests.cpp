@@ -25,7 +25,7 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
 std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::View& view,
                          std::optional<NodeId> only) {
   const Instant now = net::Loop::now();
-  const wire::SharedName name = shown_name(facts, view, now);
+  const wire::ServiceStatus name = shown_name(facts, view, now);
   const auto is_aside = [only](const wire::MachineState& it) {
     return only.value_or(it.id) == it.id && it.state == names::ServiceState::aside;
   };

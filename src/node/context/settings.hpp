@@ -11,7 +11,7 @@
 #include "membership/profile.hpp"
 #include "os/liveness.hpp"
 #include "supervise/driver/endpoint_publisher.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 #include "wire/address.hpp"
 
 namespace duckduckgoose::node {
@@ -69,7 +69,7 @@ struct Settings {
   std::optional<int> keeper;  ///< The node's end of a socketpair to its keeper; none: no keeper.
   os::SharedLiveness liveness{};  ///< Shared memory that tells the keeper the node is alive.
   /// The goose's command, hooks and virtual IPs. None: the node runs nothing.
-  std::optional<supervise::JobSettings> job;
+  std::optional<supervise::WorkloadSettings> job;
   supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
   /// None: there is no such hook.

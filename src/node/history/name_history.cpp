@@ -19,10 +19,10 @@ void NameHistory::load(std::vector<wire::NamedHistory> kept) {
   }
 }
 
-bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, wire::WallTime now,
-                         const std::optional<LastGoose>& last_goose) {
+bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term term,
+                         wire::WallTime now, const std::optional<LastGoose>& last_goose) {
   last_goose_ = last_goose;
-  for (const wire::SharedName& it : names) {
+  for (const wire::ServiceStatus& it : names) {
     Last& last = last_[it.name];
     const auto token = it.goose ? it.token : std::nullopt;
     if (it.disabled) last.was_disabled = true;
@@ -39,7 +39,7 @@ bool NameHistory::update(const std::vector<wire::SharedName>& names, Term term, 
   }
   // A name that no machine holds or wants is not listed.
   const auto is_listed = [&names](const std::string& name) {
-    return std::ranges::binary_search(names, name, {}, &wire::SharedName::name);
+    return std::ranges::binary_search(names, name, {}, &wire::ServiceStatus::name);
   };
   for (auto& [name, last] : last_) {
     if (last.token && !is_listed(name)) end(name, last, now);
@@ -61,7 +61,8 @@ void NameHistory::note_silence(const std::string& name, Last& last, bool is_sile
 }
 
 /// An outage begins when the service fails, and spans its restarts until it is running again.
-void NameHistory::note_outage(const wire::SharedName& name, const Last& last, wire::WallTime now) {
+void NameHistory::note_outage(const wire::ServiceStatus& name, const Last& last,
+                              wire::WallTime now) {
   constexpr std::size_t why_bytes_max = 120;
   wire::PastTenure* const turn = noted(name.name, last);
   if (turn == nullptr) return;
@@ -138,7 +139,8 @@ void NameHistory::count_change(const std::string& name, Last& last) {
   }
 }
 
-void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now) {
+void NameHistory::begin(const wire::ServiceStatus& name, Last& last, Term term,
+                        wire::WallTime now) {
   std::vector<wire::PastTenure>& turns = turns_of(name.name);
   news_.insert(name.name);
   const bool longer = name.longer.value_or(false);
@@ -181,7 +183,7 @@ void NameHistory::begin(const wire::SharedName& name, Last& last, Term term, wir
 /// Handles a name that this goose has not seen any machine hold, but whose previous `turn` it
 /// knows. Either that turn's machine died with the previous goose, or there was no goose for so
 /// long that the command had to stop.
-void NameHistory::recall(const wire::SharedName& name, const wire::PastTenure& turn,
+void NameHistory::recall(const wire::ServiceStatus& name, const wire::PastTenure& turn,
                          Last& last) const {
   const NodeId id = turn.goose.id;
   const std::string machine = turn.goose.address.value_or(wire::short_text(id));

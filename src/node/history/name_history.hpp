@@ -41,7 +41,7 @@ class NameHistory {
   };
   /// Records the changes in `names`, this goose's current view of all names. Call this on every
   /// change and every `poll_interval`. Returns true if there are changes to report.
-  [[nodiscard]] bool update(const std::vector<wire::SharedName>& names, Term term,
+  [[nodiscard]] bool update(const std::vector<wire::ServiceStatus>& names, Term term,
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Records an operator's move of a name as the cause of its next turn.
   void moves(const std::string& name, std::optional<std::string> because);
@@ -102,10 +102,10 @@ class NameHistory {
     std::pair<std::string_view, std::string> why{"free",
                                                  "the service was not active on any machine"};
   };
-  void begin(const wire::SharedName& name, Last& last, Term term, wire::WallTime now);
-  void recall(const wire::SharedName& name, const wire::PastTenure& turn, Last& last) const;
+  void begin(const wire::ServiceStatus& name, Last& last, Term term, wire::WallTime now);
+  void recall(const wire::ServiceStatus& name, const wire::PastTenure& turn, Last& last) const;
   void note_silence(const std::string& name, Last& last, bool is_silent);
-  void note_outage(const wire::SharedName& name, const Last& last, wire::WallTime now);
+  void note_outage(const wire::ServiceStatus& name, const Last& last, wire::WallTime now);
   void count_change(const std::string& name, Last& last);
   static void trim(std::vector<wire::PastTenure>& turns);
   void end(const std::string& name, Last& last, wire::WallTime now);

@@ -22,7 +22,7 @@ void NameFinder::list_all(OnNames on_names) {
   ask_goose([this, on_names = std::move(on_names)](Names names) mutable {
     if (!names) return on_names(names);
     for (const auto& [name, runner] : facts_.name_exchange.runners_here()) {
-      const auto at = std::ranges::lower_bound(*names, name, {}, &wire::SharedName::name);
+      const auto at = std::ranges::lower_bound(*names, name, {}, &wire::ServiceStatus::name);
       if (at != names->end() && at->name == name) continue;
       if (auto here = not_taken_here(facts_, name)) names->insert(at, *std::move(here));
     }
@@ -90,7 +90,7 @@ void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) 
     // This machine might have acquired the name in the meantime.
     if (auto here = status_here(facts_, name, now)) return on_status(*std::move(here));
     if (!names) return on_status(std::unexpected{names.error()});
-    const auto listed = std::ranges::find(*names, name, &wire::SharedName::name);
+    const auto listed = std::ranges::find(*names, name, &wire::ServiceStatus::name);
     if (listed != names->end()) return on_status(status_elsewhere(facts_, *listed, now));
     if (!why_none_.empty()) {
       return on_status(
@@ -136,7 +136,7 @@ void NameFinder::find_conflict(wire::RunnerStatus runner,
   ask_goose([name = std::move(runner.name), own = std::move(own),
              on_found = std::move(on_found)](const Names& names) {
     if (!names) return;
-    for (const wire::SharedName& other : *names) {
+    for (const wire::ServiceStatus& other : *names) {
       if (other.name == name || !other.goose) continue;
       const auto shared =
           std::ranges::find_first_of(own, wire::resources_of(other.units, other.vips));

@@ -18,7 +18,7 @@ class NameFinder {
   NameFinder(const StatusInputs& facts, LeaderForwarder& forwarder)
       : facts_{facts}, forwarder_{forwarder} {}
 
-  using Names = std::expected<std::vector<wire::SharedName>, Result>;
+  using Names = std::expected<std::vector<wire::ServiceStatus>, Result>;
   using OnNames = std::move_only_function<void(const Names& names)>;
   /// Calls `on_names` with all names, as the goose sees them at some point after this call. The
   /// list also includes names that a local runner is waiting for but cannot get, for example

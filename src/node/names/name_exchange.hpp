@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "names/grant_witness.hpp"
+#include "names/grant_history.hpp"
 #include "names/name_agent.hpp"
 #include "names/name_allocator.hpp"
 #include "node/context/context.hpp"
@@ -176,7 +176,7 @@ class NameExchange {
   Peers& peers_;
   Listener listener_;
   names::NameAgent agent_;
-  names::GrantWitness witness_;
+  names::GrantHistory witness_;
   std::optional<names::NameAllocator> allocator_;  ///< Assigns the names. Set only on the goose.
   std::optional<Tenure> tenure_;  ///< The tenure for which `allocator_` was created.
   RunnerServer runners_;

@@ -80,7 +80,7 @@ void HistorySync::update_names() {
   names_due_ = now + NameHistory::poll_interval;
   const auto views = facts_.name_exchange.view(now);
   if (!views) return;
-  std::vector<wire::SharedName> names;
+  std::vector<wire::ServiceStatus> names;
   names.reserve(views->size());
   for (const names::NameAllocator::View& it : *views) names.push_back(shown_name(facts_, it, now));
   const Term term = facts_.engine.record().term;

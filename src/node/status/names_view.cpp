@@ -10,7 +10,7 @@ namespace duckduckgoose::node {
 
 namespace {
 
-/// The maximum length of each machine's reason in a SharedName. A name with all its machines must
+/// The maximum length of each machine's reason in a ServiceStatus. A name with all its machines must
 /// fit in one reply.
 constexpr std::size_t why_bytes_max = 256;
 
@@ -62,7 +62,7 @@ names::ServiceState state_of_holder(names::ServiceState reported) {
   return reported == unknown || reported == running || is_down(reported) ? reported : stopping;
 }
 
-/// Copies the holder's reported state into a SharedName or a NameStatus.
+/// Copies the holder's reported state into a ServiceStatus or a NameStatus.
 void show_state(auto& shown, const wire::RunnerStatus& holder) {
   shown.state = state_of_holder(holder.state);
   if (shown.state == holder.state && !holder.why.empty()) shown.why = holder.why;
@@ -71,7 +71,7 @@ void show_state(auto& shown, const wire::RunnerStatus& holder) {
 
 /// Adds what the nodes have reported to this goose about their runners. `waiting` lists the nodes
 /// that recently requested the name. Any other node that claims to be waiting might be dead.
-void add_machines(const StatusInputs& facts, wire::SharedName& shown,
+void add_machines(const StatusInputs& facts, wire::ServiceStatus& shown,
                   const std::vector<NodeId>& waiting, Instant now) {
   using names::ServiceState;
   const bool is_held = shown.goose && !shown.free_in_ms;
@@ -105,21 +105,21 @@ void add_machines(const StatusInputs& facts, wire::SharedName& shown,
       continue;
     }
     machine.unready = status.unready && machine.state == ServiceState::aside;
-    if (shown.machines.size() < wire::SharedName::waiting_shown_max) {
+    if (shown.machines.size() < wire::ServiceStatus::waiting_shown_max) {
       shown.machines.push_back(std::move(machine));
     }
   }
 }
 
-/// Why this runner's machine is not taking the service, worded as the `cause` of a SharedName.
+/// Why this runner's machine is not taking the service, worded as the `cause` of a ServiceStatus.
 std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& runner) {
   if (!runner.cordoned) return "on " + machine + ", " + runner.why;
   return "the only spare, " + machine + ", is cordoned; run `duckduckgoose uncordon " + machine +
          "`";
 }
 
-/// The `cause` of a SharedName that is blocked by node `id`.
-std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name, NodeId id) {
+/// The `cause` of a ServiceStatus that is blocked by node `id`.
+std::string why_blocked(const StatusInputs& facts, const wire::ServiceStatus& name, NodeId id) {
   const std::string machine = shown_address_of(facts, id).value_or(wire::short_text(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
@@ -138,7 +138,7 @@ std::string why_blocked(const StatusInputs& facts, const wire::SharedName& name,
 
 /// Marks the service if it is disabled. Once the service has stopped, `cause` also says that it is
 /// disabled, because older clients show only that field.
-void show_disabled(const StatusInputs& facts, wire::SharedName& shown, Instant now) {
+void show_disabled(const StatusInputs& facts, wire::ServiceStatus& shown, Instant now) {
   const DisabledName* const entry = facts.engine.config().find_disabled(shown.name);
   if (entry == nullptr) return;
   shown.disabled = disabled_of(*entry);
@@ -166,13 +166,13 @@ bool knows_names(const StatusInputs& facts, Instant now) {
   return !facts.name_exchange.runners_here().empty() || (all && !all->empty());
 }
 
-wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocator::View& view,
-                            Instant now) {
+wire::ServiceStatus shown_name(const StatusInputs& facts, const names::NameAllocator::View& view,
+                               Instant now) {
   const Duration promise = facts.engine.config().promise;
   const Duration left = view.free_at - now;
-  wire::SharedName shown{.name = view.name, .runners = view.waiting.size()};
+  wire::ServiceStatus shown{.name = view.name, .runners = view.waiting.size()};
   for (const NodeId id : view.waiting) {
-    if (shown.waiting.size() == wire::SharedName::waiting_shown_max) break;
+    if (shown.waiting.size() == wire::ServiceStatus::waiting_shown_max) break;
     shown.waiting.push_back({.id = id,
                              .address = shown_address_of(facts, id),
                              .link_down = std::ranges::binary_search(view.links_down, id)});
@@ -209,9 +209,9 @@ wire::SharedName shown_name(const StatusInputs& facts, const names::NameAllocato
 }
 
 /// A cordon is the easiest cause to fix, so it takes precedence.
-std::optional<wire::SharedName> untaken_name(const StatusInputs& facts, const std::string& name,
-                                             Instant now) {
-  wire::SharedName shown{.name = name};
+std::optional<wire::ServiceStatus> untaken_name(const StatusInputs& facts, const std::string& name,
+                                                Instant now) {
+  wire::ServiceStatus shown{.name = name};
   add_machines(facts, shown, {}, now);
   for (const wire::MachineState& it : shown.machines) {
     const wire::RunnerStatus& runner =
@@ -253,7 +253,8 @@ std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std
   return status;
 }
 
-std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts, const std::string& name) {
+std::optional<wire::ServiceStatus> not_taken_here(const StatusInputs& facts,
+                                                  const std::string& name) {
   auto runner = facts.name_exchange.runner_here(name);
   if (!runner) return std::nullopt;
   wire::RunnerStatus& status = runner->status;
@@ -262,17 +263,17 @@ std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts, const 
     status.cordoned = facts.context.directory.is_cordoned();
   }
   if (status.why.empty() && !status.cordoned) return std::nullopt;
-  return wire::SharedName{.name = name, .cause = why_not_taken(shown_address(facts), status)};
+  return wire::ServiceStatus{.name = name, .cause = why_not_taken(shown_address(facts), status)};
 }
 
-std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::string& cause,
-                                         Instant now) {
-  std::vector<wire::SharedName> names;
+std::vector<wire::ServiceStatus> names_here(const StatusInputs& facts, const std::string& cause,
+                                            Instant now) {
+  std::vector<wire::ServiceStatus> names;
   for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
     // The command can keep running until the last grant expires.
     const auto here = status_here(facts, name, now);
     if ((!here && entry.runners.empty()) || facts.name_exchange.is_job_here(name)) continue;
-    wire::SharedName& shown = names.emplace_back(name);
+    wire::ServiceStatus& shown = names.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;
     if (here) {
@@ -287,7 +288,7 @@ std::vector<wire::SharedName> names_here(const StatusInputs& facts, const std::s
   return names;
 }
 
-wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::SharedName& entry,
+wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::ServiceStatus& entry,
                                   Instant now) {
   wire::NameStatus status = of_this_node(facts, entry.name, now);
   status.disabled = entry.disabled;

@@ -215,9 +215,9 @@ std::string different_addresses(const StatusInputs& facts) {
 }
 
 /// Everything that this node does while it is the goose.
-std::optional<std::vector<std::string>> job_of(const Settings& settings) {
+std::optional<std::vector<std::string>> workload_of(const Settings& settings) {
   if (!settings.job) return std::nullopt;
-  const os::Job& job = settings.job->programs;
+  const os::Workload& job = settings.job->programs;
   std::vector<std::string> marks;
   if (!job.command.empty()) marks.push_back(wire::mark_of("command", job.command));
   const auto hook = [&](std::string_view name, const std::string& command) {
@@ -389,7 +389,7 @@ wire::Status status_of(const StatusInputs& facts, Instant now) {
   status.on_duck_failure = facts.work.supervisor().last_hook().failure();
   const auto& job = facts.context.settings.job;
   status.containment = job ? os::to_text(job->programs.containment.level()) : "none";
-  status.job = job_of(facts.context.settings);
+  status.job = workload_of(facts.context.settings);
   status.has_vip = facts.work.has_addresses();
   if (status.has_vip) status.frees_vip = os::frees_addresses(job->programs);
   std::string trouble = facts.work.address_trouble();

@@ -162,24 +162,24 @@ struct Why {
 [[nodiscard]] bool knows_names(const StatusInputs& facts, Instant now);
 
 /// A name as seen by this goose. `view` comes from the NameAllocator.
-[[nodiscard]] wire::SharedName shown_name(const StatusInputs& facts,
-                                          const names::NameAllocator::View& view, Instant now);
+[[nodiscard]] wire::ServiceStatus shown_name(const StatusInputs& facts,
+                                             const names::NameAllocator::View& view, Instant now);
 
 /// The status entry for a name that no machine holds or is waiting for, built from the states that
 /// the nodes have reported to this goose. None: no machine has reported a reason.
-[[nodiscard]] std::optional<wire::SharedName> untaken_name(const StatusInputs& facts,
-                                                           const std::string& name, Instant now);
+[[nodiscard]] std::optional<wire::ServiceStatus> untaken_name(const StatusInputs& facts,
+                                                              const std::string& name, Instant now);
 
 /// The status entry for a name that a local runner is waiting for but this machine cannot take, for
 /// example because it is cordoned. The entry's `cause` says why, and its `runners` is 0. None: no
 /// local runner is waiting, or nothing is blocking it.
-[[nodiscard]] std::optional<wire::SharedName> not_taken_here(const StatusInputs& facts,
-                                                             const std::string& name);
+[[nodiscard]] std::optional<wire::ServiceStatus> not_taken_here(const StatusInputs& facts,
+                                                                const std::string& name);
 
 /// The status entries for the names that have a local runner, for use while no goose is granting
 /// names. `cause` says why none are being granted.
-[[nodiscard]] std::vector<wire::SharedName> names_here(const StatusInputs& facts,
-                                                       const std::string& cause, Instant now);
+[[nodiscard]] std::vector<wire::ServiceStatus> names_here(const StatusInputs& facts,
+                                                          const std::string& cause, Instant now);
 
 /// The entry in `agent` for a name that this machine currently holds. Null: it does not hold it.
 [[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
@@ -192,6 +192,6 @@ struct Why {
 
 /// The status of a name that this machine does not hold, built from the goose's entry for it.
 [[nodiscard]] wire::NameStatus status_elsewhere(const StatusInputs& facts,
-                                                const wire::SharedName& entry, Instant now);
+                                                const wire::ServiceStatus& entry, Instant now);
 
 }  // namespace duckduckgoose::node

@@ -14,7 +14,8 @@ namespace duckduckgoose::supervise {
 
 constexpr Duration poll_interval_max = std::chrono::milliseconds{20};
 
-KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
+KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& job,
+                               std::string owner,
                                std::function<void(const Supervisor::Event&)> on_event)
     : loop_{loop},
       log_{log},

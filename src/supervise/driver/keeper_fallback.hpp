@@ -21,7 +21,7 @@ namespace duckduckgoose::supervise {
 class KeeperFallback {
  public:
   /// `job` must outlive this object. `on_event` receives the results as Supervisor events.
-  KeeperFallback(net::Loop& loop, Log& log, const JobSettings& job, std::string owner,
+  KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& job, std::string owner,
                  std::function<void(const Supervisor::Event&)> on_event);
 
   /// Makes the watchdog thread kill all processes at `at`, even if the loop is blocked on the disk.
@@ -60,7 +60,7 @@ class KeeperFallback {
 
   net::Loop& loop_;
   Log& log_;
-  const JobSettings& job_;
+  const WorkloadSettings& job_;
   std::string owner_;  ///< See LogVocabulary::owner.
   std::function<void(const Supervisor::Event&)> on_event_;
   os::WatchdogThread watchdog_;

@@ -27,10 +27,10 @@ struct DriverContext {
   net::Loop& loop;
   Log& log;
   KeeperChannel& keeper;
-  const std::optional<JobSettings>& job;  ///< None: this process runs no programs.
-  const MakePublisher& make_publisher;    ///< Empty: there is no --kubernetes-service.
-  const datadir::Directory& directory;    ///< The directory that holds the os::RunMarker.
-  Instant began;                          ///< When this process started.
+  const std::optional<WorkloadSettings>& job;  ///< None: this process runs no programs.
+  const MakePublisher& make_publisher;         ///< Empty: there is no --kubernetes-service.
+  const datadir::Directory& directory;         ///< The directory that holds the os::RunMarker.
+  Instant began;                               ///< When this process started.
   LogVocabulary words;
 };
 
@@ -85,8 +85,8 @@ class SupervisorDriver {
   /// A sentence on why clients might not reach this machine at a virtual IP or through the
   /// Kubernetes Service (--kubernetes-service). Empty: no known reason.
   [[nodiscard]] std::string address_trouble() const;
-  [[nodiscard]] names::LinkState link_state() const {
-    return addresses_ ? addresses_->link_state() : names::LinkState::up;
+  [[nodiscard]] names::CarrierState link_state() const {
+    return addresses_ ? addresses_->link_state() : names::CarrierState::up;
   }
   /// The risks that the checks have revealed, each as a sentence that says what to change.
   [[nodiscard]] std::vector<std::string> notes() const;

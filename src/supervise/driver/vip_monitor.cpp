@@ -68,7 +68,7 @@ struct VipMonitor::KernelReport {
   }
 };
 
-VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener)
+VipMonitor::VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& job, Listener listener)
     : loop_{loop},
       log_{log},
       settings_{job},
@@ -76,7 +76,7 @@ VipMonitor::VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listen
       link_since_{net::Loop::now()} {
   // A runner asks for its service before the first poll has finished.
   if (std::ranges::any_of(job.programs.addresses, os::is_link_down))
-    link_state_ = names::LinkState::just_down;
+    link_state_ = names::CarrierState::just_down;
 }
 
 /// Polling is needed because another program can add a virtual IP to this machine at any time.
@@ -143,10 +143,10 @@ void VipMonitor::log_links() {
 /// Returns true if the state changed. Only this function marks the state as settled, based on a
 /// fresh report from the kernel.
 bool VipMonitor::update_link_state(bool is_link_down) {
-  using enum names::LinkState;
+  using enum names::CarrierState;
   const Instant now = net::Loop::now();
   if (is_link_down != is_down(link_state_)) link_since_ = now;
-  names::LinkState state = is_link_down ? just_down : just_up;
+  names::CarrierState state = is_link_down ? just_down : just_up;
   if (now - link_since_ >= names::link_settle_time) state = is_link_down ? down : up;
   return std::exchange(link_state_, state) != state;
 }

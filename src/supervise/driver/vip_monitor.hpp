@@ -8,7 +8,7 @@
 #include "names/messages.hpp"
 #include "net/loop.hpp"
 #include "supervise/keeper_core/messages.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 
 namespace duckduckgoose::supervise {
 
@@ -22,7 +22,7 @@ class VipMonitor {
     std::function<void()> on_change;  ///< trouble() or link_state() has changed.
   };
   /// `job` must outlive this object.
-  VipMonitor(net::Loop& loop, Log& log, const JobSettings& job, Listener listener);
+  VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& job, Listener listener);
 
   /// Queries the kernel about the addresses, now and then every `poll_interval`. The query runs on
   /// a separate thread, because it can take seconds while a driver restarts or a container shuts
@@ -41,7 +41,7 @@ class VipMonitor {
   /// A sentence on why clients might not reach this machine at an address. Empty: no known reason.
   [[nodiscard]] const std::string& trouble() const;
   /// The state of the links that carry the addresses, as of the last poll.
-  [[nodiscard]] names::LinkState link_state() const { return link_state_; }
+  [[nodiscard]] names::CarrierState link_state() const { return link_state_; }
 
   static constexpr Duration poll_interval = std::chrono::seconds{2};
   /// How often poll() checks whether the query thread has finished.
@@ -55,7 +55,7 @@ class VipMonitor {
 
   net::Loop& loop_;
   Log& log_;
-  const JobSettings& settings_;
+  const WorkloadSettings& settings_;
   Listener listener_;
   // Each of these strings describes a problem in a sentence, and is empty if there is none.
   std::string elsewhere_;        ///< Another machine also has an address.
@@ -66,7 +66,7 @@ class VipMonitor {
   /// The report that the thread fills in. Null: no query is in progress.
   std::shared_ptr<KernelReport> answer_;
   net::Timer timer_;
-  names::LinkState link_state_ = names::LinkState::just_up;
+  names::CarrierState link_state_ = names::CarrierState::just_up;
   Instant link_since_;  ///< When the links last changed between up and down.
 };
 

@@ -29,12 +29,12 @@ std::string advice_after(const std::optional<Beat>& last) {
 
 }  // namespace
 
-Keeper::Keeper(Host& host, pid_t node, std::optional<os::Job> job, LogNames words)
+Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> job, LogNames words)
     : host_{host}, words_{std::move(words)}, node_{node}, inspector_{node} {
   if (!job) return;
   if (job->containment.level() == os::Level::pidns) kill_timer_.emplace();
   addresses_.emplace(host_, *job);
-  job_processes_.emplace(*std::move(job));
+  workload_processes_.emplace(*std::move(job));
 }
 
 void Keeper::run_once() {
@@ -56,7 +56,7 @@ void Keeper::run_once() {
 }
 
 int Keeper::end() {
-  if (job_processes_) job_processes_->remove_containment();
+  if (workload_processes_) workload_processes_->remove_containment();
   if (addresses_) addresses_->end();
   log_exit();
   // Exit even if the node is still alive, because there is nothing more that we can do about it.
@@ -71,12 +71,12 @@ void Keeper::set_cleanup(Cleanup to) {
 
 void Keeper::read_signals() {
   while (const auto number = host_.next_signal()) {
-    const bool has_command = job_processes_ && job_processes_->has_command();
-    const bool is_foreground = has_command && job_processes_->is_foreground();
-    if (is_foreground && job_processes_->pass_on(*number)) continue;
+    const bool has_command = workload_processes_ && workload_processes_->has_command();
+    const bool is_foreground = has_command && workload_processes_->is_foreground();
+    if (is_foreground && workload_processes_->pass_on(*number)) continue;
     if (has_command && !is_foreground &&
         std::ranges::find(signals_of_the_command, *number) != signals_of_the_command.end()) {
-      job_processes_->signal(*number);
+      workload_processes_->signal(*number);
     } else if (std::exchange(stop_requested_, true) && *number == SIGINT) {
       forced_by_signal_ = number;
       step(EndNow{});
@@ -153,19 +153,19 @@ void Keeper::reap() {
       node_ = 0;
       exit_code_ = dead->exit_code;
       node_signal_ = dead->signal;
-    } else if (const auto part =
-                   job_processes_ ? job_processes_->reaped(dead->process) : std::nullopt) {
+    } else if (const auto part = workload_processes_ ? workload_processes_->reaped(dead->process)
+                                                     : std::nullopt) {
       on_program_exit(*part, dead->exit_code);
     }
   }
 }
 
 void Keeper::on(const BeginWork& begin) {
-  if (!job_processes_ || node_ == 0 || core_.has_work()) return;
+  if (!workload_processes_ || node_ == 0 || core_.has_work()) return;
   why_it_ends_ = begin.why_it_ends;
   hook_time_ = begin.work.last_hook;
   due_.clear();  // left over from the previous tenure
-  job_processes_->set_environment(begin.environment);
+  workload_processes_->set_environment(begin.environment);
   step(begin.work);
 }
 void Keeper::on(const TakeAddresses& request) {
@@ -173,7 +173,7 @@ void Keeper::on(const TakeAddresses& request) {
 }
 void Keeper::on(const StartProgram& start) { due_.push_back(start.part); }
 void Keeper::on(const KillProgram& request) {
-  if (job_processes_) job_processes_->kill_program(request.part);
+  if (workload_processes_) workload_processes_->kill_program(request.part);
 }
 
 /// Until the first Beat arrives, an earlier run of the node might still be working on this machine.
@@ -200,8 +200,9 @@ void Keeper::start_what_is_due() {
 
 /// A new warm command starts only after all processes of the previous one are dead.
 void Keeper::start_standby() {
-  if (!standby_due_ || !job_processes_ || node_ == 0 || is_killing()) return;
-  const auto started = job_processes_->start_standby(std::exchange(standby_due_, {})->environment);
+  if (!standby_due_ || !workload_processes_ || node_ == 0 || is_killing()) return;
+  const auto started =
+      workload_processes_->start_standby(std::exchange(standby_due_, {})->environment);
   if (started) return;
   host_.say(started.error());
   on_program_exit(ProgramKind::command, exit_code::not_executable);
@@ -209,19 +210,19 @@ void Keeper::start_standby() {
 
 /// A standby is stopped when its node exits, with the same timeout as in a handover.
 void Keeper::end_standby() {
-  if (node_ != 0 || core_.has_work() || !job_processes_) return;
-  const bool runs = job_processes_->has_standby();
+  if (node_ != 0 || core_.has_work() || !workload_processes_) return;
+  const bool runs = workload_processes_->has_standby();
   if (!runs && !pending_exit_) return standby_killed_at_.reset();
   if (runs && !standby_killed_at_) {
-    standby_killed_at_ = host_.now() + job_processes_->end_standby();
+    standby_killed_at_ = host_.now() + workload_processes_->end_standby();
   }
   if (!standby_killed_at_ || (!forced_by_signal_ && host_.now() < *standby_killed_at_)) return;
-  job_processes_->kill_standby();
+  workload_processes_->kill_standby();
   set_cleanup(Cleanup::killing);
 }
 
 void Keeper::start(ProgramKind part) {
-  const auto started = job_processes_->start(part);
+  const auto started = workload_processes_->start(part);
   if (started) return;
   host_.say(started.error());
   on_program_exit(part, exit_code::not_executable);
@@ -232,33 +233,35 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
   // A check that was killed along with the command says nothing about the service's health.
   if (part == ProgramKind::health && is_killing()) return;
   if (part == ProgramKind::health) {
-    const bool was_last = core_.ends_work() && !pending_exit_ && !job_processes_->runs_any();
+    const bool was_last = core_.ends_work() && !pending_exit_ && !workload_processes_->runs_any();
     if (was_last) set_cleanup(Cleanup::killing);
     // If the check was killed, the other processes in its group were killed too, but might not have
     // exited yet.
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
-    const bool left_others = job_processes_->kill_rest(node_) && !was_killed;
+    const bool left_others = workload_processes_->kill_rest(node_) && !was_killed;
     return host_.tell(ProgramExited{part, exit_code, left_others});
   }
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
   if (pending_exit_ && pending_exit_->part == ProgramKind::command) return;
-  const bool has_standby = job_processes_->has_standby();
+  const bool has_standby = workload_processes_->has_standby();
   if (part == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command might not know that this machine has lost the work, so it must be stopped.
     host_.tell(ProgramExited{part, exit_code});
-    static_cast<void>(job_processes_->end_standby());
+    static_cast<void>(workload_processes_->end_standby());
     return;
   }
-  if (part == ProgramKind::command && job_processes_->runs(ProgramKind::on_duck) && !is_killing()) {
+  if (part == ProgramKind::command && workload_processes_->runs(ProgramKind::on_duck) &&
+      !is_killing()) {
     return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
   }
-  if (!core_.ends_work() && !is_killing() && job_processes_->has_leftovers(node_)) {
+  if (!core_.ends_work() && !is_killing() && workload_processes_->has_leftovers(node_)) {
     leftovers_until_ = host_.now() + leftovers_time;
     set_cleanup(Cleanup::draining);
     return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
   }
-  const bool left_others = has_standby ? job_processes_->kill_rest(node_)
-                                       : !core_.ends_work() && job_processes_->has_others(node_);
+  const bool left_others = has_standby
+                               ? workload_processes_->kill_rest(node_)
+                               : !core_.ends_work() && workload_processes_->has_others(node_);
   pending_exit_ = ProgramExited{part, exit_code, left_others};
   // Nothing else is running by the time of the last hook, so only a timeout can have killed it.
   const bool was_late = part == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
@@ -270,16 +273,16 @@ void Keeper::on_program_exit(ProgramKind part, int exit_code) {
 /// A shell dies immediately on SIGTERM, but its children also received the signal and need time to
 /// shut down. They can keep running until KeeperCore decides to kill them.
 void Keeper::kill_leftovers() {
-  const bool has_leftovers = leftovers_until_ && job_processes_->has_leftovers(node_);
+  const bool has_leftovers = leftovers_until_ && workload_processes_->has_leftovers(node_);
   const bool has_drained = cleanup_.is(Cleanup::draining) &&
                            (leftovers_until_ ? !has_leftovers || host_.now() >= *leftovers_until_
-                                             : !job_processes_->has_stopping_rest());
+                                             : !workload_processes_->has_stopping_rest());
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
   leftovers_until_.reset();
   if (has_leftovers) host_.tell(LeftoversKilled{});
   if (!clears_since_) clears_since_ = host_.now();
-  if (!job_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
+  if (!workload_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
     return report_unkillable();
   set_cleanup(Cleanup::watching);
   clears_since_.reset();
@@ -288,7 +291,7 @@ void Keeper::kill_leftovers() {
   if (over) over->at = host_.now();
   // A failure of the hook does not matter if the standby is dead.
   const bool has_failed = over && over->part == ProgramKind::on_duck && over->exit_code != 0 &&
-                          job_processes_->is_warm() == job_processes_->has_standby();
+                          workload_processes_->is_warm() == workload_processes_->has_standby();
   if (over) host_.tell(*over);
   if (has_failed && node_ == 0) {
     host_.say("the on-duck hook failed (" +
@@ -316,12 +319,12 @@ void Keeper::step(const Event& event) {
   if (effects.kill_node && node_ != 0) kill_node();
   if (effects.end_work) {
     host_.tell(WorkStopping{});
-    job_processes_->end();
-    if (!job_processes_->runs_any() && !leftovers_until_) set_cleanup(Cleanup::killing);
+    workload_processes_->end();
+    if (!workload_processes_->runs_any() && !leftovers_until_) set_cleanup(Cleanup::killing);
   }
   if (effects.drop_addresses) static_cast<void>(addresses_->leave());  // maintain() tries again
   if (effects.kill_work) set_cleanup(Cleanup::killing);
-  if (effects.kill_standby) job_processes_->kill_standby();
+  if (effects.kill_standby) workload_processes_->kill_standby();
   // If this process and its node are both stopped, nothing kills the command before the lease
   // expires. With --contain pidns the command dies with this process, so we have the kernel kill
   // this process just before expiry. The drawback is that this can also kill a keeper that is
@@ -329,10 +332,10 @@ void Keeper::step(const Event& event) {
   if (kill_timer_) kill_timer_->set(effects.dead_by);
   if (effects.last_hook) start_standby();
   const bool skips_hook =
-      effects.last_hook && job_processes_->is_warm() && !job_processes_->has_standby();
+      effects.last_hook && workload_processes_->is_warm() && !workload_processes_->has_standby();
   if (effects.last_hook && !skips_hook) {
     host_.tell(LastHookBegan{});
-    job_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : why_it_ends_);
+    workload_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : why_it_ends_);
     start(ProgramKind::on_duck);
   }
   if (effects.over) host_.tell(*effects.over);

@@ -12,9 +12,9 @@
 #include "os/process/inspector.hpp"
 #include "os/process/kill_timer.hpp"
 #include "supervise/keeper/host.hpp"
-#include "supervise/keeper/job_processes.hpp"
 #include "supervise/keeper/service_manager.hpp"
 #include "supervise/keeper/vip_holder.hpp"
+#include "supervise/keeper/workload_processes.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "supervise/keeper_core/messages.hpp"
 
@@ -57,7 +57,7 @@ class Keeper {
   static constexpr Duration leftovers_time = std::chrono::seconds{2};
 
   /// `job` defines the programs that the node can start while it is the goose, if any.
-  Keeper(Host& host, pid_t node, std::optional<os::Job> job, LogNames words = {});
+  Keeper(Host& host, pid_t node, std::optional<os::Workload> job, LogNames words = {});
 
   /// Does everything that is due. Call it after any event, and at the time last passed to
   /// Host::wake_at().
@@ -68,9 +68,10 @@ class Keeper {
   /// skips both waits.
   [[nodiscard]] bool has_ended() const {
     const bool are_leaving = addresses_ && addresses_->are_leaving();
-    const bool ends_standby = job_processes_ && job_processes_->is_warm() &&
-                              (job_processes_->has_standby() || !cleanup_.is(Cleanup::watching)) &&
-                              !unkillable_sent_at_;
+    const bool ends_standby =
+        workload_processes_ && workload_processes_->is_warm() &&
+        (workload_processes_->has_standby() || !cleanup_.is(Cleanup::watching)) &&
+        !unkillable_sent_at_;
     return ended_at_ && ((!are_leaving && !ends_standby) || forced_by_signal_);
   }
 
@@ -114,9 +115,9 @@ class Keeper {
 
   Host& host_;
   LogNames words_;
-  pid_t node_;                                 ///< The node's PID. 0: the node is dead.
-  bool node_was_over_ = false;                 ///< NodeEnded has been delivered to the core.
-  std::optional<JobProcesses> job_processes_;  ///< None: the node has no job.
+  pid_t node_;                  ///< The node's PID. 0: the node is dead.
+  bool node_was_over_ = false;  ///< NodeEnded has been delivered to the core.
+  std::optional<WorkloadProcesses> workload_processes_;  ///< None: the node has no job.
   /// Holds the virtual IPs. None: the node has no job.
   std::optional<VipHolder> addresses_;
   std::optional<Beat> last_beat_;  ///< None: the node has not sent a Beat yet.

@@ -202,7 +202,7 @@ int refused(Log& log, const char* call) {
 
 }  // namespace
 
-int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node, const Ignore& ignore,
+int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node, const Ignore& ignore,
          LogNames words) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {

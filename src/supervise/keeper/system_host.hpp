@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "log/log.hpp"
-#include "os/job.hpp"
 #include "os/liveness.hpp"
+#include "os/workload.hpp"
 #include "supervise/keeper/keeper.hpp"
 
 /// The process that watches a node. KeeperCore makes the decisions, Keeper performs its effects,
@@ -33,7 +33,7 @@ using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
 ///
 /// Call this before starting any thread. If a process or descriptor cannot be created, it prints
 /// the reason to standard error and returns 71.
-[[nodiscard]] int keep(std::optional<os::Job> job, Log& log, const BeNode& be_node,
+[[nodiscard]] int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node,
                        const std::function<void(int signal)>& ignore = {}, LogNames words = {});
 
 }  // namespace duckduckgoose::keeper

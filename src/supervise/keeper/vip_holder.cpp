@@ -31,7 +31,7 @@ constexpr Duration quick_probe_timeout = std::chrono::milliseconds{20};
 
 }  // namespace
 
-VipHolder::VipHolder(const Host& host, const os::Job& job)
+VipHolder::VipHolder(const Host& host, const os::Workload& job)
     : host_{host},
       addresses_{job.addresses},
       containment_{job.containment},

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "os/job.hpp"
 #include "os/vip/address_guard.hpp"
 #include "os/vip/arp_ndp_probe.hpp"
 #include "os/vip/vip_release.hpp"
+#include "os/workload.hpp"
 #include "supervise/keeper/host.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "supervise/keeper_core/messages.hpp"
@@ -21,7 +21,7 @@ namespace duckduckgoose::keeper {
 /// time, so the addresses are given up even if every process dies.
 class VipHolder {
  public:
-  VipHolder(const Host& host, const os::Job& job);
+  VipHolder(const Host& host, const os::Workload& job);
 
   /// Makes maintain() add the addresses as soon as `when` allows, and keep them until leave().
   void want(const TakeAddresses& when) { wanted_ = when; }

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/types.hpp"
-#include "supervise/supervisor/job_settings.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 
 namespace duckduckgoose::supervise {
 
@@ -35,7 +35,7 @@ class RestartPolicy {
   /// `has_checks`: the job has a health command. `start_timeout` is --start-timeout, or 0 if the
   /// job starts no program that a check has to wait for. `checks_max` is --health-retries.
   RestartPolicy(bool has_checks, Duration start_timeout,
-                int checks_max = JobSettings::health_retries_default)
+                int checks_max = WorkloadSettings::health_retries_default)
       : has_checks_{has_checks},
         checks_max_{checks_max},
         shortest_{start_timeout},

@@ -14,7 +14,7 @@ constexpr Duration long_run = std::chrono::minutes{2};
 
 /// Without a command or an on-goose hook, the check monitors something external, such as a cable or
 /// another process, so it needs no start timeout.
-RestartPolicy restart_policy_of(const JobSettings* job) {
+RestartPolicy restart_policy_of(const WorkloadSettings* job) {
   if (job == nullptr) return {false, Duration{0}};
   const bool starts = job->has_command() || !job->programs.on_goose.empty();
   return {!job->programs.health.empty(), starts ? job->start_timeout : Duration{0},
@@ -23,7 +23,7 @@ RestartPolicy restart_policy_of(const JobSettings* job) {
 
 }  // namespace
 
-Service::Service(const JobSettings* job)
+Service::Service(const WorkloadSettings* job)
     : has_command_{job != nullptr && job->has_command()},
       is_warm_{job != nullptr && job->programs.warm},
       policy_{restart_policy_of(job)} {}
@@ -161,7 +161,7 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
 /// A command that exits with 0 might still not be doing its job: a daemon that forks into the
 /// background is killed, and a command such as `systemctl start` returns immediately.
 void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
-  const JobSettings& job = *step.job;
+  const WorkloadSettings& job = *step.job;
   const bool should_stay = job.on_exit == OnExit::restart && !job.once;
   const bool was_brief = policy_.uptime(step.in.now) < RestartPolicy::backoff_min;
   const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_others));
@@ -195,7 +195,7 @@ bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
   return cause == GiveUpCause::unhealthy && policy_.check_gets_more_time(now, is_active());
 }
 
-Condition Service::condition(Instant now, const JobSettings& job) const {
+Condition Service::condition(Instant now, const WorkloadSettings& job) const {
   using enum names::ServiceState;
   const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
   if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};

@@ -66,7 +66,7 @@ class Service {
  public:
   using State = ServiceStates::State;
 
-  explicit Service(const JobSettings* job);
+  explicit Service(const WorkloadSettings* job);
 
   /// Starts the first part of the job. Call it after telling the keeper that programs are about to
   /// start (Request::begin).
@@ -116,7 +116,7 @@ class Service {
   /// progress or still to come.
   [[nodiscard]] bool might_be_slow_start(GiveUpCause cause, Instant now) const;
   /// Whether the job is starting, running or failing. Meaningful only while is_active().
-  [[nodiscard]] Condition condition(Instant now, const JobSettings& job) const;
+  [[nodiscard]] Condition condition(Instant now, const WorkloadSettings& job) const;
   [[nodiscard]] const HealthCheck& health() const { return health_; }
   [[nodiscard]] RestartPolicy& restart_policy() { return policy_; }
 

@@ -10,8 +10,8 @@
 
 #include "base/state_machine.hpp"
 #include "log/settings.hpp"
-#include "supervise/supervisor/job_settings.hpp"
 #include "supervise/supervisor/lease_source.hpp"
+#include "supervise/supervisor/workload_settings.hpp"
 
 /// The inputs and effects of one Supervisor step, shared by its state machines.
 namespace duckduckgoose::supervise {
@@ -155,7 +155,7 @@ struct Effects {
 /// A Supervisor step in progress: its inputs, and the effects collected so far.
 struct Step {
   /// Null: this process has no job, and only waits for the programs of an earlier run to die.
-  const JobSettings* job = nullptr;
+  const WorkloadSettings* job = nullptr;
   const LogVocabulary& words;
   const Inputs& in;
   Effects out{};

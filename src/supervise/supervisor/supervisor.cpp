@@ -14,7 +14,7 @@ namespace {
 constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 
 /// Describes the first step in stopping the work, for the log.
-std::string_view how_it_stops(const JobSettings& job) {
+std::string_view how_it_stops(const WorkloadSettings& job) {
   if (job.has_command()) return "stopping the command";
   return job.programs.addresses.empty() ? "running the on-duck hook" : "removing the virtual IP";
 }

@@ -95,7 +95,7 @@ class Supervisor {
 
   /// `job` must outlive this object. If it is null, the supervisor starts nothing and only waits
   /// for the programs of an earlier run to die.
-  Supervisor(const JobSettings* job, LogVocabulary words)
+  Supervisor(const WorkloadSettings* job, LogVocabulary words)
       : job_{job}, words_{std::move(words)}, service_{job} {}
 
   [[nodiscard]] Effects step(const Inputs& inputs, const Event& event);
@@ -182,7 +182,7 @@ class Supervisor {
   /// True from sending keeper::BeginWork until that work is reported to have ended.
   [[nodiscard]] bool is_open() const { return state_.is(State::active, State::stopping); }
 
-  const JobSettings* job_;
+  const WorkloadSettings* job_;
   LogVocabulary words_;
   StateMachine<SupervisorStates> state_;
   Service service_;

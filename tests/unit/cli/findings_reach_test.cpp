@@ -199,7 +199,7 @@ TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
   EXPECT_THAT(told(answers), ElementsAre(dead));
 }
 
-wire::SharedName on_b(std::string name) {
+wire::ServiceStatus on_b(std::string name) {
   return {.name = std::move(name),
           .goose = wire::GooseStatus{.id = b, .address = "b:4001"},
           .runners = 1};
@@ -220,7 +220,7 @@ TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
   Answers answers = test::three_nodes();
   answers.nodes[2].status->members[2].cordoned = true;
   answers.names = {on_b("mail"), {.name = "web"}};
-  for (wire::SharedName& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
+  for (wire::ServiceStatus& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
   EXPECT_THAT(told(answers), ElementsAre("b:4001 reports that web is down: c:4001 is "
                                          "cordoned $ duckduckgoose uncordon c:4001",
                                          "b:4001 is the only machine that can run mail because "

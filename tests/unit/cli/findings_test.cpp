@@ -355,9 +355,9 @@ TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
 TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
   Answers answers = test::three_nodes();
   const auto on_c = [](std::string name) {
-    return wire::SharedName{.name = std::move(name),
-                            .goose = wire::GooseStatus{.id = c, .address = "c:4001"},
-                            .runners = 1};
+    return wire::ServiceStatus{.name = std::move(name),
+                               .goose = wire::GooseStatus{.id = c, .address = "c:4001"},
+                               .runners = 1};
   };
   for (const char* const name : {"mail", "web", "report", "stock"}) {
     answers.names.push_back(on_c(name));
@@ -374,8 +374,8 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
                   "another machine can take over in 700 ms $ duckduckgoose wait --name stock",
                   "name_alone: c:4001 is the only machine that can run mail, web; start a spare on "
                   "another machine $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
-  for (wire::SharedName& it : answers.names) it = on_c(it.name);
-  for (wire::SharedName& it : answers.names) it.waiting = {{a, "a:4001"}};
+  for (wire::ServiceStatus& it : answers.names) it = on_c(it.name);
+  for (wire::ServiceStatus& it : answers.names) it.waiting = {{a, "a:4001"}};
   EXPECT_THAT(texts_in(answers), IsEmpty());
 }
 

@@ -18,8 +18,8 @@ const wire::WaitingNode c{NodeId{0xc1b2c3d4e5f60718}, "c:4001"};
 
 const Colorizer plain{false};
 
-wire::SharedName on(const wire::WaitingNode& machine, std::string name,
-                    std::vector<wire::WaitingNode> waiting) {
+wire::ServiceStatus on(const wire::WaitingNode& machine, std::string name,
+                       std::vector<wire::WaitingNode> waiting) {
   return {
       .name = std::move(name),
       .goose =
@@ -33,8 +33,8 @@ wire::SharedName on(const wire::WaitingNode& machine, std::string name,
 }
 
 /// The goose has not heard from the machine of this name for 800 ms.
-wire::SharedName silent(const wire::WaitingNode& machine, std::string name) {
-  wire::SharedName it = on(machine, std::move(name), {b, c});
+wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
+  wire::ServiceStatus it = on(machine, std::move(name), {b, c});
   it.goose->heard_ms = 800;
   it.free_in_ms = 1100;
   it.runners = 2;
@@ -51,7 +51,7 @@ TEST(NamesText, is_the_table_in_the_docs) {
 }
 
 TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
-  wire::SharedName web = on(c, "web", {});
+  wire::ServiceStatus web = on(c, "web", {});
   web.state = names::ServiceState::failing;
   web.why = "nginx.service has failed";
   web.vips = {"10.0.0.7"};
@@ -65,9 +65,9 @@ TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
 
 // The command of mail ends soon, and that of web has ended.
 TEST(NamesText, says_why_the_goose_gives_no_names) {
-  wire::SharedName mail = on(c, "mail", {});
+  wire::ServiceStatus mail = on(c, "mail", {});
   mail.cause = "the goose b:4001 is of an older release";
-  const wire::SharedName web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
+  const wire::ServiceStatus web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
   EXPECT_THAT(
       names_lines({mail, web}, plain),
       ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR  RUNNERS  TROUBLE",
@@ -81,13 +81,13 @@ TEST(NamesText, of_a_cluster_without_names_is_empty) {
 }
 
 TEST(NamesText, says_that_a_machine_has_had_a_name_since_before_the_goose) {
-  wire::SharedName mail = on(c, "mail", {});
+  wire::ServiceStatus mail = on(c, "mail", {});
   mail.longer = true;
   EXPECT_THAT(names_lines({mail}, plain).back(), EndsWith("  over 3 h  1"));
 }
 
 TEST(NamesText, shows_no_control_characters_of_another_program) {
-  wire::SharedName mail = on(c, "ma\x1b[31mil", {});
+  wire::ServiceStatus mail = on(c, "ma\x1b[31mil", {});
   mail.goose->address = "c\n:4001";
   EXPECT_THAT(names_lines({mail}, plain).back(), testing::StartsWith("  ma?[31mil     c?:4001"));
 }
@@ -100,18 +100,18 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   status.since_ms = 48000;
   status.state = names::ServiceState::running;
   status.vips = {"10.0.0.7"};
-  const wire::SharedName two = on(c, "mail", {a, b});
+  const wire::ServiceStatus two = on(c, "mail", {a, b});
   EXPECT_THAT(name_lines(status, &two, plain),
               ElementsAre("mail is on c:4001 (for 48 s), token 1795478400127002",
                           "it is running (virtual IP 10.0.0.7)", "spares: a:4001, b:4001"));
-  wire::SharedName moving = on(c, "mail", {a});
+  wire::ServiceStatus moving = on(c, "mail", {a});
   moving.leaves = true;
   EXPECT_EQ(name_lines(status, &moving, plain)[2],
             "it will move to another machine as soon as it has stopped on c:4001");
   EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as it has stopped on c:4001"));
-  const wire::SharedName none = on(c, "mail", {});
+  const wire::ServiceStatus none = on(c, "mail", {});
   EXPECT_EQ(name_lines(status, &none, plain).back(), "no spare is available");
-  wire::SharedName many = on(c, "mail", {a});
+  wire::ServiceStatus many = on(c, "mail", {a});
   many.runners = 70;
   EXPECT_EQ(name_lines(status, &many, plain).back(), "spares: a:4001 and 68 more");
   EXPECT_EQ(name_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
@@ -138,7 +138,7 @@ TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
 
 // The machine that was set up first has all names.
 TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
-  std::vector<wire::SharedName> names;
+  std::vector<wire::ServiceStatus> names;
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
   BarredMoves barred;
   std::vector<std::string> steps;
@@ -146,7 +146,7 @@ TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
     steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);
     ASSERT_LE(steps.size(), names.size());
     barred.moved.insert(move->name);
-    for (wire::SharedName& it : names) {
+    for (wire::ServiceStatus& it : names) {
       if (it.name == move->name) it = on(move->to, it.name, {a, move->to == b ? c : b});
     }
   }

@@ -56,7 +56,7 @@ TEST(Disabled, name_returns_to_its_machine_however_long_it_was_disabled) {
 
 TEST(Disabled, name_is_placed_as_usual_if_its_machine_is_not_a_ready_spare) {
   Claim unplugged = waits("mail", first);
-  unplugged.link = LinkState::down;
+  unplugged.link = CarrierState::down;
   Claim aside = waits("mail", first);
   aside.last_resort = true;
   for (const Claim& claim : {over("mail", first), unplugged, aside}) {

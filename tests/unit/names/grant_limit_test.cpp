@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "names/grant_witness.hpp"
+#include "names/grant_history.hpp"
 #include "parties.hpp"
 
 /// Rules N14 and N15: how long a new goose waits, and what makes that wait sufficient.
@@ -90,8 +90,8 @@ TEST(GrantLimit, unguarded_runner_ignores_a_grant_that_its_guarded_predecessor_r
   EXPECT_EQ(node.wait(4ms, r2).token, first);
 }
 
-TEST(GrantWitness, reports_from_its_last_promise_unless_the_newest_heartbeat_was_cautious) {
-  GrantWitness witness;
+TEST(GrantHistory, reports_from_its_last_promise_unless_the_newest_heartbeat_was_cautious) {
+  GrantHistory witness;
   EXPECT_FALSE(witness.grants_left(at(0s), promise));
   witness.on_heartbeat(term, Round{1}, false, at(1s));
   EXPECT_EQ(witness.grants_left(at(1100ms), promise), 1100ms);
@@ -102,8 +102,8 @@ TEST(GrantWitness, reports_from_its_last_promise_unless_the_newest_heartbeat_was
   EXPECT_FALSE(witness.grants_left(at(3s), promise));
 }
 
-TEST(GrantWitness, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) {
-  GrantWitness witness;
+TEST(GrantHistory, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) {
+  GrantHistory witness;
   witness.on_heartbeat(term, Round{2}, false, at(1s));
   witness.on_heartbeat(term, Round{1}, false, at(1s), true);
   EXPECT_FALSE(witness.grants_left(at(1s), promise));
@@ -113,17 +113,17 @@ TEST(GrantWitness, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) 
   EXPECT_TRUE(witness.grants_left(at(1s), promise));
 }
 
-TEST(GrantWitness, former_goose_covers_an_unlimited_grant_that_is_younger_than_its_last_round) {
-  GrantWitness witness;
+TEST(GrantHistory, former_goose_covers_an_unlimited_grant_that_is_younger_than_its_last_round) {
+  GrantHistory witness;
   witness.on_leading(at(0s), promise, term, true, at(980ms));  // its last round
   const Instant grant_end = at(500ms) + grant_of(promise);
   witness.on_leading(at(600ms), promise, term, false, at(980ms));
   EXPECT_GE(witness.grants_left(at(1s), promise), grant_end - at(1s));
 }
 
-TEST(GrantWitness, new_goose_takes_the_latest_report_and_needs_one_from_each_elector) {
+TEST(GrantHistory, new_goose_takes_the_latest_report_and_needs_one_from_each_elector) {
   const std::array electors{NodeId{1}, NodeId{2}};
-  GrantWitness witness;
+  GrantHistory witness;
   const auto end = [&](Term in) { return witness.grants_end(at(1s), promise, in, electors, {1}); };
   witness.on_heartbeat(Term{3}, Round{1}, false, at(900ms));
   EXPECT_FALSE(end(term));

@@ -4,9 +4,9 @@
 namespace duckduckgoose::names {
 namespace {
 
-using enum LinkState;
+using enum CarrierState;
 
-Claim with_link(LinkState link, Claim claim) {
+Claim with_link(CarrierState link, Claim claim) {
   claim.link = link;
   return claim;
 }
@@ -41,7 +41,7 @@ std::uint64_t chosen(const Claim& of_n2, const Claim& of_n3) {
 TEST(Links, that_are_down_are_chosen_after_all_other_spares) {
   Claim poor = waits("mail", {}, 1);
   poor.failed = true;
-  for (const LinkState link : {just_down, down}) {
+  for (const CarrierState link : {just_down, down}) {
     EXPECT_EQ(chosen(with_link(link, waits("mail", {}, 200)), poor), 3U);
     EXPECT_EQ(chosen(with_link(link, waits("mail", {}, 200)), with_link(down, poor)), 2U);
   }
@@ -49,8 +49,8 @@ TEST(Links, that_are_down_are_chosen_after_all_other_spares) {
 }
 
 TEST(Links, move_a_name_only_when_both_have_settled) {
-  for (const LinkState holder : {up, just_up, just_down, down}) {
-    for (const LinkState spare : {up, just_up, just_down, down}) {
+  for (const CarrierState holder : {up, just_up, just_down, down}) {
+    for (const CarrierState spare : {up, just_up, just_down, down}) {
       EXPECT_EQ(must_hand_over(held_by_n3(8s), 8s, with_link(holder, runs("mail", first)),
                                with_link(spare, waits("mail"))),
                 holder == down && spare == up);

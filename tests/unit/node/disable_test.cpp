@@ -20,9 +20,9 @@ class DisabledService : public ::testing::Test {
                      const std::string& body = "{}") {
     return cluster.ask(node, "POST", "/names/db/" + verb, body);
   }
-  wire::SharedName entry(const std::string& node) {
+  wire::ServiceStatus entry(const std::string& node) {
     const auto page = wire::parse_names(cluster.ask(node, "GET", "/names").body);
-    return page && !page->names.empty() ? page->names.front() : wire::SharedName{};
+    return page && !page->names.empty() ? page->names.front() : wire::ServiceStatus{};
   }
 
   TestCluster cluster;

@@ -89,9 +89,9 @@ TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
       {{.name = "mail",
         .tenures = {
             {.goose = {.id = NodeId{1}, .address = "a:4001"}, .token = Token{7}, .from = began}}}});
-  const wire::SharedName again{.name = "mail",
-                               .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
-                               .token = Token{8}};
+  const wire::ServiceStatus again{.name = "mail",
+                                  .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
+                                  .token = Token{8}};
   const NameHistory::LastGoose goose{
       .id = NodeId{2}, .until = began + 60s, .is_guess = false, .unnoticed = 1250ms};
   ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));

@@ -46,11 +46,11 @@ class Machines : public ::testing::Test {
     Settings settings;
     settings.keeper = 0;
     settings.job =
-        supervise::JobSettings{.programs = {.command = {"command"},
-                                            .on_goose = {},
-                                            .on_duck = {},
-                                            .health = {},
-                                            .containment = *os::Containment::choose({}, "")}};
+        supervise::WorkloadSettings{.programs = {.command = {"command"},
+                                                 .on_goose = {},
+                                                 .on_duck = {},
+                                                 .health = {},
+                                                 .containment = *os::Containment::choose({}, "")}};
     return settings;
   }
 

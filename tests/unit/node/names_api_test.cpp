@@ -95,7 +95,7 @@ TEST_F(SharedNames, bring_all_states_to_the_goose_and_then_send_nothing_more) {
   cluster.run_for(10s);
   EXPECT_EQ(calls(), before);
   const auto all = names(duck).names;
-  EXPECT_EQ(std::ranges::count(all, names::ServiceState::failing, &wire::SharedName::state),
+  EXPECT_EQ(std::ranges::count(all, names::ServiceState::failing, &wire::ServiceStatus::state),
             names::names_max);
 }
 
@@ -107,7 +107,7 @@ TEST_F(SharedNames, are_on_one_machine_for_all_nodes) {
   for (const char* node : {"a", "b", "c"}) {
     const wire::NamesPage page = names(node);
     ASSERT_EQ(page.names.size(), 1U);
-    const wire::SharedName& mail = page.names.front();
+    const wire::ServiceStatus& mail = page.names.front();
     EXPECT_EQ(mail.name, "mail");
     EXPECT_EQ(mail.goose->id, cluster["b"].id());
     EXPECT_EQ(mail.goose->address, cluster["b"].address());
@@ -255,7 +255,7 @@ TEST_F(SharedNames, say_so_while_their_machine_is_silent) {
   ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
   cluster.kill("b");
   ASSERT_TRUE(cluster.until([&] { return names("a").names.front().free_in_ms.has_value(); }));
-  const wire::SharedName mail = names("a").names.front();
+  const wire::ServiceStatus mail = names("a").names.front();
   EXPECT_EQ(mail.runners, 1U);
   const wire::NameStatus it = status("c", "mail");
   EXPECT_FALSE(it.goose);
@@ -371,7 +371,7 @@ TEST_F(SharedNames, are_read_in_pages_by_a_duck) {
   EXPECT_GT(first.body.size(), wire::body_bytes_max / 2) << "one page is enough: test nothing";
   const wire::NamesPage page = names("b");
   EXPECT_EQ(page.names.size(), runners.size());
-  EXPECT_TRUE(std::ranges::is_sorted(page.names, {}, &wire::SharedName::name));
+  EXPECT_TRUE(std::ranges::is_sorted(page.names, {}, &wire::ServiceStatus::name));
   EXPECT_FALSE(page.next);
 }
 

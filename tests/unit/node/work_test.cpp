@@ -35,7 +35,7 @@ class WorkOfGoose : public ::testing::Test {
   }
 
   /// Starts this many nodes with the job. All of them vote when this returns.
-  void start(std::size_t count, const os::Job& job, Duration stop_timeout = 8s) {
+  void start(std::size_t count, const os::Workload& job, Duration stop_timeout = 8s) {
     const std::size_t voters = cluster.ducks().size() + count;
     while (cluster.ducks().size() < voters) {
       Settings settings;
@@ -45,7 +45,7 @@ class WorkOfGoose : public ::testing::Test {
       const std::size_t place = cluster.ducks().size();
       if (place == 0) settings.expect = 1;
       settings.keeper = 0;
-      settings.job = supervise::JobSettings{.programs = job, .stop_timeout = stop_timeout};
+      settings.job = supervise::WorkloadSettings{.programs = job, .stop_timeout = stop_timeout};
       cluster.add(std::move(settings));
       ASSERT_TRUE(cluster.start(place)) << cluster[place].ended->message;
     }
@@ -54,8 +54,8 @@ class WorkOfGoose : public ::testing::Test {
         [&] { return cluster.goose() && cluster.status(*cluster.goose()).voters == odd; }, 100s));
   }
 
-  static os::Job job(const std::vector<std::string>& command, const std::string& on_goose,
-                     const std::string& on_duck, const std::string& health) {
+  static os::Workload job(const std::vector<std::string>& command, const std::string& on_goose,
+                          const std::string& on_duck, const std::string& health) {
     return {.command = command,
             .on_goose = on_goose,
             .on_duck = on_duck,

@@ -24,7 +24,7 @@ std::string words_of(const names::RunnerRequest& ask) {
 
 }  // namespace
 
-Machine::Machine(const std::function<void(supervise::JobSettings&)>& adapt) {
+Machine::Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt) {
   world.programs.behaviour = [this](const fake::Program& it) {
     const auto found = behaviours.find(it.what.words.back());
     return found == behaviours.end() ? fake::Behaviour{.runs_for = 1ms} : found->second;

@@ -26,7 +26,7 @@ using namespace std::chrono_literals;
 class Machine {
  public:
   /// `adapt` may add hooks, a health check and addresses.
-  explicit Machine(const std::function<void(supervise::JobSettings&)>& adapt = {});
+  explicit Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt = {});
 
   /// The node listens, or ends as kill -9 ends it.
   void start_node();

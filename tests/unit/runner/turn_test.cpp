@@ -13,7 +13,7 @@ namespace {
 constexpr fake::Behaviour ok{.runs_for = 1ms};
 constexpr fake::Behaviour badly{.runs_for = 1ms, .exit_code = 1};
 
-void with_hook(supervise::JobSettings& job) { job.programs.on_duck = "on-duck"; }
+void with_hook(supervise::WorkloadSettings& job) { job.programs.on_duck = "on-duck"; }
 
 /// Another machine gets the name, and the on-duck hook fails.
 void leave_work_undone(Machine& it) {
@@ -208,7 +208,7 @@ TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_w
 
 // There is more to undo than the command, and another machine may have the name only after that.
 TEST(Turn, with_more_than_a_command_lasts_until_all_is_undone) {
-  using Adapt = std::function<void(supervise::JobSettings&)>;
+  using Adapt = std::function<void(supervise::WorkloadSettings&)>;
   for (const Adapt& adapt : std::initializer_list<Adapt>{
            [](auto& job) { job.programs.on_goose = "on-goose"; }, with_hook,
            [](auto& job) { job.programs.health = "health"; },

@@ -24,7 +24,8 @@ using testing::Not;
 /// Voters with keepers. The goose runs a command and hooks.
 struct Working {
   explicit Working(
-      const std::function<void(supervise::JobSettings&)>& adapt = [](supervise::JobSettings&) {},
+      const std::function<void(supervise::WorkloadSettings&)>& adapt =
+          [](supervise::WorkloadSettings&) {},
       std::size_t founders = 3) {
     cluster.on_program = [this](const fake::Program& it) {
       programs.push_back(name_of_place(it.machine) + " " + it.what.words.back() +
@@ -41,11 +42,11 @@ struct Working {
     settings.insecure = true;
     settings.keeper = 0;
     settings.job =
-        supervise::JobSettings{.programs = {.command = {"command"},
-                                            .on_goose = "on-goose",
-                                            .on_duck = "on-duck",
-                                            .health = "",
-                                            .containment = *os::Containment::choose({}, "")}};
+        supervise::WorkloadSettings{.programs = {.command = {"command"},
+                                                 .on_goose = "on-goose",
+                                                 .on_duck = "on-duck",
+                                                 .health = "",
+                                                 .containment = *os::Containment::choose({}, "")}};
     adapt(*settings.job);
     for (std::size_t place = 0; place < founders; ++place) {
       cluster.add(settings);
@@ -177,7 +178,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
 // the watchdog of the goose knew only the lease before, it would end the command too early, and
 // would keep the keeper from running the last hook.
 TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
-  Working it{[](supervise::JobSettings& job) { job.grace = 20ms; }, 1};
+  Working it{[](supervise::WorkloadSettings& job) { job.grace = 20ms; }, 1};
   fake::World& world = it.cluster.world;
   const std::size_t second = it.cluster.add(it.settings);
   bool is_saving = false;
@@ -200,7 +201,7 @@ TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters
 // The goose waits for its disk until its lease is over. So its watchdog kills the hook, which the
 // keeper has started. Then the new voter answers, and the tenure goes on.
 TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins) {
-  Working it{[](supervise::JobSettings&) {}, 1};
+  Working it{[](supervise::WorkloadSettings&) {}, 1};
   it.cluster.on_line = [&](std::size_t, std::string_view line) {
     if (line.contains("two more nodes are available")) it.cluster.world.faults.save_time = 1500ms;
     if (line.contains("event=stood_still")) it.cluster.world.faults.save_time = 1ms;
@@ -244,7 +245,7 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
 
 // Nothing else runs that the keeper would have to wait for.
 TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
-  Working it{[](supervise::JobSettings& job) {
+  Working it{[](supervise::WorkloadSettings& job) {
     job.programs.command.clear();
     job.programs.health = "health";
   }};
@@ -298,7 +299,7 @@ struct Addressed {
     settings.insecure = true;
     settings.promise = promise;
     settings.keeper = 0;
-    settings.job = supervise::JobSettings{
+    settings.job = supervise::WorkloadSettings{
         .programs = {.command = {},
                      .on_goose = "",
                      .on_duck = "",

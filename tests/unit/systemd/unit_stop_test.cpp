@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 using enum UnitPhase;
 using Method = StopPlan::Method;
-using Record = WorkRecord;
+using Record = OneshotState;
 
 constexpr Instant at(int second) { return Instant{std::chrono::seconds{second}}; }
 
@@ -216,7 +216,7 @@ TEST(UnitStop, is_safe_after_any_two_reports_and_uses_its_whole_table) {
   EXPECT_EQ(seen.size(), listed);
 }
 
-TEST(WorkRecord, follows_what_systemd_reports) {
+TEST(OneshotState, follows_what_systemd_reports) {
   struct Change {
     UnitReport report;
     Record from, to;
@@ -238,12 +238,12 @@ TEST(WorkRecord, follows_what_systemd_reports) {
   }
 }
 
-TEST(WorkRecord, is_not_undone_by_an_older_report) {
+TEST(OneshotState, is_not_undone_by_an_older_report) {
   EXPECT_EQ(next_record({.phase = active, .earlier_record = Record::started}), Record::stopped);
   EXPECT_EQ(next_record({.phase = inactive, .record = Record::started}), Record::started);
 }
 
-TEST(WorkRecord, keeps_its_failure_unless_the_unit_is_blocked_anyway) {
+TEST(OneshotState, keeps_its_failure_unless_the_unit_is_blocked_anyway) {
   EXPECT_FALSE(must_reset_failure(with_record({.phase = failed}, Record::started)));
   EXPECT_TRUE(must_reset_failure(
       with_record({.phase = failed, .has_stop_command = false}, Record::started)));

@@ -10,7 +10,7 @@ constexpr NodeId a{0x9f3c1a7be204d856};
 constexpr NodeId b{0xb1b2c3d4e5f60718};
 constexpr NodeId c{0xc1b2c3d4e5f60718};
 
-SharedName mail() {
+ServiceStatus mail() {
   return {.name = "mail",
           .goose = GooseStatus{.id = c, .address = "c:4001", .since = {}, .heard_ms = 12},
           .token = Token{1795478400127002},
@@ -26,8 +26,8 @@ const std::string mail_json =
     R"("waiting":[{"id":"9f3c1a7be204d856","address":"a:4001"},{"id":"b1b2c3d4e5f60718"}]})";
 
 /// Its machine is silent.
-SharedName report() {
-  SharedName name = mail();
+ServiceStatus report() {
+  ServiceStatus name = mail();
   name.name = "report";
   name.free_in_ms = 1100;
   name.leaves = true;
@@ -45,7 +45,7 @@ TEST(Names, have_the_documented_keys_in_order) {
 }
 
 TEST(Names, are_read_as_they_were_written) {
-  const SharedName stuck{.name = "stuck", .cause = "the goose is old"};
+  const ServiceStatus stuck{.name = "stuck", .cause = "the goose is old"};
   const NamesPage page{.names = {mail(), report(), stuck, {.name = "web"}}, .next = "web"};
   EXPECT_EQ(parse_names(to_json(page)), page);
 }
@@ -71,9 +71,9 @@ TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
   EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
             "waiting another 900 ms for the 20 s takeover delay to end");
   EXPECT_EQ(trouble_with({.name = "web"}), "") << "it is given away in a moment";
-  const SharedName stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
+  const ServiceStatus stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
   EXPECT_EQ(trouble_with(stuck), "the goose is old") << "time changes nothing";
-  SharedName strange = report();
+  ServiceStatus strange = report();
   strange.goose->address.reset();
   strange.free_in_ms = ~std::uint64_t{0};
   EXPECT_EQ(trouble_with(strange),

@@ -43,7 +43,7 @@ TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
 // An older node ignores the key, and must not give the service to this machine.
 TEST(Line, says_over_for_a_last_resort) {
   const names::RunnerRequest request{
-      .number = 1, .link = names::LinkState::down, .last_resort = true};
+      .number = 1, .link = names::CarrierState::down, .last_resort = true};
   const std::string text =
       R"({"type":"ask","number":1,"is":"over","link":"down","last_resort":true})";
   EXPECT_EQ(encode_line(request), text + "\n");

@@ -24,7 +24,7 @@ using testing::IsEmpty;
 /// calls of the keeper, which no real process can do.
 class Scene final : public Host {
  public:
-  /// `warm`: as os::Job has it.
+  /// `warm`: as os::Workload has it.
   explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {}) {
     world_.add_machine("10.0.0.1");
     keeper_process_ = world_.visit(0, [this] { return world_.begin_process(); });
@@ -36,12 +36,12 @@ class Scene final : public Host {
       programs.push_back(program.what.words.back() + (has_ended ? " ends" : " starts"));
     };
     world_.call(keeper_process_, [&] {
-      os::Job job{.command = command,
-                  .on_goose = "on-goose",
-                  .on_duck = warm ? "on-duck" : "",
-                  .health = "",
-                  .containment = *os::Containment::choose({}, "a run"),
-                  .warm = warm};
+      os::Workload job{.command = command,
+                       .on_goose = "on-goose",
+                       .on_duck = warm ? "on-duck" : "",
+                       .health = "",
+                       .containment = *os::Containment::choose({}, "a run"),
+                       .warm = warm};
       keeper_.emplace(*this, static_cast<pid_t>(node_),
                       command.empty() ? std::nullopt : std::optional{std::move(job)});
     });

@@ -48,7 +48,7 @@ struct AddressesOfKeeper : ::testing::Test {
     };
   }
 
-  [[nodiscard]] static os::Job job(bool is_guarded) {
+  [[nodiscard]] static os::Workload job(bool is_guarded) {
     return {.command = {},
             .on_goose = "",
             .on_duck = "",

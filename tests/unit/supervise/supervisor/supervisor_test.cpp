@@ -20,7 +20,7 @@ using ::testing::ElementsAre;
 
 class Supervised : public ::testing::Test {
  protected:
-  static JobSettings job() {
+  static WorkloadSettings job() {
     return {.programs = {.command = {"command"},
                          .on_goose = "on-goose",
                          .on_duck = "on-duck",
@@ -57,7 +57,7 @@ class Supervised : public ::testing::Test {
   [[nodiscard]] Service::State state() const { return supervisor.service().state(); }
 
   fake::World world{1};
-  JobSettings settings = job();
+  WorkloadSettings settings = job();
   Supervisor supervisor{nullptr, {}};
   Inputs in{.now = Instant{1h}, .promise = 1s, .keeper_answers = true};
   std::vector<Request> started;

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/types.hpp"
-#include "os/job.hpp"
+#include "os/workload.hpp"
 #include "raft/lease.hpp"
 #include "raft/text.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
@@ -19,8 +19,8 @@ namespace duckduckgoose::supervise {
 enum class OnExit : std::uint8_t { restart, handover, stop };
 
 /// The programs that run while this machine holds the lease, and their timeouts (docs/services.md).
-struct JobSettings {
-  os::Job programs;
+struct WorkloadSettings {
+  os::Workload programs;
   OnExit on_exit = OnExit::restart;
   bool once = false;  ///< Exit when the command does, with the same exit code.
   /// The time from SIGTERM to SIGKILL when the lease is not renewed. None: see grace_for().

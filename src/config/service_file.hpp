@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "config/cli_error.hpp"
+#include "config/command_error.hpp"
 #include "config/environment.hpp"
 #include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
@@ -29,7 +29,7 @@ struct NamedStore {
 ///
 ///     CMD=/usr/local/bin/mailer --queue mail
 ///     DUCK_VIP=10.0.0.7@eth0
-struct NameFile {
+struct ServiceFile {
   std::string path;  ///< Where the file was read from, for messages.
   /// The shell command in CMD. If both this and `units` are empty, the file has HOLD=yes: the
   /// machine only holds the name, and runs no command.
@@ -44,7 +44,7 @@ struct NameFile {
 /// Parses a service file leniently: it accepts spaces around `=`, quotes, `export`, comments,
 /// Windows line endings, and UTF-8 or UTF-16. Errors have exit code 78 and include `path` and the
 /// line number.
-[[nodiscard]] Expected<NameFile> parse_name_file(std::string_view text, const std::string& path);
+[[nodiscard]] Expected<ServiceFile> parse_name_file(std::string_view text, const std::string& path);
 
 /// Parses the value of UNIT or --unit: systemd services separated by spaces or commas. The error
 /// completes a sentence about the value, and says how to fix it.
@@ -71,11 +71,11 @@ struct NameFile {
     const std::string& name, const std::string& folder = std::string{names_folder});
 
 /// Reads and parses the service file at `path`. Errors have exit code 78.
-[[nodiscard]] Expected<NameFile> read_service_file(const std::string& path);
+[[nodiscard]] Expected<ServiceFile> read_service_file(const std::string& path);
 
 /// Reads and parses the service file for `name`. Errors have exit code 78 and include the fix.
-[[nodiscard]] Expected<NameFile> read_name_file(const std::string& name,
-                                                const std::string& folder = std::string{
-                                                    names_folder});
+[[nodiscard]] Expected<ServiceFile> read_name_file(const std::string& name,
+                                                   const std::string& folder = std::string{
+                                                       names_folder});
 
 }  // namespace duckduckgoose::config

@@ -1,4 +1,4 @@
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,14 +9,14 @@
 namespace duckduckgoose::config {
 namespace {
 
-Expected<NameFile> parse(std::string_view text) { return parse_name_file(text, "names.d/mail"); }
+Expected<ServiceFile> parse(std::string_view text) { return parse_name_file(text, "names.d/mail"); }
 
 std::string command_in(std::string_view text) {
   const auto file = parse(text);
   return file ? file->command : "refused: " + file.error().message;
 }
 
-TEST(NameFile, has_a_command_as_people_write_it) {
+TEST(ServiceFile, has_a_command_as_people_write_it) {
   constexpr std::string_view meant = "/usr/bin/mailer --queue mail";
   for (const std::string_view text :
        {"CMD=/usr/bin/mailer --queue mail", "CMD = /usr/bin/mailer --queue mail\r\n",
@@ -29,7 +29,7 @@ TEST(NameFile, has_a_command_as_people_write_it) {
   }
 }
 
-TEST(NameFile, keeps_the_quotes_of_words) {
+TEST(ServiceFile, keeps_the_quotes_of_words) {
   EXPECT_EQ(command_in("CMD='my mailer' 'a b'"), "'my mailer' 'a b'");
   EXPECT_EQ(command_in(R"(CMD="mailer \"a b\" \$HOME")"), R"(mailer "a b" $HOME)");
   EXPECT_EQ(command_in("CMD=mailer --subject='a b'"), "mailer --subject='a b'");
@@ -37,7 +37,7 @@ TEST(NameFile, keeps_the_quotes_of_words) {
   EXPECT_EQ(parse("CMD=mailer \\\n# --loud\nDUCK_GRACE=1s")->settings.size(), 1U);
 }
 
-TEST(NameFile, may_have_comments_behind_its_values) {
+TEST(ServiceFile, may_have_comments_behind_its_values) {
   EXPECT_EQ(command_in("HOLD=yes # only the address"), "");
   EXPECT_EQ(command_in("CMD='worker -v'  # the loud one"), "worker -v");
   EXPECT_EQ(command_in("CMD=worker -v # the shell reads this"), "worker -v # the shell reads this");
@@ -49,7 +49,7 @@ TEST(NameFile, may_have_comments_behind_its_values) {
   EXPECT_EQ(file->settings, meant);
 }
 
-TEST(NameFile, has_settings_for_the_command) {
+TEST(ServiceFile, has_settings_for_the_command) {
   const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nduck-health = 'true'\n");
   ASSERT_TRUE(file);
   const Environment::Variables meant{{"DUCK_HEALTH", "true"}, {"DUCK_VIP", "10.0.0.7@eth0"}};
@@ -57,7 +57,7 @@ TEST(NameFile, has_settings_for_the_command) {
   EXPECT_TRUE(file->warnings.empty());
 }
 
-TEST(NameFile, names_settings_without_effect) {
+TEST(ServiceFile, names_settings_without_effect) {
   const auto file = parse("CMD=x\nDUCK_JOIN=a:4001\nDUCK_VPI=1\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 2U);
@@ -69,7 +69,7 @@ TEST(NameFile, names_settings_without_effect) {
 }
 
 // CMD and HOLD have no DUCK_ in front, so people leave it out elsewhere, too.
-TEST(NameFile, says_what_to_write_for_a_setting_without_its_prefix) {
+TEST(ServiceFile, says_what_to_write_for_a_setting_without_its_prefix) {
   const auto warning = [](const std::string& line) {
     const auto file = parse("CMD=x\n" + line);
     EXPECT_TRUE(file && file->settings.empty() && file->warnings.size() == 1) << line;
@@ -91,7 +91,7 @@ TEST(NameFile, says_what_to_write_for_a_setting_without_its_prefix) {
   }
 }
 
-TEST(NameFile, names_lines_that_a_later_one_replaces) {
+TEST(ServiceFile, names_lines_that_a_later_one_replaces) {
   const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nDUCK_VIP=10.0.0.8@eth0\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
@@ -102,7 +102,7 @@ TEST(NameFile, names_lines_that_a_later_one_replaces) {
 }
 
 // People copy these lines from a unit.
-TEST(NameFile, names_lines_of_a_unit) {
+TEST(ServiceFile, names_lines_of_a_unit) {
   const auto file = parse("CMD=x\nUser=worker\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
@@ -114,7 +114,7 @@ TEST(NameFile, names_lines_of_a_unit) {
             std::string::npos);
 }
 
-TEST(NameFile, only_holds_the_name_if_it_says_so) {
+TEST(ServiceFile, only_holds_the_name_if_it_says_so) {
   EXPECT_EQ(command_in("HOLD=yes"), "");
   EXPECT_EQ(command_in("HOLD=maybe"),
             "refused: line 1 of names.d/mail: invalid HOLD \"maybe\": expected yes or no");
@@ -129,7 +129,7 @@ TEST(NameFile, only_holds_the_name_if_it_says_so) {
 
 using Units = std::vector<std::string>;
 
-TEST(NameFile, may_name_a_service_of_systemd) {
+TEST(ServiceFile, may_name_a_service_of_systemd) {
   for (const std::string_view text : {"UNIT=nginx", "unit = \"nginx.service\" # web\r\n",
                                       "\357\273\277export UNIT='nginx'", "UNIT=x\nUNIT=nginx"}) {
     const auto file = parse(text);
@@ -145,7 +145,7 @@ TEST(NameFile, may_name_a_service_of_systemd) {
   }
 }
 
-TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
+TEST(ServiceFile, may_name_several_units_in_the_order_of_their_start) {
   const Units both{"redis.service", "app.service"};
   for (const std::string_view text : {"UNIT=redis app", "UNIT=redis,app.service # db",
                                       "UNIT=\"redis,\t app\"", "UNIT=redis \\\n app"}) {
@@ -154,7 +154,7 @@ TEST(NameFile, may_name_several_units_in_the_order_of_their_start) {
   }
 }
 
-TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
+TEST(ServiceFile, refuses_a_wrong_unit_and_still_names_the_others) {
   for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "writing to a shared disk"},
                                   {"UNIT=app,srv.automount", "writing to a shared disk"},
                                   {"UNIT=app app.service", "app.service is listed twice"},
@@ -167,7 +167,7 @@ TEST(NameFile, refuses_a_wrong_unit_and_still_names_the_others) {
   }
 }
 
-TEST(NameFile, has_at_most_32_units) {
+TEST(ServiceFile, has_at_most_32_units) {
   std::string text = "UNIT=";
   for (int i = 0; i < 32; ++i) text += " app@" + std::to_string(i);
   EXPECT_TRUE(parse(text));
@@ -175,7 +175,7 @@ TEST(NameFile, has_at_most_32_units) {
 }
 
 // Its runner refuses to start. systemd must not start the service instead, on all machines.
-TEST(NameFile, names_its_service_although_another_line_is_wrong) {
+TEST(ServiceFile, names_its_service_although_another_line_is_wrong) {
   for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
                                       "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
     EXPECT_FALSE(parse(text)) << text;
@@ -183,7 +183,7 @@ TEST(NameFile, names_its_service_although_another_line_is_wrong) {
   }
 }
 
-TEST(NameFile, with_a_store_has_variables_for_its_script) {
+TEST(ServiceFile, with_a_store_has_variables_for_its_script) {
   const auto file = parse(
       "PGHOST = db # the primary\nCMD=x\nhttps_proxy=a\nHTTPS_PROXY=b\nDUCK_GRACE=1s\n"
       "export PGPASSWORD='a # b'\nDUCK_ELECTOR=script:/pg.sh\n");
@@ -197,7 +197,7 @@ TEST(NameFile, with_a_store_has_variables_for_its_script) {
   EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->external_store.variables.empty());
 }
 
-TEST(NameFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
+TEST(ServiceFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
   for (const std::string line : {"VIP=10.0.0.7@eth0", "User=worker", "DUCK_VPI=1", "DUCK_NAME=x"}) {
     const auto file = parse("CMD=x\nDUCK_ELECTOR=script:/pg.sh\n" + line);
     ASSERT_TRUE(file) << line;
@@ -205,13 +205,13 @@ TEST(NameFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
   }
 }
 
-TEST(NameFile, has_only_so_many_warnings) {
+TEST(ServiceFile, has_only_so_many_warnings) {
   std::string text = "CMD=x\n";
   for (int i = 0; i < 1000; ++i) text += "A=1\n";
   EXPECT_LT(parse(text)->warnings.size(), 110U);
 }
 
-TEST(NameFile, must_be_a_file) {
+TEST(ServiceFile, must_be_a_file) {
   for (const auto& [name, why] :
        {std::pair{"tmp", "not a regular file"}, {"nosuch", "No such file"}}) {
     const auto file = read_name_file(name, "/");

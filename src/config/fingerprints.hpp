@@ -14,8 +14,8 @@ namespace duckduckgoose::config {
 ///
 /// `program` is the command as the user wrote it, or the IDs of the service's units. `sharing`
 /// lists the other services whose files name one of those units.
-[[nodiscard]] std::vector<std::string> marks_of(const WorkSettings& work,
-                                                const std::string& program,
-                                                const std::set<std::string>& sharing);
+[[nodiscard]] std::vector<std::string> fingerprints_of(const WorkSettings& work,
+                                                       const std::string& program,
+                                                       const std::set<std::string>& sharing);
 
 }  // namespace duckduckgoose::config

@@ -12,7 +12,7 @@
 namespace duckduckgoose::config {
 
 /// Why a command failed. main() prints the message and returns the exit code.
-struct CliError {
+struct CommandError {
   int exit_code = 1;
   /// One sentence saying what failed, with which value, and what to do. Empty: the reason has
   /// already been printed or logged.
@@ -23,21 +23,21 @@ struct CliError {
   /// Why a node did not respond, without the advice that `message` adds. Empty: the error has
   /// another cause.
   std::string no_answer{};
-  bool operator==(const CliError&) const = default;
+  bool operator==(const CommandError&) const = default;
 };
 
 /// The result of one step of a command, or the error that aborts the command.
 template <class T>
-using Expected = std::expected<T, CliError>;
+using Expected = std::expected<T, CommandError>;
 
-[[nodiscard]] inline std::unexpected<CliError> refuse(int exit_code, std::string message) {
-  return std::unexpected(CliError{.exit_code = exit_code, .message = std::move(message)});
+[[nodiscard]] inline std::unexpected<CommandError> refuse(int exit_code, std::string message) {
+  return std::unexpected(CommandError{.exit_code = exit_code, .message = std::move(message)});
 }
 
 template <class... Args>
   requires(sizeof...(Args) > 0)
-[[nodiscard]] std::unexpected<CliError> refuse(int exit_code, fmt::format_string<Args...> text,
-                                               Args&&... values) {
+[[nodiscard]] std::unexpected<CommandError> refuse(int exit_code, fmt::format_string<Args...> text,
+                                                   Args&&... values) {
   return refuse(exit_code, fmt::format(text, std::forward<Args>(values)...));
 }
 

@@ -1,12 +1,13 @@
-#include "runner/free_record.hpp"
+#include "runner/lease_releaser.hpp"
 
 #include <utility>
 
 namespace duckduckgoose::runner {
 
-FreeRecord::FreeRecord(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
-                       std::function<void(const std::string& message)> say,
-                       std::function<void()> on_end)
+LeaseReleaser::LeaseReleaser(net::Loop& loop, const StoreSettings& settings,
+                             const std::string& run_id,
+                             std::function<void(const std::string& message)> say,
+                             std::function<void()> on_end)
     : loop_{loop},
       elector_{{.me = elector::name_of_start(settings.machine, run_id), .wait = settings.wait}},
       on_end_{std::move(on_end)},
@@ -22,7 +23,7 @@ FreeRecord::FreeRecord(net::Loop& loop, const StoreSettings& settings, const std
 }
 
 /// `on_end_` is deferred, because end() can be called from one of the store's callbacks.
-void FreeRecord::end() {
+void LeaseReleaser::end() {
   poller_.pause();
   timer_ = loop_.timer_at(net::Loop::now(), [this] { on_end_(); });
 }

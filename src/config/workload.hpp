@@ -19,10 +19,10 @@ namespace duckduckgoose::config {
 
 /// Creates what the work needs at run time, such as its containment. Start all helper processes
 /// first, because the containment would kill them.
-[[nodiscard]] Expected<supervise::JobSettings> prepare_job(const WorkSettings& work);
+[[nodiscard]] Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work);
 
 /// True if `call` has a command, --vip, --on-goose, --on-duck, --health or --takeover-delay.
-[[nodiscard]] bool wants_job(const ParsedCommand& call);
+[[nodiscard]] bool wants_workload(const ParsedCommand& call);
 
 /// Checks that a program can be started. Fails with the shell's exit codes: 126 if it is not
 /// executable, 127 if it is not found.

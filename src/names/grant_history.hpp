@@ -14,7 +14,7 @@ namespace duckduckgoose::names {
 /// grant outlasts its goose's lease by at most overhang_of(promise), and every lease depends on the
 /// promises of a quorum. Any later quorum includes one of those voters, so the electors of a new
 /// goose can bound all earlier grants without having seen any of them.
-class GrantWitness {
+class GrantHistory {
  public:
   /// Records a heartbeat that this node has acknowledged. The resulting promise binds this node
   /// until `promised_until`. A heartbeat from an older goose counts as `cautious` (rule N15).

@@ -9,15 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "os/job.hpp"
+#include "os/workload.hpp"
 #include "supervise/keeper_core/messages.hpp"
 
 namespace duckduckgoose::keeper {
 
 /// The processes that a keeper has started for a job: the command, the hooks and the health check.
-class JobProcesses {
+class WorkloadProcesses {
  public:
-  explicit JobProcesses(os::Job job) : job_{std::move(job)} {}
+  explicit WorkloadProcesses(os::Workload job) : job_{std::move(job)} {}
 
   [[nodiscard]] bool has_command() const { return !job_.command.empty(); }
 
@@ -90,7 +90,7 @@ class JobProcesses {
     return has_standby() && !kills_standby_ ? process(ProgramKind::command) : 0;
   }
 
-  os::Job job_;
+  os::Workload job_;
   std::vector<std::string> environment_;
   /// The PID of each ProgramKind. 0: that program is not running.
   std::array<pid_t, program_kinds> processes_{};

@@ -1,4 +1,4 @@
-#include "config/job.hpp"
+#include "config/workload.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -59,7 +59,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
     if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
     const auto refuse_address = [&](int code, const std::string& why) {
       return std::unexpected(
-          CliError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
+          CommandError{code, fmt::format("{} {}: {}", given.source, word, why), given.source});
     };
     if (const auto can = machine.check_address(*address); !can) {
       return refuse_address(exit_code::configuration, can.error());
@@ -75,7 +75,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
 }
 
 void warn_of_signal_to_shell(WorkSettings& settings) {
-  const os::Job& job = settings.programs;
+  const os::Workload& job = settings.programs;
   if (job.kill_mode != os::KillMode::mixed || !os::stays_in_shell(job.command)) return;
   settings.warnings.emplace_back(
       "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
@@ -97,7 +97,7 @@ void warn_of_commands(WorkSettings& work, const Values& values, const Machine& m
 }
 
 Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
-  const os::Job& job = settings.programs;
+  const os::Workload& job = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) {
     return refused("requires a command; add one after --");
@@ -140,7 +140,7 @@ Expected<os::Containment> choose_containment(std::optional<os::Level> wanted) {
       os::to_text(*wanted), containment.error());
 }
 
-bool wants_job(const ParsedCommand& call) {
+bool wants_workload(const ParsedCommand& call) {
   const auto is_given = [&call](Opt opt) {
     return !call.values.find(opt).value_or(SettingValue{}).text.empty();
   };
@@ -172,7 +172,7 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
   }
   work->programs.command = call.program;
   work->once = work->once && work->has_command();
-  work->is_warm = work->is_warm && wants_job(call);
+  work->is_warm = work->is_warm && wants_workload(call);
   for (const auto& done :
        {work->has_command() ? check_program(call.program.front()) : Expected<void>{},
         put(virtual_addresses(values, machine), work->programs.addresses),
@@ -188,9 +188,9 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
   return work;
 }
 
-Expected<supervise::JobSettings> prepare_job(const WorkSettings& work) {
-  supervise::JobSettings settings{static_cast<const supervise::JobSettings&>(work)};
-  os::Job& job = settings.programs;
+Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work) {
+  supervise::WorkloadSettings settings{static_cast<const supervise::WorkloadSettings&>(work)};
+  os::Workload& job = settings.programs;
   for (os::VirtualAddress& it : job.addresses) {
     it.is_guarded = os::AddressGuard::works_for(it);
     if (!os::lacks_arp(it)) continue;

@@ -16,7 +16,7 @@ namespace duckduckgoose::os {
 
 /// The programs that a node runs while it is the goose, or that a runner runs while it holds its
 /// service. The command runs without a shell. The hooks are shell commands.
-struct Job {
+struct Workload {
   std::vector<std::string> command;  ///< The command and its arguments. Empty: there is no command.
   /// The shell command that runs when the machine becomes the goose. Empty: none.
   std::string on_goose;
@@ -42,7 +42,7 @@ struct Job {
 
 /// True if the job has virtual IPs and an AddressGuard covers all of them. The kernel then stops
 /// responding on them when the lease expires, even if every process is dead or stopped.
-[[nodiscard]] inline bool frees_addresses(const Job& job) {
+[[nodiscard]] inline bool frees_addresses(const Workload& job) {
   return !job.addresses.empty() && std::ranges::all_of(job.addresses, &VirtualAddress::is_guarded);
 }
 

@@ -1,4 +1,4 @@
-#include "config/name_file.hpp"
+#include "config/service_file.hpp"
 
 #include <fmt/format.h>
 
@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "config/did_you_mean.hpp"
-#include "config/job.hpp"
 #include "config/option.hpp"
 #include "config/text.hpp"
 #include "config/values.hpp"
+#include "config/workload.hpp"
 #include "names/messages.hpp"
 #include "os/text_file.hpp"
 #include "wire/error.hpp"
@@ -221,7 +221,7 @@ bool has_only_carriage_returns(std::string_view text) {
   return !text.contains('\n') && trimmed(text).contains('\r');
 }
 
-Expected<NameFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
+Expected<ServiceFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
   if (has_only_carriage_returns(wire::in_utf8(file.text))) {
     return refuse(exit_code::configuration,
                   "{} uses carriage returns (CR) as line ends; save it with Unix line ends (LF)",
@@ -304,9 +304,9 @@ std::map<std::string, std::string> texts_of_service_files() {
   return texts;
 }
 
-Expected<NameFile> parse_name_file(std::string_view text, const std::string& path) {
+Expected<ServiceFile> parse_name_file(std::string_view text, const std::string& path) {
   constexpr std::size_t warnings_max = 100;
-  NameFile file;
+  ServiceFile file;
   file.path = path;
   file.external_store = store_in_name_file(text);
   std::optional<std::string> command;
@@ -369,7 +369,7 @@ Expected<NameFile> parse_name_file(std::string_view text, const std::string& pat
   return file;
 }
 
-Expected<NameFile> read_name_file(const std::string& name, const std::string& folder) {
+Expected<ServiceFile> read_name_file(const std::string& name, const std::string& folder) {
   const std::string path = folder + "/" + name;
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) {
@@ -381,7 +381,7 @@ Expected<NameFile> read_name_file(const std::string& name, const std::string& fo
   return parse_whole_file(*file, path);
 }
 
-Expected<NameFile> read_service_file(const std::string& path) {
+Expected<ServiceFile> read_service_file(const std::string& path) {
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) return refuse(exit_code::configuration, cannot_be_read(path, file.error()));
   return parse_whole_file(*file, path);

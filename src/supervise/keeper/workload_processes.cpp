@@ -1,4 +1,4 @@
-#include "supervise/keeper/job_processes.hpp"
+#include "supervise/keeper/workload_processes.hpp"
 
 #include <unistd.h>
 
@@ -33,7 +33,7 @@ void interrupt(pid_t command, int number) {
 
 }  // namespace
 
-std::vector<std::string> JobProcesses::argv_of(ProgramKind part) const {
+std::vector<std::string> WorkloadProcesses::argv_of(ProgramKind part) const {
   switch (part) {
     case ProgramKind::on_goose:
       return os::by_shell(job_.on_goose);
@@ -47,7 +47,7 @@ std::vector<std::string> JobProcesses::argv_of(ProgramKind part) const {
   std::unreachable();
 }
 
-std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
+std::expected<void, std::string> WorkloadProcesses::start(ProgramKind part) {
   if (process(part) != 0) return {};
   const bool is_captured = part == ProgramKind::health && job_.health_output;
   const auto started = job_.containment.start(
@@ -63,7 +63,8 @@ std::expected<void, std::string> JobProcesses::start(ProgramKind part) {
   return {};
 }
 
-std::expected<void, std::string> JobProcesses::start_standby(std::vector<std::string> environment) {
+std::expected<void, std::string> WorkloadProcesses::start_standby(
+    std::vector<std::string> environment) {
   kills_standby_ = false;
   std::swap(environment, environment_);
   auto started = start(ProgramKind::command);
@@ -71,34 +72,34 @@ std::expected<void, std::string> JobProcesses::start_standby(std::vector<std::st
   return started;
 }
 
-void JobProcesses::terminate(pid_t program) const {
+void WorkloadProcesses::terminate(pid_t program) const {
   const bool is_command = program == process(ProgramKind::command);
   if (is_command && job_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
   os::Containment::signal(program, SIGTERM);
 }
 
-Duration JobProcesses::end_standby() const {
+Duration WorkloadProcesses::end_standby() const {
   terminate(process(ProgramKind::command));
   return *job_.warm;
 }
 
-void JobProcesses::kill_program(ProgramKind part) const {
+void WorkloadProcesses::kill_program(ProgramKind part) const {
   const pid_t running = process(part);
   if (running != 0) os::Containment::signal(running, SIGKILL);
 }
 
-void JobProcesses::end() {
+void WorkloadProcesses::end() {
   for (const pid_t it : processes_) {
     if (it != 0 && it != spared()) terminate(it);
   }
 }
 
-void JobProcesses::signal(int number) const {
+void WorkloadProcesses::signal(int number) const {
   const pid_t command = process(ProgramKind::command);
   if (command != 0) kill(command, number);
 }
 
-bool JobProcesses::pass_on(int number) const {
+bool WorkloadProcesses::pass_on(int number) const {
   const pid_t command = process(ProgramKind::command);
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
@@ -106,46 +107,46 @@ bool JobProcesses::pass_on(int number) const {
   return true;
 }
 
-std::optional<ProgramKind> JobProcesses::reaped(pid_t child) {
+std::optional<ProgramKind> WorkloadProcesses::reaped(pid_t child) {
   const auto found = std::ranges::find(processes_, child);
   if (child == 0 || found == processes_.end()) return std::nullopt;
   last_reaped_ = std::exchange(*found, 0);
   return static_cast<ProgramKind>(found - processes_.begin());
 }
 
-bool JobProcesses::runs_any() const {
+bool WorkloadProcesses::runs_any() const {
   return std::ranges::any_of(processes_, [this](pid_t it) { return it != 0 && it != spared(); });
 }
 
-bool JobProcesses::has_rest_of_command() const {
+bool WorkloadProcesses::has_rest_of_command() const {
   return last_command_ != 0 && process(ProgramKind::command) == 0 &&
          os::Containment::has_group(last_command_);
 }
 
-bool JobProcesses::has_stopping_rest() const {
+bool WorkloadProcesses::has_stopping_rest() const {
   return job_.kill_mode == os::KillMode::group && has_rest_of_command();
 }
 
-bool JobProcesses::has_others(pid_t node) const {
+bool WorkloadProcesses::has_others(pid_t node) const {
   std::vector<pid_t> known{processes_.begin(), processes_.end()};
   known.push_back(node);
   return job_.containment.has_others(known) || job_.containment.left_others(last_reaped_);
 }
 
 /// One look can miss a process whose parent is just exiting.
-bool JobProcesses::has_leftovers(pid_t node) const {
+bool WorkloadProcesses::has_leftovers(pid_t node) const {
   if (!job_.is_foreground || job_.containment.level() == os::Level::pidns) return false;
   if (has_others(node)) return true;
   return has_others(node);
 }
 
-bool JobProcesses::kill_rest(pid_t node) const {
+bool WorkloadProcesses::kill_rest(pid_t node) const {
   const bool has_rest = os::Containment::has_group(last_reaped_) && has_others(node);
   if (has_rest) os::Containment::signal(last_reaped_, SIGKILL);
   return has_rest || job_.containment.left_others(last_reaped_);
 }
 
-bool JobProcesses::clear(pid_t node) {
+bool WorkloadProcesses::clear(pid_t node) {
   // Start with the process groups: one call kills every process that has stayed in its group.
   for (const pid_t it : processes_) {
     if (it != 0 && it != spared()) os::Containment::signal(it, SIGKILL);

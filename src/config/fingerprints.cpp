@@ -1,4 +1,4 @@
-#include "config/marks.hpp"
+#include "config/fingerprints.hpp"
 
 #include <arpa/inet.h>
 
@@ -40,8 +40,8 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 }  // namespace
 
-std::vector<std::string> marks_of(const WorkSettings& work, const std::string& program,
-                                  const std::set<std::string>& sharing) {
+std::vector<std::string> fingerprints_of(const WorkSettings& work, const std::string& program,
+                                         const std::set<std::string>& sharing) {
   std::vector<std::string> marks{"kind=" + kind_of(work)};
   const auto add = [&marks](std::string_view key, const std::string& text) {
     std::vector<std::string> words;

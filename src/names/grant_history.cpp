@@ -1,4 +1,4 @@
-#include "names/grant_witness.hpp"
+#include "names/grant_history.hpp"
 
 #include <algorithm>
 
@@ -12,7 +12,7 @@ namespace duckduckgoose::names {
 /// The reply to an outdated heartbeat acknowledges a configuration whose heartbeats this node might
 /// have missed. The goose can then change the voters again, dropping every voter that it has
 /// warned.
-void GrantWitness::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
+void GrantHistory::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
                                 bool is_outdated) {
   promised_until_ = std::max(promised_until_, promised_until);
   if (std::pair{term, round} >= newest_) {
@@ -24,28 +24,28 @@ void GrantWitness::on_heartbeat(Term term, Round round, bool cautious, Instant p
 
 /// The time is measured from now, not from the last heartbeat round: if the `cautious` flag has
 /// only just been cleared, an unlimited grant might be more recent than that round.
-void GrantWitness::on_leading(Instant now, Duration promise, Term term, bool cautious,
+void GrantHistory::on_leading(Instant now, Duration promise, Term term, bool cautious,
                               Instant lease_end) {
   on_heartbeat(term, Round{}, cautious, std::max(lease_end, now + promise));
 }
 
-void GrantWitness::on_vote(Instant promised_until) {
+void GrantHistory::on_vote(Instant promised_until) {
   promised_until_ = std::max(promised_until_, promised_until);
 }
 
-std::optional<Duration> GrantWitness::grants_left(Instant now, Duration promise) const {
+std::optional<Duration> GrantHistory::grants_left(Instant now, Duration promise) const {
   if (is_cautious_) return std::nullopt;
   return std::max(Duration{0}, promised_until_ + overhang_of(promise) - now);
 }
 
-void GrantWitness::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
+void GrantHistory::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
   if (std::exchange(election_, term) != term) reports_.clear();
   // No new goose waits longer than this, and the limit keeps the sum from overflowing.
   constexpr Duration longest = grant_of(promise_max);
   reports_[voter] = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
 }
 
-std::optional<Instant> GrantWitness::grants_end(Instant now, Duration promise, Term term,
+std::optional<Instant> GrantHistory::grants_end(Instant now, Duration promise, Term term,
                                                 std::span<const NodeId> electors,
                                                 NodeId self) const {
   const auto own = grants_left(now, promise);
