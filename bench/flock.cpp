@@ -150,7 +150,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   const auto count = static_cast<std::size_t>(number_in(argv[1]));
-  duckduckgoose::os::allow_open_files(files_of_a_duck * (count + files_of_a_duck));
+  duckduckgoose::os::raise_open_files_max(files_of_a_duck * (count + files_of_a_duck));
   node::Settings settings;
   settings.port = 0;
   settings.data = argv[2];

@@ -80,7 +80,7 @@ void ChangeChecker::look(const wire::Status& goose, const std::vector<wire::Stat
     const auto removes = [&node](const Request& it) {
       return it.change.removed == node.id && !it.is_refused;
     };
-    if (node.role != wire::ShownRole::removed || std::ranges::any_of(requests_, removes)) continue;
+    if (node.role != wire::NodeRole::removed || std::ranges::any_of(requests_, removes)) continue;
     checker_.violate("true answers", node.address + " was removed, and no request explains that",
                      now);
   }

@@ -241,7 +241,7 @@ void ClusterChaos::wipe_voters() {
   // reset it, as its log advises.
   for (std::size_t place = plan_.founders; place < cluster_.ducks().size(); ++place) {
     const bool may_vote =
-        !cluster_[place].lives() || cluster_.status(place).role != wire::ShownRole::observer;
+        !cluster_[place].lives() || cluster_.status(place).role != wire::NodeRole::observer;
     if (may_vote) cluster_.wipe(place);
   }
   // The next cluster cannot know when the last goose's virtual IP disappears from its machine.

@@ -78,7 +78,7 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
   settings.listen = "0.0.0.0";
   settings.insecure = true;
   if (plan_.has_keepers) settings.keeper = 0;
-  if (plan_.has_programs) settings.job = make_workload();
+  if (plan_.has_programs) settings.workload = make_workload();
   for (std::size_t place = 0; place < plan_.founders; ++place) {
     const std::string host =
         plan_.has_names ? name_of_place(place) : "10.0.0." + std::to_string(place + 1);
@@ -94,9 +94,9 @@ ClusterChaos::ClusterChaos(std::uint64_t seed, bool with_names)
     settings.priority = part.priority;
     settings.observer = part.wants_no_vote;
     node::Settings its = settings;
-    if (!part.works) its.job.reset();
-    if (plan_.has_vip && its.job)
-      its.job->programs.addresses.front().is_guarded = part.guards_address;
+    if (!part.works) its.workload.reset();
+    if (plan_.has_vip && its.workload)
+      its.workload->programs.addresses.front().is_guarded = part.guards_address;
     const std::size_t added = cluster_.add(std::move(its));
     cluster_.world.machine(cluster_[added].machine).fast = part.fast;
     if (part.is_behind_nat) cluster_.world.behind_nat.insert(cluster_[added].machine);
@@ -243,13 +243,15 @@ void ClusterChaos::start_all() {
 }
 
 /// A new machine has the settings of the one that it replaces or copies.
-bool ClusterChaos::can_work(std::size_t place) { return cluster_[place].settings.job.has_value(); }
+bool ClusterChaos::can_work(std::size_t place) {
+  return cluster_[place].settings.workload.has_value();
+}
 
 /// True if some running node can do the work and has not been removed.
 bool ClusterChaos::has_worker() {
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
     const bool is_there = cluster_[place].lives() && can_work(place);
-    if (is_there && cluster_.status(place).role != wire::ShownRole::removed) return true;
+    if (is_there && cluster_.status(place).role != wire::NodeRole::removed) return true;
   }
   return false;
 }
@@ -277,7 +279,7 @@ std::string ClusterChaos::who_is_not_settled() {
     }
     const wire::Status it = cluster_.status(place);
     const bool was_removed = std::ranges::find(removed_, it.id) != removed_.end();
-    if (it.role == wire::ShownRole::removed && was_removed) continue;
+    if (it.role == wire::NodeRole::removed && was_removed) continue;
     const bool follows = it.cluster_id == leading.cluster_id && it.goose &&
                          it.goose->id == leading.id && it.token == leading.token;
     if (!follows) return name + " does not follow the goose: " + it.cause;
@@ -369,7 +371,7 @@ void ClusterChaos::expect_spread() {
   };
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
     const bool could_vote = cluster_[place].lives() && !cluster_[place].settings.observer &&
-                            cluster_.status(place).role == wire::ShownRole::observer;
+                            cluster_.status(place).role == wire::NodeRole::observer;
     if (!could_vote) continue;
     for (const std::size_t voter : all) {
       if (voter == *goose || votes_on(host_of(voter)) <= votes_on(host_of(place)) + 1) continue;
@@ -387,7 +389,7 @@ void ClusterChaos::expect_spread() {
 std::string ClusterChaos::wrong_address() {
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
     const SimCluster::Duck& duck = cluster_[place];
-    if (!duck.lives() || cluster_.status(place).role == wire::ShownRole::removed) continue;
+    if (!duck.lives() || cluster_.status(place).role == wire::NodeRole::removed) continue;
     const std::string& said = duck.node->address();
     const std::string host = said.substr(0, said.rfind(':'));
     const auto name = cluster_.world.names.find(host);

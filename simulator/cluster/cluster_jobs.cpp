@@ -20,7 +20,7 @@ void ClusterChaos::add_jobs(std::uint64_t seed) {
   plan_.has_programs = plan_.has_vip = false;
   cluster_.world.behind_nat.clear();  // a repair must connect all nodes
   for (SimCluster::Duck& duck : cluster_.ducks()) {
-    duck.settings.job.reset();
+    duck.settings.workload.reset();
     cluster_.world.machine(duck.machine).set_ahead = prng.up_to(JobChecker::window);
   }
   jobs_.emplace(cluster_, checker_, prng);

@@ -35,8 +35,8 @@ supervise::WorkloadSettings ClusterChaos::make_workload() {
 
 fake::Behaviour ClusterChaos::behaviour_of(const fake::Program& program) {
   if (JobChecker::is_job(program)) return jobs_->behaviour_of(program);
-  if (NameChecker::is_one(program.what.words.back())) return names_->behaviour_of(program);
-  const SimProgram it = program_of(program.what.words);
+  if (NameChecker::is_one(program.what.argv.back())) return names_->behaviour_of(program);
+  const SimProgram it = program_of(program.what.argv);
   const bool is_bad = !is_clear_ && programs_chance_.below(1000) < plan_.bad_programs;
   if (is_bad && it == SimProgram::on_duck) programs_.excuse_hook(program.machine);
   if (is_bad) return bad_behaviour_of(it);
@@ -117,9 +117,9 @@ void ClusterChaos::expect_failed_hooks_to_be_shown() {
 
 void ClusterChaos::see(const fake::Program& program) {
   if (JobChecker::is_job(program)) return jobs_->see(program);
-  if (NameChecker::is_one(program.what.words.back())) return names_->see(program);
+  if (NameChecker::is_one(program.what.argv.back())) return names_->see(program);
   const std::size_t place = program.machine;
-  const SimProgram it = program_of(program.what.words);
+  const SimProgram it = program_of(program.what.argv);
   cluster_.tell(name_of_place(place) + " " + to_text(it) +
                 (program.exit_code ? " ends: " + std::to_string(*program.exit_code) : " starts"));
   if (program.exit_code)

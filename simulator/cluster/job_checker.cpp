@@ -54,9 +54,9 @@ JobChecker::Invocation& JobChecker::invoke(std::size_t place, bool is_now,
   runner.on_line = [this, who](std::string_view line) {
     cluster_.tell(who + ": " + std::string{line});
   };
-  runner.settings.job->programs.command.push_back(number);
-  runner.settings.job->on_exit = supervise::OnExit::stop;
-  runner.settings.job->programs.is_foreground = true;
+  runner.settings.workload->programs.command.push_back(number);
+  runner.settings.workload->on_exit = supervise::OnExit::stop;
+  runner.settings.workload->programs.is_foreground = true;
   runner.settings.schedule = {.period = period,
                               .invocation = prng_.below(wire::integer_max),
                               .exit_code_elsewhere = elsewhere,
@@ -97,12 +97,12 @@ void JobChecker::act(Duration promise) {
 }
 
 bool JobChecker::is_job(const fake::Program& program) {
-  return program.what.words.front() == job_name || program.what.words.front() == service_name;
+  return program.what.argv.front() == job_name || program.what.argv.front() == service_name;
 }
 
 /// A few commands outlast the period, and some ignore SIGTERM or leave a process behind.
 fake::Behaviour JobChecker::behaviour_of(const fake::Program& program) {
-  if (program.what.words.front() == service_name) return {};
+  if (program.what.argv.front() == service_name) return {};
   const bool ignores_sigterm = service_place_.has_value();
   if (runs_for_) {
     return {.runs_for = runs_for_,
@@ -129,12 +129,12 @@ void JobChecker::see_service(const fake::Program& program) {
 }
 
 void JobChecker::see(const fake::Program& program) {
-  if (program.what.words.front() == service_name) return see_service(program);
+  if (program.what.argv.front() == service_name) return see_service(program);
   if (program.is_leftover) {
     leftovers_ += program.exit_code ? -1 : 1;
     return;
   }
-  const Invocation& by = invocations_.at(std::stoul(program.what.words.back()));
+  const Invocation& by = invocations_.at(std::stoul(program.what.argv.back()));
   const Instant now = cluster_.world.now();
   if (program.exit_code) {
     by.runner->on_line("the command exits with " + std::to_string(*program.exit_code));
@@ -168,7 +168,7 @@ void JobChecker::observe(bool is_calm) {
     }
     const bool has_quorum = goose && !has_attempt && !it.is_harmed && cluster_[it.place].lives() &&
                             cluster_.status(it.place).token == cluster_.status(*goose).token &&
-                            cluster_.status(it.place).role != wire::ShownRole::removed;
+                            cluster_.status(it.place).role != wire::NodeRole::removed;
     it.with_quorum = has_quorum ? it.with_quorum + std::min(elapsed, now - it.began) : Duration{0};
     expect(it.with_quorum < start_time_max, "no missed run",
            name_of_place(it.place) + " has waited with a quorum for " + in_ms(it.with_quorum));

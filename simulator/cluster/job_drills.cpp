@@ -60,7 +60,7 @@ void JobChecker::restart_all(Duration downtime) {
 void JobChecker::drill() {
   std::vector<std::size_t> places;
   for (std::size_t place = 0; place < cluster_.ducks().size(); ++place) {
-    if (cluster_.status(place).role == wire::ShownRole::removed) return;
+    if (cluster_.status(place).role == wire::NodeRole::removed) return;
     places.push_back(place);
   }
   const wire::Status status = cluster_.status(0);

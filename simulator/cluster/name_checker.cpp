@@ -65,7 +65,7 @@ void NameChecker::start() {
       const auto [at, is_new] = runners_.try_emplace({duck.machine, name}, nullptr);
       if (is_new && (are_everywhere_ || prng_.below(3) == 0)) {
         at->second = &cluster_.add_runner(duck.machine, name);
-        supervise::WorkloadSettings& settings = *at->second->settings.job;
+        supervise::WorkloadSettings& settings = *at->second->settings.workload;
         settings.takeover_delay = delay_of(name);
         if (name == warm_name) {
           settings.programs.on_goose = name + " up";
@@ -109,8 +109,9 @@ void NameChecker::act(Duration promise) {
       break;
     default:
       if (runner->keeper) runner->keeper->take_signal(SIGTERM);
-      stopping_until_ = std::max(
-          stopping_until_, cluster_.world.now() + runner->settings.job->stop_timeout + slow_hook);
+      stopping_until_ =
+          std::max(stopping_until_,
+                   cluster_.world.now() + runner->settings.workload->stop_timeout + slow_hook);
       return;
   }
   cluster_.world.call_at(cluster_.world.now() + prng_.up_to(3 * promise), 0,
@@ -127,12 +128,12 @@ void NameChecker::calm() {
 }
 
 fake::Behaviour NameChecker::behaviour_of(const fake::Program& program) {
-  if (name_in(program.what.words.back()) != program.what.words.back()) {
+  if (name_in(program.what.argv.back()) != program.what.argv.back()) {
     const bool is_bad = !is_calm_ && prng_.below(8) == 0;
     return {.runs_for = prng_.up_to(is_bad ? slow_hook : quick_hook),
             .exit_code = is_bad ? static_cast<int>(prng_.below(2)) : 0};
   }
-  const Duration more = is_calm_ ? Duration{0} : 2 * delay_of(program.what.words.back());
+  const Duration more = is_calm_ ? Duration{0} : 2 * delay_of(program.what.argv.back());
   fake::Behaviour command{.stops_after = prng_.up_to(longest_stop + more)};
   if (is_calm_) return command;
   if (prng_.below(4) == 0) command.stops_after.reset();
@@ -141,7 +142,7 @@ fake::Behaviour NameChecker::behaviour_of(const fake::Program& program) {
 }
 
 void NameChecker::see(const fake::Program& program) {
-  const std::string& word = program.what.words.back();
+  const std::string& word = program.what.argv.back();
   const std::string name = name_in(word);
   const std::string what = name_of_place(program.machine) + " " + word;
   const Instant now = cluster_.world.now();

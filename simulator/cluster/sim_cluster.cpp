@@ -65,8 +65,8 @@ void SimCluster::Runner::begin() {
 }
 
 void SimCluster::Runner::take_mail() {
-  free_record_.emplace(
-      *mail_loop_, *settings.external_store, settings.job->programs.containment.run_id(),
+  releaser_.emplace(
+      *mail_loop_, *settings.external_store, settings.workload->programs.containment.run_id(),
       [this](const std::string& message) { on_line("event=store " + message); },
       [this] { world().call_at(world().now(), 0, [this] { kill_keeper(); }); });
 }
@@ -94,21 +94,22 @@ std::size_t SimCluster::add_to(fake::MachineIndex machine, node::Settings settin
 SimCluster::Runner& SimCluster::add_runner(fake::MachineIndex machine, const std::string& name) {
   Runner& runner = runners_.emplace_back(world, machine, [this] { return keeper_delay(); });
   const auto containment = *os::Containment::choose({}, "");
-  runner.settings = {.name = name,
-                     .external_store = {},
-                     .node_paths = net::local_paths(wire::port_default, {}),
-                     .node = "port 4001",
-                     .how_to_start_node = "`duckduckgoose`",
-                     .marker_directories = {"/" + name},
-                     .take_lock = {},
-                     .job = supervise::WorkloadSettings{.programs = {.command = {name},
-                                                                     .on_goose = "",
-                                                                     .on_duck = "",
-                                                                     .health = "",
-                                                                     .containment = containment}},
-                     .keeper = {},
-                     .ignore = {},
-                     .log = {}};
+  runner.settings = {
+      .name = name,
+      .external_store = {},
+      .node_paths = net::local_paths(wire::port_default, {}),
+      .node = "port 4001",
+      .how_to_start_node = "`duckduckgoose`",
+      .marker_directories = {"/" + name},
+      .take_lock = {},
+      .workload = supervise::WorkloadSettings{.programs = {.command = {name},
+                                                           .on_goose = "",
+                                                           .on_duck = "",
+                                                           .health = "",
+                                                           .containment = containment}},
+      .keeper = {},
+      .ignore = {},
+      .log = {}};
   return runner;
 }
 

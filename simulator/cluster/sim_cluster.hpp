@@ -36,8 +36,8 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override;
-    [[nodiscard]] os::Workload* job() override {
-      return settings.job ? &settings.job->programs : nullptr;
+    [[nodiscard]] os::Workload* workload() override {
+      return settings.workload ? &settings.workload->programs : nullptr;
     }
     void begin() override;
     void clear() override;
@@ -52,14 +52,14 @@ class SimCluster {
 
    private:
     [[nodiscard]] bool needs_keeper() const override { return true; }
-    [[nodiscard]] os::Workload* job() override { return &settings.job->programs; }
+    [[nodiscard]] os::Workload* workload() override { return &settings.workload->programs; }
     void begin() override;
     void clear() override { process_.reset(); }
     void take_mail() override;
-    void clear_mail() override { free_record_.reset(); }
+    void clear_mail() override { releaser_.reset(); }
 
     std::optional<runner::RunnerProcess> process_;
-    std::optional<runner::LeaseReleaser> free_record_;
+    std::optional<runner::LeaseReleaser> releaser_;
   };
 
   explicit SimCluster(std::uint64_t seed);

@@ -37,9 +37,9 @@ SimKeeper::~SimKeeper() {
   if (its.mapped().end) its.mapped().end();
 }
 
-void SimKeeper::watch(fake::ProcessId node, std::optional<os::Workload> job) {
+void SimKeeper::watch(fake::ProcessId node, std::optional<os::Workload> workload) {
   world_.pair(process_, node);
-  keeper_.emplace(*this, static_cast<pid_t>(node), std::move(job));
+  keeper_.emplace(*this, static_cast<pid_t>(node), std::move(workload));
 }
 
 void SimKeeper::node_ended(int exit_code, std::optional<int> signal) {
@@ -92,7 +92,7 @@ std::optional<keeper::Host::Death> SimKeeper::next_death() {
   return Death{.process = id, .exit_code = *world_.programs.reap(id)};
 }
 
-void SimKeeper::tell(const keeper::FromKeeper& message) {
+void SimKeeper::notify(const keeper::FromKeeper& message) {
   const fake::World::PacketPeer& its = world_.lines.at(line());
   if (its.to_node) its.to_node(keeper::encode(message));
 }
@@ -143,7 +143,7 @@ void SimKeeper::ask(std::size_t voter, const std::string& place) {
               const unsigned status = answer ? answer->status : 0U;
               world.call(process, [this, voter, status] {
                 const std::string line = "HTTP/1.1 " + std::to_string(status) + " ";
-                hear(voter, line == proof_.answer);
+                hear(voter, line == proof_.response);
               });
             });
 }
@@ -153,7 +153,7 @@ void SimKeeper::ask_here(std::size_t voter, const std::string& path) {
   auto line = net::LocalConnection::connect(*loop_, path,
                                             {.on_line =
                                                  [this, voter](std::string_view text) {
-                                                   if (text.contains(proof_.answer))
+                                                   if (text.contains(proof_.response))
                                                      hear(voter, true);
                                                  },
                                              .on_end = [this, voter] { hear(voter, false); }});
@@ -169,7 +169,7 @@ void SimKeeper::hear(std::size_t voter, bool is_taken) {
   if (it.is_settled || (!is_taken && it.open > 0)) return;
   it.is_settled = true;
   ++told_.settled;
-  if (is_taken) ++told_.taken;
+  if (is_taken) ++told_.accepted;
   wake();
 }
 

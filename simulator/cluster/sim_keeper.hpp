@@ -24,7 +24,7 @@ class SimKeeper final : public keeper::Host {
  public:
   struct Listener {
     std::function<void()> kill_node;
-    std::function<void(const std::string&)> say;
+    std::function<void(const std::string&)> log_error;
     std::function<void()> on_release;  ///< The voters are about to be told that the node is dead.
     std::function<void()> on_end;      ///< The process is about to exit on its own.
     /// How long the keeper waits for a CPU before its next wake-up.
@@ -38,7 +38,7 @@ class SimKeeper final : public keeper::Host {
   SimKeeper& operator=(const SimKeeper&) = delete;
 
   /// Called when the node's process has started.
-  void watch(fake::ProcessId node, std::optional<os::Workload> job);
+  void watch(fake::ProcessId node, std::optional<os::Workload> workload);
   void node_ended(int exit_code, std::optional<int> signal);
   void take_signal(int number);
 
@@ -59,12 +59,12 @@ class SimKeeper final : public keeper::Host {
   [[nodiscard]] std::optional<std::string_view> next_message() override;
   [[nodiscard]] std::optional<Death> next_death() override;
   [[nodiscard]] os::Liveness& liveness() override { return *shared_; }
-  void tell(const keeper::FromKeeper& message) override;
+  void notify(const keeper::FromKeeper& message) override;
   void kill_node() override { listener_.kill_node(); }
-  void say(const std::string& message) override { listener_.say(message); }
+  void log_error(const std::string& message) override { listener_.log_error(message); }
   std::size_t prepare(keeper::Proof proof) override;
   void release() override;
-  [[nodiscard]] Told told() override { return std::exchange(told_, {}); }
+  [[nodiscard]] Progress resume_release() override { return std::exchange(told_, {}); }
   void wake_at(std::optional<Instant> at) override;
 
  private:
@@ -94,7 +94,7 @@ class SimKeeper final : public keeper::Host {
   std::vector<Voter> voters_;
   /// The connections to the local node.
   std::vector<std::unique_ptr<net::LocalConnection>> lines_;
-  Told told_;
+  Progress told_;
   net::TimerId timer_;
   bool has_mail_ = false;
   bool is_woken_ = false;  ///< The keeper has been woken and is waiting for a CPU.

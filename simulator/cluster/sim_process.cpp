@@ -21,7 +21,8 @@ bool SimProcess::start() {
   ended.reset();
   if (needs_keeper()) begin_keeper();
   loop = world_.visit(machine, [] { return std::make_unique<net::Loop>(); });
-  if (keeper) keeper->watch(process(), job() != nullptr ? std::optional{*job()} : std::nullopt);
+  if (keeper)
+    keeper->watch(process(), workload() != nullptr ? std::optional{*workload()} : std::nullopt);
   world_.call(process(), [this] { begin(); });
   if (ended) end(ended->exit_code, std::nullopt);
   return lives();
@@ -37,16 +38,16 @@ void SimProcess::begin_keeper() {
       world_, machine,
       SimKeeper::Listener{
           .kill_node = later(&SimProcess::kill_when_free),
-          .say = [this](const std::string& message) { on_line("event=keeper " + message); },
+          .log_error = [this](const std::string& message) { on_line("event=keeper " + message); },
           .on_release = [this] { proven_dead(); },
           .on_end = later(&SimProcess::end_keeper),
           .delay = keeper_delay_});
   line_ = keeper->line();
-  if (job() == nullptr) return;
+  if (workload() == nullptr) return;
   world_.call(keeper->process(), [this] {
     const auto number = static_cast<std::uint64_t>(line_);
     const std::uint64_t mark = number << 32U | number;  // each half is also used on its own
-    job()->containment = *os::Containment::choose({}, wire::hex_text(mark));
+    workload()->containment = *os::Containment::choose({}, wire::hex_text(mark));
   });
 }
 

@@ -58,7 +58,7 @@ class SimProcess {
   /// True if start() has to start a keeper.
   [[nodiscard]] virtual bool needs_keeper() const = 0;
   /// The programs that the process can run. Null: there are none.
-  [[nodiscard]] virtual os::Workload* job() = 0;
+  [[nodiscard]] virtual os::Workload* workload() = 0;
   /// Creates the process's objects. If they finish on their own, they must call end_itself().
   virtual void begin() = 0;
   /// Destroys the objects that begin() created.

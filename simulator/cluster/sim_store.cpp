@@ -15,7 +15,7 @@ constexpr std::uint64_t stale_max = 5;
 
 std::string holder_in(const std::string& text) {
   const auto record = elector::parse_record(text);
-  return record && record->heir.empty() ? record->holder : "";
+  return record && record->successor.empty() ? record->holder : "";
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ class SimStore::Connection final : public elector::Store {
     const Duration there = up_to(now.delay_max);
     const Duration back = up_to(now.delay_max);
     const auto write = [&store = store_, swap] {
-      if (store.text() == swap.version) store.put(elector::to_text(swap.record));
+      if (store.text() == swap.version) store.overwrite(elector::to_text(swap.record));
     };
     const bool is_lost = happens(now.lost);
     if (is_away()) store_.held_.emplace_back(write);
@@ -101,7 +101,7 @@ std::string SimStore::seen_text() {
   return texts_[texts_.size() - 1 - age];
 }
 
-void SimStore::put(std::string text) {
+void SimStore::overwrite(std::string text) {
   texts_.push_back(std::move(text));
   on_change(texts_.back());
   for (Connection* const it : connections_) it->has_changed();
@@ -119,7 +119,7 @@ void SimStore::restore() {
   auto first = texts_.end();
   while (first != texts_.begin() && holder_in(*std::prev(first)) == holder) --first;
   const auto count = static_cast<std::uint64_t>(texts_.end() - first);
-  put(first[static_cast<std::ptrdiff_t>(prng_.below(count))]);
+  overwrite(first[static_cast<std::ptrdiff_t>(prng_.below(count))]);
 }
 
 }  // namespace duckduckgoose::sim

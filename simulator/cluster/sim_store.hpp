@@ -35,7 +35,7 @@ class SimStore {
   [[nodiscard]] std::unique_ptr<elector::Store> open(net::Loop& loop, Duration limit);
 
   /// Writes the record as an unrelated program would. An empty text removes the record.
-  void put(std::string text);
+  void overwrite(std::string text);
   /// Rolls the store back to a random earlier record with the same holder, so that no turn is
   /// forgotten.
   void restore();

@@ -31,8 +31,7 @@ Duration holder_after(Duration wait) { return wait * 3 / 2 + seconds{3}; }
 StoreChaos::StoreChaos(std::uint64_t seed)
     : prng_{seed * 0x9e3779b97f4a7c15U + 1},
       wait_{waits.at(prng_.below(waits.size()))},
-      request_time_{seed % 2 == 0 ? elector::request_time(wait_)
-                                  : elector::api_request_time(wait_)},
+      request_time_{seed % 2 == 0 ? elector::script_timeout(wait_) : elector::api_timeout(wait_)},
       store_{cluster_.world, Prng{prng_.next()}},
       cluster_{prng_.next()} {
   cluster_.on_program = [this](const fake::Program& program) { see(program); };
@@ -49,9 +48,9 @@ void StoreChaos::add_runner(std::size_t place) {
   runner.on_line = [this, place](std::string_view line) {
     cluster_.tell(name_of_place(place) + " " + std::string{line});
   };
-  if (prng_.below(3) == 0) runner.settings.job->on_exit = supervise::OnExit::handover;
+  if (prng_.below(3) == 0) runner.settings.workload->on_exit = supervise::OnExit::handover;
   runner.settings.external_store = runner::StoreSettings{
-      .place = "the store",
+      .location = "the store",
       .machine = name_of_place(place),
       .wait = wait_,
       .open =
@@ -108,7 +107,7 @@ void StoreChaos::act_on_store(std::uint64_t action) {
       return;
     case 1:
       cluster_.tell("nobody has a record any more");
-      return store_.put(prng_.below(2) == 0 ? "" : "no record");
+      return store_.overwrite(prng_.below(2) == 0 ? "" : "no record");
     case 2:
       cluster_.tell("the store has lost its last writes");
       return store_.restore();
@@ -140,7 +139,7 @@ void StoreChaos::ask_for_heir() {
   cluster_.tell("another machine is to take over");
   record->asks = elector::anybody;
   record->nonce = prng_.next();
-  store_.put(elector::to_text(*record));
+  store_.overwrite(elector::to_text(*record));
 }
 
 /// Never freezes both a runner and its keeper. If neither of them can run, nothing can kill the

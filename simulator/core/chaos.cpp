@@ -34,7 +34,7 @@ membership::Profile any_profile(Prng& prng, const std::string& address, std::siz
   profile.host = std::string(1, static_cast<char>('a' + prng.below(hosts)));
   if (prng.below(3) != 0) profile.work = {"command"};
   if (prng.below(3) == 0) profile.priority += static_cast<int>(prng.below(3)) - 1;
-  profile.only_watches = !wants_vote && prng.below(4) == 0;
+  profile.observer_only = !wants_vote && prng.below(4) == 0;
   return profile;
 }
 
@@ -281,7 +281,7 @@ void Chaos::expect_right_voters(Duration promise) {
 bool Chaos::goose_can_work() const {
   if (!world_.goose() || plan_.hosts == 0) return true;
   const Place& goose = world_.places()[*world_.goose()];
-  return membership::can_do(goose.profile, membership::work_of_all(goose.known));
+  return membership::can_do(goose.profile, membership::all_work(goose.known));
 }
 
 /// True if the goose cannot do the work but another voter can, and that voter is allowed to lead
@@ -289,12 +289,12 @@ bool Chaos::goose_can_work() const {
 bool Chaos::work_is_elsewhere() const {
   if (goose_can_work()) return false;
   const Place& goose = world_.places()[*world_.goose()];
-  const std::vector<std::string> work = membership::work_of_all(goose.known);
+  const std::vector<std::string> work = membership::all_work(goose.known);
   const Leader* const leader = goose.process->leader();
   const auto could_lead = [&](const Member& it) {
     const auto* seen = leader->find(it.id);
     const Place& place = world_.places()[place_of(it.id)];
-    const bool stands = it.may_lead && !place.profile.only_watches && seen != nullptr &&
+    const bool stands = it.may_lead && !place.profile.observer_only && seen != nullptr &&
                         seen->aside_until <= goose.clock.at(world_.now());
     return stands && membership::can_do(place.profile, work);
   };
@@ -317,7 +317,7 @@ void Chaos::expect_spread(const Configuration& config) {
     const NodeId id = world_.id(place);
     const membership::Profile& profile = observer.profile;
     const bool could_vote = leader->find(id) != nullptr && observer.may_lead &&
-                            !profile.is_cordoned && !profile.only_watches && !config.has(id) &&
+                            !profile.is_cordoned && !profile.observer_only && !config.has(id) &&
                             !config.removed_by(id);
     if (!could_vote) continue;
     for (const Member& voter : config.members) {

@@ -166,7 +166,7 @@ void Chaos::cordon() {
   const Configuration& config = world_.places()[leader].process->record().config;
   const bool may_lead = prng_.below(2) == 0;
   if (may_lead || !membership::why_not_cordon(config, id))
-    world_.change(leader, LetLead{id, may_lead});
+    world_.change(leader, SetMayLead{id, may_lead});
 }
 
 void Chaos::take_on_members(Action action) {

@@ -388,7 +388,7 @@ void Checker::check_bounds(PlaceIndex place, const Raft& core, const Effects& ef
   const Record& record = core.record();
   const std::size_t reached = record.config.members.size() + places_max;
   if (effects.send.size() > 2 * reached || effects.trace.size() > 64 ||
-      effects.answers.size() > Raft::questions_max + 2) {
+      effects.answers.size() > Raft::confirms_max + 2) {
     violate("I9", name_of(watch_[place].who.id) + " makes more of one event than there are nodes",
             now);
   }

@@ -41,24 +41,24 @@ void World::beat_names(PlaceIndex index) {
     constexpr std::uint64_t rarely = 300;
     const bool ends = !holders_->is_calm && holders_->prng.below(rarely) == 0;
     // All processes of the command are dead now.
-    if (runner.until() && (is_over || ends)) runner.is(names::ClaimState::waits);
+    if (runner.until() && (is_over || ends)) runner.set_state(names::ClaimState::waits);
   }
   if (!attends_names(index)) return;
   const Leadership leadership = place.process->leadership();
   if (!leadership.leader) return;
   const Instant now = place.clock.at(now_);
-  const bool hurries = machine.agent->effects(now, leadership.term).ask;
+  const bool hurries = machine.agent->effects(now, leadership.term).must_send;
   const names::Transport way = hurries ? names::Transport::own_frame : names::Transport::heartbeat;
-  if (auto question = machine.agent->question(now, leadership.term, way)) {
-    send_names(index, {place.process->self(), leadership.leader->id, std::move(*question), way});
+  if (auto request = machine.agent->request(now, leadership.term, way)) {
+    send_names(index, {place.process->self(), leadership.leader->id, std::move(*request), way});
   }
   if (!machine.allocator) return;
   for (const Place& to : places_) {
     if (!to.process) continue;
     const Incarnation who = to.process->self();
     const auto authority = names::authority_of(*place.process);
-    if (auto answer = machine.allocator->answer(now, authority, who)) {
-      send_names(index, {place.process->self(), who.id, std::move(*answer)});
+    if (auto response = machine.allocator->response(now, authority, who)) {
+      send_names(index, {place.process->self(), who.id, std::move(*response)});
     }
   }
   obey_allocator(index);
@@ -100,16 +100,18 @@ void World::talk_about_name(PlaceIndex index, std::size_t name) {
   if (!is_linked) {  // the runner is trying to reconnect to its restarted node
     constexpr std::uint64_t some = 4;
     if (holders_->prng.below(some) != 0) return;
-    is_linked = machine.agent->come(now, line_of(place.life, name), Holders::name(name),
-                                    names::priority_default);
+    is_linked = machine.agent->attach(now, line_of(place.life, name), Holders::name(name),
+                                      names::priority_default);
   }
   names::RunnerLease& runner = machine.runners.at(name);
-  if (runner.until() && now >= *runner.until()) runner.is(names::ClaimState::waits);
+  if (runner.until() && now >= *runner.until()) runner.set_state(names::ClaimState::waits);
   const auto before = runner.until() ? runner.token() : std::nullopt;
-  runner.read(machine.agent->ask(now, line_of(place.life, name), runner.ask(now)));
+  runner.on_response(
+      machine.agent->on_request(now, line_of(place.life, name), runner.request(now)));
   if (runner.must_end()) {
-    runner.is(names::ClaimState::waits);
-    runner.read(machine.agent->ask(now, line_of(place.life, name), runner.ask(now)));
+    runner.set_state(names::ClaimState::waits);
+    runner.on_response(
+        machine.agent->on_request(now, line_of(place.life, name), runner.request(now)));
   }
   if (runner.until() && runner.token() != before) check_turn(index, name);
   constexpr std::uint64_t rarely = 100;
@@ -161,8 +163,8 @@ void World::obey_allocator(PlaceIndex index) {
   }
   names::NameAllocator::Effects orders =
       allocator.effects(now, names::authority_of(*place.process));
-  for (auto& [to, answer] : orders.answers) {
-    send_names(index, {place.process->self(), to.id, std::move(answer)});
+  for (auto& [to, response] : orders.responses) {
+    send_names(index, {place.process->self(), to.id, std::move(response)});
   }
   if (orders.renew_version) change(index, RenewVersion{});
 }
@@ -197,8 +199,8 @@ void World::read_names(PlaceIndex index, std::size_t which) {
   Holders::Machine& machine = holders_->machines.at(index);
   const Holders::Mail mail = std::exchange(holders_->mails[which], {});
   const Instant now = place.clock.at(now_);
-  if (const auto* answer = std::get_if<names::RenewResponse>(&mail.content)) {
-    machine.agent->read(now, *answer);
+  if (const auto* response = std::get_if<names::RenewResponse>(&mail.content)) {
+    machine.agent->on_response(now, *response);
     static_cast<void>(attends_names(index));  // the notified runners ask immediately
   } else if (machine.allocator) {
     machine.allocator->on_request(now, mail.from, std::get<names::RenewRequest>(mail.content),

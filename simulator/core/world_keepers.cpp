@@ -34,7 +34,7 @@ void World::send_beat(PlaceIndex index, bool at_once) {
   const Duration promise = place.process->record().config.promise;
   const Instant now = place.clock.at(now_);
   const bool is_due =
-      watcher.promise != promise || now >= watcher.beat_at + keeper::beat_every(promise);
+      watcher.promise != promise || now >= watcher.beat_at + keeper::beat_interval(promise);
   if (!at_once && !is_due) return;
   watcher.promise = promise;
   watcher.beat_at = now;

@@ -51,7 +51,7 @@ void World::post(PlaceIndex from, Message&& message) {
 
 void World::post_notice(PlaceIndex from, const Message& notice) {
   const Raft& core = *places_[from].process;
-  const std::vector<NodeId> reached = core.rounds_to();
+  const std::vector<NodeId> reached = core.heartbeat_targets();
   for (PlaceIndex to = 0; to < places_.size(); ++to) {
     if (to == from || !places_[to].process || places_[from].linked_to[to].life == 0) continue;
     if (std::ranges::find(reached, id(to)) == reached.end()) send_to(from, to, Message{notice});
@@ -162,8 +162,8 @@ void World::link(PlaceIndex a, PlaceIndex b, std::uint64_t lives) {
                   .address = place.address,
                   .may_lead = place.may_lead};
   };
-  membership::meet(one.known, id(b), other.profile);
-  membership::meet(other.known, id(a), one.profile);
+  membership::set_profile(one.known, id(b), other.profile);
+  membership::set_profile(other.known, id(a), one.profile);
   const LinkUp to_other = hello(other);
   const LinkUp to_one = hello(one);
   give(a, to_other);

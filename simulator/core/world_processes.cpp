@@ -77,7 +77,7 @@ void World::launch(PlaceIndex index, const Record& record, Checker::Data data) {
       .nonce = std::bit_cast<Nonce>(std::array{prng_.next(), std::uint64_t{0}}),
       .seed = prng_.next(),
       .short_wait = short_wait,
-      .only_watches = place.profile.only_watches};
+      .observer_only = place.profile.observer_only};
   place.process.emplace(record, options, place.clock.at(now_));
   checker_.born(index, place.process->self(), record, place.clock, data, now_);
   if (keepers && data == Checker::Data::own) hire_keeper(index);
@@ -201,8 +201,8 @@ bool World::clone(PlaceIndex original, PlaceIndex index) {
   constexpr std::size_t enough = 3;  // with fewer voters, a clone might go undetected
   if (config.members.size() < enough) return false;
   for (PlaceIndex other = 0; other < places_.size(); ++other) {
-    const bool has_met = places_[other].linked_to[original].life == places_[original].life;
-    if (other != original && lives(other) && !has_met) return false;
+    const bool is_newest = places_[other].linked_to[original].life == places_[original].life;
+    if (other != original && lives(other) && !is_newest) return false;
   }
   ++counts_.faults;
   places_[index].profile = places_[original].profile;  // same settings as the original

@@ -30,7 +30,7 @@ std::optional<membership::LeaderView> World::leader_view_of(PlaceIndex index) co
                                 .linked = true,
                                 .acknowledged = true,
                                 .in_configuration = true});
-  membership::add_profiles(*leader_view, place.known, membership::work_of_all(place.known));
+  membership::add_profiles(*leader_view, place.known, membership::all_work(place.known));
   return leader_view;
 }
 
@@ -70,17 +70,18 @@ void World::remove(PlaceIndex index, NodeId id) {
 /// a preference nor a better voter set justifies a handover.
 std::string World::why_needless(PlaceIndex leader, NodeId successor) const {
   const Place& place = places_[leader];
-  const auto is_to_go = [&](NodeId it) {
+  const auto is_being_removed = [&](NodeId it) {
     return std::ranges::find(place.removals, it) != place.removals.end();
   };
-  if (is_to_go(successor)) return "the next leader is to be removed";
-  if (is_to_go(id(leader))) return {};
-  const std::vector<std::string> work = membership::work_of_all(place.known);
-  const auto is_able = [&](const membership::Profile& profile) {
-    return !profile.only_watches && membership::can_do(profile, work);
+  if (is_being_removed(successor)) return "the next leader is to be removed";
+  if (is_being_removed(id(leader))) return {};
+  const std::vector<std::string> work = membership::all_work(place.known);
+  const auto can_do_work = [&](const membership::Profile& profile) {
+    return !profile.observer_only && membership::can_do(profile, work);
   };
-  if (is_able(place.profile)) return "it can do the work";
-  return is_able(places_[place_of(successor)].profile) ? "" : "the next leader cannot do the work";
+  if (can_do_work(place.profile)) return "it can do the work";
+  return can_do_work(places_[place_of(successor)].profile) ? ""
+                                                           : "the next leader cannot do the work";
 }
 
 void World::keep_up(PlaceIndex index) {
@@ -101,8 +102,9 @@ void World::keep_up(PlaceIndex index) {
           "needless goose",
           name_of(id(index)) + " hands over to " + name_of(*successor) + ": " + why_not, now_);
     }
-    const bool is_to_go = std::ranges::find(place.removals, id(index)) != place.removals.end();
-    drain(index, is_to_go ? ReleaseReason::removed : ReleaseReason::handover, successor);
+    const bool is_being_removed =
+        std::ranges::find(place.removals, id(index)) != place.removals.end();
+    drain(index, is_being_removed ? ReleaseReason::removed : ReleaseReason::handover, successor);
   }
 }
 

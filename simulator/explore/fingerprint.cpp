@@ -169,7 +169,7 @@ class Fingerprint {
     if (leader) see_wait(campaign_at);  // without a leader, a search tick ends this wait
   }
   void see(const PreCandidate& it) {
-    const auto& [round, asked, ask_again_at, cause, granted] = it;
+    const auto& [round, asked, retry_at, cause, granted] = it;
     of(round, asked, granted);
   }
   void see(const Candidate& it) {
@@ -186,15 +186,15 @@ class Fingerprint {
     const auto& [ticket, before] = it;
     see(before);
   }
-  void see(const Leader::Question& it) { see_past(it.asked); }
+  void see(const Leader::PendingConfirm& it) { see_past(it.asked); }
   void see(const Drain& it) {
     const auto& [reason, successor, ticket] = it;
     of(reason, successor);
   }
   void see(const Leader& it) {
     const auto& [tenure, cause, lease, since, round_at, heartbeat_at, notice_at, progress, change,
-                 inherited, questions, drain] = it;
-    of(tenure.term, lease, heartbeat_at, notice_at, progress, change, inherited, questions, drain);
+                 inherited, confirms, drain] = it;
+    of(tenure.term, lease, heartbeat_at, notice_at, progress, change, inherited, confirms, drain);
     see_past(round_at);
   }
 

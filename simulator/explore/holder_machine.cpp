@@ -18,8 +18,8 @@ names::RunnerId line_of(const HolderMachine& machine, std::size_t name) {
 
 /// Called once all of the command's processes are dead and its runner has noticed.
 void stop(names::RunnerLease& runner) {
-  runner.set_owes_stop(false);
-  runner.is(names::ClaimState::waits);
+  runner.set_unconfirmed_stop(false);
+  runner.set_state(names::ClaimState::waits);
 }
 
 }  // namespace
@@ -47,13 +47,12 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   Index question = none;
   using Kind = Event::Kind;
   if (event.kind == Kind::ask) {
-    if (auto asked =
-            machine.agent->question(now, Term{event.detail}, names::Transport::own_frame)) {
+    if (auto asked = machine.agent->request(now, Term{event.detail}, names::Transport::own_frame)) {
       const HolderMail mail{machine.place, static_cast<std::uint8_t>(step), std::move(*asked)};
       question = mails_.keep(mail, print_of(mail));
     }
   } else if (event.kind == Kind::read) {
-    machine.agent->read(now, std::get<names::RenewResponse>(mails_[event.detail].content));
+    machine.agent->on_response(now, std::get<names::RenewResponse>(mails_[event.detail].content));
   } else if (event.kind == Kind::crash || event.kind == Kind::die) {
     machine.agent.reset();
     machine.is_linked.fill(false);
@@ -68,7 +67,7 @@ HolderMachines::Step HolderMachines::after(Index index, std::size_t step, Event 
   } else if (event.kind == Kind::end) {
     stop(machine.runners.at(event.detail));
   } else if (event.kind == Kind::lose_guard) {
-    machine.agent->leave(now, line_of(machine, 0));
+    machine.agent->detach(now, line_of(machine, 0));
     machine.runners.front() = {};
     machine.is_unguarded = true;
     link(machine, now, 0);
@@ -94,8 +93,8 @@ void HolderMachines::start(HolderMachine& machine, Instant now) const {
 
 void HolderMachines::link(HolderMachine& machine, Instant now, std::size_t name) const {
   machine.is_linked.at(name) =
-      machine.agent->come(now, line_of(machine, name), holder_name(name), names::priority_default,
-                          world_.delay * fast_step, machine.is_unguarded);
+      machine.agent->attach(now, line_of(machine, name), holder_name(name), names::priority_default,
+                            world_.delay * fast_step, machine.is_unguarded);
 }
 
 void HolderMachines::talk(HolderMachine& machine, Instant now) const {
@@ -111,14 +110,14 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
       if (!machine.is_linked.at(name)) continue;
     }
     if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
-    names::RunnerRequest request = runner.ask(now);
+    names::RunnerRequest request = runner.request(now);
     if (world_.has_last_resorts) {
       request.link = names::CarrierState::down;
       request.last_resort =
           request.is == names::ClaimState::waits && (machine.place == 0 || runner.token());
     }
-    runner.read(machine.agent->ask(now, line_of(machine, name), request));
-    runner.set_owes_stop(world_.delay > 0 && runner.until());
+    runner.on_response(machine.agent->on_request(now, line_of(machine, name), request));
+    runner.set_unconfirmed_stop(world_.delay > 0 && runner.until());
   }
   // Discard the notifications, since the runners have just asked anyway.
   if (machine.agent) static_cast<void>(machine.agent->effects(now, {}));

@@ -34,19 +34,19 @@ inline auto parts(const names::RenewResponse& it) {
   return std::tie(it.number, it.lasts, it.yours, it.end, it.promise);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
-  return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.heir, it.stopping,
-                  it.delay, it.is_granted, it.grant);
+  return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.successor,
+                  it.stopping, it.delay, it.is_granted, it.grant);
 }
 inline auto parts(const names::NameAllocator::Node& it) {
-  return std::tie(it.who, it.number, it.list_number, it.list, it.heard, it.way, it.has_asked,
-                  it.hurries, it.blocks);
+  return std::tie(it.who, it.number, it.list_number, it.list, it.heard, it.transport,
+                  it.has_request, it.is_urgent, it.blocks);
 }
 inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
-  return std::tie(it.id, it.priority, it.came);
+  return std::tie(it.id, it.priority, it.attached_at);
 }
 inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.heard, it.turn, it.token, it.until, it.offered, it.late,
-                  it.must_end, it.is_over, it.ended, it.held_until, it.end_waits, it.delay,
+                  it.must_end, it.is_over, it.ended, it.held_until, it.is_end_deferred, it.delay,
                   it.blocks, it.is_stopped, it.is_inherited, it.link, it.last_resort,
                   it.keeps_vip_after);
 }

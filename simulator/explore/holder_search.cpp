@@ -296,7 +296,7 @@ HolderSearch::AllocatorStep HolderSearch::computed(const State& state, Index que
   }
   AllocatorStep step;
   std::size_t count = 0;
-  for (auto& [to, answer] : allocator.effects(now, authority(state, is_old)).answers) {
+  for (auto& [to, answer] : allocator.effects(now, authority(state, is_old)).responses) {
     HolderMail mail{static_cast<std::uint8_t>(place_of(to.id)), state.step, std::move(answer)};
     const std::uint64_t print = print_of(mail);
     step.answers.at(count++) = mails_.keep(std::move(mail), print);

@@ -22,7 +22,7 @@ void violate_rule(NodeSteps::Step& step, std::string invariant, std::string what
 
 /// Disables the short random waits, because the search decides when a node acts.
 Raft new_process(const Record& record, Instant now) {
-  return {started_again(record), {.short_wait = Duration{0}, .longer_elections_max = 1}, now};
+  return {started_again(record), {.short_wait = Duration{0}, .election_stretch_max = 1}, now};
 }
 
 /// The real save count serves only to detect stale copies of the data, which a search never has.
@@ -144,7 +144,7 @@ void NodeSteps::give(Node& node, const Event& event, Step& step) {
   }
   for (const Message& message : effects.send) send(node, message, place_of(message.to), step);
   if (!effects.notice) return;
-  const std::vector<NodeId> reached = node.core.rounds_to();
+  const std::vector<NodeId> reached = node.core.heartbeat_targets();
   for (const LinkedPeer& link : node.core.links()) {
     if (std::ranges::binary_search(reached, link.who.id)) continue;
     send(node, *effects.notice, place_of(link.who.id), step);

@@ -187,11 +187,12 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
     case Move::Kind::write:
       return write(state, place, *machine.claim);
     case Move::Kind::end:
-      machine.claim->turn_is_over("ended");
+      machine.claim->end_turn("ended");
       return true;
     case Move::Kind::look:
       --left.handovers;
-      machine.claim->seeks_heir(machine.claim->sought_heir().empty() ? elector::anybody : "");
+      machine.claim->seek_successor(machine.claim->sought_successor().empty() ? elector::anybody
+                                                                              : "");
       return true;
     case Move::Kind::stop:
       --left.stops;
@@ -218,7 +219,7 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       if (is_living || elector::machine_of(holder) != name_of(id_of(place, 0))) return false;
       elector::LeaseElector claim{{.me = holder, .wait = wait_of(place)}};
       claim.wants(false);
-      claim.turn_is_over("died");
+      claim.end_turn("died");
       claim.read(now, state.store);
       return write(state, place, claim);
     }
@@ -277,7 +278,7 @@ void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off)
       if (make_at(state, Move::Kind::free_for_dead, place)) arrive();
       if (!state.machines[place].claim) static_cast<void>(make_at(state, Move::Kind::start, place));
       elector::LeaseElector& claim = *state.machines[place].claim;
-      if (claim.until() && state.now(place) >= claim.until()) claim.turn_is_over("late");
+      if (claim.until() && state.now(place) >= claim.until()) claim.end_turn("late");
       claim.wants(true);
       for (int round = 0; round < rounds; ++round) {
         read(state, place, state.store);

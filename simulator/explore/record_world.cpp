@@ -55,7 +55,7 @@ class Numbers {
   /// True if no read can return this nonce again.
   [[nodiscard]] bool is_gone(std::uint64_t nonce) const { return of(nonce) == nonces_.size(); }
   [[nodiscard]] std::uint64_t print(const elector::LeaseRecord& it) const {
-    return print_of(it.holder, of(it.token), it.wait, it.asks, it.heir);
+    return print_of(it.holder, of(it.token), it.wait, it.asks, it.successor);
   }
   [[nodiscard]] const std::vector<std::uint64_t>& writes() const { return writes_; }
 
@@ -69,10 +69,10 @@ class Numbers {
 
 void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
                Instant now, const Numbers& number) {
-  const auto& [me, former, wants, sought_heir, asked, must_free, why, seen, since, top, write,
+  const auto& [me, former, wants, sought_successor, asked, must_free, why, seen, since, top, write,
                until, turn, is_late] = claim.state();
   const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
-  print.add(former, wants, sought_heir, number.of(asked), must_free, until.has_value());
+  print.add(former, wants, sought_successor, number.of(asked), must_free, until.has_value());
   if (until) print.add(left(*until), number.of(turn.token));
   if (may_go_back(state)) print.add(number.of(top));
   // The record that a machine has read matters only while the machine can still overwrite it.
@@ -82,7 +82,7 @@ void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordSt
     const Duration wait = seen->record ? seen->record->wait : Duration{0};
     print.add(number.of(seen->record ? seen->record->nonce : 0), left(since + wait));
   }
-  const bool gives = write && write->gives != elector::LeaseElector::Write::Gives::nothing;
+  const bool gives = write && write->effect != elector::LeaseElector::Write::Effect::nothing;
   const bool may_give = gives && !number.is_gone(write->record.nonce);
   print.add(may_give ? left(write->sent + minus_clock_drift(write->record.wait)) : Duration{0});
   print.add(may_write && write && write->sent == now);  // no rewrite until time passes

@@ -32,7 +32,7 @@ const std::vector<VoterWorld>& voter_worlds() {
 /// Initially, all nodes have acknowledged a heartbeat that was not cautious, and only n2 has
 /// acknowledged the next heartbeat.
 VoterSearch::VoterSearch(const VoterWorld& world) : world_(world) {
-  const Duration caution = names::grant_of(holder_promise) + names::vip_lingers_max;
+  const Duration caution = names::grant_length(holder_promise) + names::vip_linger_max;
   const Instant start =
       voters_begin - (world.calms_down ? caution - holder_promise / 2 : Duration{0});
   State first{.now = start,
@@ -40,7 +40,7 @@ VoterSearch::VoterSearch(const VoterWorld& world) : world_(world) {
               .voters = {Nodes{"0111"}},
               .left = world.limits};
   send(first, Nodes{}.set(), holder_promise * (world.was_longer ? 2 : 1));
-  if (world.calms_down) first.limit.be_cautious(start, holder_promise);
+  if (world.calms_down) first.limit.require_caution(start, holder_promise);
   first.now = voters_begin;
   delayed_ = send(first, Nodes{"0010"}, holder_promise);
   step(first);
@@ -88,7 +88,7 @@ void VoterSearch::try_move(State state, Move::Kind kind, Nodes whom) {
       break;
     case Move::Kind::want_vip:
       state.wants_vip = true;
-      state.limit.be_cautious(state.now, holder_promise);
+      state.limit.require_caution(state.now, holder_promise);
       break;
     case Move::Kind::round:
       --state.left.rounds;
@@ -152,8 +152,8 @@ void VoterSearch::grant(State& state) {
   const Instant end = state.now + state.limit.lasts(state.now, holder_promise);
   state.grants_end = std::max(state.grants_end, end);
   if (!state.wants_vip) return;
-  state.limit.be_cautious(state.now, holder_promise);
-  if (state.limit.has_warned()) state.vip_end = end + names::vip_lingers_max;
+  state.limit.require_caution(state.now, holder_promise);
+  if (state.limit.has_warned()) state.vip_end = end + names::vip_linger_max;
 }
 
 /// The latest instant that `time` has reached on a majority of `voters` (rule 5).
@@ -236,7 +236,7 @@ void VoterSearch::check_election(const State& state, Nodes electors, std::size_t
   }
   const names::EarlierGrants earlier{
       .end = witness.grants_end(now, holder_promise, term, ids, NodeId{winner})};
-  const Instant free_at = names::end_of_wait(now, holder_promise, earlier);
+  const Instant free_at = names::earliest_grant_at(now, holder_promise, earlier);
   const bool is_late = names::GrantLimit{now, holder_promise, earlier}.might_linger(free_at);
   const bool overlaps = free_at < state.grants_end;
   if (!overlaps && (is_late || free_at >= state.vip_end)) return;

@@ -110,13 +110,13 @@ fake::MachineIndex this_machine() { return World::the().machine_of(World::the().
 
 }  // namespace
 
-std::expected<void, std::string> keep_address(const VirtualAddress& address,
-                                              std::chrono::seconds lifetime) {
+std::expected<void, std::string> renew_address(const VirtualAddress& address,
+                                               std::chrono::seconds lifetime) {
   World::the().addresses.keep(this_machine(), address.text, lifetime);
   return {};
 }
 
-std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddress& /*address*/) {
+std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& /*address*/) {
   return {};
 }
 
@@ -134,8 +134,8 @@ bool remove_address(const VirtualAddress& address) {
   return true;
 }
 
-AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
-    : address_{std::move(address)}, opens_for_{opens_for} {}
+AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
+    : address_{std::move(address)}, open_time_{open_time} {}
 bool AddressGuard::works_for(const VirtualAddress& /*address*/) { return true; }
 bool AddressGuard::set() const {
   World::the().addresses.guard(this_machine(), address_.text);
@@ -148,7 +148,7 @@ void AddressGuard::remove() const {
   World::the().addresses.remove_guard(this_machine(), address_.text);
 }
 void AddressGuard::open() const {
-  World::the().addresses.open(this_machine(), address_.text, opens_for_);
+  World::the().addresses.open(this_machine(), address_.text, open_time_);
 }
 
 void announce_address(const VirtualAddress& /*address*/) {
@@ -159,10 +159,10 @@ bool is_link_down(const VirtualAddress& /*address*/) {
   return World::the().addresses.links_down.contains(this_machine());
 }
 
-Reach reach_of(const VirtualAddress& /*address*/) { return Reach::network; }
+Reachability reachability(const VirtualAddress& /*address*/) { return Reachability::network; }
 
 ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {}
-void ArpNdpProbe::ask() const {}
+void ArpNdpProbe::send_request() const {}
 std::optional<HardwareAddress> ArpNdpProbe::next() const {
   const bool is_elsewhere = World::the().addresses.is_elsewhere(this_machine(), address_.text);
   return is_elsewhere ? std::optional{HardwareAddress{}} : std::nullopt;

@@ -107,8 +107,7 @@ void Connection::transmit_again(Side from) {
   Half& half = at(from);
   const Instant now = World::the().now();
   if (!half.unacknowledged) half.unacknowledged = now;
-  const Duration limit =
-      half.acknowledgement_time > Duration{0} ? half.acknowledgement_time : system_patience;
+  const Duration limit = half.ack_timeout > Duration{0} ? half.ack_timeout : system_patience;
   const Instant end = *half.unacknowledged + limit;
   if (now >= end) return lose(from, "Connection timed out");
   transmit_at(std::min(end, now + wait_after(++half.attempts)), from);

@@ -70,7 +70,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void reset();  ///< Resets both sides of the connection.
 
   /// Drops the connection if no packet is acknowledged for `time`. 0: 15 minutes.
-  void limit_acknowledgement(Side side, Duration time) { at(side).acknowledgement_time = time; }
+  void set_ack_timeout(Side side, Duration time) { at(side).ack_timeout = time; }
 
   [[nodiscard]] bool is_open(Side side) const { return at(side).is_open; }
   [[nodiscard]] const std::string& address(Side side) const { return at(side).end.address; }
@@ -90,7 +90,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::deque<Packet> waiting;  ///< Packets waiting to be sent or retransmitted.
     Instant last_arrival;
     std::optional<Instant> unacknowledged;  ///< When the wait for an acknowledgement started.
-    Duration acknowledgement_time{0};
+    Duration ack_timeout{0};
     unsigned attempts = 0;  ///< The number of consecutive failed transmissions.
     bool is_sent_later = false;
     std::size_t unread_bytes = 0;

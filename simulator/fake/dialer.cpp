@@ -60,12 +60,12 @@ void Dial::Impl::begin() {
   const auto parsed = wire::parse_address(address);
   if (!parsed) return fail_at(Loop::now(), Kind::bad_address, parsed.error().reason);
   target = *parsed;
-  if (is_name(target.host)) return look_up();
+  if (is_host_name(target.host)) return look_up();
   resolved(is_loopback(target.host) ? "127.0.0.1" : target.host);
 }
 
 void Dial::Impl::look_up() {
-  fail_at(Loop::now() + options.lookup_time, Kind::name_unanswered,
+  fail_at(Loop::now() + options.lookup_timeout, Kind::lookup_timed_out,
           "cannot be resolved: DNS lookup timed out");
   const fake::NameRecord record = World::the().look_up(target.host);
   repeat_timer = loop.wake_at(Loop::now() + record.after, [self = shared_from_this(), record] {
@@ -76,7 +76,7 @@ void Dial::Impl::look_up() {
 
 void Dial::Impl::resolved(const std::string& numeric) {
   host = numeric;
-  fail_at(Loop::now() + options.connect_time, Kind::no_answer, "did not respond");
+  fail_at(Loop::now() + options.connect_timeout, Kind::no_answer, "did not respond");
   try_to_connect(first_repeat);
 }
 
@@ -134,7 +134,7 @@ void Dial::Impl::knock(MachineIndex there) {
 void Dial::Impl::connected(const std::shared_ptr<Connection>& to) {
   loop.cancel(repeat_timer);
   connection = to;
-  fail_at(Loop::now() + options.link.handshake_time, Kind::not_a_peer,
+  fail_at(Loop::now() + options.link.handshake_timeout, Kind::not_a_peer,
           "did not respond to the WebSocket upgrade in time");
   connection->use(Connection::Side::dialled, shared_from_this());
   connection->send(Connection::Side::dialled, {.kind = Packet::Kind::upgrade});

@@ -32,7 +32,7 @@ class Session final : public net::Responder::Sink {
     if (!world.lives(process_)) return;  // dead process, whose objects are being destroyed
     answer = true_now(std::move(answer));
     if (const auto server = server_.lock()) {
-      ++server->answers[{path_, answer.status}];
+      ++server->response_counts[{path_, answer.status}];
       server->loop.post([server] { server->look_whether_done(); });
     }
     const Question& it = asked_->question;
@@ -52,8 +52,9 @@ class Session final : public net::Responder::Sink {
     constexpr int refreshes_max = 3;
     for (int i = 0; answer.valid_until && net::Loop::now() >= *answer.valid_until; ++i) {
       if (!answer.refresh || i == refreshes_max) {
-        return net::problem_answer(503, "too_slow", "The response became stale before it was sent",
-                                   "The lease expired before it could be sent. Try again.");
+        return net::problem_response(503, "too_slow",
+                                     "The response became stale before it was sent",
+                                     "The lease expired before it could be sent. Try again.");
       }
       const auto refresh = std::move(answer.refresh);
       answer = refresh();

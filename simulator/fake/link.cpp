@@ -28,11 +28,11 @@ Packet close_frame(std::uint16_t code, std::string_view reason) {
 Link::Impl::Impl(Loop& on, std::shared_ptr<Connection> its, Connection::Side mine,
                  const LinkLimits& with)
     : loop{on}, limits{with}, connection{std::move(its)}, side{mine} {
-  connection->limit_acknowledgement(side, limits.acknowledgement_time);
+  connection->set_ack_timeout(side, limits.ack_timeout);
 }
 
 void Link::Impl::take(const Packet& packet) {
-  heard = Loop::now();
+  last_heard = Loop::now();
   switch (packet.kind) {
     case Packet::Kind::frame:
       if (!closing && !ended) on_frame(*packet.text);
@@ -59,15 +59,15 @@ void Link::Impl::lose(const std::string& why) {
   end(closing ? LinkEnd::closed_here : LinkEnd::lost, "the connection was lost: " + why);
 }
 
-/// Like Beast, sends a ping after half of `idle_time` and closes the link after the full
-/// `idle_time`.
+/// Like Beast, sends a ping after half of `idle_timeout` and closes the link after the full
+/// `idle_timeout`.
 void Link::Impl::look_whether_idle() {
-  const Duration silence = Loop::now() - heard;
-  if (silence >= limits.idle_time) {
+  const Duration silence = Loop::now() - last_heard;
+  if (silence >= limits.idle_timeout) {
     return end(LinkEnd::idle, "the peer stopped responding");
   }
-  if (silence >= limits.idle_time / 2) connection->send(side, {.kind = Packet::Kind::ping});
-  idle_timer = loop.wake_at(Loop::now() + limits.idle_time / 2, [this] { look_whether_idle(); });
+  if (silence >= limits.idle_timeout / 2) connection->send(side, {.kind = Packet::Kind::ping});
+  idle_timer = loop.wake_at(Loop::now() + limits.idle_timeout / 2, [this] { look_whether_idle(); });
 }
 
 void Link::Impl::end(LinkEnd why, std::string text) {
@@ -129,15 +129,15 @@ void Link::ping() {
   if (open()) impl_->connection->send(impl_->side, {.kind = Packet::Kind::ping});
 }
 
-void Link::limit_acknowledgement(Duration time) {
-  if (impl_) impl_->connection->limit_acknowledgement(impl_->side, time);
+void Link::set_ack_timeout(Duration time) {
+  if (impl_) impl_->connection->set_ack_timeout(impl_->side, time);
 }
 
 void Link::close(std::uint16_t code, std::string_view reason) {
   if (!open()) return;
   impl_->closing = true;
   impl_->connection->send(impl_->side, close_frame(code, reason.substr(0, close_reason_bytes_max)));
-  impl_->timer = impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_time, [impl = impl_] {
+  impl_->timer = impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_timeout, [impl = impl_] {
     impl->end(LinkEnd::closed_here,
               "this node closed the connection; the peer did not acknowledge the close frame");
   });
@@ -145,7 +145,7 @@ void Link::close(std::uint16_t code, std::string_view reason) {
 
 bool Link::open() const { return impl_ && !impl_->ended && !impl_->closing; }
 std::uint16_t Link::close_code() const { return impl_->close_code; }
-Instant Link::heard() const { return impl_->heard; }
+Instant Link::last_heard() const { return impl_->last_heard; }
 const std::string& Link::remote() const {
   return impl_->connection->address(Connection::other(impl_->side));
 }

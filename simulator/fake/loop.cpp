@@ -21,7 +21,7 @@ std::uint64_t Loop::unix_ms() {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the real one starts a thread with it
-bool Loop::run_beside(std::function<void()> work) {
+bool Loop::run_detached(std::function<void()> work) {
   World::the().work_beside(work);
   return true;
 }

@@ -24,18 +24,18 @@ void wait_for_disk() {
 
 }  // namespace
 
-std::expected<std::uint64_t, datadir::StoreError> datadir::random_bits() {
+std::expected<std::uint64_t, datadir::Error> datadir::random_bits() {
   return fake::World::the().prng.next();
 }
 
-bool net::is_here(const std::string& host) {
+bool net::is_local_ip(const std::string& host) {
   return is_loopback(host) || host == fake::World::the().here().address;
 }
 
 std::size_t net::files_for_connections() { return ServerLimits{}.connections_max; }
 
 std::vector<std::string> net::sockaddrs_of(const wire::Address& address) {
-  if (is_name(address.host)) return {};
+  if (is_host_name(address.host)) return {};
   return {wire::to_text(address)};
 }
 

@@ -53,10 +53,10 @@ void Containment::signal(pid_t program, int number) {
   World::the().programs.signal(program, number);
 }
 bool Containment::has_group(pid_t program) { return World::the().programs.is_of_others(program); }
-bool Containment::has_others(const std::vector<pid_t>& /*known*/) const {
+bool Containment::has_orphans(const std::vector<pid_t>& /*known*/) const {
   return World::the().programs.has_leftovers(run_id_);
 }
-bool Containment::left_others(pid_t /*program*/) const { return false; }
+bool Containment::left_orphans(pid_t /*program*/) const { return false; }
 std::optional<int> Containment::reap(pid_t program) { return World::the().programs.reap(program); }
 
 void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
@@ -138,16 +138,16 @@ ProcessInspector::ProcessInspector(pid_t process) : process_{process} {}
 
 std::optional<ProcessSample> ProcessInspector::sample() { return World::the().sample_of_partner(); }
 
-std::string ProcessInspector::tell() const { return "nobody knows why"; }
+std::string ProcessInspector::describe() const { return "nobody knows why"; }
 
 // An earlier run leaves nothing behind, because all programs die with their parent.
-RunMarker marker_of_this_run(const Containment& containment) {
+RunMarker current_run_marker(const Containment& containment) {
   return {.run_id = containment.run_id(), .world = {}, .node = {}, .keeper = {}, .cgroup = {}};
 }
 std::string to_text(const RunMarker& note) { return "run_id " + note.run_id + "\n"; }
-std::optional<RunMarker> marker_of_earlier_run(std::string_view /*text*/) { return std::nullopt; }
+std::optional<RunMarker> parse_earlier_marker(std::string_view /*text*/) { return std::nullopt; }
 
-std::string last_run_in(std::string_view text) {
+std::string finished_run_id(std::string_view text) {
   constexpr std::string_view key = "run_id ";
   return std::string{text.starts_with(key) ? text.substr(key.size(), text.find('\n') - key.size())
                                            : ""};
@@ -160,6 +160,6 @@ std::optional<std::vector<std::string>> OrphanReaper::killed() const {
   return std::vector<std::string>{};
 }
 
-bool tell_change(int /*line*/, const std::vector<std::string>& /*environment*/) { return true; }
+bool notify_change(int /*line*/, const std::vector<std::string>& /*environment*/) { return true; }
 
 }  // namespace duckduckgoose::os

@@ -116,7 +116,9 @@ void Server::serve(Handler handler, std::function<void(Link)> on_link, RefuseLin
   impl_->refuse_link = std::move(refuse_link);
 }
 
-void Server::set_first(const std::vector<std::string>& addresses) { impl_->first = addresses; }
+void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
+  impl_->first = addresses;
+}
 
 // These settings have no effect, because the simulation has no TLS and no browsers.
 // NOLINTBEGIN(performance-unnecessary-value-param): the real ones keep what they get
@@ -132,7 +134,7 @@ std::vector<std::string> Server::addresses() const {
 }
 
 std::size_t Server::connections() const { return impl_->busy.size(); }
-const Server::Answers& Server::answers() const { return impl_->answers; }
+const Server::ResponseCounts& Server::response_counts() const { return impl_->response_counts; }
 
 void Server::shutdown(Duration limit, std::function<void()> done) {
   impl_->close();

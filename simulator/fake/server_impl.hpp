@@ -33,8 +33,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Handler handler;
   std::function<void(Link)> on_link;
   RefuseLink refuse_link;
-  std::vector<std::string> first;  ///< The argument of set_first(), which has no other effect.
-  Answers answers;
+  std::vector<std::string>
+      first;  ///< The argument of set_voter_addresses(), which has no other effect.
+  ResponseCounts response_counts;
   std::vector<std::weak_ptr<Responder::Sink>> busy;  ///< Requests in progress.
   std::function<void()> on_stopped;
   TimerId shutdown_timer;

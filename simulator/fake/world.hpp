@@ -21,7 +21,8 @@
 #include "supervise/keeper_core/silence.hpp"
 
 /// Fake machines for complete nodes: time, disks and the network. This directory implements the
-/// classes in net/ and datadir/system_files.hpp. A binary links either the real classes or the fakes.
+/// classes in net/ and datadir/system_files.hpp. A binary links either the real classes or the
+/// fakes.
 namespace duckduckgoose::fake {
 
 class Connection;

@@ -16,7 +16,7 @@ struct ProcessSample {
     stopped,  ///< Stopped by SIGSTOP or a debugger (T, t).
   };
   State state = State::ready;
-  Duration on_core{0};  ///< The total CPU time that the process has used.
+  Duration cpu_time{0};  ///< The total CPU time that the process has used.
 };
 
 }  // namespace duckduckgoose

@@ -28,11 +28,11 @@ int success_if_printed() {
   return exit_code::disk;
 }
 
-/// Makes the os::for_services signals harmless until the keeper starts reading them, because
+/// Makes the os::reopen_signals signals harmless until the keeper starts reading them, because
 /// logrotate might send one while the node is starting. Uses an empty handler, because SIG_IGN
 /// would be taken to mean that the signals must stay ignored, as under nohup(1).
 void survive_signals_for_services() {
-  for (const int it : duckduckgoose::os::for_services) {
+  for (const int it : duckduckgoose::os::reopen_signals) {
     if (std::signal(it, [](int) {}) == SIG_IGN) std::signal(it, SIG_IGN);
   }
 }
@@ -43,20 +43,20 @@ int main(int argc, char** argv) {
 #ifdef NDEBUG
   duckduckgoose::transition_observer = nullptr;
 #endif
-  const std::vector<std::string> words{argv + (argc > 0 ? 1 : 0), argv + argc};
-  if (const auto exit_code = cli::run_hidden_command(words)) return *exit_code;
-  const bool is_node = words.empty() || words.front().starts_with('-') ||
-                       duckduckgoose::wire::is_same_name(words.front(), "run");
+  const std::vector<std::string> args{argv + (argc > 0 ? 1 : 0), argv + argc};
+  if (const auto exit_code = cli::run_hidden_command(args)) return *exit_code;
+  const bool is_node = args.empty() || args.front().starts_with('-') ||
+                       duckduckgoose::wire::iequals(args.front(), "run");
   if (is_node && !cli::has_terminal()) survive_signals_for_services();
-  const config::Environment environment = config::Environment::of_process();
-  auto call = cli::parse(words, environment);
+  const config::Environment environment = config::Environment::from_process();
+  auto call = cli::parse(args, environment);
   if (!call) {
-    const bool is_command = !words.empty() && !words.front().starts_with('-');
-    config::report(cli::find_command(is_command ? words.front() : ""),
+    const bool is_command = !args.empty() && !args.front().starts_with('-');
+    config::report(cli::find_command(is_command ? args.front() : ""),
                    config::Values{{}, environment}, LogLevel::error, call.error().message);
     return call.error().exit_code;
   }
-  call->main_words = {argv, argv + argc};
+  call->main_args = {argv, argv + argc};
   if (call->help) {
     std::fputs(cli::help_text(call->command, *call->help).c_str(), stdout);
     return success_if_printed();
@@ -71,7 +71,7 @@ int main(int argc, char** argv) {
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
   if (done.error().message.empty()) return done.error().exit_code;
   if (done.error().exit_code == exit_code::nobody) {
-    done.error().message += cli::other_ports(*call) + unused_store;
+    done.error().message += cli::other_ports_hint(*call) + unused_store;
   }
   const bool is_misused = done.error().exit_code == exit_code::usage;
   if (is_misused || !call->values.has_flag(config::Opt::quiet)) {

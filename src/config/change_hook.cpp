@@ -10,7 +10,7 @@
 namespace duckduckgoose::config {
 
 Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const Values& values,
-                                               const LogSettings& log, bool keeps_all) {
+                                               const LogSettings& log, bool queues_all) {
   const auto command = values.find(Opt::on_change);
   if (!command || command->text.empty()) return std::nullopt;
   const auto run_id = datadir::random_bits();
@@ -18,9 +18,9 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
   auto hook = os::start_change_hook(
       {.command = command->text,
        .run_id = wire::hex_text(*run_id),
-       .say = [&log](const std::string& message) { Log{log}.warn("hook", message); },
-       .main_words = call.main_words,
-       .keeps_all = keeps_all});
+       .on_error = [&log](const std::string& message) { Log{log}.warn("hook", message); },
+       .main_args = call.main_args,
+       .queues_all = queues_all});
   if (!hook) return refuse(exit_code::try_again, "cannot run the on-change hook: {}", hook.error());
   return hook->release();
 }

@@ -31,9 +31,9 @@ struct ParsedCommand {
   std::vector<std::string> arguments{};
   std::vector<std::string> program{};  ///< The words after `--`, unchanged.
   std::optional<HelpStyle> help{};  ///< The help to print instead of running the command, if any.
-  /// The `argv` of main(). os::show_as() overwrites that memory to change the name that ps(1) shows
-  /// for a child process.
-  std::span<char* const> main_words{};
+  /// The `argv` of main(). os::set_title() overwrites that memory to change the name that ps(1)
+  /// shows for a child process.
+  std::span<char* const> main_args{};
 };
 
 /// An example in a command's help.
@@ -48,7 +48,7 @@ struct Example {
 struct Argument {
   std::string_view name{};  ///< The placeholder in the help, such as "NODE".
   /// Space-separated values for shell completion. Empty: none are offered.
-  std::string_view words{};
+  std::string_view choices{};
   bool is_optional = false;
   /// True if the argument, which must be the last one, takes any number of files. Each file gets
   /// its own entry in ParsedCommand::arguments.

@@ -22,7 +22,7 @@ struct CommandError {
   std::string setting{};
   /// Why a node did not respond, without the advice that `message` adds. Empty: the error has
   /// another cause.
-  std::string no_answer{};
+  std::string network_error{};
   bool operator==(const CommandError&) const = default;
 };
 
@@ -43,7 +43,7 @@ template <class... Args>
 
 /// Assigns the value of `read` to `to`, or returns the error of `read`.
 template <class T, class To>
-[[nodiscard]] Expected<void> put(Expected<T> read, To& to) {
+[[nodiscard]] Expected<void> try_assign(Expected<T> read, To& to) {
   if (!read) return std::unexpected(read.error());
   to = *std::move(read);
   return {};

@@ -27,17 +27,17 @@ bool wants_colour(int file_descriptor, const Environment& environment) {
          environment.find("TERM") != "dumb";
 }
 
-std::size_t colour_bytes(std::string_view text) {
+std::size_t colour_code_length(std::string_view text) {
   constexpr std::string_view begin = "\x1b[";
   if (!text.starts_with(begin)) return 0;
   const std::size_t end = text.find_first_not_of("0123456789;", begin.size());
   return end != std::string_view::npos && text[end] == 'm' ? end + 1 : 0;
 }
 
-std::string without_controls(std::string_view text, bool keeps_styles) {
+std::string mask_control_chars(std::string_view text, bool keeps_styles) {
   std::string kept;
   while (!text.empty()) {
-    const std::size_t colour = keeps_styles ? colour_bytes(text) : 0;
+    const std::size_t colour = keeps_styles ? colour_code_length(text) : 0;
     const bool is_kept_line_end = keeps_styles && text.front() == '\n';
     const std::size_t control = colour > 0 || is_kept_line_end ? 0 : control_bytes(text);
     const std::size_t taken = std::max({colour, control, std::size_t{1}});
@@ -48,7 +48,7 @@ std::string without_controls(std::string_view text, bool keeps_styles) {
 }
 
 void print_error(std::string_view message) {
-  const std::string line = "duckduckgoose: " + without_controls(message, true) + "\n";
+  const std::string line = "duckduckgoose: " + mask_control_chars(message, true) + "\n";
   std::fwrite(line.data(), 1, line.size(), stderr);
 }
 

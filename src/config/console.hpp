@@ -14,10 +14,10 @@ namespace duckduckgoose::config {
 [[nodiscard]] bool wants_colour(int file_descriptor, const Environment& environment);
 
 /// The length in bytes of the colour code at the start of `text`, or 0 if there is none.
-[[nodiscard]] std::size_t colour_bytes(std::string_view text);
+[[nodiscard]] std::size_t colour_code_length(std::string_view text);
 
 /// Replaces each control character with `?`. `keeps_styles` preserves newlines and colour codes.
-[[nodiscard]] std::string without_controls(std::string_view text, bool keeps_styles);
+[[nodiscard]] std::string mask_control_chars(std::string_view text, bool keeps_styles);
 
 /// Writes "duckduckgoose: MESSAGE" to standard error.
 void print_error(std::string_view message);

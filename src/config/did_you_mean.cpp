@@ -33,13 +33,14 @@ constexpr std::array<std::string_view, 8> never_guessed{
 
 }  // namespace
 
-std::string_view closest(std::string_view word, const std::vector<std::string_view>& words) {
+std::string_view closest_match(std::string_view word,
+                               const std::vector<std::string_view>& candidates) {
   constexpr std::size_t word_bytes_max = 64;
   constexpr std::size_t distance_max = 2;
   std::string_view best;
   std::size_t best_distance = distance_max + 1;
   if (word.size() > word_bytes_max) return best;
-  for (const std::string_view candidate : words) {
+  for (const std::string_view candidate : candidates) {
     const std::size_t far = distance(word, candidate);
     // A candidate is a poor guess if at least half of its letters are wrong.
     if (far < best_distance && far * 2 < candidate.size()) {

@@ -5,9 +5,9 @@
 
 namespace duckduckgoose::config {
 
-/// The entry of `words` that the user probably meant by `word`, for "did you mean". Empty: no entry
-/// is similar, or the closest one is dangerous, such as `remove`.
-[[nodiscard]] std::string_view closest(std::string_view word,
-                                       const std::vector<std::string_view>& words);
+/// The entry of `candidates` that the user probably meant by `word`, for "did you mean". Empty: no
+/// entry is similar, or the closest one is dangerous, such as `remove`.
+[[nodiscard]] std::string_view closest_match(std::string_view word,
+                                             const std::vector<std::string_view>& candidates);
 
 }  // namespace duckduckgoose::config

@@ -46,7 +46,7 @@ std::string name_of_machine() {
 /// Creates the socket that the keeper connects to when its runner has died and the record can be
 /// freed. The listener is in the keeper's own process, but a socket means that the keeper needs
 /// only one mechanism for reporting a runner's death.
-Descriptor make_mailbox(std::string& place) {
+Descriptor make_mailbox(std::string& location) {
   Descriptor made{socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   auto* const its = reinterpret_cast<sockaddr*>(&address);
@@ -54,13 +54,13 @@ Descriptor make_mailbox(std::string& place) {
   const bool is_open = bind(made.get(), its, bytes) == 0 && listen(made.get(), 1) == 0;
   bytes = sizeof address;
   if (!is_open || getsockname(made.get(), its, &bytes) != 0) return {};
-  place.assign(reinterpret_cast<const char*>(&address), bytes);
+  location.assign(reinterpret_cast<const char*>(&address), bytes);
   return made;
 }
 
 }  // namespace
 
-Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
+Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call) {
   const auto given = call.values.find(Opt::elector);
   if (!given) {
     if (!call.values.has_flag(Opt::lease)) return std::nullopt;
@@ -70,23 +70,23 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   }
   const auto name = call.values.find(Opt::name);
   Elector it;
-  it.place_ = given->text;
-  const auto lease = lease_in(given->text);
+  it.location_ = given->text;
+  const auto lease = read_lease_name(given->text);
   if (!lease) return std::unexpected(lease.error());
   if (*lease) {
     if (name && name->text != (*lease)->name) {
       return refuse(
           exit_code::usage,
           "--name {} conflicts with {}: the service is named after the Lease, so omit --name",
-          name->text, it.place_);
+          name->text, it.location_);
     }
-    it.kubernetes_ = {.access = api_access_in(call.values.environment()),
+    it.kubernetes_ = {.access = read_api_access(call.values.environment()),
                       .lease = **lease,
                       .may_create = call.command.takes_program};
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
-    if (const std::string flaw = flaw_in_path(path); !flaw.empty()) {
-      return bad_value(*given, wire::quoted(given->text) + " " + flaw);
+    if (const std::string problem = validate_path(path); !problem.empty()) {
+      return bad_value(*given, wire::quoted(given->text) + " " + problem);
     }
     if (!name) {
       return refuse(exit_code::usage,
@@ -94,8 +94,8 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
                     "--name mail");
     }
     it.file_.name = name->text;
-    it.file_.words = {std::filesystem::absolute(path).lexically_normal()};
-    if (auto can = check_program(it.file_.words.front()); !can) return std::unexpected(can.error());
+    it.file_.argv = {std::filesystem::absolute(path).lexically_normal()};
+    if (auto can = check_program(it.file_.argv.front()); !can) return std::unexpected(can.error());
   } else {
     return refuse_value(*given,
                         "expected kubernetes:LEASE, kubernetes:NAMESPACE/LEASE or, for any other "
@@ -104,8 +104,8 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   const auto wait = lease_time_in(call.values);
   if (!wait) return std::unexpected(wait.error());
   it.lease_ = *wait;
-  it.file_.limit = elector::request_time(*wait);
-  it.file_.main_words = call.main_words;
+  it.file_.limit = elector::script_timeout(*wait);
+  it.file_.main_args = call.main_args;
   if (call.command.takes(Opt::probe_port) && call.values.find(Opt::probe_port)) {
     const auto port = call.values.number(Opt::probe_port, 1, UINT16_MAX, 0,
                                          "expected a port number from 1 to 65535");
@@ -115,10 +115,10 @@ Expected<std::optional<Elector>> Elector::in(const ParsedCommand& call) {
   return it;
 }
 
-void Elector::add_variables_of(const NamedStore& store, const Environment& environment) {
-  if (store.place != place_) return;
+void Elector::add_variables_of(const StoreConfig& store, const Environment& environment) {
+  if (store.location != location_) return;
   for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
-  if (kubernetes_) kubernetes_->access = api_access_in(environment.changed({}, store.variables));
+  if (kubernetes_) kubernetes_->access = read_api_access(environment.modified({}, store.variables));
 }
 
 Expected<void> Elector::start_script() {
@@ -127,16 +127,17 @@ Expected<void> Elector::start_script() {
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   file_.run_id = wire::hex_text(*run_id);
   auto channels = elector::start_script(file_);
-  if (!channels) return refuse(exit_code::try_again, "cannot run {}: {}", place_, channels.error());
+  if (!channels)
+    return refuse(exit_code::try_again, "cannot run {}: {}", location_, channels.error());
   channels_ = *std::move(channels);
   return {};
 }
 
 Expected<runner::StoreSettings> Elector::start() {
   if (auto started = start_script(); !started) return std::unexpected(started.error());
-  if (kubernetes_) kubernetes_->timeout = elector::api_request_time(lease_);
+  if (kubernetes_) kubernetes_->timeout = elector::api_timeout(lease_);
   runner::StoreSettings store{
-      .place = kubernetes_ ? "kubernetes:" + kubernetes_->lease.text() : place_,
+      .location = kubernetes_ ? "kubernetes:" + kubernetes_->lease.text() : location_,
       .machine = name_of_machine(),
       .wait = lease_,
       .open = std::bind_front(&Elector::open_store, this),
@@ -156,22 +157,22 @@ std::unique_ptr<elector::Store> Elector::open_store(net::Loop& loop,
                                            std::move(listener));
 }
 
-std::function<bool()> Elector::lock_in(std::vector<std::string>& folders) {
-  for (const std::string& folder : folders) {
+std::function<bool()> Elector::open_lock(std::vector<std::string>& directories) {
+  for (const std::string& directory : directories) {
     std::error_code ignored;  // the runner reports the error
-    std::filesystem::create_directories(std::filesystem::path{folder}.parent_path(), ignored);
-    mkdir(folder.c_str(), S_IRWXU);
-    const std::string path = folder + "/keeper";
+    std::filesystem::create_directories(std::filesystem::path{directory}.parent_path(), ignored);
+    mkdir(directory.c_str(), S_IRWXU);
+    const std::string path = directory + "/keeper";
     lock_ = Descriptor{open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR)};
     if (!lock_.is_open()) continue;
-    folders = {std::string{folder}};
+    directories = {std::string{directory}};
     return [this] { return flock(lock_.get(), LOCK_EX | LOCK_NB) == 0; };
   }
   return {};
 }
 
-void Elector::free_record(const runner::StoreSettings& store, const std::string& run_id,
-                          const std::function<void(const std::string& message)>& log_error) {
+void Elector::release_lease(const runner::StoreSettings& store, const std::string& run_id,
+                            const std::function<void(const std::string& message)>& log_error) {
   const bool has_mail = Descriptor{accept(mailbox_.get(), nullptr, nullptr)}.is_open();
   // The dead runner's helper processes might still be handling a request. They exit now.
   if (!has_mail || !start_script()) return;
@@ -195,10 +196,10 @@ std::string find_store(ParsedCommand& call) {
   if (names_node || values.find(Opt::elector) || !name || !*name) return {};
   const auto store = read_trusted_store(**name);
   if (!store) return "; " + store.error();
-  if (store->place.empty()) return {};
-  Environment::Variables settings{{"DUCK_ELECTOR", store->place}};
+  if (store->location.empty()) return {};
+  Environment::Variables settings{{"DUCK_ELECTOR", store->location}};
   if (!store->lease.empty()) settings.emplace("DUCK_LEASE", store->lease);
-  call.values = values.in(values.environment().changed({}, settings));
+  call.values = values.with_environment(values.environment().modified({}, settings));
   return {};
 }
 

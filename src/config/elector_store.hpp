@@ -24,7 +24,7 @@ class Elector {
   /// Reads --elector, --name, --lease and --probe-port. None: --elector is not set. Fails with exit
   /// code 2 for an invalid value, 78 for a Lease without a namespace outside a pod, 126 if the
   /// script is not executable, and 127 if it is not found.
-  [[nodiscard]] static Expected<std::optional<Elector>> in(const ParsedCommand& call);
+  [[nodiscard]] static Expected<std::optional<Elector>> from_command(const ParsedCommand& call);
 
   /// The name of the lease record: the Kubernetes Lease's name, or otherwise --name.
   [[nodiscard]] const std::string& name() const {
@@ -34,22 +34,22 @@ class Elector {
   /// Passes the variables in `store`, which come from the service file, to the store's script. They
   /// override `environment`. Does nothing if the file and --elector specify different stores. Call
   /// this before start().
-  void add_variables_of(const NamedStore& store, const Environment& environment);
+  void add_variables_of(const StoreConfig& store, const Environment& environment);
 
   /// Starts the helper processes. Call this before starting any thread and before choosing the
   /// command's Containment. This object must outlive the result.
   [[nodiscard]] Expected<runner::StoreSettings> start();
 
-  /// Opens a lock file in the first usable directory in `folders` and removes the others from the
-  /// list. Returns a function that tries to lock the file without blocking, or an empty function if
-  /// no directory is usable. When the runner takes the lock, its keeper holds it too, because they
-  /// share the open file description (flock(2)).
-  [[nodiscard]] std::function<bool()> lock_in(std::vector<std::string>& folders);
+  /// Opens a lock file in the first usable directory in `directories` and removes the others from
+  /// the list. Returns a function that tries to lock the file without blocking, or an empty
+  /// function if no directory is usable. When the runner takes the lock, its keeper holds it too,
+  /// because they share the open file description (flock(2)).
+  [[nodiscard]] std::function<bool()> open_lock(std::vector<std::string>& directories);
 
   /// Frees the lease record if the runner has died. Call this after the keeper's loop has finished.
   /// `log_error` is called with the reason for each failure.
-  void free_record(const runner::StoreSettings& store, const std::string& run_id,
-                   const std::function<void(const std::string& message)>& log_error);
+  void release_lease(const runner::StoreSettings& store, const std::string& run_id,
+                     const std::function<void(const std::string& message)>& log_error);
 
  private:
   Elector() = default;
@@ -57,16 +57,16 @@ class Elector {
   [[nodiscard]] std::unique_ptr<elector::Store> open_store(net::Loop& loop,
                                                            elector::StoreListener listener);
 
-  std::string place_;
+  std::string location_;
   Duration lease_{0};  ///< From --lease: how long other machines wait for an unresponsive one.
   std::optional<std::uint16_t> probe_port_;
   std::optional<kubernetes::LeaseSettings> kubernetes_;  ///< None: the store is a script.
   elector::ScriptFile file_;
   elector::ScriptChannels channels_;  ///< Sockets to the helper processes.
-  /// A listening socket that the keeper connects to when the runner dies. free_record() frees the
+  /// A listening socket that the keeper connects to when the runner dies. release_lease() frees the
   /// record only if such a connection is pending.
   Descriptor mailbox_;
-  Descriptor lock_;  ///< The lock file opened by lock_in().
+  Descriptor lock_;  ///< The lock file opened by open_lock().
 };
 
 /// Points `status --name` and `handover --name` at the external store configured in the service

@@ -30,7 +30,7 @@ bool is_known(std::string_view name) {
 
 }  // namespace
 
-std::vector<std::string_view> lines_in(std::string_view text) {
+std::vector<std::string_view> split_lines(std::string_view text) {
   std::vector<std::string_view> lines;
   while (!text.empty()) {
     lines.push_back(text.substr(0, text.find('\n')));
@@ -55,7 +55,7 @@ Environment::Environment(Variables variables) : variables_{std::move(variables)}
   }
 }
 
-Environment Environment::of_process() {
+Environment Environment::from_process() {
   Variables variables;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
     if (auto variable = key_and_value(*entry)) variables.insert(*std::move(variable));
@@ -69,8 +69,8 @@ std::optional<std::string> Environment::find(std::string_view name) const {
   return found->second;
 }
 
-Environment Environment::changed(const std::vector<std::string_view>& without,
-                                 const Variables& more) const {
+Environment Environment::modified(const std::vector<std::string_view>& without,
+                                  const Variables& more) const {
   Environment other = *this;
   for (const std::string_view name : without) other.variables_.erase(std::string{name});
   for (const auto& [name, value] : more) other.variables_[name] = value;
@@ -79,7 +79,7 @@ Environment Environment::changed(const std::vector<std::string_view>& without,
 
 std::string Environment::UnknownVariable::warning() const {
   return "ignoring " + name + ": this version has no such setting" +
-         (meant.empty() ? "" : "; did you mean " + std::string{meant} + "?");
+         (suggestion.empty() ? "" : "; did you mean " + std::string{suggestion} + "?");
 }
 
 std::vector<Environment::UnknownVariable> Environment::unknown() const {
@@ -91,9 +91,10 @@ std::vector<Environment::UnknownVariable> Environment::unknown() const {
   for (const auto& [name, value] : variables_) {
     const std::string typed = wire::to_upper(wire::normalize(name));
     if (!typed.starts_with(prefix) || value.empty() || is_known(name)) continue;
-    const std::string_view meant = closest(typed, known);
-    if (meant.empty() && !name.starts_with(prefix)) continue;  // e.g. another tool's duck_count
-    unknown.push_back({name, meant});
+    const std::string_view suggestion = closest_match(typed, known);
+    if (suggestion.empty() && !name.starts_with(prefix))
+      continue;  // e.g. another tool's duck_count
+    unknown.push_back({name, suggestion});
   }
   return unknown;
 }

@@ -9,7 +9,7 @@
 namespace duckduckgoose::config {
 
 /// Splits `text` into lines, without their '\n'. The views point into `text`.
-[[nodiscard]] std::vector<std::string_view> lines_in(std::string_view text);
+[[nodiscard]] std::vector<std::string_view> split_lines(std::string_view text);
 
 /// Splits KEY=VALUE at the first '='. None: `line` has no '='. Nothing is trimmed or unquoted,
 /// because each kind of file has its own rules for that.
@@ -23,7 +23,7 @@ class Environment {
 
   explicit Environment(Variables variables);
 
-  [[nodiscard]] static Environment of_process();
+  [[nodiscard]] static Environment from_process();
 
   /// The value of a variable. None: it is unset or empty. DUCK_PORT is also treated as unset if
   /// Kubernetes set it, which happens when there is a Service named duck.
@@ -33,15 +33,15 @@ class Environment {
   [[nodiscard]] bool has(std::string_view name) const { return variables_.contains(name); }
 
   /// Returns a copy with the variables in `without` removed and those in `more` set.
-  [[nodiscard]] Environment changed(const std::vector<std::string_view>& without,
-                                    const Variables& more) const;
+  [[nodiscard]] Environment modified(const std::vector<std::string_view>& without,
+                                     const Variables& more) const;
 
   /// One warning per ignored variable, such as a DUCK_PORT set by Kubernetes.
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
   struct UnknownVariable {
     std::string name;
-    std::string_view meant;  ///< The known variable with a similar name. Empty: there is none.
+    std::string_view suggestion;  ///< The known variable with a similar name. Empty: there is none.
     [[nodiscard]] std::string warning() const;
   };
   /// The DUCK_* variables that this version does not recognise. Each causes a warning, because a

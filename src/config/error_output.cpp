@@ -8,7 +8,7 @@ namespace duckduckgoose::config {
 void report(const Command* command, const Values& values, LogLevel level,
             const std::string& message) {
   const bool has_log = command != nullptr && command->takes(Opt::log_format);
-  const auto format = values.word(Opt::log_format);
+  const auto format = values.choice(Opt::log_format);
   if (!has_log || !format || *format != "json") return print_error(message);
   LogSettings log;
   log.level = level;

@@ -16,7 +16,7 @@ namespace duckduckgoose::config {
 
 namespace {
 
-constexpr int sharing_services_max = 8;  ///< All marks must fit in one line sent to the node.
+constexpr int sharing_services_max = 8;  ///< All fingerprints must fit in one line to the node.
 
 std::string kind_of(const WorkSettings& work) {
   if (work.uses_library()) return "library";
@@ -25,7 +25,7 @@ std::string kind_of(const WorkSettings& work) {
   return work.has_command() ? "command" : "hold";
 }
 
-std::string text_to_mark(const Field::Value& value) {
+std::string fingerprint_text(const Field::Value& value) {
   if (const auto* const time = std::get_if<Duration>(&value)) return std::to_string(time->count());
   if (const auto* const number = std::get_if<int>(&value)) return std::to_string(*number);
   return std::holds_alternative<std::string>(value) ? std::get<std::string>(value) : "";
@@ -42,12 +42,12 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 std::vector<std::string> fingerprints_of(const WorkSettings& work, const std::string& program,
                                          const std::set<std::string>& sharing) {
-  std::vector<std::string> marks{"kind=" + kind_of(work)};
-  const auto add = [&marks](std::string_view key, const std::string& text) {
+  std::vector<std::string> fingerprints{"kind=" + kind_of(work)};
+  const auto add = [&fingerprints](std::string_view key, const std::string& text) {
     std::vector<std::string> words;
     std::istringstream blanks_apart{text};
     for (std::string word; blanks_apart >> word;) words.push_back(word);
-    if (!words.empty()) marks.push_back(wire::mark_of(key, words));
+    if (!words.empty()) fingerprints.push_back(wire::fingerprint_of(key, words));
   };
   add(work.unit.empty() ? "command" : "unit", program);
   for (const OptionSpec& it : all_options()) {
@@ -55,20 +55,21 @@ std::vector<std::string> fingerprints_of(const WorkSettings& work, const std::st
     if (setting.compared == Compared::no) continue;
     const Field::Value value = setting.field.get(work);
     if (setting.compared == Compared::yes && value == setting.field.get(WorkSettings{})) continue;
-    add(wire::to_lower(it.variable.substr(it.variable.find('_') + 1)), text_to_mark(value));
+    add(wire::to_lower(it.variable.substr(it.variable.find('_') + 1)), fingerprint_text(value));
   }
-  // Nodes read these marks, so they are not hashed.
-  if (!work.expects_spare) marks.emplace_back(wire::no_spare_mark);
+  // Nodes read these fingerprints, so they are not hashed.
+  if (!work.expects_spare) fingerprints.emplace_back(wire::no_spare_fingerprint);
   if (work.takeover_delay > Duration{0}) {
-    marks.push_back("delay=" + duckduckgoose::to_text(work.takeover_delay));
+    fingerprints.push_back("delay=" + duckduckgoose::to_text(work.takeover_delay));
   }
-  for (const auto& it : work.programs.addresses) marks.push_back("vip=" + canonical_text(it));
+  for (const auto& it : work.programs.addresses)
+    fingerprints.push_back("vip=" + canonical_text(it));
   for (const std::string& it : sharing | std::views::take(sharing_services_max)) {
-    marks.push_back("shares=" + it);
+    fingerprints.push_back("shares=" + it);
   }
-  std::ranges::sort(marks);
-  marks.erase(std::ranges::unique(marks).begin(), marks.end());
-  return marks;
+  std::ranges::sort(fingerprints);
+  fingerprints.erase(std::ranges::unique(fingerprints).begin(), fingerprints.end());
+  return fingerprints;
 }
 
 }  // namespace duckduckgoose::config

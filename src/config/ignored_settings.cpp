@@ -122,14 +122,14 @@ std::string why_ignored(std::string_view text, std::string_view option, std::str
   if (encoding == wire::Encoding::utf16) {
     return "systemd cannot read " + file + " because it is encoded in UTF-16; save it as UTF-8";
   }
-  if (encoding == wire::Encoding::utf8_with_mark) {
+  if (encoding == wire::Encoding::utf8_with_bom) {
     return "systemd ignores line 1 of " + file +
            " because it starts with a byte order mark (BOM); save the file as UTF-8 without a BOM";
   }
   bool follows_comment = false;  // Whether the previous line is a comment or a value
   bool follows_value = false;    // that ends with a backslash, and so continues on this line.
   int number = 0;
-  for (const std::string_view indented : lines_in(text)) {
+  for (const std::string_view indented : split_lines(text)) {
     ++number;
     const std::string_view line = without_indentation(indented);
     const bool is_comment = !follows_value && (line.starts_with('#') || line.starts_with(';'));
@@ -156,16 +156,16 @@ std::string why_lines_are_ignored(const Environment& environment, std::string_vi
   return why_ignored(os::text_of_file(std::string{path}, os::settings_bytes_max), option, path);
 }
 
-std::optional<std::string> why_join_is_lost(const Environment& environment) {
+std::optional<std::string> why_join_is_missing(const Environment& environment) {
   for (const Environment::UnknownVariable& it : environment.unknown()) {
-    if (it.meant == spec_of(Opt::join).variable) return it.warning();
+    if (it.suggestion == spec_of(Opt::join).variable) return it.warning();
   }
   const std::string why = why_lines_are_ignored(environment, "JOIN");
   return why.empty() ? std::nullopt : std::optional{why + ";"};
 }
 
-std::string how_to_name_cluster(const Environment& environment) {
-  const auto why = why_join_is_lost(environment);
+std::string join_advice(const Environment& environment) {
+  const auto why = why_join_is_missing(environment);
   const std::string nodes = " the cluster's nodes in " + std::string{settings_file} +
                             " (for example, DUCK_JOIN=a:4001,b:4001,c:4001 and DUCK_EXPECT=3), or ";
   const std::string alone =
@@ -220,7 +220,7 @@ Environment::Variables variables_in_environment_file(std::string_view text) {
 bool sets_variable(std::string_view text, std::string_view variable, std::string_view value) {
   const std::string wanted = std::string{variable} + "=" + without_quoting(value);
   std::string seen;  // A value can continue on the next lines.
-  for (const std::string_view line : lines_in(text)) {
+  for (const std::string_view line : split_lines(text)) {
     std::string bare = without_quoting(line);
     if (seen.empty() && bare.starts_with("export")) bare.erase(0, bare.find("DUCK_"));
     seen += bare;
@@ -250,7 +250,7 @@ std::optional<std::string> ignored_variables_warning(const ParsedCommand& call, 
   const bool reads_file = call.program.empty() && !call.values.has_flag(Opt::unit);
   const std::string instead =
       reads_file ? fmt::format("set {} in {}/{}", variables.size() == 1 ? "it" : "them",
-                               os::names_folder, name)
+                               os::names_directory, name)
                  : "use " + joined(flags);
   return fmt::format(
       "ignoring {} from the environment, because such variables might be intended for the node "

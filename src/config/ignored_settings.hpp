@@ -30,11 +30,11 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 /// Explains why a DUCK_JOIN that the user set did not reach this process: the variable is misspelt,
 /// or systemd ignores its line. The message ends with punctuation, so more text can follow. None:
 /// there is no sign that the user tried to set it.
-[[nodiscard]] std::optional<std::string> why_join_is_lost(const Environment& environment);
+[[nodiscard]] std::optional<std::string> why_join_is_missing(const Environment& environment);
 
 /// The advice to print when a node needs peers but has no DUCK_JOIN. It explains why the setting
 /// might not have reached the process, and how to fix that.
-[[nodiscard]] std::string how_to_name_cluster(const Environment& environment);
+[[nodiscard]] std::string join_advice(const Environment& environment);
 
 /// One warning for each node setting that has no effect: unknown variables, lines that systemd
 /// ignores, and unexpanded placeholders.

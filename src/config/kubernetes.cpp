@@ -34,7 +34,7 @@ std::optional<wire::SlicePort> parse_slice_port(std::string_view text) {
 /// Empty: an item is not a valid port, or two items have the same name.
 std::vector<wire::SlicePort> parse_slice_ports(std::string_view list) {
   std::vector<wire::SlicePort> ports;
-  for (const std::string& item : wire::items_in(list)) {
+  for (const std::string& item : wire::split_list(list)) {
     const auto port = parse_slice_port(item);
     if (!port || std::ranges::count(ports, port->name, &wire::SlicePort::name) > 0) return {};
     ports.push_back(*port);
@@ -52,28 +52,28 @@ Expected<std::string> object_name_in(const Values& values, Opt opt) {
 
 }  // namespace
 
-kubernetes::ApiAccess api_access_in(const Environment& environment) {
+kubernetes::ApiAccess read_api_access(const Environment& environment) {
   const auto host = environment.find("KUBERNETES_SERVICE_HOST");
   const auto port = wire::parse_port(environment.find("KUBERNETES_SERVICE_PORT").value_or(""));
   if (!host || !port) return {};
   return {.server = wire::Address{*host, *port}};
 }
 
-Expected<std::optional<kubernetes::ObjectName>> lease_in(const std::string& text) {
+Expected<std::optional<kubernetes::ObjectName>> read_lease_name(const std::string& text) {
   auto lease = kubernetes::parse_lease_name(text);
-  if (!lease || !lease->space.empty()) return lease;
-  const auto space = kubernetes::own_namespace({});
-  if (!space) {
+  if (!lease || !lease->name_space.empty()) return lease;
+  const auto name_space = kubernetes::own_namespace({});
+  if (!name_space) {
     return refuse(exit_code::configuration,
                   "cannot determine the namespace for {}: not running in a pod with a service "
                   "account ({}/namespace does not exist)",
                   text, kubernetes::ApiAccess{}.account);
   }
-  lease->space = *space;
+  lease->name_space = *name_space;
   return lease;
 }
 
-Expected<supervise::MakePublisher> publisher_in(const Values& values) {
+Expected<supervise::MakePublisher> read_publisher(const Values& values) {
   if (const auto port = values.find(Opt::probe_port); port && !values.find(Opt::elector)) {
     return bad_value(*port,
                      "this option requires --elector; without it, the node serves /healthz, "
@@ -93,14 +93,14 @@ Expected<supervise::MakePublisher> publisher_in(const Values& values) {
   if (!node) return std::unexpected(node.error());
   const auto pod = object_name_in(values, Opt::kubernetes_pod);
   if (!pod) return std::unexpected(pod.error());
-  kubernetes::ApiAccess access = api_access_in(values.environment());
-  const auto space = kubernetes::own_namespace(access);
-  if (!access.server || !space) {
+  kubernetes::ApiAccess access = read_api_access(values.environment());
+  const auto name_space = kubernetes::own_namespace(access);
+  if (!access.server || !name_space) {
     return refuse(exit_code::configuration,
                   "{} works only in a Kubernetes pod that has a service account", given->source);
   }
   const kubernetes::ServiceSettings settings{
-      std::move(access), {*space, name}, std::move(ports), *node, *pod};
+      std::move(access), {*name_space, name}, std::move(ports), *node, *pod};
   return [settings](net::Loop& loop, Log& log, std::function<void()> on_change) {
     return std::make_unique<kubernetes::SlicePublisher>(loop, log, settings, std::move(on_change));
   };

@@ -21,7 +21,7 @@ bool may_exist(const std::string& path) {
   return std::filesystem::exists(path, error) || error;
 }
 
-std::vector<std::string> voters_in(const std::string& data) {
+std::vector<std::string> saved_voters(const std::string& data) {
   std::vector<std::string> voters;
   datadir::SystemFiles files;
   const auto found = datadir::read_record(files, data);
@@ -30,7 +30,7 @@ std::vector<std::string> voters_in(const std::string& data) {
   return voters;
 }
 
-Expected<std::string> data_of_node(const ParsedCommand& call) {
+Expected<std::string> node_data_directory(const ParsedCommand& call) {
   constexpr const char* of_service = "/var/lib/duckduckgoose";  // the unit's StateDirectory=
   const auto data = call.values.data_directory();
   const bool is_chosen = call.values.find(Opt::data) || call.values.find(Opt::port) ||
@@ -52,14 +52,14 @@ Expected<std::string> data_of_node(const ParsedCommand& call) {
                 of_service, data->text);
 }
 
-std::unexpected<CommandError> refused(const datadir::StoreError& error) {
+std::unexpected<CommandError> refused(const datadir::Error& error) {
   return refused(node::failure_of(error));
 }
 
 std::optional<SettingValue> find_secret_file(const Values& values, bool is_loopback_only) {
   if (auto given = values.find(Opt::secret_file)) return given;
-  if (const auto folder = values.environment().find("CREDENTIALS_DIRECTORY")) {
-    const std::string path = *folder + "/secret";
+  if (const auto directory = values.environment().find("CREDENTIALS_DIRECTORY")) {
+    const std::string path = *directory + "/secret";
     if (may_exist(path)) return SettingValue{.text = path, .source = "CREDENTIALS_DIRECTORY"};
   }
   if (is_loopback_only || !may_exist(default_secret_file)) return std::nullopt;

@@ -12,8 +12,8 @@
 /// Finds and reads the local node's files: its data directory and its secret file.
 namespace duckduckgoose::config {
 
-/// Converts a StoreError or a ProcessExit into a CommandError with the matching exit code.
-[[nodiscard]] std::unexpected<CommandError> refused(const datadir::StoreError& error);
+/// Converts a Error or a ProcessExit into a CommandError with the matching exit code.
+[[nodiscard]] std::unexpected<CommandError> refused(const datadir::Error& error);
 [[nodiscard]] std::unexpected<CommandError> refused(const ProcessExit& failure);
 
 /// False only if the path definitely does not exist. A command that only reads the state file must
@@ -21,12 +21,12 @@ namespace duckduckgoose::config {
 [[nodiscard]] bool may_exist(const std::string& path);
 
 /// The voter addresses in the state file in `data`. Empty: there is no readable state file.
-[[nodiscard]] std::vector<std::string> voters_in(const std::string& data);
+[[nodiscard]] std::vector<std::string> saved_voters(const std::string& data);
 
 /// The local node's data directory. Without --data or --port there are two candidates: the
 /// installed node's directory, if this user can write to it, and the default directory of a
 /// manually started node. Fails with exit code 2 if both exist.
-[[nodiscard]] Expected<std::string> data_of_node(const ParsedCommand& call);
+[[nodiscard]] Expected<std::string> node_data_directory(const ParsedCommand& call);
 
 inline constexpr const char* default_secret_file = "/etc/duckduckgoose/secret";
 

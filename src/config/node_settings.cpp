@@ -44,17 +44,18 @@ std::optional<std::string> first_at(const std::vector<std::string>& nodes, Predi
 /// it by.
 void choose_listen(const Values& values, node::Settings& settings) {
   if (values.find(Opt::listen)) return;
-  settings.listens_for = first_at(settings.join, net::is_elsewhere);
-  if (!settings.listens_for) {  // a restarted node needs no --join
-    settings.listens_for = first_at(voters_in(settings.data), std::not_fn(net::is_loopback));
+  settings.remote_join_entry = first_at(settings.join, net::is_remote_host);
+  if (!settings.remote_join_entry) {  // a restarted node needs no --join
+    settings.remote_join_entry =
+        first_at(saved_voters(settings.data), std::not_fn(net::is_loopback));
   }
-  if (settings.listens_for) settings.listen = "::";
+  if (settings.remote_join_entry) settings.listen = "::";
 }
 
 bool needs_name_server(const std::string& host) {
   std::istringstream file{os::text_of_file("/etc/hosts", os::settings_bytes_max)};
   const std::set<std::string> known{std::istream_iterator<std::string>{file}, {}};
-  return net::is_name(host) && !known.contains(host);
+  return net::is_host_name(host) && !known.contains(host);
 }
 
 /// The host of --listen, without the brackets of an IPv6 address and without a port.
@@ -100,7 +101,7 @@ Expected<std::vector<std::string>> join_addresses(const Values& values) {
 Expected<std::optional<std::size_t>> expected_nodes(const Values& values) {
   const auto given = values.find(Opt::expect);
   if (!given) return std::nullopt;
-  const auto number = whole_number(given->text, 1, Configuration::founders_max);
+  const auto number = parse_integer(given->text, 1, Configuration::founders_max);
   if (number && *number % 2 == 1) return static_cast<std::size_t>(*number);
   return refuse_value(*given,
                       "expected 1, 3 or 5; bootstrap the cluster with an odd number of nodes, and "
@@ -115,7 +116,7 @@ Expected<bool> may_be_alone(const Values& values) {
   const Environment& environment = values.environment();
   if (!values.find(Opt::alone)) return !environment.has(spec_of(Opt::alone).variable);
   const auto is_on = values.is_on(Opt::alone);
-  return is_on && *is_on ? !why_join_is_lost(environment) : is_on;
+  return is_on && *is_on ? !why_join_is_missing(environment) : is_on;
 }
 
 Expected<std::optional<std::string>> cluster_name(const Values& values) {
@@ -202,7 +203,7 @@ std::vector<node::SettingSource> sources_of(const Values& values, const SettingV
     }
     if (given) note(opt, *given);
   }
-  for (const Opt opt : settings_in({Scope::work, Scope::run})) {
+  for (const Opt opt : settings_in_scopes({Scope::work, Scope::run})) {
     if (const auto given = values.find(opt)) note(opt, *given);
   }
   return sources;
@@ -210,10 +211,10 @@ std::vector<node::SettingSource> sources_of(const Values& values, const SettingV
 
 }  // namespace
 
-Expected<LogSettings> log_settings_in(const Values& values) {
-  const auto level = values.word(Opt::log_level);
+Expected<LogSettings> read_log_settings(const Values& values) {
+  const auto level = values.choice(Opt::log_level);
   if (!level) return std::unexpected(level.error());
-  const auto format = values.word(Opt::log_format);
+  const auto format = values.choice(Opt::log_format);
   if (!format) return std::unexpected(format.error());
   LogSettings log;
   log.level = log_level(level->value_or("info"));
@@ -222,7 +223,7 @@ Expected<LogSettings> log_settings_in(const Values& values) {
   return log;
 }
 
-Expected<int> priority_in(const Values& values) {
+Expected<int> read_priority(const Values& values) {
   return values.number(Opt::priority, membership::priority_min, membership::priority_max,
                        membership::priority_default, "expected a number from 1 to 255");
 }
@@ -233,21 +234,25 @@ Expected<node::Settings> node_settings(const Values& values) {
   SettingValue data;
   bool is_alone_allowed = true;
   for (const auto& done :
-       {put(listen_host(values), settings.listen), put(values.port(), settings.port),
-        put(join_addresses(values), settings.join), put(expected_nodes(values), settings.expect),
-        put(may_be_alone(values), is_alone_allowed), put(cluster_name(values), settings.cluster),
-        put(values.address(Opt::advertise), advertise), put(values.data_directory(), data),
-        put(promise(values), settings.promise), put(values.is_on(Opt::witness), settings.witness),
-        put(host_name(values), settings.host), put(priority_in(values), settings.priority),
-        put(values.is_on(Opt::observer), settings.observer),
-        put(allowed_hosts(values), settings.allowed_hosts),
-        put(values.is_on(Opt::leave_on_stop), settings.leave_on_stop),
-        put(values.is_on(Opt::insecure), settings.insecure),
-        put(log_settings_in(values), settings.log)}) {
+       {try_assign(listen_host(values), settings.listen), try_assign(values.port(), settings.port),
+        try_assign(join_addresses(values), settings.join),
+        try_assign(expected_nodes(values), settings.expect),
+        try_assign(may_be_alone(values), is_alone_allowed),
+        try_assign(cluster_name(values), settings.cluster),
+        try_assign(values.address(Opt::advertise), advertise),
+        try_assign(values.data_directory(), data), try_assign(promise(values), settings.promise),
+        try_assign(values.is_on(Opt::witness), settings.witness),
+        try_assign(host_name(values), settings.host),
+        try_assign(read_priority(values), settings.priority),
+        try_assign(values.is_on(Opt::observer), settings.observer),
+        try_assign(allowed_hosts(values), settings.allowed_hosts),
+        try_assign(values.is_on(Opt::leave_on_stop), settings.leave_on_stop),
+        try_assign(values.is_on(Opt::insecure), settings.insecure),
+        try_assign(read_log_settings(values), settings.log)}) {
     if (!done) return std::unexpected(done.error());
   }
   // 0.0.0.0 means all local addresses, so let the node detect which one to advertise.
-  if (advertise && net::is_everywhere(advertise->host)) advertise.reset();
+  if (advertise && net::is_wildcard(advertise->host)) advertise.reset();
   if (advertise) settings.advertise = wire::to_text(wire::to_lower(*advertise));
   settings.joins_pods = values.environment().has("KUBERNETES_SERVICE_HOST") &&
                         first_at(settings.join, needs_name_server);
@@ -255,7 +260,7 @@ Expected<node::Settings> node_settings(const Values& values) {
   // With --expect 1, --join might list only this node, and so identify no cluster.
   const bool may_name_itself = settings.expect == 1;
   if (!is_alone_allowed && (settings.join.empty() || may_name_itself)) {
-    settings.needs_cluster = how_to_name_cluster(values.environment());
+    settings.needs_cluster = join_advice(values.environment());
   }
   if (settings.observer && settings.join.empty()) {
     settings.needs_cluster =
@@ -265,22 +270,22 @@ Expected<node::Settings> node_settings(const Values& values) {
   choose_listen(values, settings);
   const auto secret_file = find_secret_file(values, net::is_loopback(settings.listen));
   if (secret_file) {
-    const std::string flaw = flaw_in_path(secret_file->text);
+    const std::string problem = validate_path(secret_file->text);
     std::error_code error;
     // If the secret itself was given instead of a path, read_secret_file() rejects it without
     // printing it.
-    const bool is_secret = trust::is_secret_itself(secret_file->text);
-    if (!flaw.empty() && !is_secret && !std::filesystem::exists(secret_file->text, error)) {
+    const bool is_secret = trust::is_literal_secret(secret_file->text);
+    if (!problem.empty() && !is_secret && !std::filesystem::exists(secret_file->text, error)) {
       return refuse(exit_code::configuration, "{}: {} {}", secret_file->source,
-                    wire::quoted(secret_file->text), flaw);
+                    wire::quoted(secret_file->text), problem);
     }
     settings.secret_file = secret_file->text;
   }
   settings.sources = sources_of(values, data, secret_file);
-  if (settings.listens_for) {
+  if (settings.remote_join_entry) {
     const auto listen = std::ranges::find(settings.sources, "listen", &node::SettingSource::name);
     listen->value = settings.listen;
-    listen->source += ", because " + *settings.listens_for + " is not localhost";
+    listen->source += ", because " + *settings.remote_join_entry + " is not localhost";
   }
   return settings;
 }

@@ -11,8 +11,8 @@ namespace duckduckgoose::config {
 [[nodiscard]] Expected<node::Settings> node_settings(const Values& values);
 
 /// Reads --log-level and --log-format, for a node or a runner.
-[[nodiscard]] Expected<LogSettings> log_settings_in(const Values& values);
+[[nodiscard]] Expected<LogSettings> read_log_settings(const Values& values);
 /// Reads --priority, for a node or a runner.
-[[nodiscard]] Expected<int> priority_in(const Values& values);
+[[nodiscard]] Expected<int> read_priority(const Values& values);
 
 }  // namespace duckduckgoose::config

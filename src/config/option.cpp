@@ -162,7 +162,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "--stop-timeout, whichever is longer."},
     {Opt::on_exit, "--on-exit", "DUCK_ON_EXIT", "WHAT",
      {.scope = Scope::run, .group = Group::command,
-      .field = field<&WorkSettings::on_exit, parser::word>, .compared = always},
+      .field = field<&WorkSettings::on_exit, parser::choice>, .compared = always},
      "Action when CMD exits: restart, handover or stop", "Applies only when CMD exits on its own.",
      "", "restart handover stop"},
     {Opt::once, "--once", "DUCK_ONCE", "",
@@ -189,7 +189,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "election timeout.", "a quarter of the election timeout"},
     {Opt::kill_mode, "--kill-mode", "DUCK_KILL_MODE", "MODE",
      {.scope = Scope::work, .group = Group::command,
-      .field = field<&os::Workload::kill_mode, parser::word>, .compared = always},
+      .field = field<&os::Workload::kill_mode, parser::choice>, .compared = always},
      "Which processes get SIGTERM: control-group or mixed",
      "With control-group, all of CMD's processes get the signal. With mixed, only the main "
      "process gets it and is responsible for stopping the others.", "", "control-group mixed"},
@@ -236,7 +236,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "machine waits for the same time. The maximum is 5m; use the same value on all machines."},
     {Opt::expect_spare, "--expect-spare", "DUCK_EXPECT_SPARE", "ANSWER",
      {.scope = Scope::service, .group = Group::service,
-      .field = field<&WorkSettings::expects_spare, parser::answer>, .is_lenient = true},
+      .field = field<&WorkSettings::expects_spare, parser::yes_no>, .is_lenient = true},
      "Whether the service needs a ready spare: yes or no",
      "With no, `status --all` and the alerts do not report a missing spare.", "", "yes no"},
     {Opt::log_level, "--log-level", "DUCK_LOG_LEVEL", "LEVEL", {Scope::process, Group::general},
@@ -318,12 +318,12 @@ std::string default_of(const OptionSpec& spec) {
   }
   const auto* const number = std::get_if<int>(&value);
   if (number == nullptr) return std::string{spec.default_text};
-  if (spec.words == "yes no") return *number != 0 ? "yes" : "no";
-  if (spec.words.empty()) return std::to_string(*number);
-  return wire::items_in(spec.words).at(static_cast<std::size_t>(*number));
+  if (spec.choices == "yes no") return *number != 0 ? "yes" : "no";
+  if (spec.choices.empty()) return std::to_string(*number);
+  return wire::split_list(spec.choices).at(static_cast<std::size_t>(*number));
 }
 
-std::vector<Opt> settings_in(std::initializer_list<Scope> scopes) {
+std::vector<Opt> settings_in_scopes(std::initializer_list<Scope> scopes) {
   std::vector<Opt> options;
   for (const OptionSpec& it : table) {
     if (std::ranges::count(scopes, it.setting.scope) > 0) options.push_back(it.opt);

@@ -125,10 +125,10 @@ enum class Syntax : std::uint8_t {
 /// Whether the machines of a service must agree on a setting: see fingerprints_of().
 enum class Compared : std::uint8_t {
   no,
-  /// The setting is compared. Its default value has no mark, so that a runner that predates the
+  /// The setting is compared. Its default has no fingerprint, so that a runner that predates the
   /// setting does not appear to differ.
   yes,
-  /// The setting has a mark even at its default value, because existing releases send one.
+  /// The setting has a fingerprint even at its default, because existing releases send one.
   always,
 };
 
@@ -169,7 +169,7 @@ struct OptionSpec {
   /// Describes the default if it cannot be derived from the field. Read it through default_of().
   std::string_view default_text{};
   /// The allowed values, separated by spaces. Empty: any text is allowed.
-  std::string_view words{};
+  std::string_view choices{};
   std::string_view short_flag{};  ///< The short flag, such as "-h". Empty: there is none.
 
   [[nodiscard]] bool has_value() const { return !value.empty(); }
@@ -182,9 +182,9 @@ struct OptionSpec {
 [[nodiscard]] std::string default_of(const OptionSpec& spec);
 
 /// The settings in any of these scopes, in table order.
-[[nodiscard]] std::vector<Opt> settings_in(std::initializer_list<Scope> scopes);
+[[nodiscard]] std::vector<Opt> settings_in_scopes(std::initializer_list<Scope> scopes);
 [[nodiscard]] inline std::vector<Opt> node_options() {
-  return settings_in({Scope::node, Scope::process});
+  return settings_in_scopes({Scope::node, Scope::process});
 }
 
 }  // namespace duckduckgoose::config

@@ -37,20 +37,20 @@ Expected<std::string> command_or_url(const Values& values, Opt opt) {
 
 Expected<bool> on_or_off(const Values& values, Opt opt) { return values.is_on(opt); }
 
-Expected<bool> answer(const Values& values, Opt opt) {
+Expected<bool> yes_no(const Values& values, Opt opt) {
   if (const auto is_yes = yes_or_no(values.find(opt)->text)) return *is_yes;
   return expected_form(*values.find(opt), "yes or no");
 }
 
-Expected<std::size_t> word(const Values& values, Opt opt) {
-  const auto given = values.word(opt);
+Expected<std::size_t> choice(const Values& values, Opt opt) {
+  const auto given = values.choice(opt);
   if (!given) return std::unexpected(given.error());
-  const std::vector<std::string> words = wire::items_in(spec_of(opt).words);
-  return static_cast<std::size_t>(std::ranges::find(words, **given) - words.begin());
+  const std::vector<std::string> choices = wire::split_list(spec_of(opt).choices);
+  return static_cast<std::size_t>(std::ranges::find(choices, **given) - choices.begin());
 }
 
 Expected<os::Level> level(const Values& values, Opt opt) {
-  const auto given = values.word(opt);
+  const auto given = values.choice(opt);
   if (!given) return std::unexpected(given.error());
   return *os::parse_level(**given);
 }
@@ -75,7 +75,7 @@ Expected<Duration> check_interval(const Values& values, Opt opt) {
 }
 
 Expected<int> check_retries(const Values& values, Opt opt) {
-  if (const auto count = whole_number(values.find(opt)->text, 1, 100)) return *count;
+  if (const auto count = parse_integer(values.find(opt)->text, 1, 100)) return *count;
   return expected_form(*values.find(opt), "a number from 1 to 100");
 }
 

@@ -14,9 +14,9 @@ namespace duckduckgoose::config::parser {
 /// trailing comment, because no shell will remove them.
 [[nodiscard]] Expected<std::string> command_or_url(const Values& values, Opt opt);
 [[nodiscard]] Expected<bool> on_or_off(const Values& values, Opt opt);
-[[nodiscard]] Expected<bool> answer(const Values& values, Opt opt);
-/// The index of the value in OptionSpec::words, whose order must match the field's enum.
-[[nodiscard]] Expected<std::size_t> word(const Values& values, Opt opt);
+[[nodiscard]] Expected<bool> yes_no(const Values& values, Opt opt);
+/// The index of the value in OptionSpec::choices, whose order must match the field's enum.
+[[nodiscard]] Expected<std::size_t> choice(const Values& values, Opt opt);
 [[nodiscard]] Expected<os::Level> level(const Values& values, Opt opt);
 [[nodiscard]] Expected<Duration> duration(const Values& values, Opt opt);
 [[nodiscard]] Expected<Duration> check_timeout(const Values& values, Opt opt);

@@ -19,12 +19,12 @@ Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCom
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto channel = os::start({.name = "ddg-ready",
                             .run_id = wire::hex_text(*run_id),
-                            .main_words = call.main_words,
+                            .main_args = call.main_args,
                             .limit = settings.timeout,
                             .program =
                                 [&](const std::vector<std::string>& /*request*/) {
                                   return os::Program{
-                                      .words = os::check_command(settings.command),
+                                      .argv = os::check_command(settings.command),
                                       .environment = os::environment_with({"DUCK_NAME=" + name})};
                                 },
                             .merges_output = true});

@@ -69,7 +69,7 @@ std::vector<std::pair<int, std::string>> lines_of(std::string_view text) {
   std::vector<std::pair<int, std::string>> lines;
   bool continues = false;
   int number = 0;
-  for (const std::string_view untrimmed : lines_in(text)) {
+  for (const std::string_view untrimmed : split_lines(text)) {
     ++number;
     std::string line{trimmed(untrimmed)};
     // A comment can also appear between continued lines, if someone has commented out an option. In
@@ -118,7 +118,7 @@ std::string setting_meant_by(std::string_view typed) {
     known.push_back(it.variable);
     known.push_back(it.variable.substr(duck_prefix.size()));
   }
-  std::string meant{closest(typed, known)};
+  std::string meant{closest_match(typed, known)};
   if (meant.starts_with(duck_prefix)) meant.erase(0, duck_prefix.size());
   const bool is_whole = meant.empty() || std::ranges::find(words, meant) != words.end();
   return is_whole ? meant : std::string{duck_prefix} + meant;
@@ -195,16 +195,16 @@ bool looks_like_setting(const std::string& key) {
          is_for_names(std::string{duck_prefix} + key);
 }
 
-NamedStore store_in_name_file(std::string_view text) {
-  NamedStore store;
-  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+StoreConfig store_in_service_file(std::string_view text) {
+  StoreConfig store;
+  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
     const auto setting = setting_in(line);
     if (!setting) continue;
-    if (setting->key == spec_of(Opt::elector).variable) store.place = setting->value;
+    if (setting->key == spec_of(Opt::elector).variable) store.location = setting->value;
     if (setting->key == spec_of(Opt::lease).variable) store.lease = setting->value;
     if (is_foreign_variable(setting->key)) store.variables[setting->variable] = setting->value;
   }
-  return store.place.empty() ? NamedStore{} : store;
+  return store.location.empty() ? StoreConfig{} : store;
 }
 
 std::string cannot_be_read(const std::string& path, int error) {
@@ -222,12 +222,12 @@ bool has_only_carriage_returns(std::string_view text) {
 }
 
 Expected<ServiceFile> parse_whole_file(const os::TextFile& file, const std::string& path) {
-  if (has_only_carriage_returns(wire::in_utf8(file.text))) {
+  if (has_only_carriage_returns(wire::to_utf8(file.text))) {
     return refuse(exit_code::configuration,
                   "{} uses carriage returns (CR) as line ends; save it with Unix line ends (LF)",
                   path);
   }
-  if (!file.is_cut) return parse_name_file(file.text, path);
+  if (!file.is_truncated) return parse_service_file(file.text, path);
   return refuse(exit_code::configuration,
                 "{} is larger than 1 MiB; it should contain only a few lines, such as {}", path,
                 example);
@@ -246,9 +246,9 @@ std::string unit_of(const std::string& value) {
 
 }  // namespace
 
-std::string value_in_name_file(std::string_view text, std::string_view key) {
+std::string value_in_service_file(std::string_view text, std::string_view key) {
   std::string value;
-  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
     const auto setting = setting_in(line);
     if (setting && setting->key == key) value = setting->value;
   }
@@ -258,7 +258,7 @@ std::string value_in_name_file(std::string_view text, std::string_view key) {
 std::expected<std::vector<std::string>, std::string> parse_units(std::string_view value) {
   constexpr std::size_t units_max = 32;
   std::vector<std::string> units;
-  for (const std::string& word : wire::items_in(value)) {
+  for (const std::string& word : wire::split_list(value)) {
     if (is_mount(word)) {
       return std::unexpected(
           "mount units are not supported because duckduckgoose cannot stop a hung machine from "
@@ -282,9 +282,9 @@ std::expected<std::vector<std::string>, std::string> parse_units(std::string_vie
   return units;
 }
 
-std::vector<std::string> units_in_name_file(std::string_view text) {
+std::vector<std::string> units_in_service_file(std::string_view text) {
   std::vector<std::string> units;
-  for (const std::string& word : wire::items_in(value_in_name_file(text, "UNIT"))) {
+  for (const std::string& word : wire::split_list(value_in_service_file(text, "UNIT"))) {
     if (word.starts_with('#') || word.starts_with(';')) break;  // a comment might mention any unit
     std::string unit = unit_of(word);
     if (unit.empty() || std::ranges::find(units, unit) != units.end()) continue;
@@ -293,10 +293,10 @@ std::vector<std::string> units_in_name_file(std::string_view text) {
   return units;
 }
 
-std::map<std::string, std::string> texts_of_service_files() {
+std::map<std::string, std::string> service_file_texts() {
   std::map<std::string, std::string> texts;
   std::error_code error;
-  for (const auto& it : std::filesystem::directory_iterator{names_folder, error}) {
+  for (const auto& it : std::filesystem::directory_iterator{names_directory, error}) {
     const std::string name = it.path().filename();
     if (!names::is_name(name) || !it.is_regular_file(error)) continue;
     texts[name] = os::text_of_file(it.path(), os::settings_bytes_max);
@@ -304,15 +304,15 @@ std::map<std::string, std::string> texts_of_service_files() {
   return texts;
 }
 
-Expected<ServiceFile> parse_name_file(std::string_view text, const std::string& path) {
+Expected<ServiceFile> parse_service_file(std::string_view text, const std::string& path) {
   constexpr std::size_t warnings_max = 100;
   ServiceFile file;
   file.path = path;
-  file.external_store = store_in_name_file(text);
+  file.external_store = store_in_service_file(text);
   std::optional<std::string> command;
   bool only_holds = false;
   std::set<std::string> known;
-  for (const auto& [number, line] : lines_of(wire::in_utf8(text))) {
+  for (const auto& [number, line] : lines_of(wire::to_utf8(text))) {
     const std::string place = "line " + std::to_string(number) + " of " + path;
     const auto setting = setting_in(line);
     if (!setting) {
@@ -369,8 +369,8 @@ Expected<ServiceFile> parse_name_file(std::string_view text, const std::string& 
   return file;
 }
 
-Expected<ServiceFile> read_name_file(const std::string& name, const std::string& folder) {
-  const std::string path = folder + "/" + name;
+Expected<ServiceFile> read_service_file_for(const std::string& name, const std::string& directory) {
+  const std::string path = directory + "/" + name;
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file) {
     return refuse(exit_code::configuration,
@@ -387,24 +387,24 @@ Expected<ServiceFile> read_service_file(const std::string& path) {
   return parse_whole_file(*file, path);
 }
 
-std::expected<NamedStore, std::string> read_trusted_store(const std::string& name,
-                                                          const std::string& folder) {
-  const std::string path = folder + "/" + name;
+std::expected<StoreConfig, std::string> read_trusted_store(const std::string& name,
+                                                           const std::string& directory) {
+  const std::string path = directory + "/" + name;
   const auto file = os::read_text_file(path, os::settings_bytes_max);
   if (!file && file.error() == EACCES) {
     return std::unexpected(cannot_be_read(path, EACCES) +
                            "; if the service uses an external store, retry with sudo");
   }
-  if (!file || file->is_cut) return NamedStore{};
-  NamedStore store = store_in_name_file(file->text);
-  if (!store.place.empty() && !file->is_trusted) {
+  if (!file || file->is_truncated) return StoreConfig{};
+  StoreConfig store = store_in_service_file(file->text);
+  if (!store.location.empty() && !file->is_trusted) {
     return std::unexpected(
         path +
         " can be modified by another user, so its DUCK_ELECTOR setting was ignored for security "
         "reasons; run this command as that user, or specify the external store with --elector");
   }
   // The caller's working directory might be world-writable.
-  if (store.place.starts_with("script:") && !store.place.starts_with("script:/")) {
+  if (store.location.starts_with("script:") && !store.location.starts_with("script:/")) {
     return std::unexpected(path + " has a relative path in DUCK_ELECTOR; use an absolute path");
   }
   return store;

@@ -13,12 +13,12 @@
 
 namespace duckduckgoose::config {
 
-using os::names_folder;
+using os::names_directory;
 
 /// The external store that a service file selects with DUCK_ELECTOR.
-struct NamedStore {
+struct StoreConfig {
   /// The value of DUCK_ELECTOR, such as "script:/etc/duckduckgoose/etcd.sh". Empty: not set.
-  std::string place;
+  std::string location;
   std::string lease;  ///< The value of DUCK_LEASE. Empty: not set.
   /// The variables in the file that are not our own settings, such as PGHOST. They might contain
   /// passwords, so they are passed only to this store's script.
@@ -37,14 +37,15 @@ struct ServiceFile {
   /// The systemd services in UNIT, such as "nginx.service", in start order.
   std::vector<std::string> units;
   Environment::Variables settings;  ///< The service's DUCK_* settings, such as DUCK_VIP.
-  NamedStore external_store;
+  StoreConfig external_store;
   std::vector<std::string> warnings;  ///< One sentence per ignored line.
 };
 
 /// Parses a service file leniently: it accepts spaces around `=`, quotes, `export`, comments,
 /// Windows line endings, and UTF-8 or UTF-16. Errors have exit code 78 and include `path` and the
 /// line number.
-[[nodiscard]] Expected<ServiceFile> parse_name_file(std::string_view text, const std::string& path);
+[[nodiscard]] Expected<ServiceFile> parse_service_file(std::string_view text,
+                                                       const std::string& path);
 
 /// Parses the value of UNIT or --unit: systemd services separated by spaces or commas. The error
 /// completes a sentence about the value, and says how to fix it.
@@ -53,29 +54,28 @@ struct ServiceFile {
 
 /// The systemd services listed in a service file, ignoring invalid lines and invalid items in UNIT.
 /// Empty: UNIT is missing or lists no valid service.
-[[nodiscard]] std::vector<std::string> units_in_name_file(std::string_view text);
+[[nodiscard]] std::vector<std::string> units_in_service_file(std::string_view text);
 
 /// The value of one setting in a service file, ignoring invalid lines. Empty: not set.
-[[nodiscard]] std::string value_in_name_file(std::string_view text, std::string_view key);
+[[nodiscard]] std::string value_in_service_file(std::string_view text, std::string_view key);
 
 /// The contents of each file in names.d, by service name. An oversized file is truncated to
 /// os::settings_bytes_max bytes. Rejecting it would leave its units unguarded, and they could then
 /// start on a machine that does not hold the service.
-[[nodiscard]] std::map<std::string, std::string> texts_of_service_files();
+[[nodiscard]] std::map<std::string, std::string> service_file_texts();
 
 /// Reads the external store's settings from the service file for `name`, ignoring invalid lines.
 /// The file must be owned by root or the calling user, because commands such as `status` run the
 /// store's script with that user's privileges. The error explains why a file that might specify a
 /// store cannot be used.
-[[nodiscard]] std::expected<NamedStore, std::string> read_trusted_store(
-    const std::string& name, const std::string& folder = std::string{names_folder});
+[[nodiscard]] std::expected<StoreConfig, std::string> read_trusted_store(
+    const std::string& name, const std::string& directory = std::string{names_directory});
 
 /// Reads and parses the service file at `path`. Errors have exit code 78.
 [[nodiscard]] Expected<ServiceFile> read_service_file(const std::string& path);
 
 /// Reads and parses the service file for `name`. Errors have exit code 78 and include the fix.
-[[nodiscard]] Expected<ServiceFile> read_name_file(const std::string& name,
-                                                   const std::string& folder = std::string{
-                                                       names_folder});
+[[nodiscard]] Expected<ServiceFile> read_service_file_for(
+    const std::string& name, const std::string& directory = std::string{names_directory});
 
 }  // namespace duckduckgoose::config

@@ -65,7 +65,7 @@ std::vector<std::string> programs_in(const std::vector<std::string>& tokens) {
                it->find('=') < it->find_first_of("/:?\"'")) {
       continue;
     } else if (is_one_of(*it, " cd echo export set true ulimit umask ") ||
-               whole_number(*it, 0, 9)) {
+               parse_integer(*it, 0, 9)) {
       has_moved = has_moved || *it == "cd";  // A digit belongs to a redirection, as in `exec 2>&1`.
       is_argument = true;
     } else {
@@ -91,7 +91,7 @@ bool looks_like_url(std::string_view word) {
 
 }  // namespace
 
-std::string flaw_in_command(std::string_view command, bool is_check, const Machine& machine) {
+std::string validate_command(std::string_view command, bool is_check, const Machine& machine) {
   if (command.contains("<<")) return {};  // A here-document can contain any quotes.
   const auto tokens = tokens_of(command);
   if (!tokens) return "it has a quote that is not closed, so the shell will reject it";

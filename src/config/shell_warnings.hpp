@@ -9,7 +9,7 @@ namespace duckduckgoose::config {
 
 /// Explains why a shell would fail to run `command`, without quoting its arguments. Empty: no
 /// problem was found. With `is_check`, the user might have meant a URL.
-[[nodiscard]] std::string flaw_in_command(std::string_view command, bool is_check,
-                                          const Machine& machine);
+[[nodiscard]] std::string validate_command(std::string_view command, bool is_check,
+                                           const Machine& machine);
 
 }  // namespace duckduckgoose::config

@@ -18,7 +18,7 @@
 
 namespace duckduckgoose::config {
 
-std::string flaw_in_path(std::string_view path) {
+std::string validate_path(std::string_view path) {
   if (path.starts_with('~')) return "starts with ~, which only a shell expands; use the full path";
   if (path.contains('$') || path.contains(" #")) return wire::common_mistake(path);
   const std::string meant = wire::normalize(path);
@@ -51,8 +51,8 @@ std::unexpected<CommandError> bad_value(const SettingValue& value, std::string_v
   return std::unexpected(CommandError{exit_code::usage, value.source + ": " + why, value.source});
 }
 
-std::unexpected<CommandError> refuse_value(const SettingValue& value, std::string_view flaw) {
-  return bad_value(value, fmt::format("invalid value {}: {}", wire::quoted(value.text), flaw));
+std::unexpected<CommandError> refuse_value(const SettingValue& value, std::string_view problem) {
+  return bad_value(value, fmt::format("invalid value {}: {}", wire::quoted(value.text), problem));
 }
 
 std::optional<bool> yes_or_no(std::string_view word) {
@@ -91,7 +91,7 @@ Expected<bool> Values::is_on(Opt opt) const {
   return refuse_value(*value, "expected yes or no (or true/false, on/off, 1/0)");
 }
 
-std::optional<int> whole_number(std::string_view text, int min, int max) {
+std::optional<int> parse_integer(std::string_view text, int min, int max) {
   int number = 0;
   const char* const end = text.data() + text.size();
   const auto [last, error] = std::from_chars(text.data(), end, number);
@@ -99,10 +99,11 @@ std::optional<int> whole_number(std::string_view text, int min, int max) {
   return is_one ? std::optional{number} : std::nullopt;
 }
 
-Expected<int> Values::number(Opt opt, int min, int max, int fallback, std::string_view flaw) const {
+Expected<int> Values::number(Opt opt, int min, int max, int fallback,
+                             std::string_view problem) const {
   const auto value = find(opt);
-  const auto read = value ? whole_number(value->text, min, max) : fallback;
-  if (!read) return refuse_value(*value, flaw);
+  const auto read = value ? parse_integer(value->text, min, max) : fallback;
+  if (!read) return refuse_value(*value, problem);
   return *read;
 }
 
@@ -125,19 +126,19 @@ Expected<std::optional<wire::Address>> Values::address(Opt opt) const {
 Expected<std::vector<std::string>> Values::list(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::vector<std::string>{};
-  std::vector<std::string> items = wire::items_in(value->text);
+  std::vector<std::string> items = wire::split_list(value->text);
   if (items.empty() || !wire::common_mistake(value->text).empty()) {
     return refuse_value(*value, "expected a comma-separated list");
   }
   return items;
 }
 
-Expected<std::optional<std::string>> Values::word(Opt opt) const {
+Expected<std::optional<std::string>> Values::choice(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::nullopt;
   std::string word = wire::to_lower(value->text);
   if (word == "warning") word = "warn";  // most other programs' name for this log level
-  const std::vector<std::string> known = wire::items_in(spec_of(opt).words);
+  const std::vector<std::string> known = wire::split_list(spec_of(opt).choices);
   if (std::ranges::find(known, word) == known.end()) {
     const std::string others = fmt::format("{}", fmt::join(known.begin(), known.end() - 1, ", "));
     return refuse_value(*value, fmt::format("expected {} or {}", others, known.back()));
@@ -148,7 +149,7 @@ Expected<std::optional<std::string>> Values::word(Opt opt) const {
 Expected<std::optional<std::string>> Values::name() const {
   const auto value = find(Opt::name);
   if (!value) return std::nullopt;
-  const auto is_right = check_name(value->text, Capitals::taken);
+  const auto is_right = check_name(value->text, Uppercase::allowed);
   if (!is_right) return std::unexpected(is_right.error());
   return value->text;
 }
@@ -167,10 +168,10 @@ Expected<SettingValue> Values::data_directory() const {
     if (wire::normalize(value->text).empty()) {
       return bad_value(*value, "the data directory path is empty");
     }
-    const std::string flaw = flaw_in_path(value->text);
+    const std::string problem = validate_path(value->text);
     std::error_code error;
-    if (!flaw.empty() && !std::filesystem::exists(value->text, error)) {
-      return bad_value(*value, wire::quoted(value->text) + " " + flaw);
+    if (!problem.empty() && !std::filesystem::exists(value->text, error)) {
+      return bad_value(*value, wire::quoted(value->text) + " " + problem);
     }
     return *std::move(value);
   }
@@ -203,7 +204,7 @@ Expected<SettingValue> Values::data_directory() const {
                       .source = "default"};
 }
 
-Expected<std::string> Values::node_to_ask() const {
+Expected<std::string> Values::node_address() const {
   const auto given = address(Opt::node);
   if (!given) return std::unexpected(given.error());
   if (*given) return wire::to_text(**given);
@@ -216,13 +217,13 @@ Expected<std::string> Values::node_to_ask() const {
   return "localhost:" + std::to_string(*port_number);
 }
 
-Expected<void> check_name(const std::string& typed, Capitals capitals, std::string_view lead) {
+Expected<void> check_name(const std::string& typed, Uppercase uppercase, std::string_view prefix) {
   const auto refused = [&](const std::string& why, std::string_view meant) {
-    return refuse(exit_code::usage, "{} {}: {}{}", lead, wire::quoted(typed), why,
+    return refuse(exit_code::usage, "{} {}: {}{}", prefix, wire::quoted(typed), why,
                   meant.empty() ? "" : "; use " + std::string{meant});
   };
   constexpr std::string_view of_unit = ".service";
-  std::string meant = capitals == Capitals::taken ? typed : wire::to_lower(typed);
+  std::string meant = uppercase == Uppercase::allowed ? typed : wire::to_lower(typed);
   if (meant.starts_with("duckduckgoose@")) meant.erase(0, meant.find('@') + 1);
   if (meant.ends_with(of_unit)) meant.erase(meant.size() - of_unit.size());
   meant = meant.substr(0, meant.find('@'));
@@ -234,7 +235,7 @@ Expected<void> check_name(const std::string& typed, Capitals capitals, std::stri
     return refused("it must not contain @, because a service is not tied to one machine", meant);
   }
   if (!names::is_name(typed)) {
-    const std::string letters = capitals == Capitals::taken ? "letters" : "lowercase letters";
+    const std::string letters = uppercase == Uppercase::allowed ? "letters" : "lowercase letters";
     return refused("expected 1 to 64 " + letters +
                        ", digits, '.', '_' or '-', starting with a letter or a digit",
                    "");

@@ -43,7 +43,7 @@ class Values {
   [[nodiscard]] bool has_flag(Opt opt) const { return flags_.contains(opt); }
   [[nodiscard]] const Environment& environment() const { return environment_; }
   /// Returns the same command line, combined with another environment.
-  [[nodiscard]] Values in(Environment environment) const {
+  [[nodiscard]] Values with_environment(Environment environment) const {
     return Values{flags_, std::move(environment)};
   }
 
@@ -54,15 +54,15 @@ class Values {
   [[nodiscard]] Expected<bool> is_on(Opt opt) const;
   [[nodiscard]] Expected<std::optional<Duration>> duration(Opt opt) const;
   [[nodiscard]] Expected<std::optional<wire::Address>> address(Opt opt) const;
-  /// The items of a list, split by wire::items_in(). Empty: the option was not given.
+  /// The items of a list, split by wire::split_list(). Empty: the option was not given.
   [[nodiscard]] Expected<std::vector<std::string>> list(Opt opt) const;
-  /// Reads an option that has a fixed set of values, OptionSpec::words. Returns the value in lower
-  /// case.
-  [[nodiscard]] Expected<std::optional<std::string>> word(Opt opt) const;
+  /// Reads an option that has a fixed set of values, OptionSpec::choices. Returns the value in
+  /// lower case.
+  [[nodiscard]] Expected<std::optional<std::string>> choice(Opt opt) const;
   /// Reads an integer from `min` to `max`, or returns `fallback` if no value was given. Any other
-  /// value fails with refuse_value() and `flaw`.
+  /// value fails with refuse_value() and `problem`.
   [[nodiscard]] Expected<int> number(Opt opt, int min, int max, int fallback,
-                                     std::string_view flaw) const;
+                                     std::string_view problem) const;
   /// The value of --name. It has passed check_name(), so it is safe to use in a path or a URL.
   [[nodiscard]] Expected<std::optional<std::string>> name() const;
   /// The value of --port, 0 to 65535. The default is 4001.
@@ -72,7 +72,7 @@ class Values {
   /// under $XDG_STATE_HOME or ~/.local/state.
   [[nodiscard]] Expected<SettingValue> data_directory() const;
   /// The address of the node to contact: --node, or else localhost with port().
-  [[nodiscard]] Expected<std::string> node_to_ask() const;
+  [[nodiscard]] Expected<std::string> node_address() const;
 
  private:
   Flags flags_;
@@ -87,10 +87,10 @@ class Values {
 /// Explains why a path is probably not what the user meant. No shell reads systemd, Docker or
 /// Podman files, so "~" is not expanded there and quotes might be kept. Empty: the path looks
 /// right.
-[[nodiscard]] std::string flaw_in_path(std::string_view path);
+[[nodiscard]] std::string validate_path(std::string_view path);
 
 /// Parses a decimal integer without a plus sign. None: `text` is not a number from `min` to `max`.
-[[nodiscard]] std::optional<int> whole_number(std::string_view text, int min, int max);
+[[nodiscard]] std::optional<int> parse_integer(std::string_view text, int min, int max);
 
 /// Builds the error for an invalid value: its source, such as "--port", followed by `rule`, which
 /// says what is allowed. If the value contains a common mistake, such as a trailing comment, the
@@ -98,10 +98,10 @@ class Values {
 [[nodiscard]] std::unexpected<CommandError> bad_value(const SettingValue& value,
                                                       std::string_view rule);
 
-/// Like bad_value(), but quotes the value and appends `flaw`, such as "expected a number from 1 to
-/// 255".
+/// Like bad_value(), but quotes the value and appends `problem`, such as "expected a number from 1
+/// to 255".
 [[nodiscard]] std::unexpected<CommandError> refuse_value(const SettingValue& value,
-                                                         std::string_view flaw);
+                                                         std::string_view problem);
 
 /// Parses 1, true, yes, on, y, t or 0, false, no, off, n, f, in any case. None: any other word.
 [[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);
@@ -110,12 +110,12 @@ class Values {
 /// service accept them, because a program might have registered such a name through the library.
 /// Commands that start a service reject them, because `Mail` on one machine would run at the same
 /// time as `mail` on another.
-enum class Capitals : std::uint8_t { refused, taken };
+enum class Uppercase : std::uint8_t { refused, allowed };
 
 /// Validates a name typed by the user. The error (exit code 2) states the rule and usually suggests
 /// the intended name: `mail` for `mail.service` or `Mail`.
 [[nodiscard]] Expected<void> check_name(const std::string& typed,
-                                        Capitals capitals = Capitals::refused,
-                                        std::string_view lead = "--name: invalid service name");
+                                        Uppercase uppercase = Uppercase::refused,
+                                        std::string_view prefix = "--name: invalid service name");
 
 }  // namespace duckduckgoose::config

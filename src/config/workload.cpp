@@ -75,8 +75,8 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
 }
 
 void warn_of_signal_to_shell(WorkSettings& settings) {
-  const os::Workload& job = settings.programs;
-  if (job.kill_mode != os::KillMode::mixed || !os::stays_in_shell(job.command)) return;
+  const os::Workload& workload = settings.programs;
+  if (workload.kill_mode != os::KillMode::mixed || !os::stays_in_shell(workload.command)) return;
   settings.warnings.emplace_back(
       "with DUCK_KILL_MODE=mixed, SIGTERM goes only to the shell that runs the command, so the "
       "programs it started are killed without a clean shutdown; put `exec` before the last "
@@ -91,13 +91,13 @@ void warn_of_commands(WorkSettings& work, const Values& values, const Machine& m
     if (!given) continue;
     const bool is_check = it.setting.group == Group::checks;
     if (is_check && os::is_url_check(std::get<std::string>(it.setting.field.get(work)))) continue;
-    const std::string flaw = flaw_in_command(given->text, is_check, machine);
-    if (!flaw.empty()) work.warnings.push_back(given->source + ": " + flaw);
+    const std::string problem = validate_command(given->text, is_check, machine);
+    if (!problem.empty()) work.warnings.push_back(given->source + ": " + problem);
   }
 }
 
 Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
-  const os::Workload& job = settings.programs;
+  const os::Workload& workload = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) {
     return refused("requires a command; add one after --");
@@ -106,7 +106,7 @@ Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
     return refused(
         "requires --name or --elector; otherwise, restarting the node would also stop the command");
   }
-  if (job.on_goose.empty() != job.on_duck.empty()) {
+  if (workload.on_goose.empty() != workload.on_duck.empty()) {
     return refused(
         "requires both --on-goose and --on-duck; if the command uses the duckduckgoose library "
         "instead of hooks, omit both");
@@ -122,8 +122,8 @@ Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
 
 }  // namespace
 
-Expected<void> check_program(const std::string& word) {
-  auto can = os::check_program(word);
+Expected<void> check_program(const std::string& program) {
+  auto can = os::check_program(program);
   if (can) return {};
   return refuse(can.error().exit_code, std::move(can.error().message));
 }
@@ -175,10 +175,10 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
   work->is_warm = work->is_warm && wants_workload(call);
   for (const auto& done :
        {work->has_command() ? check_program(call.program.front()) : Expected<void>{},
-        put(virtual_addresses(values, machine), work->programs.addresses),
+        try_assign(virtual_addresses(values, machine), work->programs.addresses),
         // Unlike the other containment levels, pid1 can be chosen without creating anything.
         work->contain == os::Level::pid1
-            ? put(choose_containment(work->contain), work->programs.containment)
+            ? try_assign(choose_containment(work->contain), work->programs.containment)
             : Expected<void>{},
         work->is_warm ? check_warm(*work, values) : Expected<void>{}}) {
     if (!done) return std::unexpected(done.error());
@@ -190,8 +190,8 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
 
 Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work) {
   supervise::WorkloadSettings settings{static_cast<const supervise::WorkloadSettings&>(work)};
-  os::Workload& job = settings.programs;
-  for (os::VirtualAddress& it : job.addresses) {
+  os::Workload& workload = settings.programs;
+  for (os::VirtualAddress& it : workload.addresses) {
     it.is_guarded = os::AddressGuard::works_for(it);
     if (!os::lacks_arp(it)) continue;
     settings.warnings.push_back(fmt::format(
@@ -200,23 +200,23 @@ Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work)
         it.interface, it.text));
   }
   if (auto old = os::old_kernel_warning()) settings.warnings.push_back(*std::move(old));
-  if (auto can = put(choose_containment(work.contain), job.containment); !can) {
+  if (auto can = try_assign(choose_containment(work.contain), workload.containment); !can) {
     return std::unexpected(can.error());
   }
-  if (!job.health.empty()) {
-    job.health_output = std::make_shared<os::OutputPipe>();
-    if (!job.health_output->open()) return refuse(exit_code::system, os::last_error("pipe"));
+  if (!workload.health.empty()) {
+    workload.health_output = std::make_shared<os::OutputPipe>();
+    if (!workload.health_output->open()) return refuse(exit_code::system, os::last_error("pipe"));
   }
-  if (work.is_warm) job.warm = work.stop_timeout;
+  if (work.is_warm) workload.warm = work.stop_timeout;
   if (work.uses_library()) {
     // These hooks are simple commands, so they also run in an image without a shell.
-    job.on_goose = shell_word(own_program()) + " turn begin";
-    job.on_duck = shell_word(own_program()) + " turn end";
+    workload.on_goose = shell_quote(executable_path()) + " turn begin";
+    workload.on_duck = shell_quote(executable_path()) + " turn end";
   }
   return settings;
 }
 
-std::string own_program() {
+std::string executable_path() {
   std::error_code error;
   return std::filesystem::read_symlink("/proc/self/exe", error);
 }

@@ -26,7 +26,7 @@ namespace duckduckgoose::config {
 
 /// Checks that a program can be started. Fails with the shell's exit codes: 126 if it is not
 /// executable, 127 if it is not found.
-[[nodiscard]] Expected<void> check_program(const std::string& word);
+[[nodiscard]] Expected<void> check_program(const std::string& program);
 
 /// Chooses the containment, the mechanism that finds and kills all of a command's processes:
 /// `wanted` if given, otherwise the best available. Fails with exit code 78 if this machine does
@@ -34,6 +34,6 @@ namespace duckduckgoose::config {
 [[nodiscard]] Expected<os::Containment> choose_containment(std::optional<os::Level> wanted);
 
 /// The path of this binary, for commands that systemd or a shell starts.
-[[nodiscard]] std::string own_program();
+[[nodiscard]] std::string executable_path();
 
 }  // namespace duckduckgoose::config

@@ -28,7 +28,7 @@ Directory::Directory(Files& files, std::string path, OpenFile directory, OpenFil
 
 Expected<Directory> Directory::open(Files& files, const std::string& path) {
   std::string whole = absolute(path);
-  auto directory = open_or_make(files, whole);
+  auto directory = open_or_create(files, whole);
   if (!directory) return std::unexpected(std::move(directory.error()));
   auto lock = take_lock(files, directory->handle(), whole);
   if (!lock) return std::unexpected(std::move(lock.error()));
@@ -52,8 +52,8 @@ Expected<void> Directory::save(const Record& record) {
   if (failed_) return std::unexpected(must_stop());
   ensure(saves_.has_value());
   ensure(record.saves > *saves_);
-  auto done = put(record);
-  const bool is_full = !done && done.error().kind == StoreErrorKind::full;
+  auto done = write_record(record);
+  const bool is_full = !done && done.error().kind == ErrorKind::full;
   if (!is_full || !written_ || is_hot(record)) return done;
   // The disk is too full for a new file that includes what this node has learned about other nodes,
   // but the fields that safety depends on might still fit in the old file.
@@ -63,16 +63,16 @@ Expected<void> Directory::save(const Record& record) {
   bound.addresses = written_->record.addresses;
   if (!is_hot(bound)) return done;
   failed_.reset();
-  return put(bound);
+  return write_record(bound);
 }
 
 Expected<void> Directory::refresh(const Record& record) {
   if (failed_) return std::unexpected(must_stop());
   ensure(written_.has_value());
   ensure(record.saves == saves_);
-  auto done = put(record);
+  auto done = write_record(record);
   // There was no room for the new file, but the old one is intact.
-  if (!done && done.error().kind == StoreErrorKind::full && written_) failed_.reset();
+  if (!done && done.error().kind == ErrorKind::full && written_) failed_.reset();
   return done;
 }
 
@@ -81,10 +81,10 @@ bool Directory::is_hot(const Record& record) const {
          written_->cold == std::string_view(to_text(record, program_version)).substr(hot_bytes);
 }
 
-Expected<void> Directory::put(const Record& record) {
+Expected<void> Directory::write_record(const Record& record) {
   const std::string text = to_text(record, program_version);
-  ensure(can_be_read(text, record));  // never write a record that cannot be read back
-  auto done = write_over_or_replace(text, record);
+  ensure(round_trips(text, record));  // never write a record that cannot be read back
+  auto done = overwrite_or_replace(text, record);
   if (done) {
     saves_ = record.saves;
   } else {
@@ -93,14 +93,14 @@ Expected<void> Directory::put(const Record& record) {
   return done;
 }
 
-bool Directory::can_be_read(std::string_view text, const Record& record) const {
+bool Directory::round_trips(std::string_view text, const Record& record) const {
   const bool is_hot = written_ && written_->cold == text.substr(hot_bytes);
   return (is_hot ? from_hot_part(text, written_->record) : from_text(text)) == record;
 }
 
-Expected<void> Directory::write_over_or_replace(std::string_view text, const Record& record) {
+Expected<void> Directory::overwrite_or_replace(std::string_view text, const Record& record) {
   if (written_ && written_->cold == text.substr(hot_bytes)) {
-    const auto rewritten = rewrite(text.substr(0, hot_bytes));
+    const auto rewritten = overwrite_hot(text.substr(0, hot_bytes));
     if (!rewritten) return std::unexpected(rewritten.error());
     if (*rewritten) {
       written_->record = record;
@@ -112,16 +112,16 @@ Expected<void> Directory::write_over_or_replace(std::string_view text, const Rec
 
 /// Returns false if the caller must fall back to replacing the file, because the write was short or
 /// the open file is no longer the state file.
-Expected<bool> Directory::rewrite(std::string_view hot) {
+Expected<bool> Directory::overwrite_hot(std::string_view hot) {
   if (auto before = is_in_place(); !before || !*before) return before;
-  const auto put = files_->write_at(written_->file.handle(), 0, hot);
-  if (!put) {
-    auto why = call_failed(to_save, path_of(record_name), "pwrite", put.error());
+  const auto wrote = files_->write_at(written_->file.handle(), 0, hot);
+  if (!wrote) {
+    auto why = call_failed(to_save, path_of(record_name), "pwrite", wrote.error());
     // If the disk is full, the old sector is intact.
-    if (is_full(put.error())) why.error().kind = StoreErrorKind::full;
+    if (is_full(wrote.error())) why.error().kind = ErrorKind::full;
     return why;
   }
-  if (*put != hot.size()) return false;
+  if (*wrote != hot.size()) return false;
   if (const auto synced = files_->sync_data(written_->file.handle()); !synced) {
     return call_failed(to_save, path_of(record_name), "fdatasync", synced.error());
   }
@@ -145,16 +145,16 @@ Expected<void> Directory::replace(std::string_view text, const Record& record) {
   if (const auto renamed = files_->rename(directory_.handle(), new_name, record_name); !renamed) {
     return call_failed(to_save, path_of(new_name), "rename", renamed.error());
   }
-  if (auto synced = sync_names(to_save); !synced) return synced;
+  if (auto synced = sync_entries(to_save); !synced) return synced;
   written_.emplace(std::move(*file), std::string(text.substr(hot_bytes)), record);
   before.reset();  // closing the old file frees its blocks
-  keep_room(text);
-  return marked_ ? Expected<void>{} : mark();
+  reserve_space(text);
+  return marked_ ? Expected<void>{} : write_held_marker();
 }
 
 /// Reserves disk space for the next full save, so that a node can start even on a full disk. The
 /// file's contents are irrelevant, and this is best effort.
-void Directory::keep_room(std::string_view text) {
+void Directory::reserve_space(std::string_view text) {
   const auto opened = files_->open(directory_.handle(), new_name, Mode::keep);
   if (!opened) return;
   const OpenFile file(*files_, *opened);
@@ -163,12 +163,12 @@ void Directory::keep_room(std::string_view text) {
 
 /// The marker is written after the record. Otherwise a crash in between would look like a lost
 /// record.
-Expected<void> Directory::mark() {
+Expected<void> Directory::write_held_marker() {
   Expected<void> marked;
   if (const auto file = write(held_name, held_text); !file) {
-    marked = std::unexpected(StoreError{StoreErrorKind::disk, file.error().message});
+    marked = std::unexpected(Error{ErrorKind::disk, file.error().message});
   } else {
-    marked = sync_names(to_save);
+    marked = sync_entries(to_save);
   }
   marked_ = marked.has_value();
   // The marker might not be durable, so the next process must not rely on it.
@@ -181,14 +181,14 @@ Expected<void> Directory::mark() {
 Expected<OpenFile> Directory::write(const char* name, std::string_view text) {
   const auto failed = [&](std::string_view call, std::error_code error) {
     auto why = call_failed(to_save, path_of(name), call, error);
-    if (is_full(error)) why.error().kind = StoreErrorKind::full;
+    if (is_full(error)) why.error().kind = ErrorKind::full;
     return why;
   };
   const auto opened = files_->open(directory_.handle(), name, Mode::keep);
   if (!opened) return failed("open", opened.error());
   OpenFile file(*files_, *opened);
-  if (const auto put = write_all(*files_, file.handle(), text); !put) {
-    return failed("write", put.error());
+  if (const auto wrote = write_all(*files_, file.handle(), text); !wrote) {
+    return failed("write", wrote.error());
   }
   if (const auto cut = files_->truncate(file.handle(), text.size()); !cut) {
     return failed("ftruncate", cut.error());
@@ -199,7 +199,7 @@ Expected<OpenFile> Directory::write(const char* name, std::string_view text) {
   return file;
 }
 
-Expected<void> Directory::sync_names(std::string_view what) {
+Expected<void> Directory::sync_entries(std::string_view what) {
   if (const auto synced = files_->sync(directory_.handle()); !synced) {
     return call_failed(what, path_, "fsync", synced.error());
   }
@@ -210,63 +210,63 @@ Expected<std::string> Directory::run_marker() const {
   constexpr std::size_t bytes_max = 4096;
   const auto opened = files_->open(directory_.handle(), run_name, Mode::read);
   if (!opened && is_missing(opened.error())) return std::string{};
-  if (!opened) return call_failed(to_note_run, path_of(run_name), "open", opened.error());
+  if (!opened) return call_failed(to_access_marker, path_of(run_name), "open", opened.error());
   const OpenFile file(*files_, *opened);
   auto text = read_all(*files_, file.handle(), bytes_max);
   if (text) return *std::move(text);
-  return call_failed(to_note_run, path_of(run_name), "read", text.error());
+  return call_failed(to_access_marker, path_of(run_name), "read", text.error());
 }
 
 Expected<void> Directory::write_run_marker(std::string_view text) const {
   const auto opened = files_->open(directory_.handle(), run_name, Mode::keep);
-  if (!opened) return call_failed(to_note_run, path_of(run_name), "open", opened.error());
+  if (!opened) return call_failed(to_access_marker, path_of(run_name), "open", opened.error());
   const OpenFile file(*files_, *opened);
-  auto put = write_all(*files_, file.handle(), text);
-  if (put) put = files_->truncate(file.handle(), text.size());
-  if (put) return {};
-  return call_failed(to_note_run, path_of(run_name), "write", put.error());
+  auto wrote = write_all(*files_, file.handle(), text);
+  if (wrote) wrote = files_->truncate(file.handle(), text.size());
+  if (wrote) return {};
+  return call_failed(to_access_marker, path_of(run_name), "write", wrote.error());
 }
 
-bool Directory::owes_stop() const {
+bool Directory::has_unconfirmed_stop() const {
   return exists(*files_, directory_.handle(), path_, unstopped_name).value_or(true);
 }
 
-Expected<void> Directory::set_owes_stop(bool owes_stop) const {
+Expected<void> Directory::set_unconfirmed_stop(bool has_unconfirmed_stop) const {
   const std::string path = path_of(unstopped_name);
-  if (!owes_stop) {
+  if (!has_unconfirmed_stop) {
     const auto removed = files_->remove(directory_.handle(), unstopped_name);
     if (removed || is_missing(removed.error())) return {};
-    return call_failed(to_note_run, path, "unlink", removed.error());
+    return call_failed(to_access_marker, path, "unlink", removed.error());
   }
   const auto opened = files_->open(directory_.handle(), unstopped_name, Mode::replace);
-  if (!opened) return call_failed(to_note_run, path, "open", opened.error());
+  if (!opened) return call_failed(to_access_marker, path, "open", opened.error());
   const OpenFile closes(*files_, *opened);
   return {};
 }
 
 Expected<void> Directory::set_cordoned(bool is_cordoned) {
-  if (std::exchange(is_cordoned_, is_cordoned) == is_cordoned && is_cordon_noted_) return {};
-  is_cordon_noted_ = false;  // if this fails, the next call tries again
+  if (std::exchange(is_cordoned_, is_cordoned) == is_cordoned && is_cordon_synced_) return {};
+  is_cordon_synced_ = false;  // if this fails, the next call tries again
   const auto failed = [&](std::string_view call, std::error_code error) {
     return call_failed(to_cordon, path_of(cordon_name), call, error);
   };
   if (!is_cordoned) {
     const auto removed = files_->remove(directory_.handle(), cordon_name);
     if (!removed && !is_missing(removed.error())) return failed("unlink", removed.error());
-    return cordon_noted();
+    return sync_cordon();
   }
   const auto opened = files_->open(directory_.handle(), cordon_name, Mode::replace);
   if (!opened) return failed("open", opened.error());
   const OpenFile file(*files_, *opened);
-  const auto put = write_all(*files_, file.handle(), cordon_text);
-  if (!put) return failed("write", put.error());
-  return cordon_noted();
+  const auto wrote = write_all(*files_, file.handle(), cordon_text);
+  if (!wrote) return failed("write", wrote.error());
+  return sync_cordon();
 }
 
 /// Syncs only the directory, because all that matters is whether the file exists.
-Expected<void> Directory::cordon_noted() {
-  auto synced = sync_names(to_cordon);
-  is_cordon_noted_ = synced.has_value();
+Expected<void> Directory::sync_cordon() {
+  auto synced = sync_entries(to_cordon);
+  is_cordon_synced_ = synced.has_value();
   return synced;
 }
 
@@ -288,29 +288,29 @@ Expected<std::optional<std::string>> Directory::move_aside() {
     if (const auto removed = files_->remove(directory_.handle(), held_name); !removed) {
       return call_failed(to_reset, path_of(held_name), "unlink", removed.error());
     }
-    if (auto synced = sync_names(to_reset); !synced) return std::unexpected(synced.error());
+    if (auto synced = sync_entries(to_reset); !synced) return std::unexpected(synced.error());
   }
   const auto present = exists(*files_, directory_.handle(), path_, record_name);
   if (!present) return std::unexpected(present.error());
   if (!*present) return std::nullopt;
-  const auto name = free_name();
+  const auto name = unused_reset_name();
   if (!name) return std::unexpected(name.error());
   if (const auto renamed = files_->rename(directory_.handle(), record_name, *name); !renamed) {
     return call_failed(to_reset, path_of(record_name), "rename", renamed.error());
   }
-  if (auto synced = sync_names(to_reset); !synced) return std::unexpected(synced.error());
+  if (auto synced = sync_entries(to_reset); !synced) return std::unexpected(synced.error());
   return path_of(*name);
 }
 
-Expected<std::string> Directory::free_name() {
+Expected<std::string> Directory::unused_reset_name() {
   for (int number = 1; number <= resets_max; ++number) {
     std::string name = reset_prefix + std::to_string(number);
     const auto taken = exists(*files_, directory_.handle(), path_, name);
     if (!taken) return std::unexpected(taken.error());
     if (!*taken) return name;
   }
-  return std::unexpected(StoreError{
-      .kind = StoreErrorKind::disk,
+  return std::unexpected(Error{
+      .kind = ErrorKind::disk,
       .message = "cannot reset the data directory: " + path_ + " already contains " +
                  std::to_string(resets_max) + " state files from earlier resets; delete any " +
                  path_of(reset_prefix) + "* files that you no longer need"});
@@ -320,9 +320,9 @@ std::string Directory::path_of(std::string_view name) const {
   return path_ + "/" + std::string(name);
 }
 
-StoreError Directory::must_stop() const {
+Error Directory::must_stop() const {
   return {
-      .kind = StoreErrorKind::must_stop,
+      .kind = ErrorKind::must_stop,
       .message = "this process must stop because an earlier write to its data directory failed: " +
                  failed_->message};
 }

@@ -28,14 +28,13 @@ class Directory {
   /// into its parent, because otherwise a power failure could lose the directory and everything
   /// saved in it.
   /// Errors: `in_use`, whose message names the process that holds the lock; `disk`.
-  [[nodiscard]] static std::expected<Directory, StoreError> open(Files& files,
-                                                                 const std::string& path);
+  [[nodiscard]] static std::expected<Directory, Error> open(Files& files, const std::string& path);
 
   /// Reads the record. None: no save has completed yet, or none since a reset.
   ///
   /// Errors: `damaged`, `unknown_format`, `vanished` (a save completed, but the record is gone),
   /// `disk`.
-  [[nodiscard]] std::expected<std::optional<Record>, StoreError> load();
+  [[nodiscard]] std::expected<std::optional<Record>, Error> load();
 
   /// Atomically replaces the record on disk, and returns once the new one is durable. Aborts unless
   /// load() has returned and `record.saves` is higher than in the record on disk.
@@ -52,7 +51,7 @@ class Directory {
   ///         `must_stop`, because after a failed fsync the page cache can differ from the disk.
   /// Source: thesis 3.8; fsync(2), fdatasync(2), rename(2); Rebello et al.: Can Applications
   ///         Recover from fsync Failures? (USENIX ATC 2020).
-  [[nodiscard]] std::expected<void, StoreError> save(const Record& record);
+  [[nodiscard]] std::expected<void, Error> save(const Record& record);
 
   /// Record::saves of the record on disk. 0: there is no record.
   [[nodiscard]] std::uint64_t saves() const { return saves_.value_or(0); }
@@ -71,32 +70,32 @@ class Directory {
   ///
   /// Errors: as for save(), except that after `full` the record on disk is unchanged and the caller
   /// can continue.
-  [[nodiscard]] std::expected<void, StoreError> refresh(const Record& record);
+  [[nodiscard]] std::expected<void, Error> refresh(const Record& record);
 
   /// Renames the record, corrupt or not, to record.reset-1, -2 and so on, so that the next load()
   /// finds none. Returns the file's new path, or none if there was no record.
   ///
   /// Errors: as for save(). The directory then has either the old record or none.
-  [[nodiscard]] std::expected<std::optional<std::string>, StoreError> reset();
+  [[nodiscard]] std::expected<std::optional<std::string>, Error> reset();
 
   /// The contents of the file `run`, which say how to find any children that the previous process
   /// left running (see os::RunMarker). Empty: there is no marker. The file must survive a process
   /// crash, but need not survive a reboot.
-  [[nodiscard]] std::expected<std::string, StoreError> run_marker() const;
-  [[nodiscard]] std::expected<void, StoreError> write_run_marker(std::string_view text) const;
+  [[nodiscard]] std::expected<std::string, Error> run_marker() const;
+  [[nodiscard]] std::expected<void, Error> write_run_marker(std::string_view text) const;
 
   /// True if the marker `unstopped` exists, meaning that a runner's service might still be running.
   /// An unreadable marker is treated as present.
-  [[nodiscard]] bool owes_stop() const;
+  [[nodiscard]] bool has_unconfirmed_stop() const;
   /// Creates or removes the marker `unstopped`, which need not survive a power failure.
-  [[nodiscard]] std::expected<void, StoreError> set_owes_stop(bool owes_stop) const;
+  [[nodiscard]] std::expected<void, Error> set_unconfirmed_stop(bool has_unconfirmed_stop) const;
 
   /// True if an operator has cordoned this host, so that it must not lead. The cordon outlives the
   /// record and its node id: a new node in this directory is also cordoned.
   [[nodiscard]] bool is_cordoned() const { return is_cordoned_; }
   /// Saves the cordon state, and returns once it is durable. After an error, is_cordoned() returns
   /// the new value, but the next process might see the old one.
-  [[nodiscard]] std::expected<void, StoreError> set_cordoned(bool is_cordoned);
+  [[nodiscard]] std::expected<void, Error> set_cordoned(bool is_cordoned);
 
   /// The absolute path.
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -114,21 +113,21 @@ class Directory {
     Record record;     ///< The record that the file holds now.
   };
 
-  [[nodiscard]] Expected<void> put(const Record& record);
-  [[nodiscard]] bool can_be_read(std::string_view text, const Record& record) const;
-  [[nodiscard]] Expected<void> write_over_or_replace(std::string_view text, const Record& record);
-  [[nodiscard]] Expected<bool> rewrite(std::string_view hot);
+  [[nodiscard]] Expected<void> write_record(const Record& record);
+  [[nodiscard]] bool round_trips(std::string_view text, const Record& record) const;
+  [[nodiscard]] Expected<void> overwrite_or_replace(std::string_view text, const Record& record);
+  [[nodiscard]] Expected<bool> overwrite_hot(std::string_view hot);
   [[nodiscard]] Expected<bool> is_in_place() const;
   [[nodiscard]] Expected<void> replace(std::string_view text, const Record& record);
-  [[nodiscard]] Expected<void> mark();
-  void keep_room(std::string_view text);
+  [[nodiscard]] Expected<void> write_held_marker();
+  void reserve_space(std::string_view text);
   [[nodiscard]] Expected<OpenFile> write(const char* name, std::string_view text);
-  [[nodiscard]] Expected<void> sync_names(std::string_view what);
-  [[nodiscard]] Expected<void> cordon_noted();
+  [[nodiscard]] Expected<void> sync_entries(std::string_view what);
+  [[nodiscard]] Expected<void> sync_cordon();
   [[nodiscard]] Expected<std::optional<std::string>> move_aside();
-  [[nodiscard]] Expected<std::string> free_name();
+  [[nodiscard]] Expected<std::string> unused_reset_name();
   [[nodiscard]] std::string path_of(std::string_view name) const;
-  [[nodiscard]] StoreError must_stop() const;
+  [[nodiscard]] Error must_stop() const;
 
   Files* files_;
   std::string path_;
@@ -142,9 +141,9 @@ class Directory {
   /// True if this host is cordoned, so that the file `cordoned` should exist.
   bool is_cordoned_ = false;
   /// True if the file `cordoned` is in sync with `is_cordoned_`.
-  bool is_cordon_noted_ = true;
+  bool is_cordon_synced_ = true;
   /// The error from the first save or reset that failed, if any.
-  std::optional<StoreError> failed_;
+  std::optional<Error> failed_;
 };
 
 }  // namespace duckduckgoose::datadir

@@ -36,12 +36,12 @@ std::string_view advice(std::error_code error) {
 
 }  // namespace
 
-std::unexpected<StoreError> call_failed(std::string_view what, const std::string& path,
-                                        std::string_view call, std::error_code error) {
+std::unexpected<Error> call_failed(std::string_view what, const std::string& path,
+                                   std::string_view call, std::error_code error) {
   std::string message = "cannot ";
   message.append(what).append(": ").append(call).append(" of ").append(path);
   message.append(" failed: ").append(error.message()).append("; ").append(advice(error));
-  return std::unexpected(StoreError{StoreErrorKind::disk, std::move(message)});
+  return std::unexpected(Error{ErrorKind::disk, std::move(message)});
 }
 
 }  // namespace duckduckgoose::datadir

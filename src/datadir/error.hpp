@@ -8,7 +8,7 @@
 namespace duckduckgoose::datadir {
 
 /// Determines the exit code, shown in parentheses below.
-enum class StoreErrorKind {
+enum class ErrorKind {
   in_use,          ///< Another process is using the data directory (73).
   disk,            ///< A system call failed (74).
   full,            ///< There was no space for a new file (74).
@@ -19,18 +19,17 @@ enum class StoreErrorKind {
 };
 
 /// `message` gives the path, the system call, its error, and how to fix it.
-struct StoreError {
-  StoreErrorKind kind = StoreErrorKind::disk;
+struct Error {
+  ErrorKind kind = ErrorKind::disk;
   std::string message;
-  bool operator==(const StoreError&) const = default;
+  bool operator==(const Error&) const = default;
 };
 
 template <class T>
-using Expected = std::expected<T, StoreError>;
+using Expected = std::expected<T, Error>;
 
 /// Builds the error for a failed system call: "cannot WHAT: CALL of PATH failed: ERROR; ADVICE".
-[[nodiscard]] std::unexpected<StoreError> call_failed(std::string_view what,
-                                                      const std::string& path,
-                                                      std::string_view call, std::error_code error);
+[[nodiscard]] std::unexpected<Error> call_failed(std::string_view what, const std::string& path,
+                                                 std::string_view call, std::error_code error);
 
 }  // namespace duckduckgoose::datadir

@@ -6,10 +6,10 @@ namespace duckduckgoose::datadir {
 
 Result<void> write_all(Files& files, Handle file, std::string_view text) {
   while (!text.empty()) {
-    const auto put = files.write(file, text);
-    if (!put) return std::unexpected(put.error());
-    if (*put == 0) return std::unexpected(std::make_error_code(std::errc::io_error));
-    text.remove_prefix(*put);
+    const auto wrote = files.write(file, text);
+    if (!wrote) return std::unexpected(wrote.error());
+    if (*wrote == 0) return std::unexpected(std::make_error_code(std::errc::io_error));
+    text.remove_prefix(*wrote);
   }
   return {};
 }

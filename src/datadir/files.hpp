@@ -34,7 +34,7 @@ struct Status {
   bool operator==(const Status&) const = default;
 };
 
-/// The system calls that the store needs, one function each. Tests substitute a fake disk that
+/// The system calls that Directory needs, one function each. Tests substitute a fake disk that
 /// loses unsynced data and fails on demand. Names are relative to a directory handle, so a save
 /// goes to the locked directory even if another directory has been moved to its path.
 /// Errors: those of the system call. Calls are retried on EINTR, except for `sync`, `sync_data` and

@@ -4,8 +4,8 @@
 
 namespace duckduckgoose::datadir {
 
-std::expected<Record, StoreError> fresh_record(std::string cluster_name, bool may_lead,
-                                               std::uint64_t now_unix_ms) {
+std::expected<Record, Error> fresh_record(std::string cluster_name, bool may_lead,
+                                          std::uint64_t now_unix_ms) {
   Record record;
   while (record.node.id == NodeId{}) {  // 0 is not a valid id
     const auto bits = random_bits();

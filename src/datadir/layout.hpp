@@ -30,6 +30,6 @@ inline constexpr std::string_view to_load = "load the state file";
 inline constexpr std::string_view to_save = "save the state file, so the node must stop";
 inline constexpr std::string_view to_reset = "reset the data directory";
 inline constexpr std::string_view to_cordon = "save this node's cordon state";
-inline constexpr std::string_view to_note_run = "access a marker file used to detect crashes";
+inline constexpr std::string_view to_access_marker = "access a marker file used to detect crashes";
 
 }  // namespace duckduckgoose::datadir

@@ -51,7 +51,7 @@ std::string absolute(const std::string& path) {
   return whole;
 }
 
-Expected<OpenFile> open_or_make(Files& files, const std::string& path) {
+Expected<OpenFile> open_or_create(Files& files, const std::string& path) {
   auto opened = files.open_directory(path);
   if (opened) {
     OpenFile directory(files, *opened);
@@ -66,7 +66,7 @@ Expected<OpenFile> open_or_make(Files& files, const std::string& path) {
   if (!is_missing(opened.error()) || parent_path == path) {
     return call_failed(to_open, path, "open", opened.error());
   }
-  auto parent = open_or_make(files, parent_path);
+  auto parent = open_or_create(files, parent_path);
   if (!parent) return parent;
   if (const auto made = files.make_directory(path);
       !made && made.error() != std::errc::file_exists) {
@@ -87,8 +87,8 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
     const auto taken = files.lock(handle);
     if (!taken) return call_failed(to_open, name, "flock", taken.error());
     if (*taken) return {};
-    return std::unexpected(StoreError{
-        .kind = StoreErrorKind::in_use,
+    return std::unexpected(Error{
+        .kind = ErrorKind::in_use,
         .message = "the data directory " + path + " is in use by " + holder(files, directory) +
                    "; stop the other node, or choose a "
                    "different directory with --data (removing the lock file does not help)"});
@@ -106,8 +106,8 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
   std::string pid = std::to_string(getpid());
   pid.resize(std::max<std::size_t>(pid.size(), 10),
              ' ');  // long enough to overwrite any previous PID
-  if (const auto put = write_all(files, lock.handle(), pid + "\n"); !put) {
-    return call_failed(to_open, lock_path, "write", put.error());
+  if (const auto wrote = write_all(files, lock.handle(), pid + "\n"); !wrote) {
+    return call_failed(to_open, lock_path, "write", wrote.error());
   }
   return lock;
 }

@@ -12,7 +12,7 @@ namespace duckduckgoose::datadir {
 
 /// Opens the directory `path`. A missing directory is created with its parents. Each new directory
 /// is synced before the next one is created inside it.
-[[nodiscard]] Expected<OpenFile> open_or_make(Files& files, const std::string& path);
+[[nodiscard]] Expected<OpenFile> open_or_create(Files& files, const std::string& path);
 
 /// Locks both the directory and its lock file, and writes our PID to the file. Each lock is held
 /// for as long as the corresponding handle stays open.

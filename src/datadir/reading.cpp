@@ -20,16 +20,16 @@ std::string over_again(const std::string& path) {
 
 /// The error for an unreadable record. The node must not continue with a suspect record, because it
 /// might then vote twice.
-StoreError unreadable(const Unreadable& why, const std::string& path) {
+Error unreadable(const Unreadable& why, const std::string& path) {
   const std::string file = path + "/" + record_name;
   if (why.why == Unreadable::Why::damaged) {
     return {
-        .kind = StoreErrorKind::damaged,
+        .kind = ErrorKind::damaged,
         .message = "the state file " + file + " is corrupt: " + why.detail +
                    "; the node cannot start safely; check the disk, then " + over_again(path) +
                    " (do not restore the state file from a backup: an old copy would be rejected)"};
   }
-  return {.kind = StoreErrorKind::unknown_format,
+  return {.kind = ErrorKind::unknown_format,
           .message = "cannot read the state file " + file + ": " + why.detail +
                      ", but this version (" + std::string{program_version} +
                      ") only reads formats 1 to " + std::to_string(record_format) +
@@ -42,7 +42,7 @@ constexpr int rereads_max = 5;
 constexpr std::chrono::milliseconds poll_again_after{10};
 
 bool is_damaged(const Expected<Loaded>& loaded) {
-  return !loaded && loaded.error().kind == StoreErrorKind::damaged;
+  return !loaded && loaded.error().kind == ErrorKind::damaged;
 }
 
 }  // namespace
@@ -65,8 +65,8 @@ Expected<Loaded> load_from(Files& files, Handle directory, const std::string& pa
   const auto opened = files.open(directory, record_name, Mode::read);
   if (!opened && is_missing(opened.error())) {
     if (!*marked) return Loaded{};
-    return std::unexpected(StoreError{
-        .kind = StoreErrorKind::vanished,
+    return std::unexpected(Error{
+        .kind = ErrorKind::vanished,
         .message = "the state file " + file_path +
                    " is missing, and the node cannot start safely without it (the marker file " +
                    path + "/" + held_name +

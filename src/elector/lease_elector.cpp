@@ -6,7 +6,7 @@ namespace duckduckgoose::elector {
 
 namespace {
 
-using Gives = LeaseElector::Write::Gives;
+using Effect = LeaseElector::Write::Effect;
 
 /// The holder writes, and every machine reads, this many times per lease duration.
 constexpr int writes_in_wait = 10;
@@ -20,43 +20,45 @@ Duration write_interval(Duration wait) { return std::min(delay_max, wait / write
 
 }  // namespace
 
-void LeaseElector::turn_is_over(std::string_view why) {
+void LeaseElector::end_turn(std::string_view why) {
   until_.reset();
   write_.reset();  // it might still be applied, but can no longer extend the lease
-  sought_heir_.clear();
-  must_free_ = true;
-  why_ = word_of(why);
+  sought_successor_.clear();
+  must_release_ = true;
+  why_ = sanitised(why);
 }
 
 void LeaseElector::read(Instant now, const ReadResult& read_result) {
   if (!seen_ || seen_->version != read_result.version) since_ = now;
   seen_ = read_result;
   if (write_ && read_result.record && read_result.record->nonce == write_->record.nonce) {
-    arrived(now, *std::exchange(write_, std::nullopt));
+    on_confirmed(now, *std::exchange(write_, std::nullopt));
   } else if (write_ && read_result.version != write_->replaces) {
     write_.reset();  // another write won, so this one can never be applied
   }
   if (!read_result.record) return;
   const LeaseRecord& record = *read_result.record;
-  top_ = std::max(top_, record.token);
-  if (!is_mine()) must_free_ = false;
+  highest_token_ = std::max(highest_token_, record.token);
+  if (!is_mine()) must_release_ = false;
   if (!until_) return;
   const bool is_anothers = !record.holder.empty() && !is_mine() && record.token == turn_.token;
   if (is_anothers || record.token > turn_.token) until_ = std::min(*until_, now);
   // Act on each request only once. Otherwise a handover that found no successor would start again.
-  if (is_mine() && !record.asks.empty() && std::exchange(asked_, record.nonce) != record.nonce) {
-    sought_heir_ = record.asks;
+  if (is_mine() && !record.asks.empty() &&
+      std::exchange(handover_nonce_, record.nonce) != record.nonce) {
+    sought_successor_ = record.asks;
   }
   // A candidate can respond to an operator's request before this machine has read it.
-  if (is_mine() && !record.heir.empty() && sought_heir_.empty()) sought_heir_ = anybody;
+  if (is_mine() && !record.successor.empty() && sought_successor_.empty())
+    sought_successor_ = anybody;
 }
 
-void LeaseElector::arrived(Instant now, const Write& write) {
+void LeaseElector::on_confirmed(Instant now, const Write& write) {
   const Instant until = write.sent + minus_clock_drift(settings_.wait);
-  if (write.gives == Gives::turn && wants_ && now < until) {
+  if (write.effect == Effect::turn && wants_ && now < until) {
     until_ = until;
     turn_ = write.record;
-  } else if (write.gives == Gives::time && now < *until_) {
+  } else if (write.effect == Effect::time && now < *until_) {
     until_ = std::max(*until_, until);
   }
 }
@@ -71,7 +73,7 @@ std::optional<CompareAndSwap> LeaseElector::write(Instant now, Token wall_clock,
   next->record.nonce = nonce;
   next->replaces = seen_->version;
   next->sent = now;
-  if (next->gives == Gives::time && !next->record.asks.empty()) asked_ = nonce;
+  if (next->effect == Effect::time && !next->record.asks.empty()) handover_nonce_ = nonce;
   write_ = std::move(next);
   return CompareAndSwap{write_->replaces, write_->record};
 }
@@ -79,32 +81,33 @@ std::optional<CompareAndSwap> LeaseElector::write(Instant now, Token wall_clock,
 std::optional<LeaseElector::Write> LeaseElector::next_write(Instant now, Token wall_clock) {
   if (!is_trusted()) {
     if (!until_ && !wants_) return std::nullopt;
-    return Write{.record = {.token = top_, .wait = settings_.wait}};
+    return Write{.record = {.token = highest_token_, .wait = settings_.wait}};
   }
   if (until_) return must_renew(now) ? std::optional{renewal()} : std::nullopt;
-  if (is_mine() && (must_free_ || !wants_)) return Write{.record = freed()};
+  if (is_mine() && (must_release_ || !wants_)) return Write{.record = released_record()};
   if (!wants_) return std::nullopt;
-  if (may_take(now)) return taking(wall_clock);
+  if (may_take(now)) return acquisition(wall_clock);
   const LeaseRecord& record = *seen_->record;
   if (record.asks != anybody && record.asks != machine_of(settings_.me)) return std::nullopt;
   Write write{.record = record};
   write.record.asks.clear();
-  write.record.heir = settings_.me;
+  write.record.successor = settings_.me;
   return write;
 }
 
-LeaseElector::Write LeaseElector::taking(Token wall_clock) {
+LeaseElector::Write LeaseElector::acquisition(Token wall_clock) {
   const LeaseRecord& last = *seen_->record;
   Write write{.record = {.holder = settings_.me,
-                         .token = std::max(Token{top_.value + 1}, std::min(wall_clock, clock_max)),
+                         .token = std::max(Token{highest_token_.value + 1},
+                                           std::min(wall_clock, clock_max)),
                          .wait = settings_.wait,
                          .why = last.why,
                          .from = last.from},
-              .gives = Gives::turn};
+              .effect = Effect::turn};
   // If this runner is already the holder, one of its earlier writes was applied late, and the
   // details in that write are still correct.
   if (last.holder != settings_.me) {
-    const bool was_freed = last.wait == Duration{0} || !last.heir.empty();
+    const bool was_freed = last.wait == Duration{0} || !last.successor.empty();
     is_late_ = last.holder.empty() ? !was_freed : !is_mine();
     if (!last.holder.empty()) write.record.why = is_late_ ? was_silent : "has-restarted";
     if (!last.holder.empty()) write.record.from = last.holder;
@@ -114,19 +117,20 @@ LeaseElector::Write LeaseElector::taking(Token wall_clock) {
 
 /// The write that renews the holder's lease and says whether it is looking for a successor.
 LeaseElector::Write LeaseElector::renewal() const {
-  Write write{.record = turn_, .gives = Write::Gives::time};
-  if (!sought_heir_.empty() && is_mine()) write.record.heir = seen_->record->heir;
-  if (write.record.heir.empty()) write.record.asks = sought_heir_;
+  Write write{.record = turn_, .effect = Write::Effect::time};
+  if (!sought_successor_.empty() && is_mine()) write.record.successor = seen_->record->successor;
+  if (write.record.successor.empty()) write.record.asks = sought_successor_;
   return write;
 }
 
-LeaseRecord LeaseElector::freed() const {
+LeaseRecord LeaseElector::released_record() const {
   const LeaseRecord& last = *seen_->record;
-  LeaseRecord record{.token = top_, .heir = last.heir, .why = last.why, .from = last.from};
-  if (!record.heir.empty()) {
-    record.wait = std::min(heirs_time, settings_.wait);
+  LeaseRecord record{
+      .token = highest_token_, .successor = last.successor, .why = last.why, .from = last.from};
+  if (!record.successor.empty()) {
+    record.wait = std::min(successor_timeout, settings_.wait);
   }
-  if (must_free_) {
+  if (must_release_) {
     record.why = why_;
     record.from = last.holder;
   }
@@ -136,15 +140,15 @@ LeaseRecord LeaseElector::freed() const {
 Instant LeaseElector::read_at(Instant now, bool is_watched) const {
   const Instant soon = now + write_interval(settings_.wait);
   const Instant later = (until_ ? written_at() : now) + settings_.wait / writes_in_wait;
-  if (write_ || !seen_ || !seen_->record || !sought_heir_.empty()) return soon;
+  if (write_ || !seen_ || !seen_->record || !sought_successor_.empty()) return soon;
   if (until_) return later > now ? later : soon;
   const Instant free_at = since_ + seen_->record->wait;
   const Instant next = is_watched ? later : soon;
   return free_at > now ? std::min(free_at, next) : next;
 }
 
-bool LeaseElector::has_heir() const {
-  return until_ && !sought_heir_.empty() && is_mine() && !seen_->record->heir.empty();
+bool LeaseElector::has_successor() const {
+  return until_ && !sought_successor_.empty() && is_mine() && !seen_->record->successor.empty();
 }
 
 bool LeaseElector::may_hold(Instant now) const {
@@ -157,19 +161,21 @@ bool LeaseElector::is_mine() const {
   return seen_->record->holder == settings_.me || seen_->record->holder == settings_.former;
 }
 
-bool LeaseElector::is_trusted() const { return seen_->record && seen_->record->token >= top_; }
+bool LeaseElector::is_trusted() const {
+  return seen_->record && seen_->record->token >= highest_token_;
+}
 
 bool LeaseElector::may_take(Instant now) const {
   const LeaseRecord& record = *seen_->record;
-  const bool is_heir = record.holder.empty() && record.heir == settings_.me;
+  const bool is_heir = record.holder.empty() && record.successor == settings_.me;
   return record.wait == Duration{0} || is_heir || is_mine() || now - since_ >= record.wait;
 }
 
 bool LeaseElector::must_renew(Instant now) const {
   const LeaseRecord& record = *seen_->record;
-  const bool has_asked = !record.asks.empty() || !record.heir.empty();
+  const bool has_asked = !record.asks.empty() || !record.successor.empty();
   return now - written_at() >= settings_.wait / writes_in_wait || !is_mine() ||
-         sought_heir_.empty() == has_asked;
+         sought_successor_.empty() == has_asked;
 }
 
 }  // namespace duckduckgoose::elector

@@ -21,20 +21,21 @@ inline constexpr Duration wait_default = std::chrono::seconds{60};
 inline constexpr Duration wait_min = std::chrono::seconds{5};
 inline constexpr Duration wait_max = std::chrono::minutes{10};
 /// The timeout for one script invocation, given the lease duration `wait`.
-[[nodiscard]] constexpr Duration request_time(Duration wait) {
+[[nodiscard]] constexpr Duration script_timeout(Duration wait) {
   constexpr Duration shortest = std::chrono::seconds{1};
   return std::max<Duration>(wait / 10, shortest);
 }
 /// The timeout for a Kubernetes request. A slow response is still valid, because rule E2 measures
 /// from the send time. Enough of the lease remains to retry on a new connection.
-[[nodiscard]] constexpr Duration api_request_time(Duration wait) { return wait / 5; }
-/// How long a released record is reserved for the holder's chosen successor (LeaseRecord::heir).
-inline constexpr Duration heirs_time = std::chrono::seconds{5};
+[[nodiscard]] constexpr Duration api_timeout(Duration wait) { return wait / 5; }
+/// How long a released record is reserved for the holder's chosen successor
+/// (LeaseRecord::successor).
+inline constexpr Duration successor_timeout = std::chrono::seconds{5};
 
 /// The rules by which machines share one record. They determine whether this machine has the turn,
 /// and until when. A turn lasts from acquiring the record until all the command's processes are
 /// dead, and turns never overlap. Below, a "start" is one runner process, the "wait" is the lease
-/// duration, and the "heir" is the successor in a handover.
+/// duration, and the "heir" is the successor in a handover (LeaseRecord::successor).
 ///
 /// - E1: A write replaces exactly the version that was last read. It has a fresh nonce and is sent
 ///   only once.
@@ -59,24 +60,24 @@ inline constexpr Duration heirs_time = std::chrono::seconds{5};
 ///
 /// How a runner uses it, with one request at a time:
 ///
-///     LeaseElector elector{{.me = name_of_start(machine, run_id), .former = last, .wait = lease}};
+///     LeaseElector elector{{.me = runner_name(machine, run_id), .former = last, .wait = lease}};
 ///     // 1. Read. If there is no response, continue with step 2.
 ///     elector.read(now, read_result);
 ///     //    until() might have been set or extended. Start the command, or extend its deadline.
 ///     // 2. Ask for a write. Send it immediately, and return to step 1 as soon as it completes.
 ///     const std::optional<CompareAndSwap> swap = elector.write(now, wall_clock, random);
 ///     // 3. If there is no write, return to step 1 at read_at(). Return immediately on a reported
-///     //    change, and after wants(), seeks_heir() and turn_is_over().
+///     //    change, and after wants(), seek_successor() and end_turn().
 ///
 /// To stop, a runner calls wants(false) and repeats these steps until may_hold() is false. If a
 /// runner dies, its keeper kills the runner's processes and then releases the record with its own
 /// elector, setting `me` to the dead runner's name and immediately calling wants(false) and
-/// turn_is_over().
+/// end_turn().
 class LeaseElector {
  public:
   /// Fixed for the lifetime of the runner.
   struct Settings {
-    /// This runner process's name in the record, such as "mail-1.4f1e9a20". See name_of_start().
+    /// This runner process's name in the record, such as "mail-1.4f1e9a20". See runner_name().
     std::string me{};
     /// The name of this machine's previous runner process. All its processes are dead, so a record
     /// that it holds can be taken over immediately.
@@ -92,10 +93,10 @@ class LeaseElector {
   [[nodiscard]] bool wants() const { return wants_; }
   /// Requests a successor to hand the lease over to. `who` is `anybody` or a machine's name. An
   /// empty `who` withdraws the request.
-  void seeks_heir(std::string_view who) { sought_heir_ = word_of(who); }
+  void seek_successor(std::string_view who) { sought_successor_ = sanitised(who); }
   /// Reports that all the command's processes are dead, so the next write releases the record.
   /// `why` is the reason to store in LeaseRecord::why, such as "was stopped" or `not_undone`.
-  void turn_is_over(std::string_view why);
+  void end_turn(std::string_view why);
 
   /// Processes the result of a read. `now` is when the response arrived.
   void read(Instant now, const ReadResult& read_result);
@@ -116,9 +117,9 @@ class LeaseElector {
   [[nodiscard]] Token token() const { return turn_.token; }
   /// The requested successor: `anybody`, a machine, or empty for none. The request can also come
   /// from an operator, who writes it into the record.
-  [[nodiscard]] const std::string& sought_heir() const { return sought_heir_; }
+  [[nodiscard]] const std::string& sought_successor() const { return sought_successor_; }
   /// True if a successor has accepted this holder's handover request, so the command must stop.
-  [[nodiscard]] bool has_heir() const;
+  [[nodiscard]] bool has_successor() const;
   /// True if the previous holder timed out instead of releasing the record. Its machine might then
   /// still have whatever its command set up, such as an IP address.
   [[nodiscard]] bool is_late() const { return is_late_; }
@@ -130,24 +131,25 @@ class LeaseElector {
 
   /// All members that determine the elector's future behaviour.
   [[nodiscard]] auto state() const {
-    return std::tie(settings_.me, settings_.former, wants_, sought_heir_, asked_, must_free_, why_,
-                    seen_, since_, top_, write_, until_, turn_, is_late_);
+    return std::tie(settings_.me, settings_.former, wants_, sought_successor_, handover_nonce_,
+                    must_release_, why_, seen_, since_, highest_token_, write_, until_, turn_,
+                    is_late_);
   }
 
   /// This machine's last write. It is kept until a read confirms it or shows that another write
   /// won.
   struct Write {
-    enum class Gives : std::uint8_t { nothing, turn, time };
+    enum class Effect : std::uint8_t { nothing, turn, time };
     LeaseRecord record{};
     std::string replaces{};  ///< The version of the record that the write replaces.
     Instant sent{};
     /// The effect of the write once a read has confirmed it: this machine gets the lease (`turn`),
     /// its lease is renewed (`time`), or neither (`nothing`).
-    Gives gives{};
+    Effect effect{};
   };
 
  private:
-  void arrived(Instant now, const Write& write);
+  void on_confirmed(Instant now, const Write& write);
   [[nodiscard]] bool is_mine() const;
   [[nodiscard]] bool is_trusted() const;
   [[nodiscard]] bool may_take(Instant now) const;
@@ -156,23 +158,23 @@ class LeaseElector {
   /// holder retries immediately. Call this only while this machine holds the lease.
   [[nodiscard]] Instant written_at() const { return *until_ - minus_clock_drift(settings_.wait); }
   [[nodiscard]] std::optional<Write> next_write(Instant now, Token wall_clock);
-  [[nodiscard]] Write taking(Token wall_clock);
+  [[nodiscard]] Write acquisition(Token wall_clock);
   [[nodiscard]] Write renewal() const;
-  [[nodiscard]] LeaseRecord freed() const;
+  [[nodiscard]] LeaseRecord released_record() const;
 
   Settings settings_;
   bool wants_ = true;
-  std::string sought_heir_;
+  std::string sought_successor_;
   /// The nonce of the last write by which this machine asked for a successor.
-  std::uint64_t asked_ = 0;
+  std::uint64_t handover_nonce_ = 0;
   /// The command has exited, but the record has not been released yet.
-  bool must_free_ = false;
-  /// Why this machine last gave up the lease: the argument of turn_is_over().
+  bool must_release_ = false;
+  /// Why this machine last gave up the lease: the argument of end_turn().
   std::string why_;
   std::optional<ReadResult> seen_;  ///< The result of the last read.
   /// When the version in `seen_` was first read.
   Instant since_;
-  Token top_;  ///< The highest token read so far.
+  Token highest_token_;  ///< The highest token read so far.
   std::optional<Write> write_;
   std::optional<Instant> until_;
   /// The record that this machine wrote when it last acquired the lease.

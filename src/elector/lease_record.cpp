@@ -28,7 +28,7 @@ bool is_permitted(char c) {
 std::string* word_in(LeaseRecord& record, std::string_view key) {
   if (key == "holder") return &record.holder;
   if (key == "asks") return &record.asks;
-  if (key == "heir") return &record.heir;
+  if (key == "heir") return &record.successor;
   if (key == "why") return &record.why;
   if (key == "from") return &record.from;
   return nullptr;
@@ -63,14 +63,14 @@ bool set_field(LeaseRecord& record, std::string_view key, std::string_view value
 
 }  // namespace
 
-std::string word_of(std::string_view text) {
+std::string sanitised(std::string_view text) {
   std::string word{text.substr(0, word_bytes_max)};
   std::ranges::replace_if(word, [](char c) { return !is_permitted(c); }, '-');
   return word;
 }
 
 /// The stored reasons must not change, because other programs read them.
-std::string_view displayed(std::string_view why) {
+std::string_view display_text(std::string_view why) {
   if (why == "failed its health command") return "failed its health check";
   if (why == "failed at its command or a hook") return "reported that its command or a hook failed";
   if (why == "got no answer from its keeper") return "lost contact with its keeper";
@@ -85,11 +85,11 @@ std::string cause_of(const LeaseRecord& record) {
   if (record.from.empty() || record.why.empty()) return {};
   std::string why = record.why;
   std::ranges::replace(why, '-', ' ');
-  return std::string{machine_of(record.from)} + " " + std::string{displayed(why)};
+  return std::string{machine_of(record.from)} + " " + std::string{display_text(why)};
 }
 
-std::string name_of_start(std::string_view machine, std::string_view run_id) {
-  return word_of(machine) + "." + word_of(run_id.substr(0, start_digits));
+std::string runner_name(std::string_view machine, std::string_view run_id) {
+  return sanitised(machine) + "." + sanitised(run_id.substr(0, start_digits));
 }
 
 std::string_view machine_of(std::string_view start) { return start.substr(0, start.rfind('.')); }
@@ -103,7 +103,7 @@ std::string to_text(const LeaseRecord& record) {
     if (!value.empty()) text.append(key).append(value);
   };
   add(",asks=", record.asks);
-  add(",heir=", record.heir);
+  add(",heir=", record.successor);
   add(",why=", record.why);
   add(",from=", record.from);
   return text;

@@ -23,9 +23,9 @@ namespace duckduckgoose::elector {
 ///
 ///     holder=mail-1.4f1e9a20,token=1798030987246611,wait_ms=60000,nonce=9f3c1a7be204d856
 ///
-/// Each runner process has a unique name; see name_of_start().
+/// Each runner process has a unique name; see runner_name().
 struct LeaseRecord {
-  /// The runner process that holds the lease (see name_of_start()). Empty: nobody holds it.
+  /// The runner process that holds the lease (see runner_name()). Empty: nobody holds it.
   std::string holder{};
   /// The fencing token of the current or most recent holder.
   Token token{};
@@ -37,9 +37,9 @@ struct LeaseRecord {
   /// A request for a handover: the name of the machine that should take over, or `anybody`. Empty:
   /// no handover is requested.
   std::string asks{};
-  /// The successor: the runner process (see name_of_start()) that gets the record when the holder
-  /// releases it. Empty: there is no successor.
-  std::string heir{};
+  /// The successor: the runner process (see runner_name()) that gets the record when the holder
+  /// releases it. Its key in the record is `heir`. Empty: there is no successor.
+  std::string successor{};
   /// `from` is the previous holder, and `why` is the reason its lease ended, such as "was-silent".
   /// Both can be empty, and neither affects which machine gets the lease. They are shown to users
   /// (cause_of()), and `duckduckgoose handover` exits with an error if `why` shows that the
@@ -73,17 +73,17 @@ inline constexpr Duration record_wait_max = std::chrono::hours{24};
 
 /// Sanitises text, such as a machine's name, for use in a record: disallowed characters become `-`,
 /// and the result is truncated to 64 bytes.
-[[nodiscard]] std::string word_of(std::string_view text);
+[[nodiscard]] std::string sanitised(std::string_view text);
 
 /// Tells users why the previous holder's lease ended: "mail-3 stopped responding". Empty: the
 /// record gives no reason.
 [[nodiscard]] std::string cause_of(const LeaseRecord& record);
 /// The user-facing text for a LeaseRecord::why whose dashes have been replaced with spaces.
-[[nodiscard]] std::string_view displayed(std::string_view why);
+[[nodiscard]] std::string_view display_text(std::string_view why);
 
 /// The name of one runner process, such as "mail-1.4f1e9a20": the machine's name and the first 8
 /// digits of DUCK_RUN_ID.
-[[nodiscard]] std::string name_of_start(std::string_view machine, std::string_view run_id);
+[[nodiscard]] std::string runner_name(std::string_view machine, std::string_view run_id);
 [[nodiscard]] std::string_view machine_of(std::string_view start);
 
 /// When the holder acquired the lease. A token is at least the wall-clock time of acquisition, in

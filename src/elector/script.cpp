@@ -23,12 +23,12 @@ std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file) 
                    std::to_string(file.limit / std::chrono::milliseconds{1}));
   os::SideProcess side{.name = "ddg-elector",
                        .run_id = file.run_id,
-                       .main_words = file.main_words,
+                       .main_args = file.main_args,
                        .limit = file.limit,
                        .program = [&file, &variables](const std::vector<std::string>& call) {
-                         os::Program program{.words = file.words,
+                         os::Program program{.argv = file.argv,
                                              .environment = os::environment_with(variables)};
-                         program.words.insert(program.words.end(), call.begin(), call.end());
+                         program.argv.insert(program.argv.end(), call.begin(), call.end());
                          return program;
                        }};
   auto requests = os::start(side);
@@ -58,12 +58,12 @@ Script::Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreLi
               .on_end = [this] { on_watch_lost(); }}} {}
 
 void Script::read(OnRead on_read) {
-  ask({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
+  send_request({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
     if (!check("read", report)) return on_read(std::nullopt);
     ReadResult read_result{.version = report->output};
     if (read_result.version.ends_with('\n')) read_result.version.pop_back();
     if (read_result.version.size() > record_bytes_max || read_result.version.contains('\0')) {
-      listener_.say("the elector script's output is not a valid lease record");
+      listener_.on_error("the elector script's output is not a valid lease record");
       return on_read(std::nullopt);
     }
     read_result.record = parse_record(read_result.version);
@@ -72,17 +72,17 @@ void Script::read(OnRead on_read) {
 }
 
 void Script::swap(const CompareAndSwap& swap, std::function<void()> on_end) {
-  ask({"swap", swap.version, to_text(swap.record)},
-      [this, on_end = std::move(on_end)](const os::ProgramReport* report) {
-        check("swap", report);
-        on_end();
-      });
+  send_request({"swap", swap.version, to_text(swap.record)},
+               [this, on_end = std::move(on_end)](const os::ProgramReport* report) {
+                 check("swap", report);
+                 on_end();
+               });
 }
 
-void Script::ask(const std::vector<std::string>& words, OnReport on_report) {
+void Script::send_request(const std::vector<std::string>& args, OnReport on_report) {
   ensure(!on_report_);
   on_report_ = std::move(on_report);
-  const bool is_sent = requests_.send(os::request_of(std::to_string(++number_), words));
+  const bool is_sent = requests_.send(os::encode_request(std::to_string(++number_), args));
   timer_ = loop_.timer_at(net::Loop::now() + (is_sent ? limit_ + reserve : Duration{0}),
                           [this] { on_response(nullptr); });
 }
@@ -98,7 +98,7 @@ bool Script::check(std::string_view call, const os::ProgramReport* report) {
   if (report != nullptr && report->exit_code == "late") {
     why = "it took longer than " + duckduckgoose::to_text(limit_) + " and was killed";
   } else if (report != nullptr) {
-    why = os::how_ended(std::stoi(report->exit_code));
+    why = os::describe_exit(std::stoi(report->exit_code));
   }
   if (report != nullptr && !report->error.empty()) {
     why += ": " + report->error;
@@ -106,7 +106,8 @@ bool Script::check(std::string_view call, const os::ProgramReport* report) {
     why +=
         "; either the store is slow, or the script is using the wrong address, port or certificate";
   }
-  listener_.say("the elector script failed to " + std::string{call} + " the lease record: " + why);
+  listener_.on_error("the elector script failed to " + std::string{call} +
+                     " the lease record: " + why);
   return false;
 }
 
@@ -115,7 +116,7 @@ void Script::watch(std::function<void()> on_change) {
   start_watch();
 }
 
-void Script::start_watch() { static_cast<void>(watch_.send(os::request_of("0", {"watch"}))); }
+void Script::start_watch() { static_cast<void>(watch_.send(os::encode_request("0", {"watch"}))); }
 
 /// A script that does not support `watch` exits immediately, so the watch is considered active only
 /// once it has printed something.

@@ -18,14 +18,14 @@ namespace duckduckgoose::elector {
 /// A user-supplied script and how to run it.
 struct ScriptFile {
   /// The script's path and any arguments. `read`, `swap` or `watch` is appended.
-  std::vector<std::string> words;
+  std::vector<std::string> argv;
   std::string name;  ///< DUCK_NAME: the name of the record, such as `mail`.
   /// Tags all the script's processes so that they can be found. See os::SideProcess.
   std::string run_id;
   /// The timeout for `SCRIPT read` and `SCRIPT swap`, after which the script and all its
   /// descendants are killed.
   Duration limit{0};
-  std::span<char* const> main_words{};  ///< The arguments of main(), for os::show_as().
+  std::span<char* const> main_args{};  ///< The arguments of main(), for os::set_title().
   /// Additional environment variables for the script, such as "PGHOST=db".
   std::vector<std::string> variables{};
 };
@@ -67,7 +67,7 @@ class Script final : public Store {
 
  private:
   using OnReport = std::function<void(const os::ProgramReport* report)>;
-  void ask(const std::vector<std::string>& words, OnReport on_report);
+  void send_request(const std::vector<std::string>& args, OnReport on_report);
   void on_response(const os::ProgramReport* report);
   void start_watch();
   void on_watch_report(const os::ProgramReport& report);

@@ -27,7 +27,7 @@ struct CompareAndSwap {
 struct StoreListener {
   /// Called with the reason why a request failed. The same message can recur many times; see
   /// Log::repeat().
-  std::function<void(const std::string& message)> say;
+  std::function<void(const std::string& message)> on_error;
   /// Called when the store has failed permanently.
   std::function<void()> on_dead;
 };

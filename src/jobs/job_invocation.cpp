@@ -28,7 +28,7 @@ JobInvocation::JobInvocation(std::string name, Duration period, std::uint64_t id
       began_{now},
       send_at_{now},
       seen_running_{now},
-      waits_until_{now + (request_.now ? wait_for_now : period)} {}
+      waits_until_{now + (request_.now ? now_timeout : period)} {}
 
 JobInvocation::Effects JobInvocation::on_connected(Instant now) {
   send_at_ = now;
@@ -103,7 +103,7 @@ JobInvocation::Effects JobInvocation::on_lease(Instant now, std::optional<Token>
   if (state_.is(State::running)) {
     out_.was_interrupted = true;
     seen_running_ = now;
-    waits_until_ = std::max(waits_until_, now + patience());
+    waits_until_ = std::max(waits_until_, now + wait_limit());
     state_.set(State::waiting, out_.transitions);
   }
   state_.set(token ? State::starting : State::waiting, out_.transitions);
@@ -128,7 +128,7 @@ Instant JobInvocation::deadline() const {
   const Duration window = window_of(request_.period);
   if (state_.is(State::saving))
     return changed_ + (lease_ == request_.token ? std::max(window, save_time) : save_time);
-  const Instant unconfirmed_at = seen_running_ + patience();
+  const Instant unconfirmed_at = seen_running_ + wait_limit();
   return state_.is(State::starting) ? unconfirmed_at : std::min(unconfirmed_at, waits_until_);
 }
 
@@ -139,7 +139,7 @@ void JobInvocation::end(JobVerdict outcome) {
 
 JobInvocation::Effects JobInvocation::resume(Instant now) {
   if (!state_.is(State::running, State::ended) && now >= deadline()) {
-    const bool is_seen = state_.is(State::waiting) && now < seen_running_ + patience();
+    const bool is_seen = state_.is(State::waiting) && now < seen_running_ + wait_limit();
     end(is_seen ? JobVerdict::running : JobVerdict::unconfirmed);
   }
   if (state_.is(State::running, State::ended)) return std::exchange(out_, {});

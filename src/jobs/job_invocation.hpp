@@ -34,8 +34,8 @@ class JobInvocation {
 
   enum class Kind : std::uint8_t {
     scheduled,
-    beside,  ///< --name: a service decides which machine competes, so there is no head start.
-    now,     ///< --now: the invocation starts a new run, and does not wait for other machines.
+    with_service,  ///< --name: a service decides which machine competes, so there is no head start.
+    now,  ///< --now: the invocation starts a new run, and does not wait for other machines.
   };
 
   struct Effects {
@@ -72,14 +72,14 @@ class JobInvocation {
 
   /// How long an invocation with --now waits. That is enough for an election and a new goose's
   /// first lease, even with the longest election timeout that jobs allow.
-  static constexpr Duration wait_for_now = std::chrono::seconds{30};
+  static constexpr Duration now_timeout = std::chrono::seconds{30};
   /// How long the invocation keeps trying to report its result if the lease has ended.
   static constexpr Duration save_time = std::chrono::seconds{10};
 
  private:
   [[nodiscard]] Instant deadline() const;
-  [[nodiscard]] Duration patience() const {
-    return request_.now ? wait_for_now : window_of(request_.period);
+  [[nodiscard]] Duration wait_limit() const {
+    return request_.now ? now_timeout : window_of(request_.period);
   }
   void on_due(Instant now, const JobResponse& response);
   void end(JobVerdict outcome);

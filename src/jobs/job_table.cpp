@@ -88,7 +88,7 @@ RunState JobRecord::state(Duration clock, const JobLease& lease) const {
 }
 
 bool JobRecord::is_unused(Duration clock) const {
-  return clock - skipped.value_or(invoked) > std::max(kept_min, periods_kept * period);
+  return clock - skipped.value_or(invoked) > std::max(retention_min, retention_periods * period);
 }
 
 const JobRecord* JobTable::find(const std::string& name) const {

@@ -19,9 +19,10 @@ inline constexpr std::size_t jobs_max = 128;
 inline constexpr std::uint8_t attempts_max = 3;
 inline constexpr Duration period_min = std::chrono::seconds{2};
 inline constexpr Duration window_max = std::chrono::hours{1};
-/// A job is forgotten after this many periods without an invocation, but not before `kept_min`.
-inline constexpr int periods_kept = 3;
-inline constexpr Duration kept_min = std::chrono::days{35};
+/// A job is forgotten after this many periods without an invocation, but not before
+/// `retention_min`.
+inline constexpr int retention_periods = 3;
+inline constexpr Duration retention_min = std::chrono::days{35};
 /// How far one voter can put the table's clock ahead. It is enough to end every window.
 inline constexpr Duration lead_max = std::chrono::days{1};
 /// The limit of JobTable::clock, which must fit into a JSON integer.

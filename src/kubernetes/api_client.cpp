@@ -32,12 +32,12 @@ bool is_object_name(std::string_view text) {
 }
 
 std::optional<std::string> own_namespace(const ApiAccess& access) {
-  std::string space = first_line_of(access.account + "/namespace");
-  return is_object_name(space) ? std::optional{std::move(space)} : std::nullopt;
+  std::string name_space = first_line_of(access.account + "/namespace");
+  return is_object_name(name_space) ? std::optional{std::move(name_space)} : std::nullopt;
 }
 
-ApiError error_of(const net::ClientResponse& response, const Attempt& attempt) {
-  std::string message = wire::message_in(response.body);
+ApiError response_error(const net::ClientResponse& response, const Attempt& attempt) {
+  std::string message = wire::parse_error_message(response.body);
   if (message.empty()) message = "status " + std::to_string(response.status);
   switch (response.status) {
     case 401:
@@ -70,7 +70,7 @@ void ApiClient::send(net::ClientRequest request, std::function<void(Result)> on_
   request.address = address;
   request.credentials = &*credentials_;
   request.token = *token;
-  request.keeps_connection = true;
+  request.keep_alive = true;
   http_.send(request, timeout_,
              [this, on_result = std::move(on_result)](net::HttpClient::Result result) {
                if (result && suggests_faulty_server(result->status)) http_.disconnect();
@@ -95,7 +95,7 @@ std::expected<std::string, ApiError> ApiClient::read_account() {
   std::string token = first_line_of(token_file);
   std::string authority = os::text_of_file(authority_file, os::settings_bytes_max);
   if (!credentials_ || authority != authority_) {
-    credentials_ = trust::Credentials::of_stranger(authority_file, access_.server->host);
+    credentials_ = trust::Credentials::for_stranger(authority_file, access_.server->host);
     authority_ = std::move(authority);
   }
   if (!token.empty() && credentials_) return token;

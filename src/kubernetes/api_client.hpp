@@ -24,9 +24,9 @@ struct ApiAccess {
 
 /// The name of a Kubernetes object. Neither part needs escaping in a URL.
 struct ObjectName {
-  std::string space;  ///< The namespace.
+  std::string name_space;
   std::string name;
-  [[nodiscard]] std::string text() const { return space + "/" + name; }
+  [[nodiscard]] std::string text() const { return name_space + "/" + name; }
 };
 
 /// True if `text` is a valid name for a Kubernetes object or namespace.
@@ -51,7 +51,7 @@ struct Attempt {
 };
 
 /// Builds the error for a response with an unexpected status.
-[[nodiscard]] ApiError error_of(const net::ClientResponse& response, const Attempt& attempt);
+[[nodiscard]] ApiError response_error(const net::ClientResponse& response, const Attempt& attempt);
 
 /// Sends requests to the API server, one at a time, as the pod's service account. The connection is
 /// reused, except after status 401, 429 or 5xx. The token and CA certificate are reread for each

@@ -24,7 +24,7 @@ std::optional<LeaseRecord> record_in(const wire::Lease& lease) {
   std::optional<LeaseRecord> record = elector::parse_record(lease.record);
   if (record && lease.holder == holder_of(*record)) return record;
   LeaseRecord others{
-      .holder = elector::word_of(lease.holder),
+      .holder = elector::sanitised(lease.holder),
       .wait = std::min(lease.duration, std::chrono::floor<seconds>(elector::record_wait_max))};
   if (record) {
     others.token = record->token;
@@ -39,11 +39,13 @@ wire::Lease lease_with(const LeaseRecord& record, const std::string& text) {
           .duration = std::max(seconds{1}, std::chrono::ceil<seconds>(record.wait))};
 }
 
-std::string leases_in(const std::string& space) {
-  return "/apis/coordination.k8s.io/v1/namespaces/" + space + "/leases";
+std::string leases_in(const std::string& name_space) {
+  return "/apis/coordination.k8s.io/v1/namespaces/" + name_space + "/leases";
 }
 
-std::string path_of(const ObjectName& lease) { return leases_in(lease.space) + "/" + lease.name; }
+std::string path_of(const ObjectName& lease) {
+  return leases_in(lease.name_space) + "/" + lease.name;
+}
 
 }  // namespace
 
@@ -53,9 +55,9 @@ std::optional<ObjectName> parse_lease_name(std::string_view text) {
   text.remove_prefix(scheme.size());
   ObjectName lease;
   if (const std::size_t slash = text.find('/'); slash != std::string_view::npos) {
-    lease.space = text.substr(0, slash);
+    lease.name_space = text.substr(0, slash);
     text.remove_prefix(slash + 1);
-    if (!is_object_name(lease.space)) return std::nullopt;
+    if (!is_object_name(lease.name_space)) return std::nullopt;
   }
   lease.name = text;
   return is_object_name(text) ? std::optional{lease} : std::nullopt;
@@ -71,7 +73,7 @@ void LeaseClient::read(OnRead on_read) {
 std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
     const net::ClientResponse& response) const {
   if (response.status == 404) return {};
-  if (response.status != 200) return std::unexpected{error_of(response, attempt("get"))};
+  if (response.status != 200) return std::unexpected{response_error(response, attempt("get"))};
   const auto lease = wire::parse_lease(response.body);
   if (!lease) {
     return std::unexpected{ApiError{
@@ -98,7 +100,7 @@ void LeaseClient::swap(const std::string& version, const LeaseRecord& record,
               if (!response) return on_end(response.error());
               const bool has_lost_race = response->status == 409;
               if (response->status == 200 || has_lost_race) return on_end(std::nullopt);
-              on_end(error_of(*response, attempt("patch")));
+              on_end(response_error(*response, attempt("patch")));
             });
 }
 
@@ -113,7 +115,8 @@ void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
               if (!response) return on_end(response.error());
               const bool exists = response->status == 409 || response->status == 422;
               if (response->status == 201 || exists) return on_end(std::nullopt);
-              if (response->status != 403) return on_end(error_of(*response, attempt("create")));
+              if (response->status != 403)
+                return on_end(response_error(*response, attempt("create")));
               ApiError error = missing();
               error.message +=
                   ", or add the `update` and `create` verbs to this pod's Role so that the pod can "
@@ -123,7 +126,7 @@ void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
 }
 
 void LeaseClient::watch(std::function<void()> on_change, std::function<void(ApiError)> on_failure) {
-  const std::string target = leases_in(lease_.space) +
+  const std::string target = leases_in(lease_.name_space) +
                              "?watch=1&timeoutSeconds=50&fieldSelector=metadata.name%3D" +
                              lease_.name;
   const auto on_part = [on_change](std::string_view /*events*/) { on_change(); };
@@ -131,7 +134,8 @@ void LeaseClient::watch(std::function<void()> on_change, std::function<void(ApiE
             [this, began = net::Loop::now(), on_change = std::move(on_change),
              on_failure = std::move(on_failure)](const ApiClient::Result& response) {
               if (!response) return on_failure(response.error());
-              if (response->status != 200) return on_failure(error_of(*response, attempt("watch")));
+              if (response->status != 200)
+                return on_failure(response_error(*response, attempt("watch")));
               if (net::Loop::now() - began >= seconds{1}) return watch(on_change, on_failure);
               on_failure({exit_code::try_again, "the API server closed the watch on the Lease"});
             });

@@ -52,7 +52,7 @@ class LeaseClient {
   void watch(std::function<void()> on_change, std::function<void(ApiError)> on_failure);
 
   /// The error for a Lease that does not exist.
-  [[nodiscard]] ApiError missing() const { return error_of({.status = 404}, attempt("get")); }
+  [[nodiscard]] ApiError missing() const { return response_error({.status = 404}, attempt("get")); }
 
   /// The API server closes each watch after 50 s, so a connection that is idle for longer is dead.
   static constexpr Duration watch_timeout = std::chrono::minutes{1};

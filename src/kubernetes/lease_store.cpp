@@ -50,7 +50,8 @@ void LeaseStore::swap(const elector::CompareAndSwap& swap, std::function<void()>
   }
   // The request has no version, so it succeeds even if it arrives after the Lease has been deleted
   // again. That is safe only for the empty record of rule E6, which makes all machines wait.
-  ensure(swap.record.holder.empty() && swap.record.heir.empty() && swap.record.wait > Duration{0});
+  ensure(swap.record.holder.empty() && swap.record.successor.empty() &&
+         swap.record.wait > Duration{0});
   requests_.create(swap.record, std::move(on_written));
 }
 
@@ -70,7 +71,7 @@ void LeaseStore::watch(std::function<void()> on_change) {
 void LeaseStore::note_failure(const ApiError& error) {
   refused_version_.reset();
   refusal_ = error.is_refusal() ? error.message : "";
-  listener_.say(error.message);
+  listener_.on_error(error.message);
 }
 
 }  // namespace duckduckgoose::kubernetes

@@ -28,8 +28,8 @@ SlicePublisher::SlicePublisher(net::Loop& loop, Log& log, ServiceSettings settin
       log_{log},
       settings_{std::move(settings)},
       on_change_{std::move(on_change)},
-      path_{"/apis/discovery.k8s.io/v1/namespaces/" + settings_.service.space + "/endpointslices/" +
-            settings_.service.name},
+      path_{"/apis/discovery.k8s.io/v1/namespaces/" + settings_.service.name_space +
+            "/endpointslices/" + settings_.service.name},
       api_{loop, settings_.access, request_timeout} {}
 
 void SlicePublisher::follow(const std::optional<Turn>& turn) {
@@ -58,7 +58,7 @@ void SlicePublisher::read() {
 /// This pod's address is the local address of its connection to the API server.
 void SlicePublisher::on_read(const net::ClientResponse& response) {
   if (response.status == 404) return create(response.own_address);
-  if (response.status != 200) return fail(error_in(response, "get").message);
+  if (response.status != 200) return fail(slice_error(response, "get").message);
   auto found = wire::parse_endpoint_slice(response.body);
   if (!found)
     return fail("the API server returned an invalid EndpointSlice: " + found.error().reason);
@@ -92,7 +92,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
         settings_.service.name + "`");
   }
   written_token_ = wanted.token;
-  const std::string patch = wire::patch_of(wanted, settings_.service.space);
+  const std::string patch = wire::patch_of(wanted, settings_.service.name_space);
   write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
         "patch");
 }
@@ -116,7 +116,7 @@ void SlicePublisher::write(const net::ClientRequest& request, std::string_view v
     if (!response) return fail(response.error().message);
     const bool has_lost_race = response->status == 409;
     if (response->status / 100 != 2 && !has_lost_race) {
-      return fail(error_in(*response, verb).message);
+      return fail(slice_error(*response, verb).message);
     }
     if (writes_ == quick_writes_max)
       return fail("another program keeps changing the Service's EndpointSlice");
@@ -145,7 +145,7 @@ void SlicePublisher::read_to_withdraw() {
   api_.send({.target = path_}, [this](const ApiClient::Result& response) {
     if (!response) return retry_withdrawal(response.error());
     if (response->status == 404) return end_withdrawal({});
-    if (response->status != 200) return retry_withdrawal(error_in(*response, "get"));
+    if (response->status != 200) return retry_withdrawal(slice_error(*response, "get"));
     const auto found = wire::parse_endpoint_slice(response->body);
     if (!found) return end_withdrawal(found.error().reason);
     const bool is_own = found->token != Token{} &&
@@ -161,7 +161,7 @@ void SlicePublisher::remove_endpoints(const std::string& version) {
   api_.send({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
             [this](const ApiClient::Result& response) {
               if (!response) return retry_withdrawal(response.error());
-              if (response->status != 200) return retry_withdrawal(error_in(*response, "patch"));
+              if (response->status != 200) return retry_withdrawal(slice_error(*response, "patch"));
               log_.info("endpoint",
                         "removed this pod from EndpointSlice " + settings_.service.text());
               end_withdrawal({});
@@ -204,10 +204,10 @@ void SlicePublisher::read_after(Duration pause) {
   timer_ = loop_.timer_at(net::Loop::now() + pause, [this] { read(); });
 }
 
-ApiError SlicePublisher::error_in(const net::ClientResponse& response,
-                                  std::string_view verb) const {
-  return error_of(response,
-                  {verb, "EndpointSlice " + settings_.service.text(), "get, patch and create"});
+ApiError SlicePublisher::slice_error(const net::ClientResponse& response,
+                                     std::string_view verb) const {
+  return response_error(
+      response, {verb, "EndpointSlice " + settings_.service.text(), "get, patch and create"});
 }
 
 }  // namespace duckduckgoose::kubernetes

@@ -49,7 +49,8 @@ class SlicePublisher final : public supervise::EndpointPublisher {
   void fail(const std::string& why);
   void set_trouble(std::string trouble);
   void read_after(Duration pause);
-  [[nodiscard]] ApiError error_in(const net::ClientResponse& response, std::string_view verb) const;
+  [[nodiscard]] ApiError slice_error(const net::ClientResponse& response,
+                                     std::string_view verb) const;
 
   net::Loop& loop_;
   Log& log_;

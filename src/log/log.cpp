@@ -80,10 +80,10 @@ void Log::write(LogLevel level, std::string_view event, std::string_view message
   if (!shows(level)) return;
   const std::string line = line_of(format_, text_of(level, event, message, fields));
   if (!writer_) return sink_(line);
-  writer_->write(line, [this](std::uint64_t count) { return loss_line(count); });
+  writer_->write(line, [this](std::uint64_t count) { return dropped_warning(count); });
 }
 
-std::string Log::loss_line(std::uint64_t count) const {
+std::string Log::dropped_warning(std::uint64_t count) const {
   const std::string lines = std::to_string(count);
   return line_of(format_, text_of(LogLevel::warn, "log",
                                   "dropped " + lines +
@@ -142,9 +142,9 @@ void Log::catch_up(Instant now) {
 
 void Log::write(const LogThrottle::Due& due) {
   const auto& [level, event, message] = due.line;
-  if (due.left_out == 0) return write(level, event, message);
-  const std::string number = std::to_string(due.left_out);
-  const std::string lines = due.left_out == 1 ? " similar message" : " similar messages";
+  if (due.suppressed == 0) return write(level, event, message);
+  const std::string number = std::to_string(due.suppressed);
+  const std::string lines = due.suppressed == 1 ? " similar message" : " similar messages";
   write(level, event, message + " (" + number + lines + " suppressed)", {{"left_out", number}});
 }
 

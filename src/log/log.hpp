@@ -61,7 +61,7 @@ class Log {
   void forget(const std::string& topic) { throttle_.forget(topic); }
 
  private:
-  [[nodiscard]] std::string loss_line(std::uint64_t count) const;
+  [[nodiscard]] std::string dropped_warning(std::uint64_t count) const;
   void write(const LogThrottle::Due& due);
   void catch_up(Instant now);
   [[nodiscard]] std::string text_of(LogLevel level, std::string_view event,

@@ -16,7 +16,7 @@ namespace duckduckgoose {
 ///
 /// A topic groups the lines about one subject, such as the connection to n2. A message that is new
 /// for its topic is written immediately. Repeated messages are written with a backoff of 1, 2, 4
-/// ... 600 s, which resets once the topic has been idle (see `calm_after`).
+/// ... 600 s, which resets once the topic has been idle (see `reset_after`).
 class LogThrottle {
  public:
   struct Entry {
@@ -27,7 +27,7 @@ class LogThrottle {
   struct Due {
     Entry line;
     /// How many of the topic's lines have been suppressed since the last one was written.
-    std::uint64_t left_out = 0;
+    std::uint64_t suppressed = 0;
   };
 
   /// Returns the line if it should be written now. None: it is suppressed.
@@ -46,7 +46,7 @@ class LogThrottle {
   static constexpr Duration wait_max = std::chrono::minutes{10};
   /// A topic's backoff resets after it has been idle for this long or for its current backoff,
   /// whichever is longer.
-  static constexpr Duration calm_after = std::chrono::minutes{1};
+  static constexpr Duration reset_after = std::chrono::minutes{1};
   /// The maximum number of topics. When it is exceeded, the throttle forgets all topics.
   static constexpr std::size_t topics_max = 512;
   /// The maximum number of distinct messages per topic that are written immediately because they
@@ -60,7 +60,7 @@ class LogThrottle {
     Instant written_at;                 ///< When a line of the topic was last written.
     Instant seen_at;                    ///< When a line last arrived, even if it was suppressed.
     Duration wait = wait_min;           ///< The current backoff.
-    std::uint64_t left_out = 0;
+    std::uint64_t suppressed = 0;
     /// The newest suppressed line, which overdue() returns later. None: no line was suppressed, or
     /// the newest one equals the line that was written last.
     std::optional<Entry> waiting;

@@ -44,8 +44,8 @@ AddressBook::AddressBook(const Record& mine, const std::string& address,
 
 void AddressBook::move_to(const std::string& address) {
   address_ = address;
-  is_address_in_doubt_ = false;
-  put(me_, address);
+  is_address_disputed_ = false;
+  set_entry(me_, address);
 }
 
 Configuration AddressBook::set_configuration(const Configuration& config) {
@@ -62,7 +62,7 @@ Configuration AddressBook::set_configuration(const Configuration& config) {
   return before;
 }
 
-AddressBook::Neighbour AddressBook::greeted(NodeId id, const std::string& address) {
+AddressBook::Neighbour AddressBook::on_hello(NodeId id, const std::string& address) {
   const Neighbour* const known = find(id);
   Neighbour before = known != nullptr ? *known : Neighbour{};
   note(id, address);
@@ -73,7 +73,7 @@ AddressBook::Neighbour AddressBook::greeted(NodeId id, const std::string& addres
 
 /// A previously unknown node keeps its entry, so that the log can still refer to it by address.
 void AddressBook::refused(NodeId id, const Neighbour& before) {
-  put(id, before.address);
+  set_entry(id, before.address);
   const auto node = nodes_.find(id);
   if (node == nodes_.end()) return;
   node->second.is_displaced = before.is_displaced;
@@ -81,31 +81,31 @@ void AddressBook::refused(NodeId id, const Neighbour& before) {
 }
 
 void AddressBook::note(NodeId id, const std::string& address) {
-  if (id != me_ && is_same(address, address_)) is_address_in_doubt_ = true;
-  put(id, address);
+  if (id != me_ && is_same(address, address_)) is_address_disputed_ = true;
+  set_entry(id, address);
 }
 
-void AddressBook::put(NodeId id, const std::string& address) {
+void AddressBook::set_entry(NodeId id, const std::string& address) {
   if (address.empty()) return;
-  if (!nodes_.contains(id)) make_room();
+  if (!nodes_.contains(id)) evict_if_full();
   Neighbour& node = nodes_[id];
   node.address = address;
-  node.noted = ++notes_;
+  node.sequence = ++last_sequence_;
 }
 
-void AddressBook::make_room() {
+void AddressBook::evict_if_full() {
   if (nodes_.size() < nodes_max) return;
   auto oldest = nodes_.end();
   for (auto it = nodes_.begin(); it != nodes_.end(); ++it) {
-    const bool is_older = oldest == nodes_.end() || it->second.noted < oldest->second.noted;
+    const bool is_older = oldest == nodes_.end() || it->second.sequence < oldest->second.sequence;
     if (!config_.has(it->first) && is_older) oldest = it;
   }
   nodes_.erase(oldest);
 }
 
-void AddressBook::met(NodeId id, std::vector<std::string> places) {
+void AddressBook::set_endpoints(NodeId id, std::vector<std::string> endpoints) {
   const auto node = nodes_.find(id);
-  if (node != nodes_.end()) node->second.places = std::move(places);
+  if (node != nodes_.end()) node->second.endpoints = std::move(endpoints);
 }
 
 bool AddressBook::introduced(const std::string& address) {
@@ -123,26 +123,26 @@ bool AddressBook::introduced(const std::string& address) {
   return true;
 }
 
-bool AddressBook::answered(const Answer& answer, ClusterId ours, bool is_reached) {
-  const NodeId voter = answer.looked_for;
-  const bool is_displaced = !is_reached && is_gone(voter, ours, answer.met, answer.cluster);
+bool AddressBook::on_dial_result(const DialResult& answer, ClusterId ours, bool is_reached) {
+  const NodeId voter = answer.dialled;
+  const bool is_displaced = !is_reached && is_gone(voter, ours, answer.responder, answer.cluster);
   const auto node = nodes_.find(voter);
   if (node != nodes_.end()) {
     node->second.is_displaced = is_displaced;
-    node->second.is_lost = is_displaced && is_lost(voter, ours, answer.met, answer.cluster);
+    node->second.is_lost = is_displaced && is_lost(voter, ours, answer.responder, answer.cluster);
   }
   return is_displaced;
 }
 
-void AddressBook::proved(NodeId id, const std::string& address,
-                         const std::vector<NodeId>& reached) {
+void AddressBook::on_verified(NodeId id, const std::string& address,
+                              const std::vector<NodeId>& reached) {
   for (const Member& voter : config_.members) {
     const bool was_there = voter.id != id && voter.address == address;
     if (was_there && !is_in(reached, voter.id)) nodes_[voter.id].is_displaced = true;
   }
 }
 
-std::vector<DialTarget> AddressBook::goals(const Situation& now) {
+std::vector<DialTarget> AddressBook::dial_targets(const Situation& now) {
   std::vector<DialTarget> goals;
   bool all_linked = true;
   bool any_linked = false;
@@ -153,24 +153,25 @@ std::vector<DialTarget> AddressBook::goals(const Situation& now) {
     all_linked = all_linked && is_linked;
     any_linked = any_linked || is_linked;
   }
-  if (is_address_in_doubt_) goals.push_back({.address = address_});
+  if (is_address_disputed_) goals.push_back({.address = address_});
   // If a different node responds at a voter's address, dial that node as well.
-  const auto is_goal = [&](const DialTarget& goal, const std::string& address) {
+  const auto is_expected = [&](const DialTarget& goal, const std::string& address) {
     return is_same(goal.address, address) && (!goal.id || !is_displaced(*goal.id));
   };
   // Introductions can include the numeric address of a voter that is already connected. Dialling
   // that address would only replace the existing connection, in the middle of an election.
   const auto leads_to_linked = [&](const std::string& address) {
-    return std::ranges::any_of(now.reached, [&](NodeId it) { return place_of(it) == address; });
+    return std::ranges::any_of(now.reached, [&](NodeId it) { return endpoint_of(it) == address; });
   };
-  const auto add = [&](const std::string& address, bool is_of_voter = false) {
+  const auto add = [&](const std::string& address, bool had_voter = false) {
     const bool is_known =
-        leads_to_linked(address) ||
-        std::ranges::any_of(goals, [&](const DialTarget& goal) { return is_goal(goal, address); });
+        leads_to_linked(address) || std::ranges::any_of(goals, [&](const DialTarget& goal) {
+          return is_expected(goal, address);
+        });
     const bool is_of_use = !address.empty() && !is_same(address, address_) && !is_known;
-    if (is_of_use) goals.push_back({address, std::nullopt, is_of_voter});
+    if (is_of_use) goals.push_back({address, std::nullopt, had_voter});
   };
-  if (now.must_ask_join) {
+  if (now.must_dial_join) {
     for (const Hint& it : hints_) {
       if (it.is_in_join) add(it.address);
     }
@@ -183,7 +184,7 @@ std::vector<DialTarget> AddressBook::goals(const Situation& now) {
     return goals;
   }
   for (const Member& voter : config_.members) {
-    if (!is_in(now.linked, voter.id)) add(place_of(voter), true);
+    if (!is_in(now.linked, voter.id)) add(endpoint_of(voter), true);
   }
   for (const Hint& it : hints_) add(it.address);
   if (!any_linked) {
@@ -201,7 +202,8 @@ std::vector<Introduction> AddressBook::introductions(NodeId id, const std::strin
     if (voter.id == id || voter.id == me_) continue;
     all.push_back({id, address_of(voter.id)});
     // The peer might be unable to resolve the voter's host name.
-    if (std::string place = place_of(voter); !place.empty()) all.push_back({id, std::move(place)});
+    if (std::string place = endpoint_of(voter); !place.empty())
+      all.push_back({id, std::move(place)});
   }
   const Member* const voter = config_.find(id);
   if (voter == nullptr || address.empty()) return all;
@@ -209,7 +211,7 @@ std::vector<Introduction> AddressBook::introductions(NodeId id, const std::strin
   if (voter->address == address) {
     // The voter was configured with a numeric address, and its machine's address has since changed.
     if (has_name(address)) return all;
-    moved_to = place_of(id);
+    moved_to = endpoint_of(id);
   }
   if (moved_to.empty() || moved_to == voter->address) return all;
   for (const NodeId to : linked) {
@@ -259,7 +261,7 @@ void AddressBook::save_voters() {
 void AddressBook::choose_addresses(const std::vector<NodeId>& linked) {
   to_save_.clear();
   save_voters();
-  for (const Member& voter : config_.members) save(place_of(voter));
+  for (const Member& voter : config_.members) save(endpoint_of(voter));
   for (const NodeId id : linked) save(address_of(id));
 }
 
@@ -278,19 +280,19 @@ std::string AddressBook::address_of(NodeId id) const {
   return node != nullptr ? node->address : std::string{};
 }
 
-std::vector<std::string> AddressBook::places_of(NodeId id) const {
+std::vector<std::string> AddressBook::endpoints_of(NodeId id) const {
   const Neighbour* const node = find(id);
-  return node != nullptr ? node->places : std::vector<std::string>{};
+  return node != nullptr ? node->endpoints : std::vector<std::string>{};
 }
 
-std::string AddressBook::place_of(NodeId id) const {
-  const std::vector<std::string> places = places_of(id);
-  return places.empty() ? std::string{} : places.front();
+std::string AddressBook::endpoint_of(NodeId id) const {
+  const std::vector<std::string> endpoints = endpoints_of(id);
+  return endpoints.empty() ? std::string{} : endpoints.front();
 }
 
-std::string AddressBook::place_of(const Member& voter) const {
+std::string AddressBook::endpoint_of(const Member& voter) const {
   const bool is_of_use = voter.id != me_ && has_name(voter.address);
-  return is_of_use ? place_of(voter.id) : std::string{};
+  return is_of_use ? endpoint_of(voter.id) : std::string{};
 }
 
 }  // namespace duckduckgoose::membership

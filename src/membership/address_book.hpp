@@ -16,7 +16,7 @@ namespace duckduckgoose::membership {
 struct DialTarget {
   std::string address;
   std::optional<NodeId> id{};
-  bool is_of_voter = false;  ///< A voter was previously seen here. Set only if `id` is none.
+  bool had_voter = false;  ///< A voter was previously seen here. Set only if `id` is none.
   bool operator==(const DialTarget&) const = default;
 };
 
@@ -42,9 +42,9 @@ class AddressBook final : public Names {
   struct Neighbour {
     std::string address;  ///< As advertised by the node or listed in the configuration.
     /// The numeric addresses at which the node was last seen, most likely first.
-    std::vector<std::string> places;
+    std::vector<std::string> endpoints;
     /// The sequence number of the entry's last update. Higher is newer.
-    std::uint64_t noted = 0;
+    std::uint64_t sequence = 0;
     /// True if a node with a different id has responded at this voter's address. For example, if n1
     /// loses its disk and comes back at the same address as n4, n1 will never be reachable again.
     bool is_displaced = false;
@@ -55,43 +55,45 @@ class AddressBook final : public Names {
   // Inputs.
 
   void move_to(const std::string& address);
-  /// Records that this node dialled its own address and some node responded. goals() requests this
-  /// check after another node claims the same address, and stops requesting it after this call.
-  void verified_address() { is_address_in_doubt_ = false; }
+  /// Records that this node dialled its own address and some node responded. dial_targets()
+  /// requests this check after another node claims the same address, and stops requesting it after
+  /// this call.
+  void on_address_verified() { is_address_disputed_ = false; }
   /// Adopts a new configuration and returns the previous one.
   Configuration set_configuration(const Configuration& config);
   /// Records the address that a node advertises in the first frame of a new connection. Returns
   /// that node's previous entry.
-  Neighbour greeted(NodeId id, const std::string& address);
-  /// Undoes greeted(), because the core has refused the node. `before` is the result of greeted().
+  Neighbour on_hello(NodeId id, const std::string& address);
+  /// Undoes on_hello(), because the core has refused the node. `before` is the result of
+  /// on_hello().
   void refused(NodeId id, const Neighbour& before);
   /// Records the address that a connected node advertises.
   void note(NodeId id, const std::string& address);
   /// Records the numeric addresses at which the node `id` was seen, most likely first. Each is
   /// either an address on which the node listens, or merely the source address of its connection.
   /// Does nothing if the node has no entry.
-  void met(NodeId id, std::vector<std::string> places);
+  void set_endpoints(NodeId id, std::vector<std::string> endpoints);
   /// Records an address from another node's Introduction. Returns true if the address is new.
   bool introduced(const std::string& address);
 
   /// The result of dialling a voter's address.
-  struct Answer {
-    NodeId looked_for;  ///< The voter that was dialled.
-    NodeId met;         ///< The node that responded.
+  struct DialResult {
+    NodeId dialled;    ///< The voter that was dialled.
+    NodeId responder;  ///< The node that responded.
     /// The responding node's cluster. ClusterId{}: it is not in a cluster.
     ClusterId cluster;
   };
   /// Records which node responded at a voter's address. Returns true if the voter is displaced,
   /// meaning that another node has taken its address. `is_reached` is true if this node is still
   /// connected to the voter, in which case the voter has merely moved.
-  bool answered(const Answer& answer, ClusterId ours, bool is_reached);
+  bool on_dial_result(const DialResult& answer, ClusterId ours, bool is_reached);
   /// Records that `address` has been verified to reach the node `id`. Any other voter with that
   /// address is marked as displaced (see Neighbour::is_displaced), unless it is in `reached`.
-  void proved(NodeId id, const std::string& address, const std::vector<NodeId>& reached);
+  void on_verified(NodeId id, const std::string& address, const std::vector<NodeId>& reached);
 
   // Decisions.
 
-  /// The input to goals(): the current state of this node's connections and cluster.
+  /// The input to dial_targets(): the current state of this node's connections and cluster.
   struct Situation {
     std::vector<NodeId> linked{};   ///< The connected voters.
     std::vector<NodeId> reached{};  ///< The connected voters whose connection appears healthy.
@@ -99,13 +101,13 @@ class AddressBook final : public Names {
     /// True if this node must also dial the --join addresses: either it is the only voter and
     /// another cluster with the same name might be running there, or it has not yet determined
     /// which of those addresses is its own.
-    bool must_ask_join = false;
+    bool must_dial_join = false;
   };
   /// Returns the peers to dial, which always include the other voters. While a voter is
   /// disconnected or Situation::is_lost is true, they also include other known addresses, because
   /// the voters might have changed and a node at one of those addresses might have the newer
   /// configuration.
-  [[nodiscard]] std::vector<DialTarget> goals(const Situation& now);
+  [[nodiscard]] std::vector<DialTarget> dial_targets(const Situation& now);
 
   /// The introductions to send when the node `id` has just connected and advertised `address`. That
   /// node is told where the voters are. If it is a voter that has moved, all other `linked` nodes
@@ -144,12 +146,12 @@ class AddressBook final : public Names {
   /// The node's address. Empty: unknown.
   [[nodiscard]] std::string address_of(NodeId id) const;
   /// The numeric addresses at which the node was last seen, most likely first.
-  [[nodiscard]] std::vector<std::string> places_of(NodeId id) const;
-  /// The first of places_of(). Empty: none is known.
-  [[nodiscard]] std::string place_of(NodeId id) const;
+  [[nodiscard]] std::vector<std::string> endpoints_of(NodeId id) const;
+  /// The first of endpoints_of(). Empty: none is known.
+  [[nodiscard]] std::string endpoint_of(NodeId id) const;
   /// The numeric address at which another voter was last seen, as a fallback for when DNS fails.
   /// Empty unless the configuration has a host name for that voter.
-  [[nodiscard]] std::string place_of(const Member& voter) const;
+  [[nodiscard]] std::string endpoint_of(const Member& voter) const;
 
   /// The maximum number of entries. When this limit is exceeded, the least recently updated
   /// non-voter is evicted.
@@ -167,18 +169,18 @@ class AddressBook final : public Names {
     /// kept.
     std::optional<ConfigVersion> introduced{};
   };
-  void put(NodeId id, const std::string& address);
-  void make_room();
+  void set_entry(NodeId id, const std::string& address);
+  void evict_if_full();
   void save(const std::string& address);
   void save_voters();
   [[nodiscard]] const Neighbour* find(NodeId id) const;
 
   NodeId me_;
   std::string address_;
-  bool is_address_in_doubt_ = false;  ///< Another node claims to have this node's address.
+  bool is_address_disputed_ = false;  ///< Another node claims to have this node's address.
   Configuration config_;
   std::map<NodeId, Neighbour> nodes_;
-  std::uint64_t notes_ = 0;  ///< The last sequence number used for Neighbour::noted.
+  std::uint64_t last_sequence_ = 0;  ///< The last sequence number used for Neighbour::sequence.
   std::vector<Hint> hints_;
   std::vector<std::string> to_save_;
   /// The time since which every voter's address has belonged to another node. Set only on a

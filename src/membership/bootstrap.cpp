@@ -11,7 +11,9 @@ namespace duckduckgoose::membership {
 
 namespace {
 
-Refuse refuse(RefuseReason reason, std::string message) { return {reason, std::move(message)}; }
+StartError refuse(StartErrorKind reason, std::string message) {
+  return {reason, std::move(message)};
+}
 
 /// An upper bound on the number of elections that a recovered node might have missed in its old
 /// cluster. The new cluster's tokens must be higher than the tokens from all of those elections.
@@ -63,26 +65,26 @@ ClusterId cluster_id_of(const BootstrapConfig& bootstrap, const std::vector<Foun
 /// Suppose that n1 was once started on its own and created a single-node cluster, and is now told
 /// to join nodes on other hosts. If it resumed its own cluster, it would never contact them, and
 /// each host could end up with its own leader.
-bool would_stay_alone(const Record& record, const Start& start) {
+bool would_stay_alone(const Record& record, const StartSettings& start) {
   const bool is_alone = record.config.members.size() == 1 && record.config.has(record.node.id);
   return is_alone && start.known_on_loopback && start.joins_other_host;
 }
 
-Decision decide_resume(const Record& record, const Start& start) {
+Decision decide_resume(const Record& record, const StartSettings& start) {
   const std::string& name = record.cluster.name;
   if (start.init) {
-    return refuse(RefuseReason::settings,
+    return refuse(StartErrorKind::settings,
                   "init: this node is already in cluster " + name +
                       "; start it without init, or start over with `duckduckgoose reset`");
   }
   if (start.cluster && *start.cluster != name) {
     return refuse(
-        RefuseReason::settings,
+        StartErrorKind::settings,
         "--cluster " + *start.cluster + ": the data directory belongs to cluster " + name +
             "; use that name or another data directory, or start over with `duckduckgoose reset`");
   }
   if (would_stay_alone(record, start)) {
-    return refuse(RefuseReason::settings,
+    return refuse(StartErrorKind::settings,
                   "--join " + joined(start.join) + ": data directory " + start.data +
                       " belongs to a single-node cluster at " +
                       record.config.members.front().address + "; run `duckduckgoose reset --data " +
@@ -94,10 +96,10 @@ Decision decide_resume(const Record& record, const Start& start) {
 }
 
 /// Handles --expect N, for which --join must list exactly N distinct founders.
-Decision decide_founding(const std::string& name, const Start& start, std::size_t expect) {
+Decision decide_founding(const std::string& name, const StartSettings& start, std::size_t expect) {
   constexpr std::size_t most = Configuration::founders_max;
   if (expect % 2 == 0 || expect > most) {
-    return refuse(RefuseReason::options,
+    return refuse(StartErrorKind::options,
                   "--expect " + std::to_string(expect) +
                       ": a cluster must be created with an odd number of nodes, at most " +
                       std::to_string(most) + "; more nodes can join later");
@@ -106,49 +108,49 @@ Decision decide_founding(const std::string& name, const Start& start, std::size_
   std::ranges::sort(slots);
   const auto doubled = std::ranges::adjacent_find(slots);
   if (doubled != slots.end()) {
-    return refuse(RefuseReason::options,
+    return refuse(StartErrorKind::options,
                   "--expect " + std::to_string(expect) + ": --join lists " + *doubled + " twice");
   }
   if (slots.size() != expect) {
-    return refuse(RefuseReason::options,
+    return refuse(StartErrorKind::options,
                   "--expect " + std::to_string(expect) + " requires --join to list all " +
                       std::to_string(expect) + " nodes, but it lists " +
                       (slots.empty() ? std::string{"none"}
                                      : std::to_string(slots.size()) + ": " + joined(slots)));
   }
-  return AskTargets{name, start.join, BootstrapConfig{name, std::move(slots), start.promise, {}}};
+  return PollTargets{name, start.join, BootstrapConfig{name, std::move(slots), start.promise, {}}};
 }
 
 }  // namespace
 
-Decision decide_start(const Record& record, const Start& start) {
+Decision decide_start(const Record& record, const StartSettings& start) {
   if (!record.is_fresh()) return decide_resume(record, start);
   const std::string name = start.cluster.value_or(std::string{cluster_name_default});
   if (start.init && !start.join.empty()) {
-    return refuse(RefuseReason::options, "init creates a new cluster, but --join " +
-                                             joined(start.join) +
-                                             " joins an existing one; use one or the other");
+    return refuse(StartErrorKind::options, "init creates a new cluster, but --join " +
+                                               joined(start.join) +
+                                               " joins an existing one; use one or the other");
   }
   if (start.expect && start.init) {
-    return refuse(RefuseReason::options,
+    return refuse(StartErrorKind::options,
                   "init creates a single-node cluster, but --expect " +
                       std::to_string(*start.expect) +
                       " creates one from the nodes in --join; use one or the other");
   }
   if (start.needs_cluster && start.join.empty() && !start.init) {
-    return refuse(RefuseReason::settings,
+    return refuse(StartErrorKind::settings,
                   "no cluster is configured for this node; " + *start.needs_cluster);
   }
   if (start.expect) return decide_founding(name, start, *start.expect);
-  if (!start.join.empty()) return AskTargets{name, start.join, {}};
+  if (!start.join.empty()) return PollTargets{name, start.join, {}};
   if (!record.node.may_lead) {
-    return refuse(RefuseReason::settings,
+    return refuse(StartErrorKind::settings,
                   "a witness cannot create a cluster because it never becomes the goose; add "
                   "--join HOST:PORT with the address of a node in the cluster");
   }
   if (!start.init && !start.loopback_only) {
     return refuse(
-        RefuseReason::settings,
+        StartErrorKind::settings,
         "this node is not in a cluster yet, and it listens on a non-loopback address, so it "
         "will not create one automatically; either run `duckduckgoose init` once on the first node "
         "and start the others with --join HOST:PORT pointing to it, or start every node with the "
@@ -222,12 +224,12 @@ bool may_be_recovered(const Record& record) {
   return record.config.token_base > record.node.born + unheard_terms / 2;
 }
 
-bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs) {
-  return met != voter || (theirs != ClusterId{} && theirs != ours);
+bool is_gone(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs) {
+  return responder != voter || (theirs != ClusterId{} && theirs != ours);
 }
 
-bool is_lost(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs) {
-  return theirs != ours && is_gone(voter, ours, met, theirs);
+bool is_lost(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs) {
+  return theirs != ours && is_gone(voter, ours, responder, theirs);
 }
 
 bool can_never_have_leader(const Record& record, const std::vector<NodeId>& lost) {

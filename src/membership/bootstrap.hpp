@@ -12,21 +12,21 @@
 namespace duckduckgoose::membership {
 
 /// Why a node cannot start as configured.
-enum class RefuseReason {
+enum class StartErrorKind {
   options,   ///< The options contradict each other, or one has an invalid value.
   protocol,  ///< The nodes that it contacted speak a different protocol version.
   settings,  ///< The settings conflict with this node's data or the discovered cluster.
 };
 
 /// The decision not to start. `message` says what is wrong and how to fix it.
-struct Refuse {
-  RefuseReason reason = RefuseReason::settings;
+struct StartError {
+  StartErrorKind reason = StartErrorKind::settings;
   std::string message;
-  bool operator==(const Refuse&) const = default;
+  bool operator==(const StartError&) const = default;
 };
 
 /// The settings that determine whether a node creates or joins a cluster.
-struct Start {
+struct StartSettings {
   std::optional<std::string> cluster = {};  ///< The cluster's name, if one was given.
   std::vector<std::string> join = {};       ///< The --join addresses, as host:port.
   /// The number of nodes that bootstrap the cluster together (--expect). `join` lists them all.
@@ -68,20 +68,20 @@ struct BootstrapConfig {
 
 /// The decision to poll `targets` until one of them is in a cluster that this node can join, or all
 /// the founders in `bootstrap` have responded.
-struct AskTargets {
+struct PollTargets {
   std::string cluster;
   std::vector<std::string> targets;
   /// None: this node only joins an existing cluster and never bootstraps one.
   std::optional<BootstrapConfig> bootstrap{};
   /// The id of the cluster that this node left because it could never have a leader again. 0: none.
   ClusterId left{};
-  bool operator==(const AskTargets&) const = default;
+  bool operator==(const PollTargets&) const = default;
 };
-using Decision = std::variant<Resume, FoundAlone, AskTargets, Refuse>;
+using Decision = std::variant<Resume, FoundAlone, PollTargets, StartError>;
 
 inline constexpr std::string_view cluster_name_default = "default";
 
-[[nodiscard]] Decision decide_start(const Record& record, const Start& start);
+[[nodiscard]] Decision decide_start(const Record& record, const StartSettings& start);
 
 /// Returns the event that creates a single-node cluster. It depends only on saved data and the
 /// settings, so if a crash interrupts the bootstrap, the next start creates the same cluster. The
@@ -105,13 +105,13 @@ struct Founder {
                                       const std::vector<Founder>& founders);
 
 /// True if `voter`, a member of the cluster `ours`, is no longer at its address: a different id
-/// responded there, or the same id in a different cluster. `met` is the node that responded, and
+/// responded there, or the same id in a different cluster. `responder` is that node, and
 /// `theirs` is its cluster (0: none).
-[[nodiscard]] bool is_gone(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
+[[nodiscard]] bool is_gone(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs);
 
-/// Like is_gone(), but false if the responding node `met` is in the cluster `ours`, because in that
+/// Like is_gone(), but false if `responder` is in the cluster `ours`, because in that
 /// case the cluster might still be running with other voters.
-[[nodiscard]] bool is_lost(NodeId voter, ClusterId ours, NodeId met, ClusterId theirs);
+[[nodiscard]] bool is_lost(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs);
 
 /// True if the record's cluster can never have a leader again, so the node has to start over under
 /// a new id. `lost` lists the voters whose addresses have been taken by nodes outside the cluster.

@@ -13,7 +13,7 @@
 namespace duckduckgoose::membership {
 
 /// The response from one address (a target) that a node polled while looking for its cluster.
-struct TargetAnswer {
+struct TargetResponse {
   std::string target;
   Record::Node node;
   /// The target's cluster. Id 0: the target is also fresh, and is looking for a cluster with this
@@ -26,13 +26,13 @@ struct TargetAnswer {
   std::optional<BootstrapConfig> bootstrap{};
 };
 /// A target that did not respond.
-struct TargetSilent {
+struct TargetFailure {
   std::string target;
   std::string why;  ///< A short reason, such as "connection refused".
   /// The target did respond, but has no protocol version in common with this node.
   bool is_other_protocol = false;
 };
-using Heard = std::variant<TargetAnswer, TargetSilent>;
+using PollResult = std::variant<TargetResponse, TargetFailure>;
 
 /// The decision to join or create a cluster: the event for the core, and a message for the user.
 struct Join {
@@ -40,13 +40,13 @@ struct Join {
   std::string message;
 };
 /// The decision to poll the targets again. `message` tells the user what the node is waiting for.
-struct AskAgain {
+struct PollAgain {
   std::string message;
   /// Skip the backoff: all founders have responded, and the second round only has to confirm their
   /// responses.
   bool at_once = false;
 };
-using Choice = std::variant<Join, AskAgain, Refuse>;
+using Choice = std::variant<Join, PollAgain, StartError>;
 
 /// A fresh node's search for its cluster. The node polls a list of addresses (the targets) in
 /// rounds. Each round queries every target once, and uses only the first response from each.
@@ -54,10 +54,10 @@ class Discovery {
  public:
   /// `advertise` is this node's own address, if configured. Otherwise the node identifies itself
   /// among the responses.
-  Discovery(Record::Node me, AskTargets ask, std::optional<std::string> advertise = {});
+  Discovery(Record::Node me, PollTargets poll, std::optional<std::string> advertise = {});
 
-  [[nodiscard]] const std::vector<std::string>& targets() const { return ask_.targets; }
-  [[nodiscard]] const std::optional<BootstrapConfig>& bootstrap() const { return ask_.bootstrap; }
+  [[nodiscard]] const std::vector<std::string>& targets() const { return poll_.targets; }
+  [[nodiscard]] const std::optional<BootstrapConfig>& bootstrap() const { return poll_.bootstrap; }
   /// Adds a target, starting with the next round. Returns false if it is a duplicate or there are
   /// too many.
   bool add_target(const std::string& target);
@@ -65,11 +65,11 @@ class Discovery {
   /// This node joins that cluster only if it has a leader and its voters occupy a majority of
   /// BootstrapConfig::slots. Otherwise this node could rejoin a cluster that it has left, just
   /// because the name matches.
-  bool add_seeker(const std::string& target);
+  bool add_inbound_target(const std::string& target);
   /// Records what a cluster member sent after dialling this node. If that member is behind NAT, it
   /// never responds to a poll, so the next decide() uses `answer` in place of its silence. Returns
   /// false if `answer` is ignored, because it is not from a target or not from a cluster member.
-  bool on_inbound(TargetAnswer answer);
+  bool on_inbound(TargetResponse answer);
 
   /// Makes the search also look for this node's own address among BootstrapConfig::slots. Any
   /// unresponsive slot might be its own, so as long as a slot is unresponsive, the node delays
@@ -79,9 +79,9 @@ class Discovery {
   /// Starts a round and discards the previous round's responses.
   void begin_round();
   /// Records a response. Further responses from the same target in the same round are ignored.
-  void on_answer(Heard heard);
-  [[nodiscard]] bool is_complete() const { return heard_.size() >= asked_; }
-  [[nodiscard]] const std::vector<Heard>& heard() const { return heard_; }
+  void on_answer(PollResult heard);
+  [[nodiscard]] bool is_complete() const { return results_.size() >= polled_; }
+  [[nodiscard]] const std::vector<PollResult>& heard() const { return results_; }
 
   /// Decides what to do after a complete round.
   [[nodiscard]] Choice decide();
@@ -98,21 +98,21 @@ class Discovery {
 
  private:
   [[nodiscard]] bool is_slot(const std::string& target) const;
-  [[nodiscard]] bool is_of_other_cluster(const Heard& heard) const;
+  [[nodiscard]] bool is_other_cluster(const PollResult& heard) const;
   [[nodiscard]] std::vector<std::string> silent_slots() const;
   void fill_in_silent_targets();
   void adopt_slot_in(const Configuration& config);
   [[nodiscard]] std::variant<std::vector<Founder>, std::string> roster() const;
 
   Record::Node me_;
-  AskTargets ask_;
+  PollTargets poll_;
   std::optional<std::string> own_slot_;
   bool needs_own_slot_ = false;
-  std::size_t asked_ = 0;  ///< The number of targets in the current round.
-  std::vector<Heard> heard_;
-  std::vector<TargetAnswer> inbound_;  ///< From on_inbound(), at most one per target.
-  /// The targets that were added because they dialled this node (see add_seeker()).
-  std::vector<std::string> seekers_;
+  std::size_t polled_ = 0;  ///< The number of targets in the current round.
+  std::vector<PollResult> results_;
+  std::vector<TargetResponse> inbound_;  ///< From on_inbound(), at most one per target.
+  /// The targets that were added because they dialled this node (see add_inbound_target()).
+  std::vector<std::string> inbound_targets_;
   /// A target was added during this round and has not been polled yet.
   bool has_new_target_ = false;
   unsigned rounds_without_slot_ = 0;
@@ -121,6 +121,6 @@ class Discovery {
 };
 
 /// The backoff before polling again after `rounds` unsuccessful rounds: 100 ms, doubling up to 5 s.
-[[nodiscard]] Duration ask_again_after(unsigned rounds);
+[[nodiscard]] Duration poll_backoff(unsigned rounds);
 
 }  // namespace duckduckgoose::membership

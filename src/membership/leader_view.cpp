@@ -63,7 +63,7 @@ std::optional<LeaderView> leader_view_of(const Raft& raft, Instant now,
   const bool is_new = now - leader->since < 2 * raft.record().config.promise;
   for (PeerView& it : leader_view.peers) {
     it.displaced = std::ranges::find(displaced, it.member.id) != displaced.end();
-    it.gave_way = is_new && cause.code == CauseCode::handover && cause.previous == it.member.id;
+    it.handed_over = is_new && cause.code == CauseCode::handover && cause.previous == it.member.id;
   }
   if (leader->change && leader->change->before) {
     leader_view.in_flight = InFlight{leader->change->before->members};
@@ -82,8 +82,8 @@ void add_profiles(LeaderView& leader_view, const Profiles& profiles,
     const Profile& profile = known->second;
     it.host = profile.host;
     // A witness only votes, so it never has to do the work.
-    it.is_able = profile.is_witness || can_do(profile, work);
-    it.only_watches = profile.only_watches;
+    it.can_do_work = profile.is_witness || can_do(profile, work);
+    it.observer_only = profile.observer_only;
     it.priority = profile.priority;
     // Keep the cordon if the node is promoted.
     if (profile.is_cordoned && !it.voter) it.member.may_lead = false;
@@ -94,23 +94,23 @@ std::optional<NodeId> handover_due(const Configuration& config, const LeaderView
   const Quorum quorum{config, leader_view};
   const bool is_free = !leader_view.in_flight && quorum.is_acknowledged();
   // If too few other voters are responding, the next leader could not remove this one either.
-  const bool must_go =
-      quorum.is_to_go(leader_view.leader) && quorum.holds_without(leader_view.leader);
-  const bool is_unable = quorum.flaws(leader_view.leader) > 0;
+  const bool must_go = quorum.is_being_removed(leader_view.leader) &&
+                       quorum.has_majority_without(leader_view.leader);
+  const bool is_unable = quorum.penalty(leader_view.leader) > 0;
   if ((!must_go && !is_unable) || !is_free) return {};
   const PeerView* best = nullptr;
   const auto rank = [&](const PeerView& it) {
     const NodeId id = it.member.id;
-    return std::tuple{quorum.flaws(id), -it.priority, it.silent, id};
+    return std::tuple{quorum.penalty(id), -it.priority, it.silent, id};
   };
   for (const PeerView& it : leader_view.peers) {
     const NodeId id = it.member.id;
     const bool is_fit =
         id != leader_view.leader && quorum.may_lead(id) && it.in_configuration && !it.aside;
-    if (!is_fit || !quorum.answers(id)) continue;
+    if (!is_fit || !quorum.is_responsive(id)) continue;
     // A successor that had to hand over again would cause two pointless leader changes.
-    const bool will_stay = !it.gave_way && !quorum.is_to_go(id);
-    const bool is_reason = will_stay && (must_go || quorum.flaws(id) == 0);
+    const bool will_stay = !it.handed_over && !quorum.is_being_removed(id);
+    const bool is_reason = will_stay && (must_go || quorum.penalty(id) == 0);
     if (is_reason && (best == nullptr || rank(it) < rank(*best))) best = &it;
   }
   return best == nullptr ? std::nullopt : std::optional{best->member.id};

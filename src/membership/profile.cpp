@@ -43,14 +43,14 @@ std::vector<std::string> features_of(const Profile& profile) {
   if (!profile.host.empty()) features.push_back(std::string{host_feature} + profile.host);
   // Always included, because it tells peers that the profile is complete.
   features.push_back(std::string{priority_feature} + std::to_string(profile.priority));
-  if (profile.only_watches) features.emplace_back(watches_feature);
+  if (profile.observer_only) features.emplace_back(watches_feature);
   if (profile.is_cordoned) features.emplace_back(cordon_feature);
   if (profile.frees_vip) features.emplace_back(frees_vip_feature);
   return features;
 }
 
-Profile profile_in(const std::vector<std::string>& features, const std::string& address,
-                   bool may_lead) {
+Profile parse_profile(const std::vector<std::string>& features, const std::string& address,
+                      bool may_lead) {
   Profile profile{.address = address,
                   .host = std::string{host_of(address)},
                   .is_witness = !may_lead,
@@ -64,7 +64,7 @@ Profile profile_in(const std::vector<std::string>& features, const std::string& 
       profile.priority = priority_in(std::string_view{feature}.substr(priority_feature.size()));
       profile.is_complete = true;
     }
-    profile.only_watches |= feature == watches_feature;
+    profile.observer_only |= feature == watches_feature;
     profile.is_cordoned |= feature == cordon_feature;
     profile.frees_vip |= feature == frees_vip_feature;
   }
@@ -85,7 +85,7 @@ bool has_name(std::string_view address) {
   return !is_numeric && host != "localhost";
 }
 
-std::vector<std::string> work_of_all(const Profiles& profiles) {
+std::vector<std::string> all_work(const Profiles& profiles) {
   std::vector<std::string> all;  // only a few entries, even with thousands of nodes
   for (const auto& [id, profile] : profiles) {
     for (const std::string& it : profile.work) {
@@ -103,7 +103,7 @@ bool can_do(const Profile& profile, const std::vector<std::string>& work) {
   });
 }
 
-bool may_keep_address(const Configuration& config, const Profiles& profiles, NodeId self) {
+bool might_keep_vip(const Configuration& config, const Profiles& profiles, NodeId self) {
   const auto is_unknown = [&](const Member& it) { return !profiles.contains(it.id); };
   const auto may_keep = [&](const auto& it) {
     const bool has_one = std::ranges::any_of(
@@ -114,12 +114,12 @@ bool may_keep_address(const Configuration& config, const Profiles& profiles, Nod
 }
 
 std::vector<NodeId> succession_of(const Configuration& config, const Profiles& profiles) {
-  const std::vector<std::string> work = work_of_all(profiles);
+  const std::vector<std::string> work = all_work(profiles);
   const Profile unknown;
   const auto merit = [&](NodeId id) {
     const auto known = profiles.find(id);
     const Profile& profile = known == profiles.end() ? unknown : known->second;
-    return std::tuple{profile.only_watches || !can_do(profile, work), -profile.priority};
+    return std::tuple{profile.observer_only || !can_do(profile, work), -profile.priority};
   };
   std::vector<NodeId> voters;
   voters.reserve(config.members.size());
@@ -129,7 +129,7 @@ std::vector<NodeId> succession_of(const Configuration& config, const Profiles& p
   return voters;
 }
 
-void meet(Profiles& profiles, NodeId id, Profile profile) {
+void set_profile(Profiles& profiles, NodeId id, Profile profile) {
   std::erase_if(profiles, [&](const auto& it) {
     return it.first != id && it.second.address == profile.address;
   });
@@ -163,7 +163,7 @@ std::vector<NodeId> preferred_by_follower(const Configuration& config, const Pro
 std::vector<NodeId> preferred_by_leader(const Configuration& config,
                                         const std::vector<LinkedPeer>& links,
                                         const Profiles& profiles) {
-  const std::vector<std::string> work = work_of_all(profiles);
+  const std::vector<std::string> work = all_work(profiles);
   const auto profile_of = [&](NodeId id) {
     const auto known = profiles.find(id);
     return known == profiles.end() ? nullptr : &known->second;
@@ -179,10 +179,10 @@ std::vector<NodeId> preferred_by_leader(const Configuration& config,
   std::vector<Candidate> observers;
   for (const LinkedPeer& it : links) {
     const Profile* const profile = profile_of(it.who.id);
-    if (config.has(it.who.id) || (profile != nullptr && profile->only_watches)) continue;
-    const bool is_able = profile == nullptr || profile->is_witness || can_do(*profile, work);
+    if (config.has(it.who.id) || (profile != nullptr && profile->observer_only)) continue;
+    const bool can_do_work = profile == nullptr || profile->is_witness || can_do(*profile, work);
     const std::string_view host = host_of(profile, it.member.address);
-    observers.push_back({std::ranges::count(hosts, host), !is_able, it.who.id});
+    observers.push_back({std::ranges::count(hosts, host), !can_do_work, it.who.id});
   }
   // Half of the slots go to nodes on other hosts, and half to nodes that can do the work. If one
   // group took all the slots, nodes in the other group could never be promoted.

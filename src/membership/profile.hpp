@@ -29,7 +29,7 @@ struct Profile {
   std::vector<std::string> work{};
   /// The node's priority as a leader, from 1 to 255. Higher is preferred.
   int priority = priority_default;
-  bool only_watches = false;  ///< The node does not want to be a voter (--observer).
+  bool observer_only = false;  ///< The node does not want to be a voter (--observer).
   bool is_witness = false;  ///< The node votes but never leads (`may_lead` is false in its hello).
   /// True if an operator has barred the node from leading (`duckduckgoose cordon`). The
   /// configuration records a cordon by node id. The node also announces the cordon itself, so that
@@ -50,8 +50,8 @@ struct Profile {
 /// host part of the address.
 [[nodiscard]] std::vector<std::string> features_of(const Profile& profile);
 /// Decodes a profile from the fields of a hello. Unknown features are ignored.
-[[nodiscard]] Profile profile_in(const std::vector<std::string>& features,
-                                 const std::string& address, bool may_lead = true);
+[[nodiscard]] Profile parse_profile(const std::vector<std::string>& features,
+                                    const std::string& address, bool may_lead = true);
 
 /// The HOST part of "HOST:PORT", as a view into `address`. Every loopback address yields
 /// "localhost".
@@ -64,7 +64,7 @@ using Profiles = std::map<NodeId, Profile>;
 
 /// Stores a peer's profile. Any other node that was at the same address is gone, so its profile is
 /// dropped.
-void meet(Profiles& profiles, NodeId id, Profile profile);
+void set_profile(Profiles& profiles, NodeId id, Profile profile);
 
 /// Drops outdated profiles and updates Profile::is_cordoned. Call it whenever the configuration
 /// changes or a connection closes.
@@ -78,7 +78,7 @@ void meet(Profiles& profiles, NodeId id, Profile profile);
 void refresh(Profiles& profiles, const Raft& raft);
 
 /// The sorted union of all the nodes' Profile::work.
-[[nodiscard]] std::vector<std::string> work_of_all(const Profiles& profiles);
+[[nodiscard]] std::vector<std::string> all_work(const Profiles& profiles);
 
 /// True if the node does everything in `work` while it is the leader.
 [[nodiscard]] bool can_do(const Profile& profile, const std::vector<std::string>& work);
@@ -86,10 +86,10 @@ void refresh(Profiles& profiles, const Raft& raft);
 /// True if a node other than `self` might keep a virtual IP (--vip) after its lease expires,
 /// because it is configured with one and lacks Profile::frees_vip. Also true if any voter's profile
 /// is unknown.
-[[nodiscard]] bool may_keep_address(const Configuration& config, const Profiles& profiles,
-                                    NodeId self);
+[[nodiscard]] bool might_keep_vip(const Configuration& config, const Profiles& profiles,
+                                  NodeId self);
 
-/// The voters in order of preference as leader. Those that can do all the work (see work_of_all())
+/// The voters in order of preference as leader. Those that can do all the work (see all_work())
 /// come first, ordered by priority. Empty if all voters rank equally.
 [[nodiscard]] std::vector<NodeId> succession_of(const Configuration& config,
                                                 const Profiles& profiles);

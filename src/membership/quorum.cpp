@@ -20,12 +20,12 @@ std::string_view host_of(const PeerView& seen) {
   return seen.host.empty() ? host_of(seen.member.address) : std::string_view{seen.host};
 }
 
-int flaws_of(const PeerView& seen) {
-  if (seen.only_watches) return 2;
-  return seen.is_able ? 0 : 1;
+int penalty_of(const PeerView& seen) {
+  if (seen.observer_only) return 2;
+  return seen.can_do_work ? 0 : 1;
 }
 
-bool answers(const PeerView& seen, Duration promise) {
+bool is_responsive(const PeerView& seen, Duration promise) {
   return seen.linked && !is_silent(seen, promise);
 }
 
@@ -52,7 +52,7 @@ const Member* Quorum::find(NodeId id) const {
   return it == members_.end() ? nullptr : *it;
 }
 
-bool Quorum::is_to_go(NodeId id) const {
+bool Quorum::is_being_removed(NodeId id) const {
   return std::ranges::find(leader_view_.removals, id) != leader_view_.removals.end();
 }
 
@@ -85,10 +85,10 @@ std::size_t Quorum::eligible_without(NodeId voter) const {
   return eligible() - (may_lead(voter) ? 1 : 0);
 }
 
-bool Quorum::answers(NodeId id) const {
+bool Quorum::is_responsive(NodeId id) const {
   if (id == leader_view_.leader) return true;
   const PeerView* const seen = view(id);
-  return seen != nullptr && membership::answers(*seen, config_.promise);
+  return seen != nullptr && membership::is_responsive(*seen, config_.promise);
 }
 
 bool Quorum::is_dead(NodeId voter, Duration after) const {
@@ -99,13 +99,13 @@ bool Quorum::is_dead(NodeId voter, Duration after) const {
 
 bool Quorum::is_displaced(NodeId voter, const Member& newcomer) const {
   const PeerView* const seen = view(voter);
-  return voter != leader_view_.leader && seen != nullptr && seen->displaced && !answers(voter) &&
-         find(voter)->address == newcomer.address;
+  return voter != leader_view_.leader && seen != nullptr && seen->displaced &&
+         !is_responsive(voter) && find(voter)->address == newcomer.address;
 }
 
-std::size_t Quorum::answering() const {
+std::size_t Quorum::responsive() const {
   return static_cast<std::size_t>(
-      std::ranges::count_if(members_, [this](const Member* it) { return answers(it->id); }));
+      std::ranges::count_if(members_, [this](const Member* it) { return is_responsive(it->id); }));
 }
 
 bool Quorum::is_acknowledged() const {
@@ -117,8 +117,8 @@ bool Quorum::is_acknowledged() const {
   return current >= majority_of(size());
 }
 
-bool Quorum::holds_without(NodeId voter) const {
-  return answering() - (answers(voter) ? 1 : 0) >= majority_of(size() - 1);
+bool Quorum::has_majority_without(NodeId voter) const {
+  return responsive() - (is_responsive(voter) ? 1 : 0) >= majority_of(size() - 1);
 }
 
 bool Quorum::may_add(const Member& newcomer) const {
@@ -134,16 +134,17 @@ std::string_view Quorum::host(NodeId id) const {
   return seen != nullptr ? membership::host_of(*seen) : membership::host_of(find(id)->address);
 }
 
-int Quorum::flaws(NodeId id) const {
+int Quorum::penalty(NodeId id) const {
   const PeerView* const seen = view(id);
-  return seen == nullptr ? 0 : flaws_of(*seen);
+  return seen == nullptr ? 0 : penalty_of(*seen);
 }
 
 std::vector<Vote> Quorum::votes() const {
   std::vector<Vote> votes;
   votes.reserve(members_.size());
   for (const Member* const it : members_) {
-    votes.push_back({.host = host(it->id), .flaws = flaws(it->id), .answers = answers(it->id)});
+    votes.push_back(
+        {.host = host(it->id), .penalty = penalty(it->id), .is_responsive = is_responsive(it->id)});
   }
   return votes;
 }
@@ -155,16 +156,16 @@ std::size_t Quorum::votes_on(std::string_view host) const {
 
 std::size_t Quorum::tolerated_hosts() const {
   std::vector<Vote> all = votes();
-  for (Vote& it : all) it.answers = true;
+  for (Vote& it : all) it.is_responsive = true;
   return membership::tolerated_hosts(all);
 }
 
 std::size_t Quorum::tolerated_hosts_now() const { return membership::tolerated_hosts(votes()); }
 
-bool Quorum::is_calm() const {
+bool Quorum::is_stable() const {
   return std::ranges::all_of(members_, [this](const Member* it) {
     const PeerView* const seen = view(it->id);
-    return answers(it->id) && (seen == nullptr || seen->is_known);
+    return is_responsive(it->id) && (seen == nullptr || seen->is_known);
   });
 }
 
@@ -186,23 +187,24 @@ std::vector<const Member*> Quorum::newcomers() const {
   // Two voters must not share an address. A newcomer can take over an address only from a dead
   // voter.
   const auto is_taken = [this](const std::string& address) {
-    return std::ranges::any_of(
-        members_, [&](const Member* it) { return it->address == address && answers(it->id); });
+    return std::ranges::any_of(members_, [&](const Member* it) {
+      return it->address == address && is_responsive(it->id);
+    });
   };
   std::vector<Key> keys;
   for (const PeerView& seen : leader_view_.peers) {
     const NodeId id = seen.member.id;
     const bool is_prompt =
-        seen.linked && seen.acknowledged && seen.silent < prompt_within(config_.promise);
+        seen.linked && seen.acknowledged && seen.silent < promote_within(config_.promise);
     // Other nodes have to dial a voter, so a node without an address cannot become one.
-    const bool is_welcome = !is_voter(id) && !is_removed(id) && !is_to_go(id) &&
-                            !seen.only_watches && !seen.member.address.empty();
+    const bool is_welcome = !is_voter(id) && !is_removed(id) && !is_being_removed(id) &&
+                            !seen.observer_only && !seen.member.address.empty();
     if (!is_prompt || !is_welcome || id == leader_view_.leader) continue;
     // A node that runs an older version never receives a configuration that lists disabled
     // services, so as a voter it could not acknowledge one.
     if (!config_.disabled.empty() && !seen.in_configuration) continue;
     if (is_taken(seen.member.address)) continue;
-    keys.emplace_back(votes_on(host(id)), flaws(id), !seen.member.may_lead, id, &seen.member);
+    keys.emplace_back(votes_on(host(id)), penalty(id), !seen.member.may_lead, id, &seen.member);
   }
   std::ranges::sort(keys);
   std::vector<const Member*> found;
@@ -211,18 +213,18 @@ std::vector<const Member*> Quorum::newcomers() const {
   return found;
 }
 
-std::optional<NodeId> Quorum::gives_way_to(const Member& newcomer) const {
+std::optional<NodeId> Quorum::replaced_by(const Member& newcomer) const {
   // Fast path: this check usually rules out any improvement without comparing whole sets.
   const auto may_give_way = [&](const Member* it) {
     return it->id != leader_view_.leader &&
            (votes_on(host(it->id)) > votes_on(host(newcomer.id)) + 1 ||
-            flaws(it->id) > flaws(newcomer.id));
+            penalty(it->id) > penalty(newcomer.id));
   };
   if (!std::ranges::any_of(members_, may_give_way)) return {};
   const Quorum more = with(newcomer);
   const auto dispensable = more.most_dispensable();
   if (dispensable.empty() || dispensable.front() == newcomer.id) return {};
-  const bool is_better = more.without(dispensable.front()).worth() < worth();
+  const bool is_better = more.without(dispensable.front()).score() < score();
   return is_better ? std::optional{dispensable.front()} : std::nullopt;
 }
 
@@ -244,9 +246,9 @@ std::vector<NodeId> Quorum::most_dispensable() const {
     const PeerView* const seen = view(id);
     // A cordoned voter is not a witness.
     const bool is_witness = seen == nullptr ? !member->may_lead : !seen->member.may_lead;
-    const bool is_missing = !answers(id);
+    const bool is_missing = !is_responsive(id);
     keys.emplace_back(is_missing, is_missing ? silence(id) : Duration{0}, votes_on(host(id)),
-                      flaws(id), is_witness, id);
+                      penalty(id), is_witness, id);
   }
   std::ranges::sort(keys, std::greater{});
   std::vector<NodeId> found;

@@ -15,8 +15,8 @@ namespace duckduckgoose::membership {
 inline constexpr std::size_t eligible_min = 2;
 
 [[nodiscard]] std::string_view host_of(const PeerView& seen);  ///< The node's failure domain.
-/// The node's penalty as a voter (Vote::flaws). 0 is best.
-[[nodiscard]] int flaws_of(const PeerView& seen);
+/// The node's penalty as a voter (Vote::penalty). 0 is best.
+[[nodiscard]] int penalty_of(const PeerView& seen);
 
 /// The leader's current view of one configuration's voters and of the observers. `config` and
 /// `leader_view` must outlive this object.
@@ -40,21 +40,22 @@ class Quorum {
   [[nodiscard]] const Member* find(NodeId id) const;
   [[nodiscard]] bool is_voter(NodeId id) const { return find(id) != nullptr; }
   [[nodiscard]] bool is_removed(NodeId id) const { return config_.removed_by(id).has_value(); }
-  [[nodiscard]] bool is_to_go(NodeId id) const;  ///< True if an operator wants to remove the node.
+  [[nodiscard]] bool is_being_removed(
+      NodeId id) const;  ///< True if an operator wants to remove the node.
   [[nodiscard]] bool may_lead(NodeId id) const;
   [[nodiscard]] std::size_t eligible() const;  ///< How many voters are allowed to lead.
   [[nodiscard]] std::size_t eligible_without(NodeId voter) const;
 
   /// True if the node is connected and has acknowledged a recent heartbeat. Always true for the
   /// leader itself.
-  [[nodiscard]] bool answers(NodeId id) const;
+  [[nodiscard]] bool is_responsive(NodeId id) const;
   /// The time since the voter last acknowledged a heartbeat.
   [[nodiscard]] Duration silence(NodeId voter) const;
   [[nodiscard]] bool is_dead(NodeId voter, Duration after) const;
   /// True if the voter is unresponsive and `newcomer` was seen at its address, which means that the
   /// voter has lost its disk.
   [[nodiscard]] bool is_displaced(NodeId voter, const Member& newcomer) const;
-  [[nodiscard]] std::size_t answering() const;
+  [[nodiscard]] std::size_t responsive() const;
 
   /// True if a majority of the voters has acknowledged exactly this configuration
   /// (docs/protocol.md, rule 7a).
@@ -62,25 +63,25 @@ class Quorum {
 
   /// True if a majority of the voters is responsive. The leader can then add a newcomer, because
   /// these voters are enough to undo the change if the newcomer dies immediately.
-  [[nodiscard]] bool holds() const { return answering() >= majority_of(size()); }
+  [[nodiscard]] bool has_majority() const { return responsive() >= majority_of(size()); }
   /// True if the responsive voters would still be a majority after `voter` is dropped
   /// (docs/protocol.md, rule 7b).
-  [[nodiscard]] bool holds_without(NodeId voter) const;
+  [[nodiscard]] bool has_majority_without(NodeId voter) const;
 
   [[nodiscard]] bool may_add(const Member& newcomer) const;
   [[nodiscard]] bool may_drop(NodeId voter) const;
 
   /// True if all voters are responsive and the leader knows all their profiles. Only then can the
   /// leader replace a healthy voter with a better one.
-  [[nodiscard]] bool is_calm() const;
-  [[nodiscard]] Worth worth() const { return worth_of(votes()); }
+  [[nodiscard]] bool is_stable() const;
+  [[nodiscard]] Score score() const { return score_of(votes()); }
   /// How many hosts can fail without losing quorum, assuming that all voters are responsive.
   [[nodiscard]] std::size_t tolerated_hosts() const;
   /// How many more hosts can fail without losing quorum, counting unresponsive voters as already
   /// failed.
   [[nodiscard]] std::size_t tolerated_hosts_now() const;
-  /// The node's penalty as a voter (Vote::flaws). 0 is best.
-  [[nodiscard]] int flaws(NodeId id) const;
+  /// The node's penalty as a voter (Vote::penalty). 0 is best.
+  [[nodiscard]] int penalty(NodeId id) const;
 
   /// Returns a newly added voter that is unresponsive, or null if there is none. `former` lists the
   /// voters before the change.
@@ -93,7 +94,7 @@ class Quorum {
 
   /// The voter that `newcomer` should replace to improve the set of voters (see Worth). None: no
   /// replacement would improve it.
-  [[nodiscard]] std::optional<NodeId> gives_way_to(const Member& newcomer) const;
+  [[nodiscard]] std::optional<NodeId> replaced_by(const Member& newcomer) const;
 
   /// The voters that have been unresponsive for at least `after`, longest first.
   [[nodiscard]] std::vector<NodeId> dead(Duration after) const;

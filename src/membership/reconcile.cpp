@@ -22,12 +22,12 @@ Step drop(NodeId id, std::optional<RemovedBy> removed, Why why) {
 /// needs both, so n1 would lose its lease. But n1 alone is still a majority of the previous voters,
 /// so it can undo the change.
 Step undo(const Quorum& quorum, const std::vector<Member>& former) {
-  const auto answers = [&](const Member& it) { return quorum.answers(it.id); };
-  const auto answering = static_cast<std::size_t>(std::ranges::count_if(former, answers));
-  if (answering < majority_of(former.size())) return {};
+  const auto is_responsive = [&](const Member& it) { return quorum.is_responsive(it.id); };
+  const auto responsive = static_cast<std::size_t>(std::ranges::count_if(former, is_responsive));
+  if (responsive < majority_of(former.size())) return {};
   if (quorum.silent_newcomer(former) != nullptr)
     return Reconciliation{Undo{}, Why::newcomer_is_silent};
-  if (!quorum.holds()) return Reconciliation{Undo{}, Why::majority_is_silent};
+  if (!quorum.has_majority()) return Reconciliation{Undo{}, Why::majority_is_silent};
   return {};
 }
 
@@ -35,7 +35,7 @@ Step undo(const Quorum& quorum, const std::vector<Member>& former) {
 /// makes it odd.
 Step drop_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals) {
   for (const NodeId id : removals) {
-    if (quorum.is_voter(id) && id != quorum.leader() && quorum.holds_without(id)) {
+    if (quorum.is_voter(id) && id != quorum.leader() && quorum.has_majority_without(id)) {
       return drop(id, RemovedBy::operator_, Why::removal_was_asked);
     }
   }
@@ -56,25 +56,25 @@ bool is_better_than_fewer(const Quorum& even, const Member& newcomer) {
 /// dropping a voter. The voter that has been silent longest is dropped first.
 Step mend_even(const Quorum& quorum, const std::vector<NodeId>& removals) {
   if (Step asked = drop_asked_for(quorum, removals)) return asked;
-  if (quorum.size() < quorum.limit() && quorum.holds()) {
+  if (quorum.size() < quorum.limit() && quorum.has_majority()) {
     for (const Member* const newcomer : quorum.newcomers()) {
       if (is_better_than_fewer(quorum, *newcomer)) return add(*newcomer, Why::number_is_even);
     }
   }
   for (const NodeId id : quorum.most_dispensable()) {
-    if (!quorum.holds_without(id)) continue;
+    if (!quorum.has_majority_without(id)) continue;
     const Limits& limits = quorum.limits();
     if (quorum.is_dead(id, std::min(limits.replace_after, limits.shrink_after))) {
       return drop(id, RemovedBy::upkeep, Why::dead_leaves_even);
     }
-    return drop(id, {}, quorum.answers(id) ? Why::number_is_even : Why::voter_is_silent);
+    return drop(id, {}, quorum.is_responsive(id) ? Why::number_is_even : Why::voter_is_silent);
   }
   return {};
 }
 
 Step add_successor(const Quorum& quorum) {
   const auto may_follow = [&](const Member* it) {
-    return it->id != quorum.leader() && it->may_lead && !quorum.is_to_go(it->id);
+    return it->id != quorum.leader() && it->may_lead && !quorum.is_being_removed(it->id);
   };
   if (std::ranges::any_of(quorum.members(), may_follow)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
@@ -98,7 +98,7 @@ Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals)
     Step step;
     if (id == quorum.leader()) {
       step = add_successor(quorum);
-      if (!step && quorum.size() > 1 && !quorum.holds_without(id)) step = make_room(quorum);
+      if (!step && quorum.size() > 1 && !quorum.has_majority_without(id)) step = make_room(quorum);
     } else if (quorum.is_voter(id)) {
       step = make_room(quorum);
     } else if (!quorum.is_removed(id)) {
@@ -112,7 +112,7 @@ Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals)
 Step keep_to_limit(const Quorum& quorum) {
   if (quorum.size() <= quorum.limit()) return {};
   for (const NodeId id : quorum.most_dispensable()) {
-    if (quorum.holds_without(id)) return drop(id, {}, Why::limit_is_lower);
+    if (quorum.has_majority_without(id)) return drop(id, {}, Why::limit_is_lower);
   }
   return {};
 }
@@ -127,7 +127,7 @@ bool may_take_place(const Quorum& quorum, const Member& newcomer, NodeId voter) 
 /// voters to four, one of them dead. With a quorum of three, no other voter could then fail.
 Step replace_dead(const Quorum& quorum) {
   for (const NodeId id : quorum.dead(quorum.limits().replace_after)) {
-    if (!quorum.holds_without(id)) continue;
+    if (!quorum.has_majority_without(id)) continue;
     for (const Member* const newcomer : quorum.newcomers()) {
       if (!may_take_place(quorum, *newcomer, id)) continue;
       const bool is_replaced = is_better_than_fewer(quorum.without(id), *newcomer);
@@ -141,7 +141,7 @@ Step replace_dead(const Quorum& quorum) {
 /// return under its old id.
 Step replace_displaced(const Quorum& quorum) {
   for (const Member* const voter : quorum.members()) {
-    if (!quorum.holds_without(voter->id)) continue;
+    if (!quorum.has_majority_without(voter->id)) continue;
     for (const Member* const newcomer : quorum.newcomers()) {
       if (quorum.is_displaced(voter->id, *newcomer) && may_take_place(quorum, *newcomer, voter->id))
         return drop(voter->id, RemovedBy::upkeep, Why::lost_disk);
@@ -152,7 +152,7 @@ Step replace_displaced(const Quorum& quorum) {
 
 /// True if voters can be swapped even though nothing has failed.
 bool may_move_votes(const Quorum& quorum) {
-  return quorum.is_calm() && quorum.size() >= 3 && quorum.size() < Configuration::members_max;
+  return quorum.is_stable() && quorum.size() >= 3 && quorum.size() < Configuration::members_max;
 }
 
 /// The voters that would result from all of move_vote()'s swaps.
@@ -160,7 +160,7 @@ Quorum after_moves(const Quorum& quorum) {
   if (!may_move_votes(quorum)) return quorum;
   for (const Member* const newcomer : quorum.newcomers()) {
     // Each swap strictly improves the set of voters, so the recursion terminates.
-    if (const auto voter = quorum.gives_way_to(*newcomer))
+    if (const auto voter = quorum.replaced_by(*newcomer))
       return after_moves(quorum.with(*newcomer).without(*voter));
   }
   return quorum;
@@ -196,7 +196,7 @@ Step shrink(const Quorum& quorum) {
   std::size_t eligible = quorum.eligible();
   for (const NodeId id : quorum.dead(quorum.limits().shrink_after)) {
     const bool leads = quorum.may_lead(id);
-    if ((leads && eligible <= eligible_min) || !quorum.holds_without(id)) continue;
+    if ((leads && eligible <= eligible_min) || !quorum.has_majority_without(id)) continue;
     if (first) return drop(*first, RemovedBy::upkeep, Why::dead_are_many);
     first = id;
     eligible -= leads ? 1 : 0;
@@ -209,10 +209,10 @@ Step shrink(const Quorum& quorum) {
 /// and n3 are left out of five voters. With just n2, n3 and n4 as voters, any host can fail.
 Step drop_for_hosts(const Quorum& quorum) {
   for (const NodeId id : quorum.dead(quorum.limits().shrink_after)) {
-    if (!quorum.may_drop(id) || !quorum.holds_without(id)) continue;
+    if (!quorum.may_drop(id) || !quorum.has_majority_without(id)) continue;
     const Quorum even = quorum.without(id);
     const auto dispensable = even.most_dispensable();
-    if (dispensable.empty() || !even.answers(dispensable.front())) continue;  // see shrink()
+    if (dispensable.empty() || !even.is_responsive(dispensable.front())) continue;  // see shrink()
     const Quorum fewer = even.without(dispensable.front());
     if (fewer.tolerated_hosts_now() > quorum.tolerated_hosts_now())
       return drop(id, RemovedBy::upkeep, Why::host_is_fatal);
@@ -228,15 +228,15 @@ Step drop_for_hosts(const Quorum& quorum) {
 Step move_vote(const Quorum& quorum) {
   if (!may_move_votes(quorum)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
-    if (quorum.gives_way_to(*newcomer)) return add(*newcomer, Why::vote_moves);
+    if (quorum.replaced_by(*newcomer)) return add(*newcomer, Why::vote_moves);
   }
   return {};
 }
 
 /// True if the leader cannot do the work and `peer` could take it over.
 bool can_relieve(const Quorum& quorum, const PeerView& peer) {
-  return quorum.flaws(quorum.leader()) > 0 && quorum.flaws(peer.member.id) == 0 &&
-         peer.member.may_lead && !peer.aside && !peer.gave_way;
+  return quorum.penalty(quorum.leader()) > 0 && quorum.penalty(peer.member.id) == 0 &&
+         peer.member.may_lead && !peer.aside && !peer.handed_over;
 }
 
 /// If no voter can do the work, the leader promotes an observer that can, and hands over to it.
@@ -247,7 +247,9 @@ bool can_relieve(const Quorum& quorum, const PeerView& peer) {
 /// nodes whose command is failing could keep replacing each other as a voter.
 Step add_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
   if (quorum.size() != 1 && !may_move_votes(quorum)) return {};
-  const auto can_work = [&](const Member* it) { return it->may_lead && quorum.flaws(it->id) == 0; };
+  const auto can_work = [&](const Member* it) {
+    return it->may_lead && quorum.penalty(it->id) == 0;
+  };
   if (std::ranges::any_of(quorum.members(), can_work)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
     const auto seen =
@@ -270,7 +272,7 @@ Step readdress(const Quorum& quorum, const std::vector<PeerView>& peers) {
   const auto is_taken = [&](const PeerView& by) {
     return std::ranges::any_of(peers, [&](const PeerView& it) {
       const bool is_there = it.voter && it.member.address == by.member.address;
-      return is_there && it.member.id != by.member.id && quorum.answers(it.member.id);
+      return is_there && it.member.id != by.member.id && quorum.is_responsive(it.member.id);
     });
   };
   for (const PeerView& view : peers) {
@@ -302,13 +304,13 @@ std::optional<Reconciliation> reconcile(const Configuration& config,
   const bool is_leaving = handover_due(config, leader_view).has_value();
   if (quorum.size() % 2 == 0) {
     const bool can_wait = is_leaving || awaits_worker(quorum, leader_view.peers);
-    return can_wait && quorum.answering() == quorum.size()
+    return can_wait && quorum.responsive() == quorum.size()
                ? drop_asked_for(quorum, leader_view.removals)
                : mend_even(quorum, leader_view.removals);
   }
   // Five voters and four voters both need a quorum of three. If an odd number of voters lacks a
   // quorum, dropping one would not restore it, so no change could take effect.
-  if (!quorum.holds()) return {};
+  if (!quorum.has_majority()) return {};
   if (Step step = remove_asked_for(quorum, leader_view.removals)) return step;
   if (is_leaving) return {};
   if (Step step = keep_to_limit(quorum)) return step;

@@ -21,9 +21,9 @@ namespace duckduckgoose::membership {
 /// An observer is promoted only if it has acknowledged a heartbeat within this time: two heartbeat
 /// intervals. This is shorter than silent_after(), so that a new voter is not demoted after just
 /// one late response.
-[[nodiscard]] constexpr Duration prompt_within(Duration promise) { return promise / 5; }
+[[nodiscard]] constexpr Duration promote_within(Duration promise) { return promise / 5; }
 
-static_assert(prompt_within(promise_min) < silent_after(promise_min));
+static_assert(promote_within(promise_min) < silent_after(promise_min));
 static_assert(silent_after(promise_min) < minus_clock_drift(promise_min) / 2);
 
 /// The leader's view of one node.
@@ -38,7 +38,7 @@ struct PeerView {
   Duration silent{0};
   /// True if the node has just handed over to this leader. The leader does not hand back to it,
   /// because leadership could flap between the two.
-  bool gave_way = false;
+  bool handed_over = false;
   bool displaced = false;  ///< A node with a different id was seen at this node's address.
   /// True if the node is currently unwilling to lead (see StandAside), or has just restarted.
   bool aside = false;
@@ -47,8 +47,8 @@ struct PeerView {
   std::string host{};  ///< The node's failure domain. Empty: the host part of its address.
   /// True if the node can do all the work (see Profile::work) that any node in the cluster has
   /// announced.
-  bool is_able = true;
-  bool only_watches = false;  ///< The node does not want to be a voter (--observer).
+  bool can_do_work = true;
+  bool observer_only = false;  ///< The node does not want to be a voter (--observer).
   int priority = priority_default;
   /// False if the leader has never been connected to the node and so lacks its profile. `host` is
   /// then a guess.
@@ -58,13 +58,13 @@ struct PeerView {
 /// True if the node is connected and has acknowledged a heartbeat in this term within
 /// silent_after(). A disconnected node cannot respond, even if it did a moment ago, so the leader
 /// must not rely on it when dropping another voter.
-[[nodiscard]] bool answers(const PeerView& seen, Duration promise);
+[[nodiscard]] bool is_responsive(const PeerView& seen, Duration promise);
 
 /// Which observers a LeaderView contains.
 enum class Observers {
   /// All connected observers. There can be thousands, so avoid this on hot paths.
   all,
-  near_vote,  ///< The few observers that acknowledge heartbeats and could therefore be promoted.
+  promotable,  ///< The few observers that acknowledge heartbeats and could therefore be promoted.
 };
 
 /// The leader's view of the other voters and the observers, sorted by id. Empty if this node is not
@@ -98,7 +98,7 @@ struct LeaderView {
 
 /// Extends the view with the properties that the nodes announced in their hellos. `profiles` covers
 /// the leader, all connected nodes and all previously connected voters. `work` is
-/// work_of_all(profiles).
+/// all_work(profiles).
 void add_profiles(LeaderView& leader_view, const Profiles& profiles,
                   const std::vector<std::string>& work);
 
@@ -148,7 +148,7 @@ struct Reconciliation {
 /// Each change adds or drops at most one voter. A change is returned only if a majority has
 /// acknowledged `config` and a majority of the new voters is responsive. Unless a node dies or
 /// returns in the meantime, the changes converge on an odd number of voters. `leader_view` needs
-/// only Observers::near_vote. See docs/membership.md, and docs/protocol.md, rule 7.
+/// only Observers::promotable. See docs/membership.md, and docs/protocol.md, rule 7.
 [[nodiscard]] std::optional<Reconciliation> reconcile(const Configuration& config,
                                                       const LeaderView& leader_view);
 

@@ -20,7 +20,7 @@ std::vector<Share> shares_of(const std::vector<Vote>& votes, bool only_answering
   for (const Vote& it : votes) {
     auto share = std::ranges::find(shares, it.host, &Share::host);
     if (share == shares.end()) share = shares.insert(share, Share{it.host});
-    if (it.answers || !only_answering) ++share->votes;
+    if (it.is_responsive || !only_answering) ++share->votes;
   }
   std::ranges::sort(shares, std::greater{}, &Share::votes);
   return shares;
@@ -40,15 +40,15 @@ std::size_t votes_without_fatal_host(const std::vector<Share>& shares, std::size
 
 }  // namespace
 
-Worth worth_of(const std::vector<Vote>& votes) {
-  Worth worth;
-  for (const Share& it : shares_of(votes, false)) worth.shares.push_back(it.votes);
-  for (const Vote& it : votes) worth.flaws += it.flaws;
-  return worth;
+Score score_of(const std::vector<Vote>& votes) {
+  Score score;
+  for (const Share& it : shares_of(votes, false)) score.shares.push_back(it.votes);
+  for (const Vote& it : votes) score.penalty += it.penalty;
+  return score;
 }
 
 std::size_t tolerated_hosts(const std::vector<Vote>& votes) {
-  auto left = static_cast<std::size_t>(std::ranges::count(votes, true, &Vote::answers));
+  auto left = static_cast<std::size_t>(std::ranges::count(votes, true, &Vote::is_responsive));
   std::size_t failed = 0;
   for (const Share& it : shares_of(votes, true)) {
     if (left < majority_of(votes.size()) + it.votes) break;
@@ -58,9 +58,9 @@ std::size_t tolerated_hosts(const std::vector<Vote>& votes) {
   return failed;
 }
 
-std::optional<FatalHost> fatal_host(const std::vector<Vote>& votes, bool others_watch) {
+std::optional<FatalHost> fatal_host(const std::vector<Vote>& votes, bool has_spare_host) {
   const std::vector<Share> shares = shares_of(votes, true);
-  if (shares.empty() || (shares.size() == 1 && !others_watch)) return {};
+  if (shares.empty() || (shares.size() == 1 && !has_spare_host)) return {};
   const Share& largest = shares.front();
   if (largest.votes < 2 || tolerated_hosts(votes) > 0) return {};
   return FatalHost{.host = std::string{largest.host},

@@ -16,22 +16,22 @@ struct Vote {
   std::string_view host;  ///< The voter's failure domain: a machine, rack or site.
   /// A penalty; lower is better. 0: the voter can do the leader's work (see Profile::work). 1: it
   /// cannot. 2: it does not want to be a voter (--observer).
-  int flaws = 0;
-  bool answers = true;
+  int penalty = 0;
+  bool is_responsive = true;
 };
 
 /// The score of a set of voters. Among sets of the same size, lower is better. The spread is
 /// compared first: the highest number of votes on one host, then the second highest, and so on. The
-/// sum of Vote::flaws breaks ties.
+/// sum of Vote::penalty breaks ties.
 ///
 /// The score ignores anything transient, such as a node's health or latency, or which node is the
 /// leader. Otherwise the set of voters would keep changing.
-struct Worth {
+struct Score {
   std::vector<std::size_t> shares;  ///< The number of votes on each host, descending.
-  int flaws = 0;                    ///< The sum of Vote::flaws.
-  auto operator<=>(const Worth&) const = default;
+  int penalty = 0;                  ///< The sum of Vote::penalty.
+  auto operator<=>(const Score&) const = default;
 };
-[[nodiscard]] Worth worth_of(const std::vector<Vote>& votes);
+[[nodiscard]] Score score_of(const std::vector<Vote>& votes);
 
 /// How many hosts can fail simultaneously, in the worst case, while the remaining responsive voters
 /// still form a quorum.
@@ -50,8 +50,8 @@ struct FatalHost {
 
 /// Returns the host that has several votes and whose failure alone would cause quorum loss. None:
 /// there is no such host, or all nodes are on one host, where no choice of voters would help.
-/// `others_watch` is true if an observer is running on a host that has no voter.
+/// `has_spare_host` is true if an observer is running on a host that has no voter.
 [[nodiscard]] std::optional<FatalHost> fatal_host(const std::vector<Vote>& votes,
-                                                  bool others_watch);
+                                                  bool has_spare_host);
 
 }  // namespace duckduckgoose::membership

@@ -18,7 +18,7 @@ std::string silence_text(Duration silence) {
 }
 
 std::string share_text(const Quorum& quorum) {
-  return std::to_string(quorum.answering()) + " of " + std::to_string(quorum.size());
+  return std::to_string(quorum.responsive()) + " of " + std::to_string(quorum.size());
 }
 
 /// The node that an edit affects. For an Undo, this is the new voter whose promotion is reverted.
@@ -55,10 +55,10 @@ std::string even_text(std::size_t voters) {
 std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
   const auto newcomers = quorum.newcomers();
   const auto it = std::ranges::find(newcomers, id, [](const Member* at) { return at->id; });
-  const auto voter = it == newcomers.end() ? std::nullopt : quorum.gives_way_to(**it);
+  const auto voter = it == newcomers.end() ? std::nullopt : quorum.replaced_by(**it);
   if (!voter) return "it is better suited than one of the current voters";
   const bool is_for_spread =
-      quorum.with(**it).without(*voter).worth().shares != quorum.worth().shares;
+      quorum.with(**it).without(*voter).score().shares != quorum.score().shares;
   return "it replaces " + names.name_of(*voter) +
          (is_for_spread ? " to spread the voters more evenly across failure domains"
                         : ", which cannot run the workload");

@@ -35,13 +35,13 @@ void GrantHistory::on_vote(Instant promised_until) {
 
 std::optional<Duration> GrantHistory::grants_left(Instant now, Duration promise) const {
   if (is_cautious_) return std::nullopt;
-  return std::max(Duration{0}, promised_until_ + overhang_of(promise) - now);
+  return std::max(Duration{0}, promised_until_ + grant_overhang(promise) - now);
 }
 
 void GrantHistory::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
   if (std::exchange(election_, term) != term) reports_.clear();
   // No new goose waits longer than this, and the limit keeps the sum from overflowing.
-  constexpr Duration longest = grant_of(promise_max);
+  constexpr Duration longest = grant_length(promise_max);
   reports_[voter] = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
 }
 

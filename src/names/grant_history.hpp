@@ -11,9 +11,9 @@
 namespace duckduckgoose::names {
 
 /// A voter's evidence of when the grants of earlier geese expire (docs/protocol.md, rule N14). A
-/// grant outlasts its goose's lease by at most overhang_of(promise), and every lease depends on the
-/// promises of a quorum. Any later quorum includes one of those voters, so the electors of a new
-/// goose can bound all earlier grants without having seen any of them.
+/// grant outlasts its goose's lease by at most grant_overhang(promise), and every lease depends on
+/// the promises of a quorum. Any later quorum includes one of those voters, so the electors of a
+/// new goose can bound all earlier grants without having seen any of them.
 class GrantHistory {
  public:
   /// Records a heartbeat that this node has acknowledged. The resulting promise binds this node

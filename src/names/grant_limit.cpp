@@ -9,8 +9,8 @@ namespace duckduckgoose::names {
 /// Machines need time to find the new goose and report their blocks (N12), so the wait is at least
 /// one promise. After an outage that has outlasted all grants, the machines are reconnecting with a
 /// long backoff, so the goose waits for the full length of a grant.
-Instant end_of_wait(Instant now, Duration promise, const EarlierGrants& earlier) {
-  const Instant latest = now + grant_of(promise);
+Instant earliest_grant_at(Instant now, Duration promise, const EarlierGrants& earlier) {
+  const Instant latest = now + grant_length(promise);
   const bool is_recent = earlier.end && *earlier.end > now + promise / 2;
   return is_recent ? std::clamp(*earlier.end, now + promise, latest) : latest;
 }
@@ -19,14 +19,14 @@ Instant end_of_wait(Instant now, Duration promise, const EarlierGrants& earlier)
 /// to its voters, in case another goose replaces it soon. A cluster's first goose has no
 /// predecessor, but an earlier cluster might have used the same virtual IPs.
 GrantLimit::GrantLimit(Instant now, Duration promise, const EarlierGrants& earlier) {
-  if (earlier.end && !earlier.are_none) return;
-  be_cautious(now, promise);
-  if (earlier.are_none) cautious_until_ = {};
+  if (earlier.end && !earlier.is_first_goose) return;
+  require_caution(now, promise);
+  if (earlier.is_first_goose) cautious_until_ = {};
 }
 
-void GrantLimit::be_cautious(Instant now, Duration promise) {
+void GrantLimit::require_caution(Instant now, Duration promise) {
   if (!is_cautious(now)) cautious_since_ = now;
-  cautious_until_ = std::max(cautious_until_, now + grant_of(promise) + vip_lingers_max);
+  cautious_until_ = std::max(cautious_until_, now + grant_length(promise) + vip_linger_max);
   lingers_until_ = std::max(lingers_until_, cautious_until_);
 }
 
@@ -36,8 +36,8 @@ void GrantLimit::follow(Instant now, const GrantAuthority& authority) {
 }
 
 Duration GrantLimit::lasts(Instant now, Duration promise) const {
-  if (has_warned_) return grant_of(promise);
-  return std::min(grant_of(promise), lease_end_ - now + overhang_of(promise));
+  if (has_warned_) return grant_length(promise);
+  return std::min(grant_length(promise), lease_end_ - now + grant_overhang(promise));
 }
 
 }  // namespace duckduckgoose::names

@@ -8,18 +8,19 @@
 namespace duckduckgoose::names {
 
 /// The longest that a machine without a guard keeps a virtual IP after its grant has expired.
-inline constexpr Duration vip_lingers_max = std::chrono::seconds{6};
+inline constexpr Duration vip_linger_max = std::chrono::seconds{6};
 
 /// What a new goose knows about the grants of earlier geese.
 struct EarlierGrants {
   /// When the last of those grants expires, according to the electors. None: the electors cannot
   /// tell.
   std::optional<Instant> end{};
-  bool are_none = false;  ///< The cluster has never had a goose.
+  bool is_first_goose = false;  ///< The cluster has never had a goose.
 };
 
 /// When a goose elected at `now` can start granting unclaimed names (docs/protocol.md, rule N3).
-[[nodiscard]] Instant end_of_wait(Instant now, Duration promise, const EarlierGrants& earlier);
+[[nodiscard]] Instant earliest_grant_at(Instant now, Duration promise,
+                                        const EarlierGrants& earlier);
 
 /// Limits a goose's grants so that its voters can tell the next goose when they expire
 /// (docs/protocol.md, rules N14 and N15). Normally a grant ends soon after the goose's lease and
@@ -30,7 +31,7 @@ class GrantLimit {
   GrantLimit(Instant now, Duration promise, const EarlierGrants& earlier);
 
   /// Records that a node holds or wants a grant that requires cautious heartbeats.
-  void be_cautious(Instant now, Duration promise);
+  void require_caution(Instant now, Duration promise);
   /// Records the state of the goose's lease. Call it before each response.
   void follow(Instant now, const GrantAuthority& authority);
 

@@ -25,30 +25,30 @@
 ///
 ///     // The node has one NameAgent for its whole lifetime. Each runner message becomes a call.
 ///     NameAgent agent{{.starts = starts, .cluster = cluster_id, .promise = promise}, now};
-///     agent.come(now, runner, hello.name, hello.priority);
-///     const RunnerResponse reply = agent.ask(now, runner, asked);  // send it immediately
-///     agent.leave(now, runner);
+///     agent.attach(now, runner, hello.name, hello.priority);
+///     const RunnerResponse reply = agent.on_request(now, runner, asked);  // send it now
+///     agent.detach(now, runner);
 ///
 ///     // The goose also has a NameAllocator, from its announcement until it withdraws.
 ///     NameAllocator allocator{tenure, config.promise, now};
 ///
 ///     // 1. Before a node acknowledges a heartbeat. The frame gets the `names` key only if there
 ///     //    is a request, so a cluster without names sends nothing extra.
-///     const std::optional<RenewRequest> request = agent.question(now, term, Transport::heartbeat);
+///     const std::optional<RenewRequest> request = agent.request(now, term, Transport::heartbeat);
 ///     // 2. On the goose, when the request arrives. `from` is the peer that sent it.
 ///     allocator.on_request(now, from, *request, Transport::heartbeat);
 ///     // 3. Just before the goose writes the next heartbeat to that node.
-///     const auto response = allocator.answer(now, authority_of(raft), from);
+///     const auto response = allocator.response(now, authority_of(raft), from);
 ///     // 4. On the node, when the response arrives.
-///     agent.read(now, *response);
+///     agent.on_response(now, *response);
 ///
 ///     // After each of these calls, and when `wake_at` is reached:
 ///     const NameAgent::Effects of_agent = agent.effects(now, term);
-///     //   call: send a RunnerWakeup to these runners, which makes them send a new request.
-///     //   ask:  send agent.question(now, term, Transport::own_frame) to the goose. If this node
-///     //         is the goose, pass the request to its own NameAllocator.
+///     //   wakeups:   send a RunnerWakeup to these runners, which makes them send a new request.
+///     //   must_send: send agent.request(now, term, Transport::own_frame) to the goose. If this
+///     //              node is the goose, pass the request to its own NameAllocator.
 ///     const NameAllocator::Effects of_allocator = allocator.effects(now, authority_of(raft));
-///     //   answers:       send each of them now, in a frame of its own.
+///     //   responses:     send each of them now, in a frame of its own.
 ///     //   renew_version: give the core a ChangeRequest with RenewVersion.
 ///
 /// Operator actions: a shorter promise is phased in through NameAllocator::next_promise(), and
@@ -78,12 +78,12 @@ inline constexpr std::uint8_t priority_default = 100;
 /// The duration of a grant, which is a node's lease on its names. Each response from the goose
 /// renews all of the node's names for this long, measured from the node's request
 /// (docs/protocol.md, rule N1).
-[[nodiscard]] constexpr Duration grant_of(Duration promise) { return 2 * promise; }
+[[nodiscard]] constexpr Duration grant_length(Duration promise) { return 2 * promise; }
 
 /// How long a grant can outlast the lease of the goose that made it (docs/protocol.md, rule N14).
 /// The remaining lease of a healthy goose is about 0.88 times the promise, so its grants are not
 /// shortened.
-[[nodiscard]] constexpr Duration overhang_of(Duration promise) { return promise * 6 / 5; }
+[[nodiscard]] constexpr Duration grant_overhang(Duration promise) { return promise * 6 / 5; }
 
 /// The longest promise (election timeout) with which a cluster grants names (docs/protocol.md, rule
 /// N8). It limits a grant to 10 s. `duckduckgoose recover`, which revives a cluster after quorum
@@ -203,7 +203,7 @@ struct RenewResponse {
   Duration lasts{0};
   std::vector<Grant> yours{};      ///< All names that the node currently holds.
   std::vector<std::string> end{};  ///< The names among `yours` that the node must hand over.
-  /// The cluster's promise, if `lasts` is shorter than grant_of(promise). Otherwise 0.
+  /// The cluster's promise, if `lasts` is shorter than grant_length(promise). Otherwise 0.
   Duration promise{0};
   bool operator==(const RenewResponse&) const = default;
 };

@@ -25,8 +25,8 @@ NameAgent::NameAgent(const Options& options, Instant now)
       sent_at_(now),
       frames_since_(now) {}
 
-bool NameAgent::come(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority,
-                     Duration delay, bool has_vip) {
+bool NameAgent::attach(Instant now, RunnerId runner, const std::string& name, std::uint8_t priority,
+                       Duration delay, bool has_vip) {
   expire(now);
   if (!entries_.contains(name) && entries_.size() == names_max) return false;
   entries_[name].runners.push_back({runner, priority, now, std::min(delay, delay_max), has_vip});
@@ -43,7 +43,7 @@ NameAgent::Entry* NameAgent::entry_of(RunnerId runner) {
   return nullptr;
 }
 
-RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest& request) {
+RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerRequest& request) {
   expire(now);
   RunnerResponse response{.number = request.number};
   std::erase(to_wake_, runner);
@@ -98,7 +98,7 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
   // No other node can get the name during a hold, so the command keeps running until the hold
   // expires. That does not apply to a runner that is giving up the name itself.
   response.end = entry->must_end && (request.is == ClaimState::leaves || now >= entry->held_until);
-  entry->end_waits = entry->must_end && !response.end;
+  entry->is_end_deferred = entry->must_end && !response.end;
   return response;
 }
 
@@ -108,9 +108,9 @@ RunnerResponse NameAgent::ask(Instant now, RunnerId runner, const RunnerRequest&
 void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
   const Entry::AttachedRunner& runner = entry.runners.front();
   // The runner read this node's hello before sending the request, so it measured `left` after
-  // `came`.
-  const Duration left = std::min<Duration>(request.left, grant_of(promise_max_with_names));
-  const Instant until = runner.came + minus_clock_drift(left);
+  // `attached_at`.
+  const Duration left = std::min<Duration>(request.left, grant_length(promise_max_with_names));
+  const Instant until = runner.attached_at + minus_clock_drift(left);
   const bool is_ours =
       request.cluster_id == cluster_ && request.token && *request.token > entry.token;
   if (!is_ours || until <= entry.heard) return;
@@ -118,7 +118,7 @@ void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
   entry.token = *request.token;
   entry.until = until;
   entry.is_over = entry.is_stopped = entry.is_inherited = false;
-  entry.held_until = started_ + grant_of(promise_);
+  entry.held_until = started_ + grant_length(promise_);
 }
 
 void NameAgent::end_turn(Instant now, Entry& entry) {
@@ -143,11 +143,11 @@ void NameAgent::inherit_stop(Instant now, Entry& entry, const RunnerRequest& req
   if (entry.delay == Duration{0} || entry.turn != TurnState::none || !is_news) return;
   entry.token = *request.token;
   entry.is_inherited = true;
-  entry.held_until = std::max(entry.held_until, started_ + grant_of(promise_));
+  entry.held_until = std::max(entry.held_until, started_ + grant_length(promise_));
   confirm_stop(now, entry);
 }
 
-void NameAgent::leave(Instant now, RunnerId runner) {
+void NameAgent::detach(Instant now, RunnerId runner) {
   expire(now);
   std::erase(to_wake_, runner);
   Entry* const entry = entry_of(runner);
@@ -166,7 +166,7 @@ void NameAgent::leave(Instant now, RunnerId runner) {
 /// still carry the last turn's token, which must not be accepted again. After a hold, the goose
 /// must also still be told that the turn has ended.
 bool NameAgent::is_done(Instant now, const Entry& entry) const {
-  const Instant until = std::max(entry.ended + grant_of(promise_), entry.held_until);
+  const Instant until = std::max(entry.ended + grant_length(promise_), entry.held_until);
   return entry.runners.empty() && entry.turn == TurnState::none && (!entry.is_over || now >= until);
 }
 
@@ -180,8 +180,8 @@ void NameAgent::expire(Instant now) {
     if (entry.turn == TurnState::offered && (hangs || now >= entry.until)) confirm_stop(now, entry);
     // The runner kills the command by the time the grant expires, unless there is a takeover delay.
     if (entry.turn != TurnState::none && now >= entry.until) end_turn(now, entry);
-    if (entry.end_waits && now >= entry.held_until) {
-      entry.end_waits = false;
+    if (entry.is_end_deferred && now >= entry.held_until) {
+      entry.is_end_deferred = false;
       if (entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     }
     may_forget = may_forget || is_done(now, entry);
@@ -205,7 +205,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   Claim claim{.name = name, .priority = priority, .delay = entry.delay};
   if (entry.turn == TurnState::runs) {
     // A hung runner must lose the name, so stop renewing it.
-    if (now >= entry.heard + grant_of(promise_)) return {};
+    if (now >= entry.heard + grant_length(promise_)) return {};
     claim.is =
         entry.is == ClaimState::leaves || is_cordoned_ ? ClaimState::leaves : ClaimState::runs;
     claim.token = entry.token;
@@ -243,31 +243,31 @@ std::vector<Claim> NameAgent::claims(Instant now) const {
   return list;
 }
 
-std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transport transport) {
+std::optional<RenewRequest> NameAgent::request(Instant now, Term term, Transport transport) {
   expire(now);
   if (term != term_) {
     // A new goose knows nothing about this node, which is equivalent to an empty list of claims.
     term_ = term;
     sent_claims_.clear();
     is_confirmed_ = true;
-    sent_claims_in_ = 0;
+    claims_request_ = 0;
     unanswered_ = 0;
   }
   std::vector<Claim> list = claims(now);
   if (list.empty() && sent_claims_.empty() && is_confirmed_) return {};
-  RenewRequest question{.number = ++number_, .term = term};
-  const bool knows = is_confirmed_ && sent_claims_in_ != 0 && unanswered_ < unanswered_max;
+  RenewRequest request{.number = ++number_, .term = term};
+  const bool knows = is_confirmed_ && claims_request_ != 0 && unanswered_ < unanswered_max;
   if (knows && list == sent_claims_) {
-    question.as = sent_claims_in_;
+    request.as = claims_request_;
   } else {
     sent_claims_ = list;
-    sent_claims_in_ = number_;
+    claims_request_ = number_;
     is_confirmed_ = false;
-    question.list = std::move(list);
+    request.list = std::move(list);
   }
   ++unanswered_;
   sent_requests_.push_back({number_, now});
-  if (sent_requests_.size() > asked_max) sent_requests_.pop_front();
+  if (sent_requests_.size() > sent_requests_max) sent_requests_.pop_front();
   sent_at_ = now;
   transport_ = transport;
   if (transport == Transport::own_frame) {
@@ -277,27 +277,27 @@ std::optional<RenewRequest> NameAgent::question(Instant now, Term term, Transpor
     }
     ++frames_;
   }
-  return question;
+  return request;
 }
 
-void NameAgent::read(Instant now, const RenewResponse& answer) {
+void NameAgent::on_response(Instant now, const RenewResponse& response) {
   expire(now);
-  const auto asked = std::ranges::find(sent_requests_, answer.number, &SentRequest::number);
+  const auto asked = std::ranges::find(sent_requests_, response.number, &SentRequest::number);
   if (asked == sent_requests_.end()) return;
-  if (sent_claims_in_ != 0 && answer.number >= sent_claims_in_) {
+  if (claims_request_ != 0 && response.number >= claims_request_) {
     is_confirmed_ = true;
     unanswered_ = 0;
   }
-  promise_ = answer.promise > Duration{0} ? answer.promise : answer.lasts / 2;
-  const Instant until = asked->at + minus_clock_drift(answer.lasts);
+  promise_ = response.promise > Duration{0} ? response.promise : response.lasts / 2;
+  const Instant until = asked->at + minus_clock_drift(response.lasts);
   if (until <= now) return;
-  for (const Grant& grant : answer.yours) {
+  for (const Grant& grant : response.yours) {
     const auto known = entries_.find(grant.name);
     if (known == entries_.end()) continue;
     Entry& entry = known->second;
     // A grant that was meant for an earlier runner with guarded virtual IPs must not go to a runner
     // whose virtual IPs are unguarded (N15).
-    const bool is_informed = answer.number > entry.keeps_vip_after;
+    const bool is_informed = response.number > entry.keeps_vip_after;
     if (entry.turn == TurnState::none && grant.token > entry.token && is_informed) {
       entry = {.runners = entry.runners,
                .is = entry.is,
@@ -319,7 +319,7 @@ void NameAgent::read(Instant now, const RenewResponse& answer) {
     // renewal with its next request, it would stop its command first.
     const bool was_low = entry.until < now + promise_;
     entry.until = std::max(entry.until, until);
-    const bool must_end = std::ranges::find(answer.end, grant.name) != answer.end.end();
+    const bool must_end = std::ranges::find(response.end, grant.name) != response.end.end();
     const bool must_wake = was_low || (must_end && !entry.must_end);
     if (must_wake && entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     entry.must_end = must_end;
@@ -346,7 +346,7 @@ Instant NameAgent::next_frame(Instant now) const {
 NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   expire(now);
   Effects effects;
-  std::swap(effects.call, to_wake_);
+  std::swap(effects.wakeups, to_wake_);
   const auto wake_at = [&](Instant at) {
     effects.wake_at = std::min(at, effects.wake_at.value_or(at));
   };
@@ -361,7 +361,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   const bool is_done = is_confirmed_ || *term != term_;
   if (is_known && list.empty() && is_done) return effects;
   const Instant next = next_frame(now);
-  effects.ask = (!is_known && next <= now) || now >= sent_at_ + request_interval();
+  effects.must_send = (!is_known && next <= now) || now >= sent_at_ + request_interval();
   if (!is_known) wake_at(next > now ? next : now + request_interval());
   wake_at(std::max(now, sent_at_) + request_interval());
   return effects;

@@ -38,25 +38,27 @@ class NameAgent {
   /// false if this node already has `names_max` names, in which case the caller disconnects the
   /// runner. If several runners want the same name, only the oldest can get it, and the others wait
   /// until it disconnects.
-  [[nodiscard]] bool come(Instant now, RunnerId runner, const std::string& name,
-                          std::uint8_t priority, Duration delay = {}, bool has_vip = false);
+  [[nodiscard]] bool attach(Instant now, RunnerId runner, const std::string& name,
+                            std::uint8_t priority, Duration delay = {}, bool has_vip = false);
   /// Handles a runner's request. The caller must send the response immediately.
-  [[nodiscard]] RunnerResponse ask(Instant now, RunnerId runner, const RunnerRequest& request);
+  [[nodiscard]] RunnerResponse on_request(Instant now, RunnerId runner,
+                                          const RunnerRequest& request);
   /// Removes a runner whose connection has closed. Its command might still be running.
-  void leave(Instant now, RunnerId runner);
+  void detach(Instant now, RunnerId runner);
 
   // ---- The goose.
 
   /// The request that the caller must send to the goose now. `term` is the goose's term. None:
   /// there is nothing to ask.
-  [[nodiscard]] std::optional<RenewRequest> question(Instant now, Term term, Transport transport);
-  void read(Instant now, const RenewResponse& answer);  ///< Handles the goose's response.
+  [[nodiscard]] std::optional<RenewRequest> request(Instant now, Term term, Transport transport);
+  void on_response(Instant now, const RenewResponse& response);  ///< Handles the goose's response.
 
   /// The actions that the node must perform after calling any of the agent's methods.
   struct Effects {
     /// The runners that need a RunnerWakeup, because something has changed for them.
-    std::vector<RunnerId> call{};
-    bool ask = false;  ///< The node must send question() to the goose now, in a frame of its own.
+    std::vector<RunnerId> wakeups{};
+    bool must_send =
+        false;  ///< The node must send request() to the goose now, in a frame of its own.
     /// When to call effects() next. An early call is harmless.
     std::optional<Instant> wake_at{};
   };
@@ -88,9 +90,9 @@ class NameAgent {
     struct AttachedRunner {
       RunnerId id{};
       std::uint8_t priority = priority_default;
-      Instant came{};        ///< When the runner connected.
-      Duration delay{0};     ///< The takeover delay in the runner's hello.
-      bool has_vip = false;  ///< The service has, or might have, a virtual IP.
+      Instant attached_at{};  ///< When the runner connected.
+      Duration delay{0};      ///< The takeover delay in the runner's hello.
+      bool has_vip = false;   ///< The service has, or might have, a virtual IP.
       bool operator==(const AttachedRunner&) const = default;
     };
     /// The runners that want the name, oldest first. Only the first can get it.
@@ -132,7 +134,7 @@ class NameAgent {
     Instant held_until{};
     /// True: the goose wants the name back, but the node delays telling the runner until
     /// `held_until`.
-    bool end_waits = false;
+    bool is_end_deferred = false;
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only
@@ -149,12 +151,12 @@ class NameAgent {
   /// All members that determine the agent's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
-    return std::tie(entries_, sent_requests_, number_, term_, sent_claims_, sent_claims_in_,
+    return std::tie(entries_, sent_requests_, number_, term_, sent_claims_, claims_request_,
                     is_confirmed_, unanswered_, is_cordoned_, to_wake_);
   }
 
   /// How many sent requests the agent remembers. A response to an older one is ignored.
-  static constexpr std::size_t asked_max = 32;
+  static constexpr std::size_t sent_requests_max = 32;
   /// The maximum number of requests sent as separate frames per tenth of a promise. The rate is
   /// limited because many runners can change state at once, and each frame carries all claims.
   static constexpr int frames_max = 8;
@@ -181,7 +183,7 @@ class NameAgent {
   Duration promise_;
   Instant started_;
   std::map<std::string, Entry> entries_;
-  std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::call.
+  std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::wakeups.
 
   std::deque<SentRequest> sent_requests_;  ///< The most recent requests, in ascending order.
   std::uint64_t number_;                   ///< The number of the last request.
@@ -191,8 +193,8 @@ class NameAgent {
   /// The last list of claims that was sent to the goose of `term_`.
   std::vector<Claim> sent_claims_;
   /// The number of the request that carried `sent_claims_`. 0: none was sent.
-  std::uint64_t sent_claims_in_ = 0;
-  /// The goose has responded to the request `sent_claims_in_`, or to a later one.
+  std::uint64_t claims_request_ = 0;
+  /// The goose has responded to the request `claims_request_`, or to a later one.
   bool is_confirmed_ = true;
   int unanswered_ = 0;  ///< The number of requests since the last response.
   bool is_cordoned_ = false;

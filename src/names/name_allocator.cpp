@@ -20,22 +20,22 @@ NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now
                              const EarlierGrants& earlier)
     : tenure_(tenure),
       promise_(promise),
-      wait_until_(end_of_wait(now, promise, earlier)),
+      wait_until_(earliest_grant_at(now, promise, earlier)),
       limit_(now, promise, earlier),
-      is_first_(earlier.are_none) {}
+      is_first_(earlier.is_first_goose) {}
 
 /// The node's claim for this name, or null.
-const Claim* NameAllocator::claim_in(const Node& node, const std::string& name) {
+const Claim* NameAllocator::find_claim(const Node& node, const std::string& name) {
   const auto claim = std::ranges::lower_bound(node.list, name, {}, &Claim::name);
   return claim != node.list.end() && claim->name == name ? &*claim : nullptr;
 }
 
-void NameAllocator::on_request(Instant now, const Incarnation& from, const RenewRequest& question,
-                               Transport way, bool is_older) {
-  if (question.term != tenure_.term) return;
+void NameAllocator::on_request(Instant now, const Incarnation& from, const RenewRequest& request,
+                               Transport transport, bool is_older) {
+  if (request.term != tenure_.term) return;
   if (nodes_.size() == nodes_max) {
     // Replaced nodes return under new IDs. A node that has been silent this long holds no names.
-    const Instant oldest = now - 2 * grant_of(promise_max_with_names);
+    const Instant oldest = now - 2 * grant_length(promise_max_with_names);
     std::erase_if(nodes_, [oldest](const auto& it) {
       return it.second.heard < (it.second.blocks.empty() ? oldest : oldest - delay_max);
     });
@@ -44,25 +44,25 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   if (known == nodes_.end() && nodes_.size() == nodes_max) return;
   const bool is_known = known != nodes_.end() && known->second.who == from;
   if (known != nodes_.end() && from.starts < known->second.who.starts) return;
-  if (is_known && question.number < known->second.number) return;
-  if (question.as && (!is_known || known->second.list_number != *question.as)) return;
+  if (is_known && request.number < known->second.number) return;
+  if (request.as && (!is_known || known->second.list_number != *request.as)) return;
 
   Node& node = nodes_[from.id];
   const bool was_away = !is_known || !is_awake(now, node);
-  if (!question.as) {
-    node.list = question.list;
+  if (!request.as) {
+    node.list = request.list;
     for (Claim& claim : node.list) claim.delay = std::min(claim.delay, delay_max);
-    node.list_number = question.number;
+    node.list_number = request.number;
   }
   node.who = from;
-  node.number = question.number;
+  node.number = request.number;
   node.heard = now;
-  node.way = way;
+  node.transport = transport;
   node.is_older = is_older;
-  node.has_asked = true;
-  node.hurries = node.hurries || way == Transport::own_frame;
-  if (!question.as || was_away) may_give_ = true;
-  read(now, node);
+  node.has_request = true;
+  node.is_urgent = node.is_urgent || transport == Transport::own_frame;
+  if (!request.as || was_away) is_dirty_ = true;
+  apply_claims(now, node);
   note_risks(now, node);
 }
 
@@ -71,12 +71,12 @@ void NameAllocator::note_risks(Instant now, const Node& node) {
   const bool is_risky = std::ranges::any_of(node.list, [&](const Claim& it) {
     return it.is != ClaimState::over && (node.is_older || it.keeps_vip);
   });
-  if (is_risky) limit_.be_cautious(now, promise_);
+  if (is_risky) limit_.require_caution(now, promise_);
 }
 
 /// A node that runs an older version computes the promise as half of the grant's length, so it gets
 /// either a full-length grant or no response.
-bool NameAllocator::can_answer(Instant now, const Node& node) const {
+bool NameAllocator::can_respond(Instant now, const Node& node) const {
   return !node.is_older || lasts(now) == grant();
 }
 
@@ -86,10 +86,10 @@ bool NameAllocator::can_start(const Node& node, const Claim& claim) const {
 }
 
 /// Reconciles a node's claims with this goose's table.
-void NameAllocator::read(Instant now, Node& node) {
+void NameAllocator::apply_claims(Instant now, Node& node) {
   std::erase_if(node.blocks, [now](const auto& it) { return it.second <= now; });
   for (const Claim& claim : node.list) {
-    read_block(now, node, claim);
+    apply_block(now, node, claim);
     const auto known = entries_.find(claim.name);
     if (known == entries_.end()) {
       // A holder from an earlier tenure keeps its name (N4). Once the new goose's initial wait is
@@ -103,7 +103,7 @@ void NameAllocator::read(Instant now, Node& node) {
                                 .frees_vip = claim.frees_vip,
                                 .delay = claim.delay,
                                 .grant = grant()};
-        node.hurries = true;  // its grant might expire before the next heartbeat
+        node.is_urgent = true;  // its grant might expire before the next heartbeat
         ++changes_;
       }
       continue;
@@ -113,7 +113,7 @@ void NameAllocator::read(Instant now, Node& node) {
     if (!is_its || claim.token != entry.token) continue;
     entry.delay = std::max(entry.delay, claim.delay);
     if (!has_name(claim.is)) {
-      read_end(now, node.who.id, claim, entry);
+      apply_turn_end(now, node.who.id, claim, entry);
     } else if (entry.holder) {
       entry.holder = node.who;  // the node might have restarted while its command kept running
       entry.frees_vip = claim.frees_vip;
@@ -125,29 +125,29 @@ void NameAllocator::read(Instant now, Node& node) {
 /// starts when the node stops responding or its runner is stopped. A node that reports `waits` or
 /// `stopped` is no longer running any part of the service, so its block is lifted immediately
 /// (N12).
-void NameAllocator::read_block(Instant now, Node& node, const Claim& claim) const {
+void NameAllocator::apply_block(Instant now, Node& node, const Claim& claim) const {
   if (!claim.blocks) {
     if (claim.is == ClaimState::waits || claim.stopped) node.blocks.erase(claim.name);
   } else if (node.blocks.size() < 2 * names_max || node.blocks.contains(claim.name)) {
-    node.blocks[claim.name] = now + grant_of(promise_) + claim.delay;
+    node.blocks[claim.name] = now + grant_length(promise_) + claim.delay;
   }
 }
 
 /// Handles a node's report that this exact turn has ended. Nothing else frees a name immediately
 /// (N5). With a takeover delay the service can outlive its grant, so a runner or keeper must have
 /// confirmed the stop (N11).
-void NameAllocator::read_end(Instant now, NodeId from, const Claim& claim, Entry& entry) {
+void NameAllocator::apply_turn_end(Instant now, NodeId from, const Claim& claim, Entry& entry) {
   const bool is_confirmed = claim.stopped && entry.is_granted;
   if (!is_confirmed && delay_of(now, claim.name) > Duration{0}) return begin_delay(entry);
   // If a runner dies together with its keeper, its node reports the end of the turn only when the
   // grant expires. Whatever the turn set up might still be in place.
   const bool ran_out = entry.until - now < entry.grant / 2;
-  entry = {.until = now + grant_of(promise_),
+  entry = {.until = now + grant_length(promise_),
            .late = ran_out && !entry.frees_vip,
            .left = from,
-           .heir = entry.heir,
+           .successor = entry.successor,
            .delay = entry.delay};
-  may_give_ = true;
+  is_dirty_ = true;
   ++changes_;
 }
 
@@ -156,7 +156,7 @@ Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
   const auto known = entries_.find(name);
   Duration delay = known == entries_.end() ? Duration{0} : known->second.delay;
   for (const Node& node : nodes_ | std::views::values) {
-    const Claim* const claim = is_awake(now, node) ? claim_in(node, name) : nullptr;
+    const Claim* const claim = is_awake(now, node) ? find_claim(node, name) : nullptr;
     if (claim != nullptr) delay = std::max(delay, claim->delay);
   }
   return delay;
@@ -164,7 +164,7 @@ Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
 
 /// The time by which the entry's turn is certain to have stopped, even if its node does not
 /// respond.
-Instant NameAllocator::end_of(Instant now, const std::string& name, const Entry& entry) const {
+Instant NameAllocator::stopped_by(Instant now, const std::string& name, const Entry& entry) const {
   return std::max(entry.until, wait_until_) + delay_of(now, name);
 }
 
@@ -182,35 +182,35 @@ Instant NameAllocator::free_at(Instant now, const std::string& name) const {
   const Instant blocked = blocked_until(name);
   const auto known = entries_.find(name);
   if (known == entries_.end()) return std::max(blocked, wait_until_ + delay_of(now, name));
-  return known->second.stopping ? std::max(blocked, end_of(now, name, known->second)) : blocked;
+  return known->second.stopping ? std::max(blocked, stopped_by(now, name, known->second)) : blocked;
 }
 
 /// Drops expired entries. Their names are free, or become free at `wait_until_`. If the holder
 /// cannot have left a virtual IP behind, that fact is kept for the next holder.
-void NameAllocator::forget(Instant now) {
+void NameAllocator::drop_expired(Instant now) {
   if (now < wait_until_) return;
-  if (std::exchange(is_waiting_, false)) may_give_ = true;
+  if (std::exchange(is_waiting_, false)) is_dirty_ = true;
   const auto has_ended = [&](const auto& it) {
-    return it.second.until <= now && end_of(now, it.first, it.second) <= now;
+    return it.second.until <= now && stopped_by(now, it.first, it.second) <= now;
   };
   for (auto& it : entries_) {
     Entry& entry = it.second;
     if (entry.until <= now) begin_delay(entry);
     if (!entry.frees_vip || !has_ended(it)) continue;
-    entry = {.until = now + grant_of(promise_), .heir = entry.heir};
-    may_give_ = true;
+    entry = {.until = now + grant_length(promise_), .successor = entry.successor};
+    is_dirty_ = true;
   }
   const auto gone = std::erase_if(entries_, has_ended);
-  if (gone > 0) may_give_ = true;
+  if (gone > 0) is_dirty_ = true;
 }
 
-bool NameAllocator::may_answer(Instant now, const std::optional<GrantAuthority>& authority) {
+bool NameAllocator::accept_authority(Instant now, const std::optional<GrantAuthority>& authority) {
   if (!authority || now >= authority->lease_end) return false;
   promise_ = authority->promise;
-  if (shorter_ && *shorter_ >= promise_) shorter_.reset();
+  if (shorter_promise_ && *shorter_promise_ >= promise_) shorter_promise_.reset();
   if (authority->version != version_) {
     version_ = authority->version;
-    tokens_made_ = 0;
+    tokens_issued_ = 0;
   }
   note_disabled(authority->disabled);
   note_last_holders();
@@ -227,9 +227,9 @@ void NameAllocator::note_disabled(std::span<const DisabledName> disabled) {
     const auto known = entries_.find(it.name);
     if (known == entries_.end() || !known->second.holder) continue;
     const auto node = nodes_.find(known->second.holder->id);
-    if (node != nodes_.end()) node->second.hurries = true;
+    if (node != nodes_.end()) node->second.is_urgent = true;
   }
-  may_give_ = true;
+  is_dirty_ = true;
 }
 
 bool NameAllocator::is_disabled(const std::string& name) const {
@@ -247,21 +247,21 @@ bool NameAllocator::has_stopped(Instant now, const std::optional<GrantAuthority>
   return !known->second.holder;
 }
 
-std::optional<RenewResponse> NameAllocator::answer(Instant now,
-                                                   const std::optional<GrantAuthority>& authority,
-                                                   const Incarnation& to) {
+std::optional<RenewResponse> NameAllocator::response(Instant now,
+                                                     const std::optional<GrantAuthority>& authority,
+                                                     const Incarnation& to) {
   const auto node = nodes_.find(to.id);
-  if (node == nodes_.end() || node->second.who != to || !node->second.has_asked) return {};
-  if (!may_answer(now, authority) || !can_answer(now, node->second)) return {};
-  forget(now);
-  return answer(now, node->second);
+  if (node == nodes_.end() || node->second.who != to || !node->second.has_request) return {};
+  if (!accept_authority(now, authority) || !can_respond(now, node->second)) return {};
+  drop_expired(now);
+  return response(now, node->second);
 }
 
-RenewResponse NameAllocator::answer(Instant now, Node& node) {
-  node.has_asked = false;
-  node.hurries = false;
-  RenewResponse answer{.number = node.number, .lasts = lasts(now)};
-  if (answer.lasts < grant()) answer.promise = shorter_.value_or(promise_);
+RenewResponse NameAllocator::response(Instant now, Node& node) {
+  node.has_request = false;
+  node.is_urgent = false;
+  RenewResponse response{.number = node.number, .lasts = lasts(now)};
+  if (response.lasts < grant()) response.promise = shorter_promise_.value_or(promise_);
   note_risks(now, node);
   for (const Claim& claim : node.list) {
     const auto known = entries_.find(claim.name);
@@ -271,48 +271,49 @@ RenewResponse NameAllocator::answer(Instant now, Node& node) {
     // therefore gets it only if it reports that the command is running (N7).
     if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
     if (!has_name(claim.is) && !can_start(node, claim)) continue;
-    if (now + answer.lasts >= entry.until) entry.grant = grant();
-    entry.until = std::max(entry.until, now + answer.lasts);
+    if (now + response.lasts >= entry.until) entry.grant = grant();
+    entry.until = std::max(entry.until, now + response.lasts);
     entry.is_granted = true;
-    answer.yours.push_back({claim.name, entry.token, entry.late});
+    response.yours.push_back({claim.name, entry.token, entry.late});
     const bool must_end = entry.moves || is_disabled(claim.name);
-    if (!must_end && !gives_way(now, claim, node.who.id)) continue;
-    answer.end.push_back(claim.name);
+    if (!must_end && !must_yield(now, claim, node.who.id)) continue;
+    response.end.push_back(claim.name);
     // If the name was re-enabled before it had stopped, it is now leaving for another reason.
     if (!is_disabled(claim.name)) last_holders_.erase(claim.name);
   }
-  return answer;
+  return response;
 }
 
-Duration NameAllocator::grant() const { return grant_of(shorter_.value_or(promise_)); }
+Duration NameAllocator::grant() const { return grant_length(shorter_promise_.value_or(promise_)); }
 
 Duration NameAllocator::lasts(Instant now) const {
-  return limit_.lasts(now, shorter_.value_or(promise_));
+  return limit_.lasts(now, shorter_promise_.value_or(promise_));
 }
 
 NameAllocator::Effects NameAllocator::effects(Instant now,
                                               const std::optional<GrantAuthority>& authority) {
   Effects effects;
-  if (!may_answer(now, authority)) {
-    if (has_names()) effects.wake_at = now + promise_ / Raft::heartbeats_in_promise;
+  if (!accept_authority(now, authority)) {
+    if (has_names()) effects.wake_at = now + promise_ / Raft::heartbeats_per_promise;
     return effects;
   }
-  forget(now);
-  if (may_give_ || (give_at_ && now >= *give_at_)) effects.renew_version = !give_away(now);
-  effects.wake_at = give_at_;
+  drop_expired(now);
+  if (is_dirty_ || (recheck_at_ && now >= *recheck_at_))
+    effects.renew_version = !grant_free_names(now);
+  effects.wake_at = recheck_at_;
   for (auto& [id, node] : nodes_) {
     // Responding to a dead node would only extend its grant.
-    node.hurries = node.hurries && is_awake(now, node);
-    if (node.hurries && can_answer(now, node))
-      effects.answers.push_back({node.who, answer(now, node)});
+    node.is_urgent = node.is_urgent && is_awake(now, node);
+    if (node.is_urgent && can_respond(now, node))
+      effects.responses.push_back({node.who, response(now, node)});
   }
   for (const auto& [name, entry] : entries_) {
     const Instant ends =
-        entry.holder ? std::max(entry.until, wait_until_) : end_of(now, name, entry);
+        entry.holder ? std::max(entry.until, wait_until_) : stopped_by(now, name, entry);
     effects.wake_at = std::min(ends, effects.wake_at.value_or(ends));
   }
   if (has_names() && now < wait_until_)
-    effects.wake_at = std::min(wait_until_, give_at_.value_or(wait_until_));
+    effects.wake_at = std::min(wait_until_, recheck_at_.value_or(wait_until_));
   return effects;
 }
 
@@ -320,7 +321,8 @@ NameAllocator::Effects NameAllocator::effects(Instant now,
 /// heartbeats sends ten requests per promise. Without heartbeats, a node that is only waiting sends
 /// one per promise.
 bool NameAllocator::is_awake(Instant now, const Node& node) const {
-  const Duration silence_max = node.way == Transport::heartbeat ? promise_ / 4 : promise_ * 5 / 4;
+  const Duration silence_max =
+      node.transport == Transport::heartbeat ? promise_ / 4 : promise_ * 5 / 4;
   return now - node.heard <= silence_max;
 }
 
@@ -333,7 +335,7 @@ bool NameAllocator::is_late_if_unclaimed(Instant now, const std::string& name) c
 }
 
 /// Grants each free name to a waiting node. Returns false if the tokens have run out.
-bool NameAllocator::give_away(Instant now) {
+bool NameAllocator::grant_free_names(Instant now) {
   std::set<std::string> wanted;
   for (const auto& [id, node] : nodes_) {
     for (const Claim& claim : node.list) {
@@ -342,24 +344,24 @@ bool NameAllocator::give_away(Instant now) {
       if (claim.is == ClaimState::waits && !is_held) wanted.insert(claim.name);
     }
   }
-  give_at_.reset();
+  recheck_at_.reset();
   for (const std::string& name : wanted) {
     if (is_disabled(name)) continue;
     if (const Instant at = free_at(now, name); now < at) {
-      if (at > wait_until_) give_at_ = std::min(at, give_at_.value_or(at));
+      if (at > wait_until_) recheck_at_ = std::min(at, recheck_at_.value_or(at));
       continue;
     }
     Node* const node = choose(now, name);
     if (node == nullptr) continue;
-    if (!can_start(*node, *claim_in(*node, name))) {
-      const Instant soon = now + promise_ / (2 * Raft::heartbeats_in_promise);
-      give_at_ = std::min(soon, give_at_.value_or(soon));
+    if (!can_start(*node, *find_claim(*node, name))) {
+      const Instant soon = now + promise_ / (2 * Raft::heartbeats_per_promise);
+      recheck_at_ = std::min(soon, recheck_at_.value_or(soon));
       continue;
     }
-    if (tokens_made_ == turns_max) return false;
-    ++tokens_made_;
-    constexpr std::uint64_t places = turns_max + 1;
-    const Token token{(tenure_.token.value + version_) * places + tokens_made_};
+    if (tokens_issued_ == tokens_max) return false;
+    ++tokens_issued_;
+    constexpr std::uint64_t places = tokens_max + 1;
+    const Token token{(tenure_.token.value + version_) * places + tokens_issued_};
     const auto known = entries_.find(name);
     const bool late =
         known == entries_.end() ? is_late_if_unclaimed(now, name) : known->second.late;
@@ -368,29 +370,29 @@ bool NameAllocator::give_away(Instant now) {
                       .until = now,
                       .since = now,
                       .late = late,
-                      .delay = claim_in(*node, name)->delay,
+                      .delay = find_claim(*node, name)->delay,
                       .is_granted = true,
                       .grant = grant()};
     last_holders_.erase(name);
-    node->hurries = true;
+    node->is_urgent = true;
     ++changes_;
   }
-  may_give_ = false;
+  is_dirty_ = false;
   return true;
 }
 
 std::optional<Duration> NameAllocator::next_promise(Instant now, Duration wanted) {
-  shorter_.reset();
+  shorter_promise_.reset();
   const bool may_have_names = has_names() || (now < wait_until_ && !is_first_);
   const bool has_grants = may_have_names && promise_ <= promise_max_with_names;
   if (!has_grants) return wanted;
   if (wanted > promise_max_with_names) return {};
   if (wanted >= promise_) return wanted;
-  shorter_ = std::max<Duration>(wanted, promise_ / 2);
+  shorter_promise_ = std::max<Duration>(wanted, promise_ / 2);
   const bool is_over = now >= wait_until_ && std::ranges::all_of(entries_, [&](const auto& it) {
                          return !it.second.holder || it.second.until <= now + lasts(now);
                        });
-  return is_over ? shorter_ : std::nullopt;
+  return is_over ? shorter_promise_ : std::nullopt;
 }
 
 std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
@@ -409,7 +411,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     for (const Claim& claim : node.list) {
       const auto held = views.find(claim.name);
       if (has_name(claim.is) && held != views.end() && held->second.holder == id) {
-        held->second.leaves = held->second.leaves || gives_way(now, claim, id);
+        held->second.leaves = held->second.leaves || must_yield(now, claim, id);
         held->second.stop = claim.stop;
         if (is_down(claim.link)) held->second.links_down.push_back(id);
       }

@@ -28,25 +28,24 @@ class NameAllocator {
 
   /// Handles a node's request. A request for another term is ignored (docs/protocol.md, rule N6).
   /// `is_older`: the node speaks only protocol version 1 (rule N15).
-  void on_request(Instant now, const Incarnation& from, const RenewRequest& question, Transport way,
-                  bool is_older = false);
+  void on_request(Instant now, const Incarnation& from, const RenewRequest& request,
+                  Transport transport, bool is_older = false);
 
   /// Builds the response to the last request from `to`, and renews that node's grants starting at
   /// `now`. The caller must therefore send it immediately or not at all. None: no request has
   /// arrived since the last response, or `authority` is not valid (docs/protocol.md, rule N1).
-  [[nodiscard]] std::optional<RenewResponse> answer(Instant now,
-                                                    const std::optional<GrantAuthority>& authority,
-                                                    const Incarnation& to);
+  [[nodiscard]] std::optional<RenewResponse> response(
+      Instant now, const std::optional<GrantAuthority>& authority, const Incarnation& to);
 
   /// A response and its recipient.
-  struct Addressed {
+  struct Outgoing {
     Incarnation to{};
-    RenewResponse answer{};
+    RenewResponse response{};
   };
   /// The actions that the goose must perform after calling any of the allocator's methods.
   struct Effects {
     /// The responses to send now, without waiting for a heartbeat.
-    std::vector<Addressed> answers{};
+    std::vector<Outgoing> responses{};
     /// This configuration version has run out of tokens, so the goose must increment the version
     /// (docs/protocol.md, rule N7).
     bool renew_version = false;
@@ -57,18 +56,19 @@ class NameAllocator {
   [[nodiscard]] Effects effects(Instant now, const std::optional<GrantAuthority>& authority);
 
   /// The result of an operator's request to move a name.
-  enum class Moved {
+  enum class MoveResult {
     /// The holder is being asked to stop its command. view() shows when another node has the name.
     begun,
     not_held,
-    no_other_waits,
-    heir_does_not_wait,
+    none_waiting,
+    successor_not_waiting,
     links_down,  ///< The holder's link works, and the links of all waiting nodes are down.
     blocked      ///< Another machine blocks the name (docs/protocol.md, rule N12).
   };
-  /// Starts moving a name to the node `heir`. Without `heir`, the goose chooses among the other
-  /// waiting nodes by priority (docs/protocol.md, rule N9).
-  [[nodiscard]] Moved move(Instant now, const std::string& name, std::optional<NodeId> heir);
+  /// Starts moving a name to the node `successor`. Without `successor`, the goose chooses among the
+  /// other waiting nodes by priority (docs/protocol.md, rule N9).
+  [[nodiscard]] MoveResult move(Instant now, const std::string& name,
+                                std::optional<NodeId> successor);
 
   /// Returns the next step in changing the cluster's promise (election timeout) to `wanted`
   /// (docs/protocol.md, rule N8). The caller applies the result with a ChangeSettings, and calls
@@ -148,7 +148,7 @@ class NameAllocator {
     std::optional<NodeId> left{};
     bool moves = false;  ///< An operator wants the name to move to another node.
     /// The node to which the operator wants to move the name. None: the goose chooses.
-    std::optional<NodeId> heir{};
+    std::optional<NodeId> successor{};
     Duration delay{0};  ///< The longest takeover delay reported by the current or last holder.
     /// This goose has issued or renewed `token` itself (docs/protocol.md, rule N11).
     bool is_granted = false;
@@ -172,10 +172,10 @@ class NameAllocator {
     std::vector<Claim> list{};
     Instant heard{};  ///< When the node's last request arrived.
     /// How the node's last request was sent.
-    Transport way = Transport::heartbeat;
-    bool is_older = false;   ///< The node speaks only protocol version 1.
-    bool has_asked = false;  ///< A request has arrived since the last response.
-    bool hurries = false;    ///< The next response to the node must not wait for a heartbeat.
+    Transport transport = Transport::heartbeat;
+    bool is_older = false;     ///< The node speaks only protocol version 1.
+    bool has_request = false;  ///< A request has arrived since the last response.
+    bool is_urgent = false;    ///< The next response to the node must not wait for a heartbeat.
     /// The names that this node has blocked and for which it has not yet confirmed a stop, each
     /// with the time at which the block expires (docs/protocol.md, rule N12).
     std::map<std::string, Instant> blocks{};
@@ -184,45 +184,46 @@ class NameAllocator {
   /// All members that determine the allocator's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
-    return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_made_, promise_,
-                    shorter_, may_give_, give_at_, is_waiting_, disabled_, last_holders_, limit_);
+    return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_issued_, promise_,
+                    shorter_promise_, is_dirty_, recheck_at_, is_waiting_, disabled_, last_holders_,
+                    limit_);
   }
 
   /// The maximum number of tokens per configuration version (docs/protocol.md, rule N7).
-  static constexpr std::uint64_t turns_max = 999;
+  static constexpr std::uint64_t tokens_max = 999;
   /// The maximum number of nodes that the goose tracks. Any further nodes get no response.
   static constexpr std::size_t nodes_max = 1024;
 
  private:
-  void read(Instant now, Node& node);
-  void read_block(Instant now, Node& node, const Claim& claim) const;
-  void read_end(Instant now, NodeId from, const Claim& claim, Entry& entry);
-  void forget(Instant now);
+  void apply_claims(Instant now, Node& node);
+  void apply_block(Instant now, Node& node, const Claim& claim) const;
+  void apply_turn_end(Instant now, NodeId from, const Claim& claim, Entry& entry);
+  void drop_expired(Instant now);
   [[nodiscard]] Duration delay_of(Instant now, const std::string& name) const;
-  [[nodiscard]] Instant end_of(Instant now, const std::string& name, const Entry& entry) const;
+  [[nodiscard]] Instant stopped_by(Instant now, const std::string& name, const Entry& entry) const;
   [[nodiscard]] Instant blocked_until(const std::string& name) const;
-  [[nodiscard]] bool may_answer(Instant now, const std::optional<GrantAuthority>& authority);
+  [[nodiscard]] bool accept_authority(Instant now, const std::optional<GrantAuthority>& authority);
   void note_disabled(std::span<const DisabledName> disabled);
   void note_last_holders();
   [[nodiscard]] bool is_disabled(const std::string& name) const;
-  [[nodiscard]] RenewResponse answer(Instant now, Node& node);
+  [[nodiscard]] RenewResponse response(Instant now, Node& node);
   [[nodiscard]] Duration grant() const;
   [[nodiscard]] Duration lasts(Instant now) const;
-  [[nodiscard]] bool can_answer(Instant now, const Node& node) const;
+  [[nodiscard]] bool can_respond(Instant now, const Node& node) const;
   [[nodiscard]] bool can_start(const Node& node, const Claim& claim) const;
   [[nodiscard]] bool is_late_if_unclaimed(Instant now, const std::string& name) const;
   void note_risks(Instant now, const Node& node);
   [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
-  [[nodiscard]] static const Claim* claim_in(const Node& node, const std::string& name);
+  [[nodiscard]] static const Claim* find_claim(const Node& node, const std::string& name);
   // name_placement.cpp: which node gets a name, and when a name moves (rule N9).
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
                                            bool or_last_resort = false) const;
-  [[nodiscard]] bool another_waits(Instant now, const std::string& name, NodeId but,
-                                   CarrierState worst = CarrierState::down) const;
-  [[nodiscard]] bool gives_way(Instant now, const Claim& claim, NodeId holder) const;
+  [[nodiscard]] bool has_other_waiter(Instant now, const std::string& name, NodeId but,
+                                      CarrierState worst = CarrierState::down) const;
+  [[nodiscard]] bool must_yield(Instant now, const Claim& claim, NodeId holder) const;
   [[nodiscard]] Node* choose(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;
-  [[nodiscard]] bool give_away(Instant now);
+  [[nodiscard]] bool grant_free_names(Instant now);
 
   Tenure tenure_;
   Duration promise_;
@@ -234,17 +235,17 @@ class NameAllocator {
   std::map<NodeId, Node> nodes_;
   /// The configuration version under which tokens are currently issued.
   std::uint64_t version_ = 0;
-  std::uint64_t tokens_made_ = 0;  ///< The number of tokens issued under `version_`.
+  std::uint64_t tokens_issued_ = 0;  ///< The number of tokens issued under `version_`.
   /// The next promise to configure while an operator is shortening it. New grants are already based
   /// on this value. None: no such change is in progress.
-  std::optional<Duration> shorter_;
+  std::optional<Duration> shorter_promise_;
   std::vector<std::string> disabled_;           ///< The disabled names in the last GrantAuthority.
   std::map<std::string, NodeId> last_holders_;  ///< See last_holder_of().
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
-  bool may_give_ = false;
+  bool is_dirty_ = false;
   /// The next expiry of a takeover delay or block that is withholding a name from a waiting node.
   /// None: there is no such delay or block.
-  std::optional<Instant> give_at_;
+  std::optional<Instant> recheck_at_;
   bool is_waiting_ = true;  ///< True until a call has noticed that `wait_until_` has passed.
   bool is_first_;           ///< The cluster had no goose before this one.
   /// See changes().

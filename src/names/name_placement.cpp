@@ -23,14 +23,14 @@ std::uint64_t lot(const std::string& name, NodeId id) {
 /// bounce between its machines.
 const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const std::string& name,
                                           bool or_last_resort) const {
-  const Claim* const claim = claim_in(node, name);
+  const Claim* const claim = find_claim(node, name);
   const bool waits =
       claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
   return waits && is_awake(now, node) ? claim : nullptr;
 }
 
-bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId but,
-                                  CarrierState worst) const {
+bool NameAllocator::has_other_waiter(Instant now, const std::string& name, NodeId but,
+                                     CarrierState worst) const {
   return std::ranges::any_of(nodes_, [&](const auto& it) {
     const Claim* const claim = waiting_claim(now, it.second, name);
     return it.first != but && claim != nullptr && claim->link <= worst;
@@ -41,15 +41,15 @@ bool NameAllocator::another_waits(Instant now, const std::string& name, NodeId b
 /// because its link is down and the other node's is up, or because the service is failing on the
 /// holder and has not failed on the other node. A blocked name does not move, because no other node
 /// could get it. A new holder gets time to bring its link up, for example in its on-goose hook.
-bool NameAllocator::gives_way(Instant now, const Claim& claim, NodeId holder) const {
+bool NameAllocator::must_yield(Instant now, const Claim& claim, NodeId holder) const {
   const bool offers = claim.is == ClaimState::leaves;
   const bool fails = claim.is == ClaimState::runs && claim.failed;
   const bool is_unplugged = has_name(claim.is) && claim.link == CarrierState::down &&
                             now >= entries_.at(claim.name).since + link_settle_time;
   if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
   const CarrierState worst = claim.cordoned ? worst_target(claim.link) : CarrierState::down;
-  if (offers) return another_waits(now, claim.name, holder, worst);
-  if (is_unplugged && another_waits(now, claim.name, holder, CarrierState::up)) return true;
+  if (offers) return has_other_waiter(now, claim.name, holder, worst);
+  if (is_unplugged && has_other_waiter(now, claim.name, holder, CarrierState::up)) return true;
   return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
            const Claim* const other = waiting_claim(now, it.second, claim.name);
            return other != nullptr && !other->failed;
@@ -75,7 +75,7 @@ void NameAllocator::note_last_holders() {
                                        : entry.left;
     if (last) last_holders_[name] = *last;
     entry.left.reset();
-    entry.heir.reset();
+    entry.successor.reset();
     entry.moves = false;
   }
 }
@@ -99,9 +99,9 @@ NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name)
   for (auto& [id, node] : nodes_) {
     const Claim* const claim = waiting_claim(now, node, name, true);
     if (claim == nullptr) continue;
-    const Place place{claim->last_resort, entry.heir != id, is_down(claim->link),
-                      last_holder != id,  entry.left == id, claim->failed,
-                      -claim->priority,   names_of(id),     lot(name, id)};
+    const Place place{claim->last_resort, entry.successor != id, is_down(claim->link),
+                      last_holder != id,  entry.left == id,      claim->failed,
+                      -claim->priority,   names_of(id),          lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;
@@ -109,27 +109,27 @@ NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name)
   return best;
 }
 
-NameAllocator::Moved NameAllocator::move(Instant now, const std::string& name,
-                                         std::optional<NodeId> heir) {
+NameAllocator::MoveResult NameAllocator::move(Instant now, const std::string& name,
+                                              std::optional<NodeId> successor) {
   const auto known = entries_.find(name);
-  if (known == entries_.end() || !known->second.holder) return Moved::not_held;
+  if (known == entries_.end() || !known->second.holder) return MoveResult::not_held;
   Entry& entry = known->second;
   const NodeId holder = entry.holder->id;
-  const auto node = heir ? nodes_.find(*heir) : nodes_.end();
-  if (heir && (node == nodes_.end() || waiting_claim(now, node->second, name) == nullptr)) {
-    return Moved::heir_does_not_wait;
+  const auto node = successor ? nodes_.find(*successor) : nodes_.end();
+  if (successor && (node == nodes_.end() || waiting_claim(now, node->second, name) == nullptr)) {
+    return MoveResult::successor_not_waiting;
   }
-  if (!another_waits(now, name, holder)) return Moved::no_other_waits;
-  if (now < blocked_until(name)) return Moved::blocked;
+  if (!has_other_waiter(now, name, holder)) return MoveResult::none_waiting;
+  if (now < blocked_until(name)) return MoveResult::blocked;
   const auto at = nodes_.find(holder);
-  const Claim* const held = at == nodes_.end() ? nullptr : claim_in(at->second, name);
+  const Claim* const held = at == nodes_.end() ? nullptr : find_claim(at->second, name);
   const CarrierState worst =
-      heir || held == nullptr ? CarrierState::down : worst_target(held->link);
-  if (!another_waits(now, name, holder, worst)) return Moved::links_down;
+      successor || held == nullptr ? CarrierState::down : worst_target(held->link);
+  if (!has_other_waiter(now, name, holder, worst)) return MoveResult::links_down;
   entry.moves = true;
-  entry.heir = heir;
-  if (at != nodes_.end()) at->second.hurries = true;
-  return Moved::begun;
+  entry.successor = successor;
+  if (at != nodes_.end()) at->second.is_urgent = true;
+  return MoveResult::begun;
 }
 
 }  // namespace duckduckgoose::names

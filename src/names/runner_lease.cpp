@@ -15,36 +15,40 @@ constexpr Duration delay_min = std::chrono::milliseconds{10};
 
 }  // namespace
 
-void RunnerLease::is(ClaimState is) {
-  is_ = is;
-  if (is == ClaimState::runs || is == ClaimState::leaves) return;
+void RunnerLease::set_state(ClaimState state) {
+  claim_state_ = state;
+  if (state == ClaimState::runs || state == ClaimState::leaves) return;
   until_.reset();
-  ask_at_.reset();
+  request_at_.reset();
   must_end_ = false;
 }
 
-RunnerRequest RunnerLease::ask(Instant now) {
+RunnerRequest RunnerLease::request(Instant now) {
   sent_at_ = now;
   const Duration left = until_ ? std::max(Duration{0}, *until_ - now) : Duration{0};
-  if (owes_stop_ && left == Duration{0}) {
+  if (has_unconfirmed_stop_ && left == Duration{0}) {
     return {.number = ++number_, .is = ClaimState::over, .blocks = true};
   }
-  if (until_) ask_at_ = now + std::max(delay_min, left / questions_in_grant);
-  return {.number = ++number_, .is = is_, .token = token_, .cluster_id = cluster_, .left = left};
+  if (until_) request_at_ = now + std::max(delay_min, left / questions_in_grant);
+  return {.number = ++number_,
+          .is = claim_state_,
+          .token = token_,
+          .cluster_id = cluster_,
+          .left = left};
 }
 
-void RunnerLease::read(const RunnerResponse& response) {
+void RunnerLease::on_response(const RunnerResponse& response) {
   if (response.number != number_ || !response.token) return;
   const Instant until = sent_at_ + minus_clock_drift(response.lasts);
   promise_ = response.promise;
   // Another cluster has its own tokens, which might be lower.
   const bool is_new = !token_ || response.cluster_id != cluster_ || *response.token > *token_;
-  if (is_ == ClaimState::waits && is_new) {
-    is_ = ClaimState::runs;
+  if (claim_state_ == ClaimState::waits && is_new) {
+    claim_state_ = ClaimState::runs;
     token_ = response.token;
     cluster_ = response.cluster_id;
     until_ = until;
-    ask_at_ = sent_at_ + std::max(delay_min, response.lasts / questions_in_grant);
+    request_at_ = sent_at_ + std::max(delay_min, response.lasts / questions_in_grant);
     is_late_ = response.late;
   }
   // Once the lease has expired, the runner has killed the command. A later response cannot revive

@@ -12,23 +12,25 @@ namespace duckduckgoose::names {
 /// its request, because its node might be on another machine (docs/protocol.md, rule N2).
 ///
 /// All of the command's processes must be dead by until(), plus the takeover delay if there is one.
-/// The runner calls `is(ClaimState::waits)` to report that they are dead.
+/// The runner calls `set_state(ClaimState::waits)` to report that they are dead.
 class RunnerLease {
  public:
   /// Sets the state that the next request reports to the node. `leaves` offers the name to another
   /// machine. `waits` and `over` end the lease and confirm that the command's processes are all
   /// dead.
-  void is(ClaimState is);
+  void set_state(ClaimState state);
   /// Sets whether a service with a takeover delay might be running here, which is the case from its
   /// start until its stop is confirmed. During that time, a request without a lease blocks the name
   /// and confirms nothing (docs/protocol.md, rule N12).
-  void set_owes_stop(bool owes_stop) { owes_stop_ = owes_stop; }
-  [[nodiscard]] bool owes_stop() const { return owes_stop_; }
+  void set_unconfirmed_stop(bool has_unconfirmed_stop) {
+    has_unconfirmed_stop_ = has_unconfirmed_stop;
+  }
+  [[nodiscard]] bool has_unconfirmed_stop() const { return has_unconfirmed_stop_; }
 
   /// The request that the caller must send to the node now.
-  [[nodiscard]] RunnerRequest ask(Instant now);
+  [[nodiscard]] RunnerRequest request(Instant now);
   /// Handles the node's response. If it grants the name, until() has a value afterwards.
-  void read(const RunnerResponse& response);
+  void on_response(const RunnerResponse& response);
 
   /// When the lease expires. None: the runner does not hold the name.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }
@@ -41,24 +43,24 @@ class RunnerLease {
   /// The cluster's promise, from the last response that had a token.
   [[nodiscard]] Duration promise() const { return promise_; }
   /// When to send the next request, unless a RunnerWakeup arrives first. None: wait for a wake-up.
-  [[nodiscard]] std::optional<Instant> ask_at() const { return ask_at_; }
+  [[nodiscard]] std::optional<Instant> request_at() const { return request_at_; }
 
   /// All members that determine the future behaviour, provided that no response is in flight.
   [[nodiscard]] auto state() const {
-    return std::tie(is_, token_, until_, must_end_, is_late_, owes_stop_);
+    return std::tie(claim_state_, token_, until_, must_end_, is_late_, has_unconfirmed_stop_);
   }
 
  private:
-  ClaimState is_ = ClaimState::waits;
+  ClaimState claim_state_ = ClaimState::waits;
   std::optional<Token> token_;
   std::optional<ClusterId> cluster_;  ///< The cluster that issued `token_`.
   std::optional<Instant> until_;
-  std::optional<Instant> ask_at_;
+  std::optional<Instant> request_at_;
   std::uint64_t number_ = 0;  ///< The number of the last request.
   Instant sent_at_;           ///< When the last request was sent.
   bool must_end_ = false;
   bool is_late_ = false;
-  bool owes_stop_ = false;
+  bool has_unconfirmed_stop_ = false;
   Duration promise_ = promise_default;
 };
 

@@ -25,18 +25,18 @@ std::optional<ip::address> address_in(std::string_view host) {
 
 bool is_ip_literal(std::string_view host) { return address_in(host).has_value(); }
 
-bool is_name(std::string_view host) {
-  return !wire::is_same_name(host, "localhost") && !is_ip_literal(host);
+bool is_host_name(std::string_view host) {
+  return !wire::iequals(host, "localhost") && !is_ip_literal(host);
 }
 
-bool is_everywhere(std::string_view host) {
+bool is_wildcard(std::string_view host) {
   const auto address = address_in(host);
   return address && address->is_unspecified();
 }
 
 bool is_loopback(std::string_view host) {
   const auto address = address_in(host);
-  return address ? address->is_loopback() : wire::is_same_name(host, "localhost");
+  return address ? address->is_loopback() : wire::iequals(host, "localhost");
 }
 
 }  // namespace duckduckgoose::net

@@ -21,13 +21,13 @@ std::string_view host_of(std::string_view authority) {
 /// exceptions are 0.0.0.0 and ::ffff:127.0.0.1: any page can reach this node through them, and
 /// browsers do not mark such requests as cross-site.
 bool is_address(std::string_view host) {
-  return is_ip_literal(host) && !is_everywhere(host) && !host.starts_with("::ffff:");
+  return is_ip_literal(host) && !is_wildcard(host) && !host.starts_with("::ffff:");
 }
 
 bool is_ours(std::string_view host, const std::vector<std::string>& allowed_hosts) {
-  return wire::is_same_name(host, "localhost") || is_address(host) ||
+  return wire::iequals(host, "localhost") || is_address(host) ||
          std::ranges::any_of(allowed_hosts, [host](const std::string& allowed) {
-           return wire::is_same_name(host, allowed);
+           return wire::iequals(host, allowed);
          });
 }
 
@@ -52,20 +52,20 @@ bool may_be_of_a_page(const RequestHead& head) {
 bool is_foreign(std::string_view origin, std::optional<std::string_view> host) {
   const auto scheme_end = origin.find("://");
   if (scheme_end == std::string_view::npos || !host) return true;
-  return !wire::is_same_name(origin.substr(scheme_end + 3), *host);
+  return !wire::iequals(origin.substr(scheme_end + 3), *host);
 }
 
 bool is_json(std::optional<std::string_view> content_type) {
   if (!content_type) return false;
   std::string_view type = content_type->substr(0, content_type->find(';'));
   while (type.ends_with(' ') || type.ends_with('\t')) type.remove_suffix(1);
-  return wire::is_same_name(type, "application/json");
+  return wire::iequals(type, "application/json");
 }
 
 }  // namespace
 
-BrowserVerdict judge(const RequestHead& head, bool on_loopback,
-                     const std::vector<std::string>& allowed_hosts) {
+BrowserVerdict check_cross_site(const RequestHead& head, bool on_loopback,
+                                const std::vector<std::string>& allowed_hosts) {
   // DNS rebinding: evil.example points its own name at this node. Its page and the node then share
   // an origin, but the Host header still says evil.example. On addresses other than loopback, only
   // requests with side effects are checked, because remote clients might use names that this node

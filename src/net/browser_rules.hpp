@@ -24,7 +24,7 @@ enum class BrowserVerdict : std::uint8_t {
 /// make changes. If the site's name resolves to this node (DNS rebinding), even reads over loopback
 /// are rejected. `on_loopback` is true if the client connected to a loopback address.
 /// `allowed_hosts` lists this node's other host names, without ports. Matching is case-insensitive.
-[[nodiscard]] BrowserVerdict judge(const RequestHead& head, bool on_loopback,
-                                   const std::vector<std::string>& allowed_hosts);
+[[nodiscard]] BrowserVerdict check_cross_site(const RequestHead& head, bool on_loopback,
+                                              const std::vector<std::string>& allowed_hosts);
 
 }  // namespace duckduckgoose::net

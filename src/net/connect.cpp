@@ -73,7 +73,7 @@ struct Connect::State : std::enable_shared_from_this<Connect::State> {
 
 void Connect::State::resolved(Addresses found) {
   addresses = std::move(found);
-  deadline = Loop::now() + options.connect_time;
+  deadline = Loop::now() + options.connect_timeout;
   wake();
 }
 
@@ -84,13 +84,14 @@ void Connect::State::wake() {
   if (now >= deadline) {
     return fail(DialError::Kind::no_answer,
                 fmt::format("did not respond within {} ms",
-                            options.connect_time / std::chrono::milliseconds{1}));
+                            options.connect_timeout / std::chrono::milliseconds{1}));
   }
   const bool repeats = options.repeat_after > Duration{0};
   Instant next = deadline;
   if (has_untried() || repeats) {
-    const Duration share = std::min(
-        options.connect_time / static_cast<Duration::rep>(addresses.size()), attempt_backoff_max);
+    const Duration share =
+        std::min(options.connect_timeout / static_cast<Duration::rep>(addresses.size()),
+                 attempt_backoff_max);
     next = std::min(deadline, now + (repeats ? options.repeat_after : share));
     attempt();
   }
@@ -104,7 +105,7 @@ void Connect::State::attempt() {
       attempts.emplace_back(std::make_shared<Socket>(loop.impl().io.get_executor()));
   Error ignored;  // async_connect() reports the same error
   socket->open(to.protocol(), ignored);
-  keep_packets_small(socket->native_handle(), to);
+  clamp_mss(socket->native_handle(), to);
   if (to.address().is_v6()) prefer_lasting_address(socket->native_handle());
   // The callback does not own the socket, so dropping the socket cancels the attempt.
   socket->async_connect(
@@ -142,7 +143,7 @@ void Connect::State::connected(Socket& socket, Error error) {
 void Connect::State::secure(Connected plain) {
   stop();
   reached.emplace(std::move(plain));
-  timer = loop.wake_at(Loop::now() + options.link.handshake_time, [state = shared_from_this()] {
+  timer = loop.wake_at(Loop::now() + options.link.handshake_timeout, [state = shared_from_this()] {
     state->fail(DialError::Kind::not_a_peer, "did not complete the TLS handshake in time");
   });
   reached->stream.secure(loop.impl().scheduler, FairScheduler::Rank::first, *options.credentials,
@@ -189,12 +190,11 @@ Connect::Connect(Loop& loop, std::string_view address, DialOptions options, OnDo
   }
   // A raw pointer is safe here, because the state owns the lookup.
   state_->lookup.emplace(
-      loop, parsed->host, state_->options.lookup_time, [state = state_.get()](Lookup found) {
+      loop, parsed->host, state_->options.lookup_timeout, [state = state_.get()](Lookup found) {
         if (found) return state->resolved(begun_anywhere(*std::move(found)));
-        const auto& [clause, nobody_answered] = found.error();
-        state->fail(
-            nobody_answered ? DialError::Kind::name_unanswered : DialError::Kind::not_resolved,
-            "cannot be resolved: " + clause);
+        const auto& [clause, is_timeout] = found.error();
+        state->fail(is_timeout ? DialError::Kind::lookup_timed_out : DialError::Kind::not_resolved,
+                    "cannot be resolved: " + clause);
       });
 }
 

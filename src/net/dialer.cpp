@@ -30,7 +30,7 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   }
 
   void fail(DialError why) {
-    const bool may_be_plain = options.or_plain && why.kind == DialError::Kind::not_a_peer;
+    const bool may_be_plain = options.allow_plaintext && why.kind == DialError::Kind::not_a_peer;
     if (!done || !may_be_plain || !options.credentials) {
       return finish(std::unexpected{std::move(why)});
     }

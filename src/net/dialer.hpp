@@ -20,10 +20,10 @@ struct DialOptions {
   /// The TLS credentials. None: connect without TLS.
   std::optional<trust::Credentials> credentials{};
   /// If true, the dial is retried without TLS when the peer refuses TLS. Only tests set this.
-  bool or_plain = false;
-  Duration lookup_time = std::chrono::seconds{2};  ///< The timeout for resolving a host name.
+  bool allow_plaintext = false;
+  Duration lookup_timeout = std::chrono::seconds{2};  ///< The timeout for resolving a host name.
   /// The total timeout for connecting, across all addresses.
-  Duration connect_time = std::chrono::seconds{3};
+  Duration connect_timeout = std::chrono::seconds{3};
   /// How often to start another connection attempt while earlier ones are still pending. This is
   /// faster than TCP, which waits a second to retransmit a lost SYN and then backs off. 0: each
   /// address is tried once.
@@ -34,12 +34,12 @@ struct DialOptions {
 /// Why a Dial or an exchange() failed.
 struct DialError {
   enum class Kind : std::uint8_t {
-    bad_address,      ///< The address is not host:port.
-    not_resolved,     ///< The host name does not exist.
-    name_unanswered,  ///< No name server responded in time.
-    refused,          ///< The machine is up, but nothing is listening on that port.
-    unreachable,      ///< There is no route to the host.
-    no_answer,        ///< The connection attempt timed out.
+    bad_address,       ///< The address is not host:port.
+    not_resolved,      ///< The host name does not exist.
+    lookup_timed_out,  ///< No name server responded in time.
+    refused,           ///< The machine is up, but nothing is listening on that port.
+    unreachable,       ///< There is no route to the host.
+    no_answer,         ///< The connection attempt timed out.
     /// The server is not a node, or it rejected TLS or the WebSocket upgrade.
     not_a_peer,
     // Only from exchange():

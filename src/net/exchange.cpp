@@ -24,7 +24,7 @@ constexpr Duration connect_interval = std::chrono::seconds{1};
 std::string request_text(const ClientRequest& call) {
   std::string text =
       fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", call.method, call.target, call.address);
-  if (!call.keeps_connection) text += "Connection: close\r\n";
+  if (!call.keep_alive) text += "Connection: close\r\n";
   if (!call.token.empty()) {
     text += fmt::format("User-Agent: duckduckgoose\r\nAuthorization: Bearer {}\r\n", call.token);
   }
@@ -40,9 +40,9 @@ std::string request_text(const ClientRequest& call) {
 DialOptions dial_options(const ClientRequest& call, Duration limit) {
   DialOptions options;
   if (call.credentials != nullptr) options.credentials = *call.credentials;
-  options.lookup_time = options.connect_time = call.connect_limit.value_or(limit);
-  options.link.handshake_time = limit;
-  if (call.keeps_connection) options.repeat_after = connect_interval;
+  options.lookup_timeout = options.connect_timeout = call.connect_timeout.value_or(limit);
+  options.link.handshake_timeout = limit;
+  if (call.keep_alive) options.repeat_after = connect_interval;
   return options;
 }
 
@@ -57,7 +57,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
         address_{call.address},
         options_{dial_options(call, limit)},
         limit_{limit},
-        keeps_connection_{call.keeps_connection},
+        keeps_connection_{call.keep_alive},
         may_repeat_{call.method == "GET"},
         on_part_{call.on_part},
         on_result_{std::move(on_result)},
@@ -116,17 +116,17 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     if (error && may_repeat_) return connect();
     may_repeat_ = false;
     end_ += bytes;
-    if (!stream_->trouble().empty()) {
+    if (!stream_->tls_error().empty()) {
       return fail(stream_->is_cut_off() ? DialError::Kind::cut_off : DialError::Kind::not_a_peer,
-                  stream_->trouble());
+                  stream_->tls_error());
     }
     if (error) {
-      const auto complete = parser_.put_end();
+      const auto complete = parser_.feed_eof();
       if (complete) return succeed();
       return fail(DialError::Kind::cut_off,
                   "did not send a complete HTTP response: " + complete.error());
     }
-    const auto taken = parser_.put({in_.data(), end_});
+    const auto taken = parser_.feed({in_.data(), end_});
     if (!taken)
       return fail(DialError::Kind::not_a_peer, "sent an invalid HTTP response: " + taken.error());
     in_.erase(0, *taken);
@@ -139,7 +139,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void succeed() {
-    is_reusable_ = keeps_connection_ && parser_.keeps_connection() && end_ == 0;
+    is_reusable_ = keeps_connection_ && parser_.keep_alive() && end_ == 0;
     Error ignored;  // On error, the address is left unspecified.
     finish(ClientResponse{
         .status = parser_.status(),
@@ -177,7 +177,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
   std::function<void(std::string_view)> on_part_;
   OnResult on_result_;
   std::string request_;
-  ResponseParser parser_{wire::answer_bytes_max};
+  ResponseParser parser_{wire::response_bytes_max};
   Timer timer_;  ///< Enforces the timeout, and later calls `on_result_`.
   std::optional<Connect> connect_;
   std::optional<Stream> stream_;

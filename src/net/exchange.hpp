@@ -27,12 +27,12 @@ struct ClientRequest {
   /// The timeout for connecting. None: only the request's `limit` applies. A timeout shorter than
   /// `limit` distinguishes an unreachable machine (`no_answer`) from a process that accepts the
   /// connection but does not respond (`timeout`).
-  std::optional<Duration> connect_limit{};
+  std::optional<Duration> connect_timeout{};
   /// An optional callback that streams the body of a 200 response as it arrives. If it is set,
   /// ClientResponse::body stays empty for such a response, and each part resets the timeout.
   std::function<void(std::string_view part)> on_part{};
   /// Keeps the connection alive for this HttpClient's next request, if the server allows it.
-  bool keeps_connection = false;
+  bool keep_alive = false;
 };
 
 /// The response to a ClientRequest.
@@ -43,7 +43,7 @@ struct ClientResponse {
 };
 
 /// Sends HTTP requests to one server, one at a time, using the event loop. `localhost` means ::1
-/// and 127.0.0.1. A response larger than wire::answer_bytes_max is an error.
+/// and 127.0.0.1. A response larger than wire::response_bytes_max is an error.
 class HttpClient {
  public:
   using Result = std::expected<ClientResponse, DialError>;

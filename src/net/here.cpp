@@ -42,7 +42,7 @@ bool is_on_an_interface(const boost::asio::ip::address& address) {
 }  // namespace
 
 /// Binding alone proves nothing, because with `ip_nonlocal_bind` it succeeds for any address.
-bool is_here(const std::string& host) {
+bool is_local_ip(const std::string& host) {
   namespace ip = boost::asio::ip;
   boost::system::error_code error;
   ip::address address = ip::make_address(host, error);

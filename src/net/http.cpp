@@ -35,8 +35,8 @@ std::string decoded(std::string_view encoded) {
   return text;
 }
 
-Response problem_answer(unsigned status, std::string_view type, std::string_view title,
-                        std::string_view detail) {
+Response problem_response(unsigned status, std::string_view type, std::string_view title,
+                          std::string_view detail) {
   return {.status = status,
           .body = wire::to_json(wire::Problem{.type = std::string{type},
                                               .title = std::string{title},
@@ -47,8 +47,8 @@ Response problem_answer(unsigned status, std::string_view type, std::string_view
 
 Responder::~Responder() {
   if (!sink_) return;
-  answer(problem_answer(503, "no_answer", "The node did not handle the request",
-                        "The node dropped the request; try again."));
+  answer(problem_response(503, "no_answer", "The node did not handle the request",
+                          "The node dropped the request; try again."));
 }
 
 void Responder::count_as(std::string_view path) { sink_->count_as(path); }
@@ -60,7 +60,7 @@ void Responder::answer(Response answer) {
 
 Feed Responder::begin(Response answer) {
   Feed feed{sink_};
-  answer.goes_on = true;
+  answer.is_streamed = true;
   this->answer(std::move(answer));
   return feed;
 }

@@ -34,13 +34,13 @@ enum class Method : std::uint8_t { get, head, options, post, delete_, other };
 /// An HTTP request that is within the ServerLimits, and has passed the checks of browser_rules.hpp.
 struct Request {
   Method method = Method::get;
-  std::string target;              ///< The raw target, starting with '/': "/status?confirm=quorum".
-  std::string body;                ///< At most ServerLimits::body_bytes_max bytes.
-  std::string remote;              ///< The caller's IP address and port.
-  bool from_loopback = false;      ///< The caller has a loopback address.
-  trust::Caller caller{};          ///< The identity that the caller's certificate proves.
-  bool takes_openmetrics = false;  ///< The caller accepts metrics in the OpenMetrics format.
-  bool takes_html = false;         ///< The caller is a browser that wants a page.
+  std::string target;          ///< The raw target, starting with '/': "/status?confirm=quorum".
+  std::string body;            ///< At most ServerLimits::body_bytes_max bytes.
+  std::string remote;          ///< The caller's IP address and port.
+  bool from_loopback = false;  ///< The caller has a loopback address.
+  trust::Caller caller{};      ///< The identity that the caller's certificate proves.
+  bool accepts_openmetrics = false;  ///< The caller accepts metrics in the OpenMetrics format.
+  bool accepts_html = false;         ///< The caller is a browser that wants a page.
 
   [[nodiscard]] std::string_view path() const { return path_of(target); }
 };
@@ -63,12 +63,12 @@ struct Response {
   /// most a few times. If this function is empty, the session sends 503 instead.
   std::function<Response()> refresh{};
   /// True for a streamed response, in which more data follows `body`: see Responder::begin().
-  bool goes_on = false;
+  bool is_streamed = false;
 };
 
 /// Builds an RFC 9457 error response: {"type","title","status","detail"}.
-[[nodiscard]] Response problem_answer(unsigned status, std::string_view type,
-                                      std::string_view title, std::string_view detail);
+[[nodiscard]] Response problem_response(unsigned status, std::string_view type,
+                                        std::string_view title, std::string_view detail);
 
 class Feed;
 
@@ -84,7 +84,8 @@ class Responder {
   Responder& operator=(Responder&&) = delete;
   ~Responder();
 
-  /// Sets the path under which Server::answers() counts the response. `path` must be a literal.
+  /// Sets the path under which Server::response_counts() counts the response. `path` must be a
+  /// literal.
   void count_as(std::string_view path);
 
   /// Sends the response. A second call has no effect.

@@ -73,8 +73,8 @@ class RequestReader final : public http::basic_parser<true> {
                      Error& error) override {
     switch (name) {
       case http::field::accept:
-        head_.takes_openmetrics |= view(value).contains("application/openmetrics-text");
-        head_.takes_html |= view(value).contains("text/html");
+        head_.accepts_openmetrics |= view(value).contains("application/openmetrics-text");
+        head_.accepts_html |= view(value).contains("text/html");
         return;
       case http::field::host:
         return keep(head_.host, text, value, error);
@@ -165,7 +165,7 @@ Rejection rejection_of(const Error& error, RequestReader& reader, const RequestB
 
 /// Feeds the reader as many bytes as it will consume.
 template <class Reader>
-std::size_t feed(Reader& reader, std::string_view bytes, Error& error) {
+std::size_t feed_reader(Reader& reader, std::string_view bytes, Error& error) {
   // Beast 1.81 fails an assertion if it gets fewer bytes than the shortest final chunk.
   constexpr std::size_t last_chunk_bytes = std::string_view{"0\r\n\r\n"}.size();
   const auto bytes_min = [&] { return reader.chunked() ? last_chunk_bytes : 1; };
@@ -196,9 +196,9 @@ struct RequestParser::Impl {
 RequestParser::RequestParser(const RequestBounds& bounds) : impl_{std::make_unique<Impl>(bounds)} {}
 RequestParser::~RequestParser() = default;
 
-std::expected<std::size_t, Rejection> RequestParser::put(std::string_view bytes) {
+std::expected<std::size_t, Rejection> RequestParser::feed(std::string_view bytes) {
   Error error;
-  const std::size_t taken = feed(*impl_->reader, bytes, error);
+  const std::size_t taken = feed_reader(*impl_->reader, bytes, error);
   if (error) return std::unexpected{rejection_of(error, *impl_->reader, impl_->bounds)};
   return taken;
 }
@@ -223,9 +223,9 @@ ResponseParser::ResponseParser(std::size_t body_bytes_max)
     : impl_{std::make_unique<Impl>(body_bytes_max)} {}
 ResponseParser::~ResponseParser() = default;
 
-std::expected<std::size_t, std::string> ResponseParser::put(std::string_view bytes) {
+std::expected<std::size_t, std::string> ResponseParser::feed(std::string_view bytes) {
   Error error;
-  const std::size_t taken = feed(impl_->reader, bytes, error);
+  const std::size_t taken = feed_reader(impl_->reader, bytes, error);
   // Beast does not limit the length of a chunk header or of the trailer.
   constexpr std::size_t line_bytes_max = 8192;
   if (!error && !done() && bytes.size() - taken > line_bytes_max) error = http::error::header_limit;
@@ -233,7 +233,7 @@ std::expected<std::size_t, std::string> ResponseParser::put(std::string_view byt
   return taken;
 }
 
-std::expected<void, std::string> ResponseParser::put_end() {
+std::expected<void, std::string> ResponseParser::feed_eof() {
   if (!impl_->reader.got_some())
     return std::unexpected{"connection closed before any data was received"};
   Error error;
@@ -244,7 +244,7 @@ std::expected<void, std::string> ResponseParser::put_end() {
 
 bool ResponseParser::done() const { return impl_->reader.is_done(); }
 unsigned ResponseParser::status() const { return impl_->reader.get().result_int(); }
-bool ResponseParser::keeps_connection() const { return impl_->reader.keep_alive(); }
+bool ResponseParser::keep_alive() const { return impl_->reader.keep_alive(); }
 std::string& ResponseParser::body() { return impl_->reader.get().body(); }
 
 }  // namespace duckduckgoose::net

@@ -21,8 +21,8 @@ struct RequestHead {
   bool upgrade = false;                 ///< The request has "Connection: upgrade".
   bool to_websocket = false;            ///< The request has "Upgrade: websocket".
   bool expect_continue = false;         ///< The request has "Expect: 100-continue".
-  bool takes_openmetrics = false;       ///< The Accept header has "application/openmetrics-text".
-  bool takes_html = false;              ///< The Accept header has "text/html".
+  bool accepts_openmetrics = false;     ///< The Accept header has "application/openmetrics-text".
+  bool accepts_html = false;            ///< The Accept header has "text/html".
   std::string target{};                 ///< The raw target: "/status?hold=400".
   std::optional<std::string> host{};    ///< The Host header. Only HTTP/1.0 can omit it.
   std::optional<std::string> origin{};  ///< The Origin header (RFC 6454).
@@ -56,7 +56,7 @@ class RequestParser {
   /// Parses from the start of `bytes`, and returns the number of bytes consumed. A header is
   /// consumed only once it is complete, so the caller must pass any unconsumed bytes again along
   /// with the new ones. Must not be called once done() is true.
-  [[nodiscard]] std::expected<std::size_t, Rejection> put(std::string_view bytes);
+  [[nodiscard]] std::expected<std::size_t, Rejection> feed(std::string_view bytes);
 
   [[nodiscard]] bool header_done() const;
   [[nodiscard]] bool done() const;
@@ -78,16 +78,16 @@ class ResponseParser {
   explicit ResponseParser(std::size_t body_bytes_max);
   ~ResponseParser();
 
-  /// Consumes bytes like RequestParser::put(). On failure, returns a one-sentence message.
-  [[nodiscard]] std::expected<std::size_t, std::string> put(std::string_view bytes);
+  /// Consumes bytes like RequestParser::feed(). On failure, returns a one-sentence message.
+  [[nodiscard]] std::expected<std::size_t, std::string> feed(std::string_view bytes);
   /// Tells the parser that the server has closed the connection. The result is an error if the
   /// response is incomplete.
-  [[nodiscard]] std::expected<void, std::string> put_end();
+  [[nodiscard]] std::expected<void, std::string> feed_eof();
 
   [[nodiscard]] bool done() const;
   [[nodiscard]] unsigned status() const;
   /// True if the server keeps the connection alive. Meaningful only once done() is true.
-  [[nodiscard]] bool keeps_connection() const;
+  [[nodiscard]] bool keep_alive() const;
   [[nodiscard]] std::string& body();
 
  private:

@@ -9,21 +9,23 @@ namespace duckduckgoose::net {
 
 namespace http = boost::beast::http;
 
-void write_answer(const Response& answer, const AnswerForm& form, std::string& out) {
+void write_response(const Response& response, const ResponseFormat& form, std::string& out) {
   out.clear();
   const auto text = std::back_inserter(out);
-  const std::string_view reason = http::obsolete_reason(http::int_to_status(answer.status));
-  fmt::format_to(text, "HTTP/1.1 {} {}\r\n", answer.status, reason);
-  for (const auto& [name, value] : answer.headers) fmt::format_to(text, "{}: {}\r\n", name, value);
-  const bool bodiless = answer.status == 204;
-  if (!bodiless) fmt::format_to(text, "Content-Type: {}\r\n", answer.content_type);
+  const std::string_view reason = http::obsolete_reason(http::int_to_status(response.status));
+  fmt::format_to(text, "HTTP/1.1 {} {}\r\n", response.status, reason);
+  for (const auto& [name, value] : response.headers)
+    fmt::format_to(text, "{}: {}\r\n", name, value);
+  const bool bodiless = response.status == 204;
+  if (!bodiless) fmt::format_to(text, "Content-Type: {}\r\n", response.content_type);
   // A response without a length ends when the connection closes (RFC 9112 6.3).
-  if (!bodiless && !answer.goes_on) {
-    fmt::format_to(text, "Content-Length: {}\r\n", answer.body.size());
+  if (!bodiless && !response.is_streamed) {
+    fmt::format_to(text, "Content-Length: {}\r\n", response.body.size());
   }
-  if (answer.status == 503) out += "Retry-After: 1\r\n";
+  if (response.status == 503) out += "Retry-After: 1\r\n";
   out += "Cache-Control: no-store\r\n";
-  const bool upgrade = answer.status == 426;  // clients honour Upgrade only if Connection lists it
+  const bool upgrade =
+      response.status == 426;  // clients honour Upgrade only if Connection lists it
   if (!form.keep_alive) {
     out += upgrade ? "Connection: Upgrade, close\r\n" : "Connection: close\r\n";
   } else if (upgrade) {
@@ -32,7 +34,7 @@ void write_answer(const Response& answer, const AnswerForm& form, std::string& o
     out += "Connection: keep-alive\r\n";
   }
   out += "\r\n";
-  if (!bodiless && !form.head_only) out += answer.body;
+  if (!bodiless && !form.head_only) out += response.body;
 }
 
 std::optional<std::string> websocket_problem(const RequestHead& head) {

@@ -10,14 +10,14 @@
 namespace duckduckgoose::net {
 
 /// The properties of a request that determine how its response is written.
-struct AnswerForm {
+struct ResponseFormat {
   bool keep_alive = true;
   bool http_1_1 = true;
   bool head_only = false;
 };
 
 /// Serialises the whole response into `out`, replacing its contents.
-void write_answer(const Response& answer, const AnswerForm& form, std::string& out);
+void write_response(const Response& response, const ResponseFormat& form, std::string& out);
 
 /// Validates a WebSocket upgrade request (RFC 6455 4.2.1). Returns a one-sentence error, or none if
 /// the request is valid.

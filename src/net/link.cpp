@@ -50,8 +50,8 @@ End end_of(const Error& error, Upgraded& stream) {
     return {LinkEnd::protocol_error,
             "the peer violated the WebSocket protocol: " + error.message()};
   }
-  const std::string& trouble = stream.next_layer().trouble();
-  const std::string why = trouble.empty() ? error.message() : "the peer " + trouble;
+  const std::string& tls_error = stream.next_layer().tls_error();
+  const std::string why = tls_error.empty() ? error.message() : "the peer " + tls_error;
   return {LinkEnd::lost, "the connection was lost: " + why};
 }
 
@@ -65,7 +65,7 @@ std::string why_not_upgraded(const Error& error, const websocket::response_type&
   }
   if (error == beast::error::timeout) return "did not respond to the WebSocket upgrade in time";
   // In TLS 1.3, the client can start sending before the server has verified its certificate.
-  if (!stream.trouble().empty()) return stream.trouble();
+  if (!stream.tls_error().empty()) return stream.tls_error();
   return "does not speak WebSocket: " + error.message();
 }
 
@@ -93,7 +93,7 @@ void async_teardown(beast::role_type, Stream& stream, Done&& done) {
 struct Link::Impl : std::enable_shared_from_this<Link::Impl> {
   Impl(Loop& on, Stream connection, std::string from, const LinkLimits& with, bool is_dialled);
 
-  void limit_acknowledgement(Duration time);
+  void set_ack_timeout(Duration time);
   void read();
   void on_message(std::size_t bytes);
   void write();
@@ -111,7 +111,7 @@ struct Link::Impl : std::enable_shared_from_this<Link::Impl> {
   bool ended = false;  ///< Nothing more is sent or reported, except on_closed.
   bool writing = false;
   bool pinging = false;
-  Instant heard = Loop::now();
+  Instant last_heard = Loop::now();
   bool close_sent = false;
   websocket::close_reason close_reason;  ///< Set by close(). Code none: close() was not called.
   TimerId timer;                         ///< The timeout for the close handshake or for draining.
@@ -131,21 +131,22 @@ Link::Impl::Impl(Loop& on, Stream connection, std::string from, const LinkLimits
       remote{std::move(from)},
       dialled{is_dialled},
       in{with.frame_bytes_max + in_bytes_kept} {
-  stream.set_option(websocket::stream_base::timeout{.handshake_timeout = limits.handshake_time,
-                                                    .idle_timeout = limits.idle_time,
+  stream.set_option(websocket::stream_base::timeout{.handshake_timeout = limits.handshake_timeout,
+                                                    .idle_timeout = limits.idle_timeout,
                                                     .keep_alive_pings = true});
   stream.read_message_max(limits.frame_bytes_max);
   stream.auto_fragment(false);
   stream.write_buffer_bytes(mask_bytes);
   stream.text(true);
-  stream.control_callback([this](websocket::frame_type, std::string_view) { heard = Loop::now(); });
+  stream.control_callback(
+      [this](websocket::frame_type, std::string_view) { last_heard = Loop::now(); });
   repeat_lost_packets_soon(stream.next_layer().socket().native_handle());
-  if (limits.acknowledgement_time > Duration{0}) {
-    limit_acknowledgement(limits.acknowledgement_time);
+  if (limits.ack_timeout > Duration{0}) {
+    set_ack_timeout(limits.ack_timeout);
   }
 }
 
-void Link::Impl::limit_acknowledgement(Duration time) {
+void Link::Impl::set_ack_timeout(Duration time) {
   const auto ms = static_cast<int>(time / std::chrono::milliseconds{1});
   // This can fail if the connection has just closed.
   setsockopt(stream.next_layer().socket().native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms,
@@ -164,7 +165,7 @@ void Link::Impl::read() {
 }
 
 void Link::Impl::on_message(std::size_t bytes) {
-  heard = Loop::now();
+  last_heard = Loop::now();
   if (!stream.got_text()) {
     close_reason = {websocket::close_code::unknown_data, "only text frames are supported"};
     send_close();
@@ -208,7 +209,7 @@ void Link::Impl::end(LinkEnd why, std::string text) {
   // Keep the queue, because a pending write still refers to its first frame. A pending close frame
   // can still be sent, subject to the stream's own timeout.
   if (why == LinkEnd::frame_too_large || why == LinkEnd::protocol_error) {
-    timer = loop.wake_at(Loop::now() + limits.handshake_time, [this] { cut(); });
+    timer = loop.wake_at(Loop::now() + limits.handshake_timeout, [this] { cut(); });
     drain();
   } else if (!close_sent) {
     cut();
@@ -284,8 +285,8 @@ void Link::ping() {
   impl_->stream.async_ping({}, [impl = impl_](const Error&) { impl->pinging = false; });
 }
 
-void Link::limit_acknowledgement(Duration time) {
-  if (impl_) impl_->limit_acknowledgement(time);
+void Link::set_ack_timeout(Duration time) {
+  if (impl_) impl_->set_ack_timeout(time);
 }
 
 void Link::close(std::uint16_t code, std::string_view reason) {
@@ -293,7 +294,7 @@ void Link::close(std::uint16_t code, std::string_view reason) {
   const auto text = reason.substr(0, close_reason_bytes_max);
   impl_->close_reason = {static_cast<websocket::close_code>(code), {text.data(), text.size()}};
   impl_->timer =
-      impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_time, [impl = impl_.get()] {
+      impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_timeout, [impl = impl_.get()] {
         impl->end(LinkEnd::closed_here,
                   "this node closed the connection; the peer did not acknowledge the close frame");
         impl->cut();
@@ -305,7 +306,7 @@ bool Link::open() const {
   return impl_ && !impl_->ended && impl_->close_reason.code == websocket::close_code::none;
 }
 std::uint16_t Link::close_code() const { return impl_->stream.reason().code; }
-Instant Link::heard() const { return impl_->heard; }
+Instant Link::last_heard() const { return impl_->last_heard; }
 const std::string& Link::remote() const { return impl_->remote; }
 std::string Link::local() const {
   Error error;

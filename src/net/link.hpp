@@ -25,12 +25,12 @@ struct LinkLimits {
   std::size_t queue_bytes_max = 1024U * 1024U;
   std::size_t queue_frames_max = 1024;  ///< The same limit, as a number of frames.
   /// The timeout for the WebSocket upgrade, and for the closing handshake.
-  Duration handshake_time = std::chrono::seconds{5};
+  Duration handshake_timeout = std::chrono::seconds{5};
   /// The link is closed if the peer sends nothing, not even a pong, for this long.
-  Duration idle_time = std::chrono::seconds{30};
+  Duration idle_timeout = std::chrono::seconds{30};
   /// The link is closed if sent data goes unacknowledged by TCP for this long. 0: the kernel's
-  /// default applies. See Link::limit_acknowledgement().
-  Duration acknowledgement_time{0};
+  /// default applies. See Link::set_ack_timeout().
+  Duration ack_timeout{0};
 };
 
 /// Why a link closed.
@@ -38,7 +38,7 @@ enum class LinkEnd : std::uint8_t {
   closed_here,      ///< close() was called on this side.
   closed_by_peer,   ///< The peer sent a close frame with its reason.
   lost,             ///< There was no close frame: the peer died or the network failed.
-  idle,             ///< Nothing was received for LinkLimits::idle_time.
+  idle,             ///< Nothing was received for LinkLimits::idle_timeout.
   queue_full,       ///< The peer is reading more slowly than this node is sending.
   frame_too_large,  ///< The peer sent a frame that is longer than LinkLimits::frame_bytes_max.
   not_text,         ///< The peer sent a binary message, which the protocol does not use.
@@ -72,13 +72,13 @@ class Link {
   bool send(std::string frame);
   bool send(Text frame);
 
-  /// Sends a ping (RFC 6455 5.5.2). The peer's pong updates heard().
+  /// Sends a ping (RFC 6455 5.5.2). The peer's pong updates last_heard().
   void ping();
 
   /// Sets the TCP user timeout: the link closes if the peer's machine does not acknowledge sent
   /// data within `time`. A hung peer process does not trigger the timeout, because its kernel still
   /// acknowledges the data. 0: the kernel's default of about 15 minutes applies.
-  void limit_acknowledgement(Duration time);
+  void set_ack_timeout(Duration time);
 
   /// Sends a close frame (RFC 6455 7.4: 1000, 1001, 1002, 1008, ...) after the queued frames.
   /// `reason` is truncated to 123 bytes. Frames that arrive after this call are dropped.
@@ -87,7 +87,7 @@ class Link {
   [[nodiscard]] bool open() const;
   /// The code in the peer's close frame. 0: none has been received.
   [[nodiscard]] std::uint16_t close_code() const;
-  [[nodiscard]] Instant heard() const;              ///< When the last frame, ping or pong arrived.
+  [[nodiscard]] Instant last_heard() const;         ///< When the last frame, ping or pong arrived.
   [[nodiscard]] const std::string& remote() const;  ///< The peer's IP address and port.
   /// The local IP address and port. Empty once the connection has closed.
   [[nodiscard]] std::string local() const;

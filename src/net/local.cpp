@@ -28,7 +28,7 @@ using Error = boost::system::error_code;
 constexpr std::string_view name_in_data = "/runners.sock";
 constexpr int backlog = 256;
 constexpr Duration delay_without_files = std::chrono::milliseconds{100};
-constexpr mode_t folder_mode = 0755;
+constexpr mode_t directory_mode = 0755;
 constexpr mode_t socket_mode = 0666;
 
 /// Converts a path for bind() and connect(). None: the path is empty or too long.
@@ -231,7 +231,7 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
   };
   const auto address = address_of(path);
   if (!address) return failed(ENAMETOOLONG);
-  mkdir(path.substr(0, path.rfind('/')).c_str(), folder_mode);  // bind() reports any problem
+  mkdir(path.substr(0, path.rfind('/')).c_str(), directory_mode);  // bind() reports any problem
   if (const auto other = connect_to(path)) {
     close(*other);
     return failed(EADDRINUSE);

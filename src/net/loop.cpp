@@ -92,7 +92,7 @@ std::uint64_t Loop::unix_ms() {
       std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count());
 }
 
-bool Loop::run_beside(std::function<void()> work) { return os::start_thread(std::move(work)); }
+bool Loop::run_detached(std::function<void()> work) { return os::start_thread(std::move(work)); }
 
 TimerId Loop::wake_at(Instant at, std::move_only_function<void()> f) {
   return impl_->wake_at(at, std::move(f));

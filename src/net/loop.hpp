@@ -64,7 +64,7 @@ class Loop {
 
   /// Runs `work` in a new detached thread, so that a slow disk does not block the loop. Returns
   /// false if the thread cannot be created.
-  [[nodiscard]] static bool run_beside(std::function<void()> work);
+  [[nodiscard]] static bool run_detached(std::function<void()> work);
 
   /// Calls `f` once from run(), at `at` or soon after, and never from inside this call. Scheduling
   /// and cancelling are cheap, because the kernel's timer is re-armed only if the next wake-up

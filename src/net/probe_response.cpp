@@ -4,7 +4,7 @@
 
 namespace duckduckgoose::net {
 
-bool ProbeResponse::put(std::string_view bytes) {
+bool ProbeResponse::feed(std::string_view bytes) {
   if (is_done_) return true;
   unread_ += bytes;
   if (!status_ && !read_status()) return false;
@@ -36,7 +36,7 @@ bool ProbeResponse::read_status() {
 /// A server might ignore `Connection: close`, so detect the end of the response by parsing it.
 void ProbeResponse::read_rest() {
   if (!is_malformed_) {
-    const auto taken = parser_.put(unread_);
+    const auto taken = parser_.feed(unread_);
     is_malformed_ = !taken;
     unread_.erase(0, taken.value_or(0));
   }

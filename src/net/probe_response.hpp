@@ -14,7 +14,7 @@ namespace duckduckgoose::net {
 class ProbeResponse {
  public:
   /// Consumes the next bytes. False: the server does not speak HTTP.
-  [[nodiscard]] bool put(std::string_view bytes);
+  [[nodiscard]] bool feed(std::string_view bytes);
 
   /// The final status. None: it has not arrived yet.
   [[nodiscard]] std::optional<unsigned> status() const { return status_; }

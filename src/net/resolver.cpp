@@ -26,7 +26,7 @@ using Done = std::move_only_function<bool(const Lookup&)>;  ///< False: no one i
 /// The lookups in progress and their waiters. The threads share ownership, because they might still
 /// be running while the process exits.
 struct Questions {
-  using Question = std::pair<std::string, Ask>;
+  using Question = std::pair<std::string, LookupFn>;
   struct Kept {
     Lookup answer;
     Instant until;
@@ -41,41 +41,43 @@ const std::shared_ptr<Questions>& questions() {
   return all;
 }
 
-void resolve_and_notify(const std::shared_ptr<Questions>& all, const std::string& host, Ask ask) {
+void resolve_and_notify(const std::shared_ptr<Questions>& all, const std::string& host,
+                        LookupFn lookup_fn) {
   const Instant began = Loop::now();
-  const Lookup answer = ask(host);
+  const Lookup answer = lookup_fn(host);
   // Hold the lock until the end, so that no caller arrives after the lookup is removed but before
   // its result is cached.
   const std::scoped_lock lock{all->mutex};
-  std::vector<Done> told = std::move(all->waiting.extract({host, ask}).mapped());
+  std::vector<Done> told = std::move(all->waiting.extract({host, lookup_fn}).mapped());
   const auto took_it = std::ranges::count_if(told, [&](Done& done) { return done(answer); });
   const Instant now = Loop::now();
   if ((took_it > 0 && now - began < slow_after) || !answer) return;
   std::erase_if(all->kept, [now](const auto& it) { return it.second.until < now; });
   if (all->kept.size() == lookups_max) return;
-  all->kept.insert_or_assign({host, ask}, Questions::Kept{answer, now + slow_answer_time});
+  all->kept.insert_or_assign({host, lookup_fn}, Questions::Kept{answer, now + slow_result_ttl});
 }
 
 /// Resolves `host` in a new thread, and calls `done` from that thread. Concurrent lookups of a name
 /// share a thread, so a dead name server costs only one thread per name. A cached result is passed
 /// to `done` immediately. False: too many lookups are pending.
-bool ask_in_thread(const std::string& host, Ask ask, Done done) {
+bool ask_in_thread(const std::string& host, LookupFn lookup_fn, Done done) {
   const auto& all = questions();
   const std::scoped_lock lock{all->mutex};
-  const auto kept = all->kept.find({host, ask});
+  const auto kept = all->kept.find({host, lookup_fn});
   if (kept != all->kept.end() && Loop::now() <= kept->second.until) {
     return done(kept->second.answer), true;
   }
-  const auto known = all->waiting.find({host, ask});
+  const auto known = all->waiting.find({host, lookup_fn});
   if (known != all->waiting.end()) {
     if (known->second.size() == waiting_max) return false;
     known->second.push_back(std::move(done));
     return true;
   }
   if (all->waiting.size() == lookups_max) return false;
-  const auto asked = all->waiting.try_emplace({host, ask}).first;
+  const auto asked = all->waiting.try_emplace({host, lookup_fn}).first;
   asked->second.push_back(std::move(done));
-  const bool started = os::start_thread([all, host, ask] { resolve_and_notify(all, host, ask); });
+  const bool started =
+      os::start_thread([all, host, lookup_fn] { resolve_and_notify(all, host, lookup_fn); });
   if (!started) all->waiting.erase(asked);
   return started;
 }
@@ -90,7 +92,7 @@ LookupError too_slow(Duration limit) {
 
 }  // namespace
 
-std::size_t lookups_under_way() {
+std::size_t lookups_in_flight() {
   const std::scoped_lock lock{questions()->mutex};
   return questions()->waiting.size();
 }
@@ -103,7 +105,7 @@ Addresses known_addresses(const std::string& host) {
   return error ? Addresses{} : Addresses{literal};
 }
 
-Lookup ask_system(const std::string& host) {
+Lookup system_lookup(const std::string& host) {
 #ifdef DDG_FINDS_LEAKS
   // glibc keeps per-thread resolver memory until the thread exits. If the process exits first,
   // LeakSanitizer would report that memory as a leak.
@@ -155,15 +157,16 @@ bool deliver(const std::shared_ptr<PendingLookup::Shared>& shared, Lookup lookup
 }  // namespace
 
 PendingLookup::PendingLookup(Loop& loop, const std::string& host, Duration limit,
-                             std::function<void(Lookup)> done, Ask ask)
+                             std::function<void(Lookup)> done, LookupFn lookup_fn)
     : loop_{loop}, shared_{std::make_shared<Shared>()} {
   shared_->loop = &loop;
   shared_->done = std::move(done);
   timer_ = loop.wake_at(Loop::now() + limit, [shared = shared_, limit] {
     deliver(shared, std::unexpected{too_slow(limit)});
   });
-  const bool started = ask_in_thread(
-      host, ask, [shared = shared_](const Lookup& lookup) { return deliver(shared, lookup); });
+  const bool started = ask_in_thread(host, lookup_fn, [shared = shared_](const Lookup& lookup) {
+    return deliver(shared, lookup);
+  });
   if (!started) deliver(shared_, std::unexpected{too_many()});
 }
 
@@ -174,11 +177,11 @@ PendingLookup::~PendingLookup() {
   shared_->loop = nullptr;
 }
 
-Lookup look_up_now(const std::string& host, Duration limit, Ask ask) {
+Lookup blocking_lookup(const std::string& host, Duration limit, LookupFn lookup_fn) {
   std::promise<Lookup> promise;
   auto answer = promise.get_future();
   const bool started =
-      ask_in_thread(host, ask, [to = std::move(promise)](const Lookup& lookup) mutable {
+      ask_in_thread(host, lookup_fn, [to = std::move(promise)](const Lookup& lookup) mutable {
         to.set_value(lookup);
         return true;
       });
@@ -198,10 +201,10 @@ std::vector<std::string> sockaddrs_of(const wire::Address& address) {
   return found;
 }
 
-std::vector<std::string> numbers_of(const std::string& host, Duration limit) {
+std::vector<std::string> resolve_host(const std::string& host, Duration limit) {
   std::vector<std::string> numbers;
   const Addresses known = known_addresses(host);
-  const Lookup found = known.empty() ? look_up_now(host, limit) : Lookup{known};
+  const Lookup found = known.empty() ? blocking_lookup(host, limit) : Lookup{known};
   if (!found) return numbers;
   for (const auto& it : *found) numbers.push_back(it.to_string());
   return numbers;

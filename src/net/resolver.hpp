@@ -20,7 +20,7 @@ using Addresses = std::vector<boost::asio::ip::address>;
 struct LookupError {
   std::string clause;  ///< The reason in a few words: "no such name".
   /// True if no name server responded, so the name might still exist.
-  bool nobody_answered = false;
+  bool is_timeout = false;
 };
 using Lookup = std::expected<Addresses, LookupError>;
 
@@ -36,15 +36,15 @@ inline constexpr std::size_t waiting_max = 64;
 /// How long the result of a slow lookup is cached. A lookup is slow if it took at least
 /// `slow_after`, or if all its callers had given up. Without the cache, a slow name server would be
 /// useless, because every result would arrive after its caller had timed out.
-inline constexpr Duration slow_answer_time = std::chrono::seconds{10};
+inline constexpr Duration slow_result_ttl = std::chrono::seconds{10};
 inline constexpr Duration slow_after = std::chrono::milliseconds{500};
-[[nodiscard]] std::size_t lookups_under_way();
+[[nodiscard]] std::size_t lookups_in_flight();
 
 /// A blocking lookup of one name.
-using Ask = Lookup (*)(const std::string& host);
+using LookupFn = Lookup (*)(const std::string& host);
 
 /// Calls getaddrinfo(3), which uses /etc/hosts, DNS, or whatever nsswitch.conf specifies.
-[[nodiscard]] Lookup ask_system(const std::string& host);
+[[nodiscard]] Lookup system_lookup(const std::string& host);
 
 /// One asynchronous name lookup. The destructor cancels the lookup, and `done` is not called after
 /// that.
@@ -52,7 +52,7 @@ class PendingLookup {
  public:
   /// Calls `done` once, from the loop, within `limit`.
   PendingLookup(Loop& loop, const std::string& host, Duration limit,
-                std::function<void(Lookup)> done, Ask ask = ask_system);
+                std::function<void(Lookup)> done, LookupFn lookup_fn = system_lookup);
   ~PendingLookup();
   PendingLookup(const PendingLookup&) = delete;
   PendingLookup& operator=(const PendingLookup&) = delete;
@@ -66,6 +66,7 @@ class PendingLookup {
 };
 
 /// Resolves a name, blocking for at most `limit`. Use it before the loop is running.
-[[nodiscard]] Lookup look_up_now(const std::string& host, Duration limit, Ask ask = ask_system);
+[[nodiscard]] Lookup blocking_lookup(const std::string& host, Duration limit,
+                                     LookupFn lookup_fn = system_lookup);
 
 }  // namespace duckduckgoose::net

@@ -23,7 +23,7 @@ using Error = boost::system::error_code;
 constexpr std::size_t sessions_min = 16;  // even if the open file limit is lower
 constexpr int accepted_at_once = 32;
 constexpr Duration accept_delay = std::chrono::milliseconds{100};
-constexpr Duration lookup_time = std::chrono::seconds{5};
+constexpr Duration lookup_timeout = std::chrono::seconds{5};
 constexpr Duration sweep_shortest = std::chrono::milliseconds{5};
 constexpr Duration sweep_longest = std::chrono::seconds{1};
 constexpr int free_ports_tried = 16;
@@ -37,8 +37,9 @@ std::size_t descriptors_that_fit(std::size_t files) {
 }
 
 Duration sweep_interval(const ServerLimits& limits) {
-  const Duration shortest = std::min({limits.handshake_time, limits.header_time, limits.body_time,
-                                      limits.answer_time, limits.write_time, limits.idle_time});
+  const Duration shortest =
+      std::min({limits.handshake_timeout, limits.header_timeout, limits.body_timeout,
+                limits.response_timeout, limits.write_timeout, limits.idle_timeout});
   return std::clamp(shortest / 8, sweep_shortest, sweep_longest);
 }
 
@@ -52,7 +53,7 @@ std::expected<Addresses, ListenError> addresses_of(const std::string& host) {
     }
     return known;
   }
-  const auto found = look_up_now(host, lookup_time);
+  const auto found = blocking_lookup(host, lookup_timeout);
   if (!found) {
     return std::unexpected{ListenError{ListenError::Kind::no_such_address,
                                        "cannot listen on " + host + ": " + found.error().clause +
@@ -93,7 +94,7 @@ std::expected<Acceptor, Error> listen_at(Loop& loop, const Endpoint& endpoint) {
   acceptor.set_option(asio::socket_base::reuse_address{true}, error);
   // IPv4 gets its own socket. A dual-stack socket would report addresses as ::ffff:10.0.0.1.
   if (endpoint.address().is_v6()) acceptor.set_option(asio::ip::v6_only{true}, error);
-  keep_packets_small(acceptor.native_handle(), endpoint);
+  clamp_mss(acceptor.native_handle(), endpoint);
   acceptor.non_blocking(true, error);
   acceptor.bind(endpoint, error);
   if (error) return std::unexpected{error};
@@ -145,9 +146,9 @@ Server::Impl::Impl(Loop& on, ServerOptions with)
       sweep_every{sweep_interval(options.limits)},
       coarse_now{Loop::now()} {}
 
-Server::Impl::~Impl() { cut_all(); }
+Server::Impl::~Impl() { close_all(); }
 
-void Server::Impl::cut_all() {
+void Server::Impl::close_all() {
   stop_accepting();
   loop.cancel(sweep_timer);
   loop.cancel(shutdown_timer);
@@ -187,25 +188,25 @@ void Server::Impl::accept(Listener& listener) {
       return server->accept(listener);
     }
     // Out of descriptors or memory. Close one session, and wait for more resources to be freed.
-    server->make_place();
+    server->evict_one();
     listener.retry_timer = server->loop.wake_at(
         Loop::now() + accept_delay, [impl = server.get(), &listener] { impl->accept(listener); });
   });
 }
 
-bool Server::Impl::make_place() {
+bool Server::Impl::evict_one() {
   const Sessions& most = waiting.empty() ? handshakes : waiting;
   if (most.empty()) return false;
-  end_oldest(most);
+  close_oldest(most);
   return true;
 }
 
-bool Server::Impl::is_first(const Endpoint& remote) const {
+bool Server::Impl::is_from_voter(const Endpoint& remote) const {
   return first.contains(remote.address());
 }
 
-void Server::Impl::end_oldest(const Sessions& list) {
-  const auto stranger = std::ranges::find_if_not(list, &Session::is_first);
+void Server::Impl::close_oldest(const Sessions& list) {
+  const auto stranger = std::ranges::find_if_not(list, &Session::is_from_voter);
   const auto session =
       stranger == list.end() ? list.front() : *stranger;  // a copy, because close() erases it
   session->close();
@@ -230,10 +231,10 @@ void Server::Impl::accepted(Socket socket) {
   // The kernel always assigns the lowest free descriptor, so a high one means that sessions and
   // links have used up all the lower ones.
   const bool is_last = static_cast<std::size_t>(socket.native_handle()) >= descriptors_max;
-  if ((is_last || sessions() >= sessions_max) && !make_place()) {
-    write_answer(
-        problem_answer(503, "too_many_connections", "This node has too many connections",
-                       fmt::format("All {} connections are in use; try again.", busy.size())),
+  if ((is_last || sessions() >= sessions_max) && !evict_one()) {
+    write_response(
+        problem_response(503, "too_many_connections", "This node has too many connections",
+                         fmt::format("All {} connections are in use; try again.", busy.size())),
         {.keep_alive = false}, scratch);
     socket.write_some(asio::buffer(scratch), error);
     return;
@@ -258,8 +259,8 @@ void Server::Impl::sweep() {
   sweep_timer = loop.wake_at(coarse_now + sweep_every, [this] { sweep(); });
   for (Sessions* const list : {&waiting, &handshakes, &busy}) {
     for (auto next = list->begin(); next != list->end();) {
-      const auto session = *next++;  // run_out() might erase it from the list
-      if (session->overdue(coarse_now)) session->run_out();
+      const auto session = *next++;  // on_timeout() might erase it from the list
+      if (session->overdue(coarse_now)) session->on_timeout();
     }
   }
 }
@@ -294,12 +295,12 @@ std::expected<Server, ListenError> Server::listen(Loop& loop, ServerOptions opti
 Server::Server(std::shared_ptr<Impl> impl) noexcept : impl_{std::move(impl)} {}
 Server::Server(Server&&) noexcept = default;
 Server& Server::operator=(Server&& other) noexcept {
-  if (impl_) impl_->cut_all();
+  if (impl_) impl_->close_all();
   impl_ = std::move(other.impl_);
   return *this;
 }
 Server::~Server() {
-  if (impl_) impl_->cut_all();
+  if (impl_) impl_->close_all();
 }
 
 void Server::serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link) {
@@ -315,7 +316,7 @@ void Server::set_credentials(std::optional<trust::Credentials> credentials) {
 
 void Server::set_hosts(std::vector<std::string> hosts) { impl_->hosts = std::move(hosts); }
 
-void Server::set_first(const std::vector<std::string>& addresses) {
+void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
   impl_->first.clear();
   for (const std::string& text : addresses) {
     Error error;
@@ -333,14 +334,14 @@ std::vector<std::string> Server::addresses() const {
 }
 
 std::size_t Server::connections() const { return impl_->sessions(); }
-const Server::Answers& Server::answers() const { return impl_->answers; }
+const Server::ResponseCounts& Server::response_counts() const { return impl_->response_counts; }
 
 void Server::shutdown(Duration limit, std::function<void()> done) {
   impl_->on_stopped = std::move(done);
   impl_->stop_accepting();
   if (impl_->sessions() == 0) return impl_->finish_shutdown();
   impl_->shutdown_timer =
-      impl_->loop.wake_at(Loop::now() + limit, [impl = impl_.get()] { impl->cut_all(); });
+      impl_->loop.wake_at(Loop::now() + limit, [impl = impl_.get()] { impl->close_all(); });
   for (Impl::Sessions* const list : {&impl_->waiting, &impl_->handshakes, &impl_->busy}) {
     for (auto next = list->begin(); next != list->end();) (*next++)->retire();
   }

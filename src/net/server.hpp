@@ -37,18 +37,18 @@ struct ServerLimits {
   /// If the limit is exceeded, the server aborts the oldest handshake.
   std::size_t handshakes_max = 512;
   /// The timeout for the TLS handshake, including time spent queued in the FairScheduler.
-  Duration handshake_time = std::chrono::seconds{10};
+  Duration handshake_timeout = std::chrono::seconds{10};
   /// The timeout from a request's first byte to its last header. On expiry, the client gets 408.
-  Duration header_time = std::chrono::seconds{5};
+  Duration header_timeout = std::chrono::seconds{5};
   /// The timeout from the headers to the end of the body. On expiry, the client gets 408.
-  Duration body_time = std::chrono::seconds{10};
+  Duration body_timeout = std::chrono::seconds{10};
   /// The timeout for the handler to respond. On expiry, the client gets 503.
-  Duration answer_time = std::chrono::seconds{40};
+  Duration response_timeout = std::chrono::seconds{40};
   /// The timeout for the client to read the response. On expiry, the connection is closed.
-  Duration write_time = std::chrono::seconds{10};
+  Duration write_timeout = std::chrono::seconds{10};
   /// The session is closed if it is idle for this long between requests, or between two parts of a
   /// streamed response.
-  Duration idle_time = std::chrono::seconds{60};
+  Duration idle_timeout = std::chrono::seconds{60};
 };
 
 /// The descriptors that HTTP sessions leave free for the state file, the log and peer links.
@@ -121,7 +121,7 @@ class Server {
 
   /// Sets the voters' IP addresses, without ports. Under load, clients from these addresses get
   /// their TLS handshakes first and are evicted last.
-  void set_first(const std::vector<std::string>& addresses);
+  void set_voter_addresses(const std::vector<std::string>& addresses);
 
   [[nodiscard]] std::uint16_t port() const;
   /// The numeric addresses on which the server listens: "[::1]:4001", "127.0.0.1:4001".
@@ -131,9 +131,9 @@ class Server {
 
   /// The number of responses by path and status. Unknown paths count as `other_path`, because
   /// clients could make up any number of them.
-  using Answers = std::map<std::pair<std::string_view, unsigned>, std::uint64_t>;
+  using ResponseCounts = std::map<std::pair<std::string_view, unsigned>, std::uint64_t>;
   static constexpr std::string_view other_path = "other";
-  [[nodiscard]] const Answers& answers() const;
+  [[nodiscard]] const ResponseCounts& response_counts() const;
 
   /// Stops accepting clients, closes idle sessions, and gives responses in progress up to `limit`
   /// to finish. Then calls `done` once.

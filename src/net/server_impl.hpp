@@ -33,16 +33,16 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   void accepted(Socket socket);
   /// Makes room for a new client by closing the session that has been waiting longest for its
   /// client. Returns false if no session is waiting.
-  bool make_place();
-  static void end_oldest(const Sessions& list);
-  /// True if `remote` has a voter's address, as given to Server::set_first().
-  [[nodiscard]] bool is_first(const Endpoint& remote) const;
+  bool evict_one();
+  static void close_oldest(const Sessions& list);
+  /// True if `remote` has a voter's address, as given to Server::set_voter_addresses().
+  [[nodiscard]] bool is_from_voter(const Endpoint& remote) const;
   void forget(Sessions& list, Sessions::iterator session);
   [[nodiscard]] std::size_t sessions() const;
   void sweep();
   void stop_accepting();
   void finish_shutdown();
-  void cut_all();
+  void close_all();
 
   Loop& loop;
   ServerOptions options;
@@ -52,7 +52,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   std::optional<trust::Credentials> credentials;
   std::vector<std::string> hosts;
   std::set<asio::ip::address> first;
-  Answers answers;
+  ResponseCounts response_counts;
   std::vector<Listener> listeners;
   // Each list is ordered oldest first.
   /// The sessions that are waiting for their client. A session's wait begins when it starts, and

@@ -71,7 +71,7 @@ Session::Session(Server::Impl& server, Socket socket, const Endpoint& remote, bo
       remote_{to_string(remote)},
       from_loopback_{is_loopback(remote.address().to_string())},
       on_loopback_{on_loopback},
-      is_first_{server.is_first(remote)},
+      is_from_voter_{server.is_from_voter(remote)},
       parser_{bounds_of(server.options.limits)},
       in_(in_bytes_first) {}
 
@@ -83,17 +83,17 @@ void Session::start(std::list<std::shared_ptr<Session>>::iterator place) {
     if (error) return self->close();
     if (first != tls_handshake) return self->read();
     self->enter(Phase::greeted);
-    self->server_->credentials ? self->shake_hands() : self->refuse_tls();
+    self->server_->credentials ? self->do_handshake() : self->refuse_tls();
   });
 }
 
-void Session::shake_hands() {
-  const auto rank = is_first_ ? FairScheduler::Rank::first : FairScheduler::Rank::last;
+void Session::do_handshake() {
+  const auto rank = is_from_voter_ ? FairScheduler::Rank::first : FairScheduler::Rank::last;
   stream_->secure(server_->loop.impl().scheduler, rank, *server_->credentials,
                   trust::Tls::Side::server, [self = shared_from_this()](const auto& result) {
                     if (!result) return self->drain();  // TLS has already told the client why
                     if (*result == Stream::Handshake::begun) return self->begin_handshake();
-                    self->has_shaken_hands_ = true;
+                    self->is_handshake_done_ = true;
                     self->enter(Phase::idle);
                     self->read();
                   });
@@ -103,7 +103,7 @@ void Session::begin_handshake() {
   if (phase_ == Phase::handshake) return;
   enter(Phase::handshake);
   const auto& all = server_->handshakes;
-  if (all.size() > server_->options.limits.handshakes_max) Server::Impl::end_oldest(all);
+  if (all.size() > server_->options.limits.handshakes_max) Server::Impl::close_oldest(all);
 }
 
 void Session::refuse_tls() {
@@ -119,24 +119,24 @@ std::list<std::shared_ptr<Session>>& Session::list_of(Phase phase) const {
   return phase == Phase::answering ? server_->busy : server_->waiting;
 }
 
-Duration Session::time_for(Phase phase) const {
+Duration Session::timeout_for(Phase phase) const {
   const ServerLimits& limits = server_->options.limits;
   switch (phase) {
     case Phase::idle:
-      return limits.idle_time;
+      return limits.idle_timeout;
     case Phase::greeted:
     case Phase::handshake:
-      return limits.handshake_time;
+      return limits.handshake_timeout;
     case Phase::header:
-      return limits.header_time;
+      return limits.header_timeout;
     case Phase::body:
-      return limits.body_time;
+      return limits.body_timeout;
     case Phase::answering:
-      return limits.answer_time;
+      return limits.response_timeout;
     case Phase::writing:
-      return goes_on_ ? limits.idle_time : limits.write_time;
+      return is_streamed_ ? limits.idle_timeout : limits.write_timeout;
     case Phase::feeding:
-      return limits.idle_time;
+      return limits.idle_timeout;
     case Phase::draining:
       return drain_time;
     case Phase::closed:
@@ -153,7 +153,7 @@ void Session::enter(Phase phase) {
     list.splice(list.end(), list_of(phase_), place_);
   }
   phase_ = phase;
-  deadline_ = server_->coarse_now + server_->sweep_every + time_for(phase);
+  deadline_ = server_->coarse_now + server_->sweep_every + timeout_for(phase);
 }
 
 void Session::read() {
@@ -206,9 +206,9 @@ void Session::on_read(std::size_t bytes) {
 /// Yields to other connections before parsing the new bytes. A client that has completed its
 /// handshake gets priority, because if it waited too long it would disconnect and start over.
 void Session::schedule_next_request() {
-  const auto rank = is_first_           ? FairScheduler::Rank::first
-                    : has_shaken_hands_ ? FairScheduler::Rank::begun
-                                        : FairScheduler::Rank::request;
+  const auto rank = is_from_voter_       ? FairScheduler::Rank::first
+                    : is_handshake_done_ ? FairScheduler::Rank::begun
+                                         : FairScheduler::Rank::request;
   server_->loop.impl().scheduler.add(rank, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
@@ -219,7 +219,7 @@ void Session::schedule_next_request() {
 
 void Session::advance() {
   if (phase_ == Phase::idle) enter(Phase::header);
-  const auto taken = parser_.put({in_.data() + begin_, end_ - begin_});
+  const auto taken = parser_.feed({in_.data() + begin_, end_ - begin_});
   if (!taken) return reject(taken.error());
   begin_ += *taken;
   if (parser_.done()) return dispatch();
@@ -253,7 +253,7 @@ bool Session::admit() {
             "The request target '" + head.target + "' must start with '/'."});
     return false;
   }
-  const BrowserVerdict verdict = judge(head, on_loopback_, server_->hosts);
+  const BrowserVerdict verdict = check_cross_site(head, on_loopback_, server_->hosts);
   if (verdict != BrowserVerdict::allowed) {
     reject(rejection_of(verdict, head));
     return false;
@@ -272,8 +272,8 @@ void Session::dispatch() {
                   .remote = remote_,
                   .from_loopback = from_loopback_,
                   .caller = stream_->caller(),
-                  .takes_openmetrics = head.takes_openmetrics,
-                  .takes_html = head.takes_html};
+                  .accepts_openmetrics = head.accepts_openmetrics,
+                  .accepts_html = head.accepts_html};
   if (request.path() == "/peer") return upgrade(request);
   server_->handler(std::move(request), Responder{shared_from_this(), request_});
 }
@@ -316,7 +316,7 @@ void Session::reject(const Rejection& why,
     enter(Phase::answering);
     ++request_;
   }
-  Response answer = problem_answer(why.status, why.type, why.title, why.detail);
+  Response answer = problem_response(why.status, why.type, why.title, why.detail);
   answer.headers = std::move(headers);
   respond(std::move(answer));
 }
@@ -326,25 +326,26 @@ void Session::answer(std::uint64_t request, Response answer) {
 }
 
 void Session::respond(Response answer) {
-  goes_on_ = answer.goes_on;
-  if (server_->stopping || goes_on_) keep_alive_ = false;
+  is_streamed_ = answer.is_streamed;
+  if (server_->stopping || is_streamed_) keep_alive_ = false;
   std::string& bytes = server_->scratch;
   for (int refreshes = 0;; ++refreshes) {
-    const AnswerForm form{
+    const ResponseFormat form{
         .keep_alive = keep_alive_, .http_1_1 = http_1_1_, .head_only = head_only_};
-    write_answer(answer, form, bytes);
+    write_response(answer, form, bytes);
     if (!answer.valid_until || Loop::now() < *answer.valid_until) break;
     if (!answer.refresh || refreshes == refreshes_max) {
-      answer = problem_answer(503, "too_slow", "The response became stale before it was sent",
-                              "The response was discarded because this node's lease (as the goose "
-                              "or for a service) expired before it could be sent. Try again.");
+      answer =
+          problem_response(503, "too_slow", "The response became stale before it was sent",
+                           "The response was discarded because this node's lease (as the goose "
+                           "or for a service) expired before it could be sent. Try again.");
     } else {
       // Move the function out first, because the assignment destroys the response that holds it.
       const auto refresh = std::move(answer.refresh);
       answer = refresh();
     }
   }
-  ++server_->answers[{std::exchange(path_, Server::other_path), answer.status}];
+  ++server_->response_counts[{std::exchange(path_, Server::other_path), answer.status}];
   write(bytes);
 }
 
@@ -372,7 +373,7 @@ void Session::write_rest(std::size_t sent) {
 }
 
 void Session::written() {
-  if (goes_on_ && !server_->stopping) {
+  if (is_streamed_ && !server_->stopping) {
     enter(Phase::feeding);
     return read();  // the read fails when the client disconnects
   }
@@ -396,17 +397,17 @@ void Session::drain() {
   read();
 }
 
-void Session::run_out() {
+void Session::on_timeout() {
   switch (phase_) {
     case Phase::header:
     case Phase::body:
       return reject({408, "too_slow", "The request took too long",
                      fmt::format("The request {} was not received within {} ms.",
                                  phase_ == Phase::header ? "header" : "body",
-                                 time_for(phase_) / std::chrono::milliseconds{1})});
+                                 timeout_for(phase_) / std::chrono::milliseconds{1})});
     case Phase::answering:
       keep_alive_ = false;
-      return respond(problem_answer(
+      return respond(problem_response(
           503, "no_answer", "The node did not respond in time",
           "The request timed out, but might still take effect. Check /status before you retry."));
     case Phase::idle:

@@ -32,10 +32,10 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
 
   [[nodiscard]] bool overdue(Instant now) const { return now >= deadline_; }
   /// True if the client has a voter's address.
-  [[nodiscard]] bool is_first() const { return is_first_; }
+  [[nodiscard]] bool is_from_voter() const { return is_from_voter_; }
 
   /// Handles a timeout in the current phase: responds with 408 or 503, or closes the connection.
-  void run_out();
+  void on_timeout();
 
   /// Closes the session after the response in progress, or immediately if there is none.
   void retire();
@@ -58,9 +58,9 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   };
 
   [[nodiscard]] std::list<std::shared_ptr<Session>>& list_of(Phase phase) const;
-  [[nodiscard]] Duration time_for(Phase phase) const;
+  [[nodiscard]] Duration timeout_for(Phase phase) const;
   void enter(Phase phase);
-  void shake_hands();
+  void do_handshake();
   void begin_handshake();
   void refuse_tls();
   void read();
@@ -86,18 +86,18 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   std::string remote_;
   bool from_loopback_;  ///< The client has a loopback address.
   bool on_loopback_;    ///< The client has connected to a loopback address.
-  bool is_first_;
-  bool has_shaken_hands_ = false;  ///< The TLS handshake is complete.
+  bool is_from_voter_;
+  bool is_handshake_done_ = false;  ///< The TLS handshake is complete.
   bool reading_ = false;
   bool keep_alive_ = true;
   bool http_1_1_ = true;
   bool head_only_ = false;
   /// True if the response is streamed, in which case no further requests are read.
-  bool goes_on_ = false;
+  bool is_streamed_ = false;
   Phase phase_ = Phase::idle;
   Instant deadline_;
   std::uint64_t request_ = 0;  ///< The number of the request being handled.
-  /// The path under which Server::answers() counts the current response.
+  /// The path under which Server::response_counts() counts the current response.
   std::string_view path_ = Server::other_path;
   std::size_t drained_ = 0;
   RequestParser parser_;

@@ -15,8 +15,8 @@ class Responder::Sink {
   Sink(const Sink&) = delete;
   Sink& operator=(const Sink&) = delete;
   virtual ~Sink() = default;
-  /// Sets the path under which Server::answers() counts the response. Call it only before the
-  /// handler returns, because the session might then move on to the next request.
+  /// Sets the path under which Server::response_counts() counts the response. Call it only before
+  /// the handler returns, because the session might then move on to the next request.
   virtual void count_as(std::string_view path) = 0;
   virtual void answer(std::uint64_t request, Response answer) = 0;
   // For streamed responses.

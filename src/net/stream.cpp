@@ -25,7 +25,7 @@ bool must_wait(const Progress& progress) {
 
 /// Joins all pieces, so that a frame and its header go out in one TLS record and not in two
 /// packets.
-std::string joined(const Pieces& pieces) {
+std::string joined(const BufferList& pieces) {
   std::string bytes;
   for (const asio::const_buffer& piece : pieces) {
     const std::size_t room = record_bytes_max - bytes.size();
@@ -36,7 +36,7 @@ std::string joined(const Pieces& pieces) {
 
 }  // namespace
 
-void keep_packets_small(int socket, const Endpoint& end) {
+void clamp_mss(int socket, const Endpoint& end) {
   constexpr int bytes = 1280 - 40 - 20;  // minus the IPv6 and TCP headers
   if (end.address().is_loopback()) return;
   setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof bytes);
@@ -47,9 +47,9 @@ void keep_packets_small(int socket, const Endpoint& end) {
 struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   explicit Impl(Socket connected) : socket{std::move(connected)} {}
 
-  void peek(OnFirst done);
+  void peek(OnPeek done);
   void add_step(FairScheduler& scheduler, FairScheduler::Rank rank);
-  void shake_hands(FairScheduler& scheduler, FairScheduler::Rank rank);
+  void do_handshake(FairScheduler& scheduler, FairScheduler::Rank rank);
   template <class Step>
   void carry_out(Step step, Done done, bool is_first = true);
   [[nodiscard]] Error judge(const Progress& progress);
@@ -58,11 +58,11 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   std::optional<Tls> tls;
   OnHandshake on_handshake;
   trust::Caller caller;
-  std::string trouble;
+  std::string tls_error;
   bool has_other_secret = false;
 };
 
-void Stream::Impl::peek(OnFirst done) {
+void Stream::Impl::peek(OnPeek done) {
   socket.async_wait(
       Socket::wait_read, [weak = weak_from_this(), done = std::move(done)](Error error) mutable {
         const auto self = weak.lock();
@@ -78,13 +78,13 @@ void Stream::Impl::peek(OnFirst done) {
 
 void Stream::Impl::add_step(FairScheduler& scheduler, FairScheduler::Rank rank) {
   scheduler.add(rank, [weak = weak_from_this(), &scheduler, rank] {
-    if (const auto self = weak.lock()) self->shake_hands(scheduler, rank);
+    if (const auto self = weak.lock()) self->do_handshake(scheduler, rank);
   });
 }
 
-void Stream::Impl::shake_hands(FairScheduler& scheduler, FairScheduler::Rank rank) {
+void Stream::Impl::do_handshake(FairScheduler& scheduler, FairScheduler::Rank rank) {
   if (!tls) return;  // closed
-  const Progress progress = tls->shake_hands();
+  const Progress progress = tls->do_handshake();
   if (must_wait(progress)) {
     socket.async_wait(wait_for(progress->need),
                       [weak = weak_from_this(), &scheduler, rank](const Error& error) {
@@ -129,7 +129,7 @@ void Stream::Impl::carry_out(Step step, Done done, bool is_first) {
 
 Stream::Error Stream::Impl::judge(const Progress& progress) {
   if (!progress) {
-    trouble = progress.error();
+    tls_error = progress.error();
     has_other_secret = tls->has_other_secret();
     return asio::error::connection_reset;
   }
@@ -141,7 +141,7 @@ Stream::Stream(Stream&&) noexcept = default;
 Stream& Stream::operator=(Stream&&) noexcept = default;
 Stream::~Stream() = default;
 
-void Stream::peek(OnFirst done) { impl_->peek(std::move(done)); }
+void Stream::peek(OnPeek done) { impl_->peek(std::move(done)); }
 
 void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
                     const trust::Credentials& credentials, Tls::Side side,
@@ -151,12 +151,12 @@ void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
     const auto self = weak.lock();
     if (!self || !self->socket.is_open()) return;
     self->tls.emplace(credentials, self->socket.native_handle(), side);
-    self->shake_hands(scheduler, rank);
+    self->do_handshake(scheduler, rank);
   });
 }
 
 trust::Caller Stream::caller() const { return impl_->caller; }
-const std::string& Stream::trouble() const { return impl_->trouble; }
+const std::string& Stream::tls_error() const { return impl_->tls_error; }
 bool Stream::has_other_secret() const { return impl_->has_other_secret; }
 bool Stream::is_cut_off() const { return impl_->tls && impl_->tls->is_cut_off(); }
 Socket& Stream::socket() { return impl_->socket; }
@@ -168,7 +168,7 @@ void Stream::read(asio::mutable_buffer into, Done done) {
   impl_->carry_out([room](Tls& tls) { return tls.read(room); }, std::move(done));
 }
 
-void Stream::write(const Pieces& bytes, Done done) {
+void Stream::write(const BufferList& bytes, Done done) {
   if (!impl_->tls) return impl_->socket.async_write_some(bytes, std::move(done));
   impl_->carry_out([text = joined(bytes)](Tls& tls) { return tls.write(text); }, std::move(done));
 }

@@ -19,10 +19,10 @@ namespace duckduckgoose::net {
 
 /// Holds up to the first 16 buffers of any Asio buffer sequence. Beast uses many sequence types,
 /// and converting them to this one means that Stream::write() does not have to be a template.
-class Pieces {
+class BufferList {
  public:
   template <class Buffers>
-  explicit Pieces(const Buffers& buffers) {
+  explicit BufferList(const Buffers& buffers) {
     const auto end = asio::buffer_sequence_end(buffers);
     for (auto it = asio::buffer_sequence_begin(buffers); it != end && count_ < all_.size(); ++it) {
       all_.at(count_++) = asio::const_buffer{*it};
@@ -40,7 +40,7 @@ class Pieces {
 /// 5). Some tunnels silently drop larger packets, so without this limit only small messages would
 /// arrive. Call this before connecting to or listening on `end`. Accepted connections inherit the
 /// limit from the listening socket. Does nothing if `end` is a loopback address.
-void keep_packets_small(int socket, const Endpoint& end);
+void clamp_mss(int socket, const Endpoint& end);
 
 /// A plaintext or TLS connection. One type covers both, so that Beast's WebSocket, which takes a
 /// minute to compile, is instantiated only once.
@@ -56,8 +56,8 @@ class Stream {
   ~Stream();  ///< Closes the connection.
 
   /// The callback for peek(), which waits for the peer's first byte without consuming it.
-  using OnFirst = std::move_only_function<void(const Error& error, char first)>;
-  void peek(OnFirst done);
+  using OnPeek = std::move_only_function<void(const Error& error, char first)>;
+  void peek(OnPeek done);
 
   enum class Handshake : std::uint8_t {
     /// The handshake is waiting for the peer. This can be reported several times.
@@ -76,11 +76,11 @@ class Stream {
   /// (unauthenticated).
   [[nodiscard]] trust::Caller caller() const;
   /// Why TLS failed, as a sentence without its subject (the peer). Empty: TLS has not failed.
-  [[nodiscard]] const std::string& trouble() const;
+  [[nodiscard]] const std::string& tls_error() const;
   /// True if TLS has failed, in the handshake or later, because the two sides have different
   /// secrets.
   [[nodiscard]] bool has_other_secret() const;
-  /// True if the cause of trouble() is that the underlying connection was closed or broke.
+  /// True if the cause of tls_error() is that the underlying connection was closed or broke.
   [[nodiscard]] bool is_cut_off() const;
 
   [[nodiscard]] Socket& socket();
@@ -92,7 +92,7 @@ class Stream {
   }
   template <class Buffers, class Handler>
   void async_write_some(const Buffers& bytes, Handler&& done) {
-    write(Pieces{bytes}, Done{std::forward<Handler>(done)});
+    write(BufferList{bytes}, Done{std::forward<Handler>(done)});
   }
 
   /// Sends as much as possible without blocking, and returns the number of bytes sent. The caller
@@ -110,7 +110,7 @@ class Stream {
 
  private:
   void read(asio::mutable_buffer into, Done done);
-  void write(const Pieces& bytes, Done done);
+  void write(const BufferList& bytes, Done done);
 
   struct Impl;
   std::shared_ptr<Impl> impl_;

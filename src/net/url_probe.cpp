@@ -20,7 +20,7 @@ class UrlProbe {
   UrlProbe(const wire::CheckUrl& url, Duration limit, std::function<void(unsigned)> on_status)
       : url_{url}, address_{wire::to_text(url.address)}, on_status_{std::move(on_status)} {
     DialOptions options;
-    options.lookup_time = options.connect_time = options.link.handshake_time = limit;
+    options.lookup_timeout = options.connect_timeout = options.link.handshake_timeout = limit;
     if (url.scheme == wire::CheckUrl::Scheme::https) {
       options.credentials = trust::Credentials::unverified(url.server_name);
     }
@@ -58,22 +58,21 @@ class UrlProbe {
   }
 
   void receive() {
-    stream_->async_read_some(
-        asio::buffer(buffer_), [this](const Stream::Error& error, std::size_t bytes) {
-          if (!read({buffer_.data(), bytes}))
-            return fail(no_response, "sent an invalid HTTP response");
-          if (!error) return receive();
-          if (response_.status()) return loop_.stop();
-          const std::string& trouble = stream_->trouble();
-          fail(no_response, trouble.empty() ? "closed the connection without a response" : trouble);
-        });
+    stream_->async_read_some(asio::buffer(buffer_), [this](const Stream::Error& error,
+                                                           std::size_t bytes) {
+      if (!read({buffer_.data(), bytes})) return fail(no_response, "sent an invalid HTTP response");
+      if (!error) return receive();
+      if (response_.status()) return loop_.stop();
+      const std::string& tls_error = stream_->tls_error();
+      fail(no_response, tls_error.empty() ? "closed the connection without a response" : tls_error);
+    });
   }
 
   /// Parses the next bytes of the response. Returns false if the server does not speak HTTP.
   bool read(std::string_view bytes) {
     if (response_.is_done()) return true;
     const bool had_status = response_.status().has_value();
-    if (!response_.put(bytes)) return false;
+    if (!response_.feed(bytes)) return false;
     if (const auto status = response_.status(); status && !had_status) judge(*status);
     if (response_.is_done())
       timer_ = loop_.timer_at(Loop::now() + drain_time, [this] { loop_.stop(); });

@@ -35,9 +35,9 @@ GracefulStop::GracefulStop(const Context& context, Engine& engine,
 /// it.
 void GracefulStop::leave_cluster(std::function<void()> done) {
   phase_ = Phase::leaving;
-  const auto& job = context_.settings.job;
-  const Duration work_takes = job ? job->stop_timeout : Duration{0};
-  ask_to_leave(net::Loop::now() + work_takes + change_time, std::move(done));
+  const auto& workload = context_.settings.workload;
+  const Duration work_takes = workload ? workload->stop_timeout : Duration{0};
+  ask_to_leave(net::Loop::now() + work_takes + change_timeout, std::move(done));
 }
 
 /// The goose might refuse only because other voters are unresponsive. Those voters will soon be
@@ -46,11 +46,11 @@ void GracefulStop::leave_cluster(std::function<void()> done) {
 void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
   const std::string target = std::string{wire::members_path} + wire::to_text(engine_.id());
   auto on_result = [this, until, done = std::move(done)](const Result& result) {
-    const auto problem = problem_in(result);
+    const auto problem = body_as_problem(result);
     const Instant again = net::Loop::now() + leave_again_after;
-    const bool is_under_way = result.status == 202;
+    const bool is_in_progress = result.status == 202;
     const bool may_pass =
-        is_under_way || (problem && std::ranges::find(passing, problem->type) != passing.end());
+        is_in_progress || (problem && std::ranges::find(passing, problem->type) != passing.end());
     const bool is_needed = problem && problem->type == needed;
     const Duration refusal_takes =
         is_needed ? MembershipChanges::removal_timeout(engine_.config().promise) : Duration{0};
@@ -70,9 +70,9 @@ void GracefulStop::ask_to_leave(Instant until, std::function<void()> done) {
   forwarder_.run({.method = "DELETE", .target = target, .until = until}, std::move(on_result));
 }
 
-void GracefulStop::stop(ReleaseReason why, std::function<void(bool owes)> done) {
+void GracefulStop::stop(ReleaseReason why, std::function<void(bool must_report)> done) {
   phase_ = Phase::stopping;
-  connector_.prepare_to_end();
+  connector_.prepare_to_stop();
   on_stopped_ = std::move(done);
   work_.stay_duck();
   engine_.drain(why, std::nullopt, [this](const Answer& answer) {
@@ -80,15 +80,15 @@ void GracefulStop::stop(ReleaseReason why, std::function<void(bool owes)> done) 
     // goose_changed() will then close the links.
     if (answer.outcome == Outcome::draining) return;
     const bool was_goose = answer.outcome != Outcome::not_leader;
-    close_links_after(was_goose && peers_.size() > 0 ? next_goose_time : Duration{0});
+    close_links_after(was_goose && peers_.size() > 0 ? next_goose_timeout : Duration{0});
   });
 }
 
 void GracefulStop::goose_changed(const Leadership& leadership) {
   if (!on_stopped_ || leadership.mine) return;
-  if (!leadership.leader) return close_links_after(next_goose_time);
+  if (!leadership.leader) return close_links_after(next_goose_timeout);
   const bool are_many = peers_.size() > Engine::few_links_max;
-  close_links_after(are_many ? settle_time_if_many : settle_time);
+  close_links_after(are_many ? long_settle_time : settle_time);
 }
 
 /// A node that has just handed over stays connected until the next goose is elected, because the
@@ -101,13 +101,14 @@ void GracefulStop::close_links_after(Duration wait) {
 void GracefulStop::close_links() {
   timer_.cancel();
   if (!on_stopped_) return;
-  if (work_.is_busy_alone()) return close_links_after(supervise::KeeperFallback::first_poll_delay);
+  if (work_.is_cleaning_up()) return close_links_after(supervise::KeeperFallback::first_poll_delay);
   forwarder_.end();
-  notices_.send_waiting();
+  notices_.send_delayed();
   const Raft& core = engine_.raft();
-  const bool owes = core.leader() != nullptr || net::Loop::now() < core.held_until();
-  peers_.close_all("it is shutting down", link_close_time,
-                   [done = std::exchange(on_stopped_, nullptr), owes] { done(owes); });
+  const bool must_report = core.leader() != nullptr || net::Loop::now() < core.held_until();
+  peers_.close_all(
+      "it is shutting down", link_close_timeout,
+      [done = std::exchange(on_stopped_, nullptr), must_report] { done(must_report); });
 }
 
 }  // namespace duckduckgoose::node

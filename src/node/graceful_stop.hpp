@@ -25,11 +25,11 @@ class GracefulStop {
   /// timeout. If the removal fails, the node remains a member.
   void leave_cluster(std::function<void()> done);
 
-  /// Hands over if this node is the goose, closes all links, and then calls `done`. `owes` is true
-  /// if the keeper must still report this node's death to the voters, because this node is still
-  /// the goose or a hold (during which it must not release the voters from their promises) is in
-  /// effect.
-  void stop(ReleaseReason why, std::function<void(bool owes)> done);
+  /// Hands over if this node is the goose, closes all links, and then calls `done`. `must_report`
+  /// is true if the keeper must still report this node's death to the voters, because this node is
+  /// still the goose or a hold (during which it must not release the voters from their promises) is
+  /// in effect.
+  void stop(ReleaseReason why, std::function<void(bool must_report)> done);
 
   /// Call this when the goose changes or is lost. A stopping node waits for the next goose.
   void goose_changed(const Leadership& leadership);
@@ -37,22 +37,22 @@ class GracefulStop {
   /// True once stop() has been called.
   [[nodiscard]] bool has_begun() const { return phase_ == Phase::stopping; }
   /// True once leave_cluster() or stop() has been called.
-  [[nodiscard]] bool is_under_way() const { return phase_ != Phase::running; }
+  [[nodiscard]] bool is_in_progress() const { return phase_ != Phase::running; }
   /// True while this node is stopping but has not closed its links yet.
   [[nodiscard]] bool waits_for_next_goose() const { return on_stopped_ != nullptr; }
 
   /// How long a stopping node waits for its links to close, and then for its HTTP connections.
-  static constexpr Duration link_close_time = std::chrono::milliseconds{250};
+  static constexpr Duration link_close_timeout = std::chrono::milliseconds{250};
   /// How long a stopping node waits for the next goose. The election might need this node's vote,
   /// and saving that vote takes time on a slow disk.
-  static constexpr Duration next_goose_time = std::chrono::seconds{1};
+  static constexpr Duration next_goose_timeout = std::chrono::seconds{1};
   /// How long a stopping node keeps its links open after a new goose is elected. This lets the
   /// other nodes follow the new goose before they have to handle the closed links.
   static constexpr Duration settle_time = std::chrono::milliseconds{2};
   /// Replaces `settle_time` if this node has many links, because the new goose then needs longer to
   /// reach every node. Closing a thousand links any earlier would tie up the CPUs and delay the new
   /// goose.
-  static constexpr Duration settle_time_if_many = std::chrono::milliseconds{100};
+  static constexpr Duration long_settle_time = std::chrono::milliseconds{100};
 
  private:
   /// In chronological order. `leaving` is used only with --leave-on-stop.

@@ -20,7 +20,7 @@ std::string only_place_of(const net::Server& server) {
   const std::vector<std::string> all = server.addresses();
   if (all.size() != 1) return {};
   const auto here = wire::parse_address(all.front());
-  const bool is_of_use = here && !net::is_everywhere(here->host) && !here->host.contains('%');
+  const bool is_of_use = here && !net::is_wildcard(here->host) && !here->host.contains('%');
   return is_of_use ? here->host : std::string{};
 }
 
@@ -30,7 +30,7 @@ Identity::Identity(Context& context, Engine& engine, membership::AddressBook& ad
     : context_{context},
       engine_{engine},
       address_book_{address_book},
-      only_place_{only_place_of(context.server)} {}
+      only_listen_address_{only_place_of(context.server)} {}
 
 wire::Hello Identity::hello() const {
   const Record& mine = engine_.record();
@@ -45,7 +45,8 @@ wire::Hello Identity::hello() const {
   hello.features = features();
   if (was_found_) hello.features.emplace_back(found_feature);
   if (!membership::may_be_recovered(mine)) hello.features.emplace_back(not_recovered_feature);
-  if (!only_place_.empty()) hello.features.push_back(std::string{listens_feature} + only_place_);
+  if (!only_listen_address_.empty())
+    hello.features.push_back(std::string{listens_feature} + only_listen_address_);
   if (mine.is_fresh() && bootstrap_) {
     hello.founding = wire::Founding{.born = mine.node.born,
                                     .slots = bootstrap_->slots,
@@ -60,24 +61,24 @@ std::vector<std::string> Identity::features() const {
   const Settings& settings = context_.settings;
   membership::Profile mine{.host = settings.host.value_or(""),
                            .priority = settings.priority,
-                           .only_watches = settings.observer,
+                           .observer_only = settings.observer,
                            .is_cordoned = context_.directory.is_cordoned()};
-  if (const auto& job = settings.job) {
-    for (const os::VirtualAddress& it : job->programs.addresses) {
+  if (const auto& workload = settings.workload) {
+    for (const os::VirtualAddress& it : workload->programs.addresses) {
       mine.work.push_back(std::string{vip_feature} + it.text);
     }
-    mine.frees_vip = os::frees_addresses(job->programs);
-    if (job->has_command()) mine.work.emplace_back(command_feature);
-    if (!job->programs.on_goose.empty()) mine.work.emplace_back("on_goose");
-    if (!job->programs.on_duck.empty()) mine.work.emplace_back("on_duck");
+    mine.frees_vip = os::frees_addresses(workload->programs);
+    if (workload->has_command()) mine.work.emplace_back(command_feature);
+    if (!workload->programs.on_goose.empty()) mine.work.emplace_back("on_goose");
+    if (!workload->programs.on_duck.empty()) mine.work.emplace_back("on_duck");
   }
   std::ranges::sort(mine.work);
   return membership::features_of(mine);
 }
 
-void Identity::note_profile() {
+void Identity::update_profile() {
   const bool is_witness = !engine_.record().node.may_lead;
-  engine_.meet(id(), membership::profile_in(features(), context_.address, !is_witness));
+  engine_.set_profile(id(), membership::parse_profile(features(), context_.address, !is_witness));
 }
 
 wire::Welcome Identity::welcome() const {
@@ -105,7 +106,7 @@ void Identity::move_to(const std::string& address) {
   context_.log.set_node(wire::short_text(id()), address);
   address_book_.move_to(address);
   certify();
-  note_profile();
+  update_profile();
 }
 
 /// All nodes can share the same --join list, so the list does not tell a node which entry is its
@@ -119,7 +120,7 @@ void Identity::joins(const std::optional<std::string>& slot) {
 bool Identity::found_itself(const std::string& address) {
   const std::vector<std::string>& slots = context_.settings.join;
   const bool is_slot = std::ranges::find(slots, address) != slots.end();
-  if (is_slot && misses_slot(context_.settings, context_.address)) {
+  if (is_slot && is_missing_slot(context_.settings, context_.address)) {
     context_.slot = address;
     move_to(address);
   }
@@ -128,9 +129,9 @@ bool Identity::found_itself(const std::string& address) {
 
 /// Suppose that n2's host name briefly resolved to n1's machine, so n1 reached itself there and
 /// adopted that name. n1 then falls back to a numeric address until it finds its real name.
-bool Identity::met_at_own_address(NodeId who, const std::string& local) {
-  address_book_.verified_address();
-  if (who == id() || is_reachable_at(context_.settings)) return false;
+bool Identity::on_own_address_dial(NodeId who, const std::string& local) {
+  address_book_.on_address_verified();
+  if (who == id() || has_explicit_address(context_.settings)) return false;
   const std::string before = context_.address;
   context_.slot.reset();
   move_to(wire::to_text(wire::Address{context_.settings.listen, context_.settings.port}));
@@ -147,18 +148,18 @@ bool Identity::met_at_own_address(NodeId who, const std::string& local) {
 /// would change its address with every link.
 void Identity::reached_at(const std::string& local) {
   const bool was_told =
-      is_reachable_at(context_.settings) || context_.slot == std::optional{context_.address};
+      has_explicit_address(context_.settings) || context_.slot == std::optional{context_.address};
   const auto here = wire::parse_address(local);
   const auto now = wire::parse_address(context_.address);
-  if (was_told || !here || !now || net::is_name(now->host)) return;
+  if (was_told || !here || !now || net::is_host_name(now->host)) return;
   // fe80::1%eth0 is meaningless on other machines, and a node that listens on 0.0.0.0 cannot be
   // reached over IPv6.
   const bool has_zone = here->host.contains('%');
   const bool is_six_elsewhere = here->host.contains(':') && !net::is_loopback(here->host);
   if (has_zone || (is_six_elsewhere && !context_.settings.listen.contains(':'))) return;
-  const bool is_of_use = !net::is_everywhere(now->host) && !net::is_loopback(now->host);
-  const bool is_worse = net::is_loopback(here->host) && !net::is_everywhere(now->host);
-  const bool stays = is_worse || (is_of_use && net::is_here(now->host));
+  const bool is_of_use = !net::is_wildcard(now->host) && !net::is_loopback(now->host);
+  const bool is_worse = net::is_loopback(here->host) && !net::is_wildcard(now->host);
+  const bool stays = is_worse || (is_of_use && net::is_local_ip(now->host));
   const std::string address =
       wire::to_text(wire::Address{stays ? now->host : here->host, context_.settings.port});
   if (address != context_.address) move_to(address);

@@ -29,11 +29,11 @@ class Identity final : public ThisNode {
   }
   void reached_at(const std::string& local) override;
   [[nodiscard]] bool found_itself(const std::string& address) override;
-  [[nodiscard]] bool met_at_own_address(NodeId who, const std::string& local) override;
+  [[nodiscard]] bool on_own_address_dial(NodeId who, const std::string& local) override;
 
   /// Sets the founders and settings of the cluster that this node wants to bootstrap with others.
   /// They are announced in its hello.
-  void founds(std::optional<membership::BootstrapConfig> bootstrap) {
+  void set_bootstrap(std::optional<membership::BootstrapConfig> bootstrap) {
     bootstrap_ = std::move(bootstrap);
   }
   /// Call this when the node joins a cluster. `slot` is the --join entry that turned out to point
@@ -44,7 +44,7 @@ class Identity final : public ThisNode {
   void certify();
   /// Passes this node's profile to the engine: its host, its priority and what it runs as the
   /// goose. Call this when the address or the configuration changes.
-  void note_profile();
+  void update_profile();
 
  private:
   void move_to(const std::string& address);
@@ -54,7 +54,7 @@ class Identity final : public ThisNode {
   Engine& engine_;
   membership::AddressBook& address_book_;
   /// The only numeric address on which this node listens. Empty: it listens on several.
-  const std::string only_place_;
+  const std::string only_listen_address_;
   /// Set if this node is bootstrapping a cluster with others.
   std::optional<membership::BootstrapConfig> bootstrap_;
   /// True if this node has dialled its own address and reached itself.

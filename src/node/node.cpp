@@ -91,7 +91,7 @@ Node::Impl::Impl(net::Loop& on, datadir::Directory opened, net::Server listening
                  .on_work = to_instance(&NodeInstance::on_keeper_message),
                  .on_silent = std::bind_front(to_instance(&NodeInstance::on_keeper_lost), false),
                  .on_dead = [this] { stop_without_keeper(); },
-                 .on_alive = to_instance(&NodeInstance::keeper_answers)}},
+                 .on_alive = to_instance(&NodeInstance::on_keeper_alive)}},
       server{std::move(listening)},
       history{on, log, directory.path()},
       context{.loop = on,
@@ -104,13 +104,13 @@ Node::Impl::Impl(net::Loop& on, datadir::Directory opened, net::Server listening
               .settings = std::move(given),
               .address = address,
               .began = net::Loop::now(),
-              .began_at = wall_now()},
-      exit_with{context.settings.job && context.settings.job->once ? exit_code::try_again
-                                                                   : exit_code::success} {
+              .started_at = wall_now()},
+      exit_with{context.settings.workload && context.settings.workload->once ? exit_code::try_again
+                                                                             : exit_code::success} {
   // Check the numeric addresses rather than the name in --listen, because on Debian a machine's own
   // name resolves to 127.0.1.1 locally.
   const bool is_local = std::ranges::all_of(server.addresses(), is_loopback_address);
-  context.is_secluded = is_local && !context.settings.advertise;
+  context.is_loopback_only = is_local && !context.settings.advertise;
 }
 
 Node::Impl::~Impl() {
@@ -125,13 +125,13 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
                         joined(server.addresses()) + " with data directory " + directory.path());
   if (std::holds_alternative<membership::Resume>(start)) {
     log.info("resume", resuming(record));
-  } else if (const auto* ask = std::get_if<membership::AskTargets>(&start)) {
+  } else if (const auto* ask = std::get_if<membership::PollTargets>(&start)) {
     log.info("joining", "looking for cluster " + ask->cluster + " at " + joined(ask->targets));
   }
-  if (const auto& job = context.settings.job) {
+  if (const auto& workload = context.settings.workload) {
     log.info("containment", "process containment for the goose's command and hooks: " +
-                                std::string{os::to_text(job->programs.containment.level())});
-  } else if (const auto old = os::old_kernel_warning()) {  // a job has it among its warnings
+                                std::string{os::to_text(workload->programs.containment.level())});
+  } else if (const auto old = os::old_kernel_warning()) {  // a workload has it among its warnings
     log.warn("setting", *old);
   }
   if (context.settings.insecure) {
@@ -151,14 +151,14 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
                  ? "ignoring --witness: it only takes effect the first time a node starts"
                  : "this node remains a witness because it was first started with --witness");
   }
-  if (const auto why = why_alone(context.settings, record)) log.warn("alone", *why);
-  const auto grace_is_cut = why_grace_is_cut(context.settings, record.config.promise);
+  if (const auto why = single_node_warning(context.settings, record)) log.warn("alone", *why);
+  const auto grace_is_cut = grace_warning(context.settings, record.config.promise);
   if (grace_is_cut && !record.is_fresh()) log.warn("setting", *grace_is_cut);
   constexpr std::array<std::string_view, 4> for_work{"grace", "stop-timeout", "start-timeout",
                                                      "contain"};
   for (const SettingSource& it : context.settings.sources) {
     log.info("setting", it.name + " = " + it.value + " (" + it.source + ")");
-    if (!context.settings.job && std::ranges::find(for_work, it.name) != for_work.end()) {
+    if (!context.settings.workload && std::ranges::find(for_work, it.name) != for_work.end()) {
       log.warn("setting", it.source + " has no effect: this node has no command or hook to run");
     }
   }
@@ -167,7 +167,7 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
 void Node::Impl::use(const trust::SecretFile& secret) {
   keyring = Keyring{secret.secrets, context.settings.insecure};
   const SecretReader::Listener listener{.on_change = to_instance(&NodeInstance::secrets_changed),
-                                        .on_poll = to_instance(&NodeInstance::renew_a_link)};
+                                        .on_poll = to_instance(&NodeInstance::renew_one_link)};
   secret_reader.emplace(context.loop, log, keyring, *context.settings.secret_file, secret,
                         listener);
 }
@@ -208,13 +208,13 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
     record.seen = old.seen;
   }
   record = started_again(std::move(record));
-  membership::Start wanted = start_of(context.settings, record, false);
+  membership::StartSettings wanted = start_inputs(context.settings, record, false);
   wanted.cluster = old.cluster.name;
   auto start = membership::decide_start(record, wanted);
-  if (const auto* refuse = std::get_if<membership::Refuse>(&start)) {
+  if (const auto* refuse = std::get_if<membership::StartError>(&start)) {
     return end(failure_of(*refuse));
   }
-  auto* const ask = std::get_if<membership::AskTargets>(&start);
+  auto* const ask = std::get_if<membership::PollTargets>(&start);
   if (ask != nullptr) ask->left = old.cluster.id;
   log.warn("new_id", why + "; starting over as a new node with ID " +
                          wire::to_text(record.node.id) + " (previously " +
@@ -240,10 +240,10 @@ void Node::Impl::stop() {
 }
 
 void Node::Impl::hand_over_and_end() {
-  instance->stopping().stop(stops_because, [this](bool owes) {
-    server.shutdown(GracefulStop::link_close_time, [this, owes] {
-      if (!owes) {  // the voters need not be told that this process has exited
-        keeper.tell(keeper::CleanExit{});
+  instance->stopping().stop(stops_because, [this](bool must_report) {
+    server.shutdown(GracefulStop::link_close_timeout, [this, must_report] {
+      if (!must_report) {  // the voters need not be told that this process has exited
+        keeper.send(keeper::CleanExit{});
         history.finish();
       }
       instance->withdraw_endpoint([this] { end_after_stop(); });
@@ -292,7 +292,7 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   auto files = std::make_unique<datadir::SystemFiles>();
   auto directory = datadir::Directory::open(*files, settings.data);
   if (!directory) return std::unexpected{failure_of(directory.error())};
-  auto record = load_or_make(*directory, settings);
+  auto record = load_or_create(*directory, settings);
   if (!record) return std::unexpected{record.error()};
   const std::string address = own_address(settings, settings.port, *record);
   if (auto fine = check_grace(settings, *record); !fine) return std::unexpected{fine.error()};
@@ -300,7 +300,7 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   if (!decision) return std::unexpected{decision.error()};
   // Every hello includes the cluster's name. That must be the name of the cluster that the node is
   // now looking for, even if an earlier run looked for a different one.
-  if (const auto* ask = std::get_if<membership::AskTargets>(&*decision)) {
+  if (const auto* ask = std::get_if<membership::PollTargets>(&*decision)) {
     record->cluster.name = ask->cluster;
   }
   *record = started_again(std::move(*record));
@@ -343,7 +343,7 @@ std::expected<std::string, ProcessExit> init(const Settings& settings) {
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, settings.data);
   if (!directory) return std::unexpected{failure_of(directory.error())};
-  auto record = load_or_make(*directory, settings);
+  auto record = load_or_create(*directory, settings);
   if (!record) return std::unexpected{record.error()};
   const std::string address = own_address(settings, settings.port, *record);
 

@@ -35,7 +35,7 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
       lease_source_{engine_, address_book_},
       work_{driver_context_of(context),
             lease_source_,
-            {.environment = [this] { return environment_of_work(facts_); },
+            {.environment = [this] { return workload_environment(inputs_); },
              .on_done = listener_.on_done,
              .on_change = [this] { reporter_.report(); }}},
       peers_{context.loop,    context.log, context.keyring,
@@ -50,13 +50,13 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
                       .has_job_record = std::bind_front(&JobCoordinator::has_record, &jobs_),
                       .on_job = std::bind_front(&JobRelay::forward, &job_relay_),
                       .on_job_exit = std::bind_front(&JobRelay::report_missed, &job_relay_)}},
-      facts_{context,   engine_,        peers_,   address_book_,
-             observed_, work_,          metrics_, sequence_,
-             joining_,  name_exchange_, jobs_,    [this] { return stopping_.is_under_way(); }},
-      reporter_{facts_, observed_, metrics_, history_sync_, [this] { api_.forget_status(); }},
-      api_{facts_,     engine_,      peers_,
+      inputs_{context,   engine_,        peers_,   address_book_,
+              observed_, work_,          metrics_, sequence_,
+              joiner_,   name_exchange_, jobs_,    [this] { return stopping_.is_in_progress(); }},
+      reporter_{inputs_, observed_, metrics_, history_sync_, [this] { api_.invalidate_status(); }},
+      api_{inputs_,    engine_,      peers_,
            forwarder_, name_finder_, std::bind_front(&NodeInstance::on_death, this)},
-      connector_{facts_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
+      connector_{inputs_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
       notices_{context.loop, engine_, peers_},
       rejoining_{context, engine_, address_book_},
       stopping_{context, engine_, work_, peers_, forwarder_, notices_, connector_} {
@@ -64,7 +64,7 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
   context_.log.set_node(wire::short_text(record.node.id), context_.address);
   context_.log.set_term(record.term);
   identity_.certify();
-  identity_.note_profile();
+  identity_.update_profile();
   begin(start);
 }
 
@@ -76,13 +76,13 @@ void NodeInstance::begin(const membership::Decision& start) {
                                       context_.address);
     enrol(membership::found_alone(record(), alone->cluster, context_.address,
                                   context_.settings.promise.value_or(promise_default)));
-  } else if (const auto* ask = std::get_if<membership::AskTargets>(&start)) {
+  } else if (const auto* ask = std::get_if<membership::PollTargets>(&start)) {
     join(*ask);
   } else {
     if (record().config.removed_by(engine_.id()) == RemovedBy::operator_) {
-      context_.log.warn("removed", why_of(facts_, net::Loop::now()).message);
+      context_.log.warn("removed", explain_cause(inputs_, net::Loop::now()).message);
     }
-    const auto old_name = why_name_is_old(context_.settings, context_.address);
+    const auto old_name = stale_name_hint(context_.settings, context_.address);
     if (old_name) context_.log.info("address", *old_name);
     connector_.reconnect();
     engine_.step(Tick{});
@@ -91,34 +91,34 @@ void NodeInstance::begin(const membership::Decision& start) {
 }
 
 /// Queries the --join addresses until this node can join a cluster or bootstrap one with them.
-void NodeInstance::join(const membership::AskTargets& ask) {
+void NodeInstance::join(const membership::PollTargets& ask) {
   const Settings& settings = context_.settings;
-  const std::string unreachable = context_.is_secluded
+  const std::string unreachable = context_.is_loopback_only
                                       ? "this node is listening on " + settings.listen +
                                             ", which other machines cannot reach; add --listen :: "
                                             "to listen on all interfaces"
                                       : std::string{};
-  identity_.founds(ask.bootstrap);
+  identity_.set_bootstrap(ask.bootstrap);
   membership::Discovery discovery{record().node, ask, settings.advertise};
-  if (!is_reachable_at(settings) && !slot_of(record(), settings)) discovery.find_own_slot();
+  if (!has_explicit_address(settings) && !slot_of(record(), settings)) discovery.find_own_slot();
   const auto on_join = [this](const membership::Join& found) {
     const Configuration& config = found.enrolled.config;
-    if (auto why = why_not_alone(context_.settings, config, engine_.id())) return end(*why);
-    identity_.joins(joining_->own_slot());
+    if (auto why = single_node_error(context_.settings, config, engine_.id())) return end(*why);
+    identity_.joins(joiner_->own_slot());
     context_.log.info("join", found.message);
     enrol(found.enrolled);
   };
-  joining_ = std::make_unique<Joiner>(
+  joiner_ = std::make_unique<Joiner>(
       context_.loop, context_.keyring, std::move(discovery), identity_.hello(), peers_.counts(),
       unreachable,
       Joiner::Listener{
           .on_join = on_join,
           .on_wait =
               [this](const std::string& message) { reporter_.waits("this node " + message); },
-          .on_refuse = [this](const membership::Refuse& refuse) { end(failure_of(refuse)); }});
+          .on_refuse = [this](const membership::StartError& refuse) { end(failure_of(refuse)); }});
   // Many DNS servers cache NXDOMAIN for 30 s. A node that looked up a pod before Kubernetes had
   // published its name would be unable to find it for that long.
-  if (settings.joins_pods) joining_->wait_until(context_.began + pod_name_time);
+  if (settings.joins_pods) joiner_->wait_until(context_.began + pod_name_time);
 }
 
 void NodeInstance::enrol(const Enrolled& enrolled) {
@@ -142,28 +142,28 @@ void NodeInstance::stepped(const Effects& effects) {
   reporter_.stepped(effects);
   if (is_other_config) {
     const Configuration before = address_book_.set_configuration(engine_.config());
-    identity_.note_profile();
+    identity_.update_profile();
     connector_.voters_changed(before);
     reporter_.config_changed(before);
     connector_.reconnect();
   }
   if (goose_change) {
-    api_.forget_status();
+    api_.invalidate_status();
     reporter_.goose_changed(*goose_change);
     connector_.goose_changed(*goose_change);
     rejoining_.goose_changed();
-    if (goose_change->leader) notices_.forget_waiting();
+    if (goose_change->leader) notices_.discard_delayed();
     stopping_.goose_changed(*goose_change);
     name_exchange_.goose_changed(*goose_change);
   }
-  reporter_.note_present();
+  reporter_.update_observed();
   if (rejoining_.is_replaced()) {
     end(NewId{.in_cluster = true,
               .why = "the cluster replaced this node because it was unreachable for too long"});
   }
   lease_source_.on_core_step();
   work_.reconcile();
-  admin_.answer_pending();
+  admin_.complete_pending();
   if (goose_change || is_other_config) jobs_.cluster_changed();
   if (goose_change) forwarder_.retry_waiting();
   if (goose_change && goose_change->leader) job_relay_.report_all_missed();
@@ -173,7 +173,7 @@ void NodeInstance::stepped(const Effects& effects) {
 }
 
 void NodeInstance::withdrawn() {
-  api_.forget_status();
+  api_.invalidate_status();
   name_exchange_.withdrawn();
 }
 
@@ -184,7 +184,7 @@ void NodeInstance::send(const Effects& effects) {
   if (effects.notice) notices_.send(*effects.notice);
 }
 
-void NodeInstance::disk_failed(const datadir::StoreError& error) {
+void NodeInstance::disk_failed(const datadir::Error& error) {
   observed_.disk_failure = error.message;
   end(failure_of(error));
 }
@@ -196,26 +196,26 @@ bool NodeInstance::is_old_copy(const wire::Hello& joiner) {
   return true;
 }
 
-std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_anew) {
+std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_reconnect) {
   const NodeId who = theirs.incarnation.id;
   const LinkUp link{.who = theirs.incarnation,
                     .saves = theirs.saves,
                     .address = theirs.address,
                     .may_lead = theirs.may_lead};
-  if (is_anew) {
+  if (is_reconnect) {
     if (const auto why = engine_.step(link).refusal_of(who)) return why;
     address_book_.note(who, theirs.address);
   } else {
-    const auto before = address_book_.greeted(who, theirs.address);
+    const auto before = address_book_.on_hello(who, theirs.address);
     if (const auto why = engine_.step(link).refusal_of(who)) {
       address_book_.refused(who, before);
       return why;
     }
   }
-  auto profile = membership::profile_in(theirs.features, theirs.address, theirs.may_lead);
+  auto profile = membership::parse_profile(theirs.features, theirs.address, theirs.may_lead);
   profile.protocol = theirs.protocol.max;
-  engine_.meet(who, std::move(profile));
-  if (!is_anew) {
+  engine_.set_profile(who, std::move(profile));
+  if (!is_reconnect) {
     address_book_.save_address_of(who);
     reporter_.linked(theirs);
   }
@@ -229,11 +229,11 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_a
     for (const Member& voter : engine_.config().members) {
       if (peers_.reaches(voter.id)) reached.push_back(voter.id);
     }
-    address_book_.proved(who, theirs.address, reached);
+    address_book_.on_verified(who, theirs.address, reached);
   }
-  if (!is_anew) name_exchange_.sync().forget(who);
+  if (!is_reconnect) name_exchange_.sync().forget(who);
   name_exchange_.sync().linked(who);
-  if (!is_anew) jobs_.cluster_changed(who);
+  if (!is_reconnect) jobs_.cluster_changed(who);
   connector_.linked(who);
   return std::nullopt;
 }
@@ -248,34 +248,34 @@ void NodeInstance::lost(NodeId who, const LostLink& link) {
 /// A response about names is processed before the step, because the step acknowledges the heartbeat
 /// and the next request is piggybacked on the acknowledgement. A request is processed only after
 /// the core has accepted its sender.
-void NodeInstance::received(Message message, const wire::AboutNames& about_names) {
-  if (!drop_false_proof(message)) return;
+void NodeInstance::received(Message message, const wire::NamePayload& name_payload) {
+  if (!drop_invalid_proof(message)) return;
   reporter_.received(message);
   const bool is_goose_behind = rejoining_.is_from_goose_behind(message);
   const ConfigVersion stamp = message.stamp;
   const Incarnation from = message.from;
   const auto* const notice = std::get_if<Notice>(&message.body);
   const bool has_no_goose = notice != nullptr && !notice->leader;
-  const bool is_answer = std::holds_alternative<names::RenewResponse>(about_names.renewal);
-  if (is_answer) name_exchange_.received(from, about_names, names::Transport::heartbeat);
-  name_exchange_.before_step(message, about_names);
+  const bool is_answer = std::holds_alternative<names::RenewResponse>(name_payload.renewal);
+  if (is_answer) name_exchange_.received(from, name_payload, names::Transport::heartbeat);
+  name_exchange_.before_step(message, name_payload);
   const Term term = message.term;
   const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
   const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
   if (!why && round)
-    name_exchange_.heard_heartbeat(from, term, *round, stamp, about_names.cautious);
+    name_exchange_.after_heartbeat(from, term, *round, stamp, name_payload.cautious);
   if (why) peers_.refused(from, *why);
   // The sender might be looking for the voters at stale addresses or host names.
   if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.linked(from.id);
-  if (!why && !is_answer) name_exchange_.received(from, about_names, names::Transport::heartbeat);
+  if (!why && !is_answer) name_exchange_.received(from, name_payload, names::Transport::heartbeat);
   if (is_goose_behind && !end_timer_.was_set()) end(rejoining_.on_goose_behind(stamp));
 }
 
 /// Handles a keeper's proof that its node has died.
 void NodeInstance::on_death(const wire::DeathRequest& request) {
   if (record().is_fresh() || request.id == engine_.id()) return;
-  const Release release = release_by(request);
+  const Release release = to_release(request);
   Message message{.cluster = record().cluster.id,
                   .from = release.incarnation,
                   .to = engine_.id(),
@@ -311,7 +311,7 @@ void NodeInstance::called(NodeId who, const wire::Call& call) {
   admin_.perform({call.method, call.target, call.body}, on_result);
 }
 
-void NodeInstance::met_at(NodeId who, const std::vector<std::string>& hosts) {
+void NodeInstance::on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) {
   const auto address = wire::parse_address(address_book_.address_of(who));
   if (!address) return;
   std::vector<std::string> places;
@@ -319,7 +319,7 @@ void NodeInstance::met_at(NodeId who, const std::vector<std::string>& hosts) {
   for (const std::string& it : hosts) {
     places.push_back(wire::to_text(wire::Address{it, address->port}));
   }
-  address_book_.met(who, std::move(places));
+  address_book_.set_endpoints(who, std::move(places));
   connector_.reconnect_soon();
 }
 
@@ -327,22 +327,23 @@ void NodeInstance::introduced(const std::string& address) {
   if (address_book_.introduced(address)) connector_.reconnect_soon();
 }
 
-void NodeInstance::answered(NodeId looked_for, const wire::Hello& theirs) {
-  const membership::AddressBook::Answer answer{.looked_for = looked_for,
-                                               .met = theirs.incarnation.id,
-                                               .cluster = theirs.cluster_id.value_or(ClusterId{})};
-  if (address_book_.answered(answer, record().cluster.id, peers_.reaches(looked_for))) {
+void NodeInstance::answered(NodeId dialled, const wire::Hello& theirs) {
+  const membership::AddressBook::DialResult answer{
+      .dialled = dialled,
+      .responder = theirs.incarnation.id,
+      .cluster = theirs.cluster_id.value_or(ClusterId{})};
+  if (address_book_.on_dial_result(answer, record().cluster.id, peers_.reaches(dialled))) {
     connector_.reconnect_soon();
   }
-  end(rejoining_.if_cluster_ended());
+  end(rejoining_.check_cluster_defunct());
 }
 
-void NodeInstance::met_foreign(const std::string& who, const wire::Hello& theirs) {
-  reporter_.met_foreign(who, theirs);
-  end(rejoining_.met_foreign(who, theirs));
+void NodeInstance::on_foreign_cluster(const std::string& who, const wire::Hello& theirs) {
+  reporter_.on_foreign_cluster(who, theirs);
+  end(rejoining_.on_foreign_cluster(who, theirs));
 }
 
-Joiner* NodeInstance::joining() { return record().is_fresh() ? joining_.get() : nullptr; }
+Joiner* NodeInstance::joining() { return record().is_fresh() ? joiner_.get() : nullptr; }
 
 keeper::Beat NodeInstance::beat() const {
   return {.promise = engine_.lease_promise(), .lease_end = engine_.raft().lease_end()};
@@ -372,13 +373,13 @@ void NodeInstance::end(const std::optional<InstanceEnd>& why) {
   if (!why || is_over) return;
   // A node that is stopping does not need a new ID.
   if (std::holds_alternative<NewId>(*why) && stopping_.waits_for_next_goose()) return;
-  connector_.prepare_to_end();
+  connector_.prepare_to_stop();
   end_timer_ = context_.loop.timer_at(net::Loop::now(), [this, why] { listener_.on_end(*why); });
 }
 
 /// An operator's request might have been waiting for a link that has just come up.
 void NodeInstance::resume_requests() {
-  admin_.answer_pending();
+  admin_.complete_pending();
   forwarder_.retry_waiting();
 }
 

@@ -45,7 +45,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   };
 
   /// `record` must already be saved. `start` determines whether this node creates, joins or resumes
-  /// a cluster. It must not be a membership::Refuse, which the caller handles.
+  /// a cluster. It must not be a membership::StartError, which the caller handles.
   NodeInstance(Context& context, const Record& record, const membership::Decision& start,
                Listener listener);
 
@@ -53,7 +53,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void handle(const net::Request& request, net::Responder responder) {
     api_.handle(request, std::move(responder));
   }
-  [[nodiscard]] wire::Status status() const { return status_of(facts_, net::Loop::now()); }
+  [[nodiscard]] wire::Status status() const { return status_of(inputs_, net::Loop::now()); }
   [[nodiscard]] const Record& record() const { return engine_.record(); }
 
   // The keeper.
@@ -64,12 +64,12 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   /// itself, and hands over if another node can be the goose.
   void on_keeper_lost(bool keeper_is_dead);
   /// Call this when an unresponsive keeper responds again.
-  void keeper_answers() { work_.reconcile(); }
+  void on_keeper_alive() { work_.reconcile(); }
 
   // The secrets.
   /// Call this when the keyring's secrets have changed.
   void secrets_changed();
-  void renew_a_link() { peers_.renew_a_link(); }
+  void renew_one_link() { peers_.renew_one_link(); }
 
   // Shutdown.
   [[nodiscard]] GracefulStop& stopping() { return stopping_; }
@@ -87,28 +87,29 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void saving() override { work_.follow_lease(); }
   void send(const Effects& effects) override;
   void stepped(const Effects& effects) override;
-  void disk_failed(const datadir::StoreError& error) override;
+  void disk_failed(const datadir::Error& error) override;
 
   // PeersOwner
   [[nodiscard]] bool is_old_copy(const wire::Hello& joiner) override;
-  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) override;
+  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs,
+                                              bool is_reconnect) override;
   void lost(NodeId who, const LostLink& link) override;
-  void received(Message message, const wire::AboutNames& about_names) override;
-  void received(const Incarnation& from, const wire::AboutNames& about_names) override {
-    name_exchange_.received(from, about_names, names::Transport::own_frame);
+  void received(Message message, const wire::NamePayload& name_payload) override;
+  void received(const Incarnation& from, const wire::NamePayload& name_payload) override {
+    name_exchange_.received(from, name_payload, names::Transport::own_frame);
   }
-  void not_understood(NodeId who, const std::string& type) override {
-    name_exchange_.not_understood(who, type);
+  void on_unsupported(NodeId who, const std::string& type) override {
+    name_exchange_.on_unsupported(who, type);
   }
   void called(NodeId who, const wire::Call& call) override;
-  void met_at(NodeId who, const std::vector<std::string>& hosts) override;
+  void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) override;
   void introduced(const std::string& address) override;
-  void answered(NodeId looked_for, const wire::Hello& theirs) override;
-  void met_foreign(const std::string& who, const wire::Hello& theirs) override;
+  void answered(NodeId dialled, const wire::Hello& theirs) override;
+  void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) override;
   [[nodiscard]] Joiner* joining() override;
 
   void begin(const membership::Decision& start);
-  void join(const membership::AskTargets& ask);
+  void join(const membership::PollTargets& ask);
   void enrol(const Enrolled& enrolled);
   void on_death(const wire::DeathRequest& request);
   void end(const std::optional<InstanceEnd>& why);
@@ -127,19 +128,19 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   Observed observed_{.since = net::Loop::now(), .since_at = wall_now()};
   Metrics metrics_{net::Loop::now()};
   StatusSequence sequence_;
-  StatusInputs facts_;
-  HistorySync history_sync_{facts_, peers_};
+  StatusInputs inputs_;
+  HistorySync history_sync_{inputs_, peers_};
   Reporter reporter_;
-  AdminHandler admin_{facts_, engine_, peers_, identity_};
-  LeaderForwarder forwarder_{facts_, peers_, admin_};
-  NameFinder name_finder_{facts_, forwarder_};
-  JobRelay job_relay_{facts_, forwarder_};
+  AdminHandler admin_{inputs_, engine_, peers_, identity_};
+  LeaderForwarder forwarder_{inputs_, peers_, admin_};
+  NameFinder name_finder_{inputs_, forwarder_};
+  JobRelay job_relay_{inputs_, forwarder_};
   Api api_;
   PeerConnector connector_;
   Notices notices_;
   Rejoining rejoining_;
   GracefulStop stopping_;
-  std::unique_ptr<Joiner> joining_;
+  std::unique_ptr<Joiner> joiner_;
   net::Timer end_timer_;  ///< Set once this instance is shutting down.
 };
 

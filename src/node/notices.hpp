@@ -21,9 +21,9 @@ class Notices {
   /// caused by a handover is delayed by `no_goose_delay`.
   void send(const Message& notice);
   /// Sends the delayed notice immediately, if there is one.
-  void send_waiting();
+  void send_delayed();
   /// Discards the delayed no-goose notice. Call this when there is a new goose.
-  void forget_waiting() { waiting_.reset(); }
+  void discard_delayed() { waiting_.reset(); }
 
   static constexpr Duration no_goose_delay = std::chrono::milliseconds{50};
 

@@ -26,23 +26,23 @@ Duration since_name_was_due(Instant now) { return now.time_since_epoch() % name_
 
 }  // namespace
 
-PeerConnector::PeerConnector(const StatusInputs& facts, Engine& engine, Peers& peers,
+PeerConnector::PeerConnector(const StatusInputs& inputs, Engine& engine, Peers& peers,
                              membership::AddressBook& address_book, Reporter& reporter,
                              std::function<void()> on_reconnect)
-    : context_{facts.context},
+    : context_{inputs.context},
       engine_{engine},
       peers_{peers},
       address_book_{address_book},
       reporter_{reporter},
-      warnings_{facts},
+      warnings_{inputs},
       on_reconnect_{std::move(on_reconnect)} {}
 
 void PeerConnector::reconnect() {
   if (engine_.record().is_fresh()) return;
   dial_others();
-  favour_voters();
+  prioritise_voters();
   engine_.arm_keeper();
-  if (!silence_timer_.was_set()) ask_silent_voters();
+  if (!silence_timer_.was_set()) ping_silent_voters();
 }
 
 void PeerConnector::reconnect_soon() {
@@ -68,12 +68,12 @@ void PeerConnector::linked(NodeId id) {
 
 /// Waits before redialling, because an election might be in progress and dialling would delay it.
 void PeerConnector::link_lost() {
-  if (!is_ending_) reconnect_after(Redialer::election_takes);
+  if (!is_stopping_) reconnect_after(Redialer::election_delay);
 }
 
 void PeerConnector::goose_changed(const Leadership& leadership) {
   // The next goose is usually elected within milliseconds, and dialling would delay that.
-  if (engine_.raft().is_voter()) reconnect_after(Redialer::hurry_every);
+  if (engine_.raft().is_voter()) reconnect_after(Redialer::urgent_interval);
   if (!leadership.leader) return wait_for_goose();
   goose_timer_.cancel();
 }
@@ -81,17 +81,17 @@ void PeerConnector::goose_changed(const Leadership& leadership) {
 void PeerConnector::wait_for_goose() {
   goose_backoff_ = std::max(promises_until_warning * engine_.config().promise, goose_backoff_min);
   goose_timer_ =
-      context_.loop.timer_at(net::Loop::now() + goose_backoff_, [this] { miss_goose(); });
+      context_.loop.timer_at(net::Loop::now() + goose_backoff_, [this] { on_goose_missing(); });
 }
 
-void PeerConnector::miss_goose() {
+void PeerConnector::on_goose_missing() {
   const bool is_removed = engine_.config().removed_by(engine_.id()).has_value();
-  if (is_ending_ || is_removed || engine_.leadership().leader) return;
+  if (is_stopping_ || is_removed || engine_.leadership().leader) return;
   const Instant now = net::Loop::now();
   reporter_.warn_of_no_goose(now);
   reconnect();  // other nodes might have reported the goose's address
   goose_backoff_ = std::min(2 * goose_backoff_, goose_backoff_max);
-  goose_timer_ = context_.loop.timer_at(now + goose_backoff_, [this] { miss_goose(); });
+  goose_timer_ = context_.loop.timer_at(now + goose_backoff_, [this] { on_goose_missing(); });
 }
 
 void PeerConnector::dial_others() {
@@ -99,15 +99,16 @@ void PeerConnector::dial_others() {
       .is_lost = !engine_.raft().is_voter() && !engine_.leadership().leader,
       // If n1 was recovered while n2 and n3 kept running, there are two clusters with the same
       // name, and they must detect each other.
-      .must_ask_join = is_lone_voter() || misses_slot(context_.settings, context_.address)};
+      .must_dial_join = is_lone_voter() || is_missing_slot(context_.settings, context_.address)};
   for (const Member& voter : engine_.config().members) {
     if (peers_.has(voter.id)) now.linked.push_back(voter.id);
     if (peers_.reaches(voter.id)) now.reached.push_back(voter.id);
   }
-  std::vector<membership::DialTarget> goals = address_book_.goals(now);
+  std::vector<membership::DialTarget> dial_targets = address_book_.dial_targets(now);
   const bool is_due = since_name_was_due(net::Loop::now()) < engine_.config().promise;
-  if (is_due && context_.slot == context_.address) goals.push_back({.address = context_.address});
-  peers_.set_goals(std::move(goals), need());
+  if (is_due && context_.slot == context_.address)
+    dial_targets.push_back({.address = context_.address});
+  peers_.set_targets(std::move(dial_targets), policy());
 }
 
 bool PeerConnector::is_lone_voter() const {
@@ -117,7 +118,7 @@ bool PeerConnector::is_lone_voter() const {
 /// Tells the server to accept connections from voters first. A thousand observers can reconnect
 /// simultaneously, at a millisecond or two per handshake, and there is no goose until the voters
 /// are connected.
-void PeerConnector::favour_voters() {
+void PeerConnector::prioritise_voters() {
   std::vector<std::string> hosts;
   const auto favour = [&hosts](const std::string& text) {
     const auto address = wire::parse_address(text);
@@ -125,17 +126,17 @@ void PeerConnector::favour_voters() {
   };
   for (const Member& voter : engine_.config().members) {
     favour(voter.address);
-    favour(address_book_.place_of(voter.id));
+    favour(address_book_.endpoint_of(voter.id));
   }
   // After a restart, only the record has the IP addresses of voters that are known by host name.
   for (const std::string& address : address_book_.to_save()) favour(address);
-  context_.server.set_first(hosts);
+  context_.server.set_voter_addresses(hosts);
 }
 
-Need PeerConnector::need() const {
+DialPolicy PeerConnector::policy() const {
   const Configuration& config = engine_.config();
   const bool has_goose = engine_.leadership().leader.has_value();
-  if (is_lone_voter()) return {.backoff_min = ForeignPeer::kept / 2};
+  if (is_lone_voter()) return {.backoff_min = ForeignPeer::ttl / 2};
   if (!engine_.raft().is_voter()) {
     // A thousand observers can lose their goose simultaneously. They wait before dialling so that
     // the voters can elect the next goose first. The wait is shorter than two promises, after which
@@ -149,16 +150,15 @@ Need PeerConnector::need() const {
   const auto there = static_cast<std::size_t>(std::ranges::count_if(config.members, is_there));
   const bool has_majority = there >= majority_of(config.members.size());
   return {.is_urgent = !has_majority || !has_goose,
-          .acknowledgement_time =
-              std::clamp(config.promise, acknowledgement_time_min, acknowledgement_time_max)};
+          .ack_timeout = std::clamp(config.promise, ack_timeout_min, ack_timeout_max)};
 }
 
 /// Pings the voters that have been silent for half a promise. An idle link looks healthy even if
 /// the network is down.
-void PeerConnector::ask_silent_voters() {
+void PeerConnector::ping_silent_voters() {
   const Duration promise = engine_.config().promise;
   const Instant now = net::Loop::now();
-  if (silence_timer_.was_set() && now - silence_due_ >= standstill_logged_min) {
+  if (silence_timer_.was_set() && now - silence_due_ >= logged_stall_min) {
     context_.log.repeat(LogLevel::warn, "stood_still", "stood still",
                         "this node stalled for " + wire::format_duration(now - silence_due_) +
                             ": the process or the machine was paused, or the node was waiting for "
@@ -172,16 +172,16 @@ void PeerConnector::ask_silent_voters() {
   // observers, they ping only if the goose is silent too, or if they have neither a goose nor a
   // link to a voter.
   const bool has_goose = engine_.leadership().leader.has_value();
-  const Instant heard = peers_.voters_heard().value_or(has_goose ? now : now - 2 * promise);
+  const Instant heard = peers_.last_voter_contact().value_or(has_goose ? now : now - 2 * promise);
   const Instant wait_deadline = heard + promise + promise / 2;
   if (engine_.raft().is_voter() || now >= wait_deadline) {
-    peers_.ask_silent_voters(promise / 2);
+    peers_.ping_silent_voters(promise / 2);
     if (!engine_.raft().is_voter()) reconnect_soon();  // the link to the goose might be dead
   } else {
     next = wait_deadline;
   }
   silence_due_ = next;
-  silence_timer_ = context_.loop.timer_at(next, [this] { ask_silent_voters(); });
+  silence_timer_ = context_.loop.timer_at(next, [this] { ping_silent_voters(); });
 }
 
 void PeerConnector::introduce(NodeId id) {
@@ -203,7 +203,7 @@ void PeerConnector::voters_changed(const Configuration& before) {
   for (const Member& voter : voters) {
     if (before.has(voter.id) || !peers_.has(voter.id)) continue;
     linked(voter.id);
-    const std::string place = address_book_.place_of(voter);
+    const std::string place = address_book_.endpoint_of(voter);
     if (place.empty()) continue;
     for (const Member& other : voters) {
       if (other.id != voter.id) peers_.introduce(other.id, place);

@@ -15,7 +15,7 @@ namespace duckduckgoose::node {
 class PeerConnector {
  public:
   /// `on_reconnect` is called at the end of each reconnect_soon(), as there might be new links.
-  PeerConnector(const StatusInputs& facts, Engine& engine, Peers& peers,
+  PeerConnector(const StatusInputs& inputs, Engine& engine, Peers& peers,
                 membership::AddressBook& address_book, Reporter& reporter,
                 std::function<void()> on_reconnect);
   PeerConnector(const PeerConnector&) = delete;
@@ -42,24 +42,24 @@ class PeerConnector {
   /// warning and calls reconnect().
   void wait_for_goose();
   /// Call this when the node is about to stop, so that it no longer redials after losing a link.
-  void prepare_to_end() { is_ending_ = true; }
+  void prepare_to_stop() { is_stopping_ = true; }
 
   /// Shorter stalls of this process are not logged.
-  static constexpr Duration standstill_logged_min = std::chrono::seconds{1};
+  static constexpr Duration logged_stall_min = std::chrono::seconds{1};
   /// The maximum delay before an observer redials after losing a link.
   static constexpr Duration observer_wait_max = std::chrono::milliseconds{400};
   /// The TCP acknowledgement timeout on links between voters is one promise, clamped to these
   /// bounds. With a shorter timeout, a few lost packets would break a link.
-  static constexpr Duration acknowledgement_time_min = std::chrono::milliseconds{200};
-  static constexpr Duration acknowledgement_time_max = std::chrono::seconds{1};
+  static constexpr Duration ack_timeout_min = std::chrono::milliseconds{200};
+  static constexpr Duration ack_timeout_max = std::chrono::seconds{1};
 
  private:
   void dial_others();
-  void favour_voters();
-  void ask_silent_voters();
+  void prioritise_voters();
+  void ping_silent_voters();
   void introduce(NodeId id);
-  void miss_goose();
-  [[nodiscard]] Need need() const;
+  void on_goose_missing();
+  [[nodiscard]] DialPolicy policy() const;
   [[nodiscard]] bool is_lone_voter() const;
 
   const Context& context_;
@@ -73,12 +73,12 @@ class PeerConnector {
   std::vector<NodeId> newly_linked_;
   net::Timer soon_timer_;     ///< For reconnect_soon().
   net::Timer later_timer_;    ///< For reconnect_after().
-  net::Timer silence_timer_;  ///< Calls ask_silent_voters(), twice per promise on a voter.
+  net::Timer silence_timer_;  ///< Calls ping_silent_voters(), twice per promise on a voter.
   /// When `silence_timer_` is due. If it fires much later, the node has stalled.
   Instant silence_due_;
   net::Timer goose_timer_;     ///< Runs while there is no goose.
   Duration goose_backoff_{0};  ///< The time until the next warning about the missing goose.
-  bool is_ending_ = false;     ///< prepare_to_end() was called.
+  bool is_stopping_ = false;   ///< prepare_to_stop() was called.
 };
 
 }  // namespace duckduckgoose::node

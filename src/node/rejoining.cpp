@@ -37,7 +37,7 @@ std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
   return NewId{.in_cluster = true, .why = "the cluster no longer accepts this node's ID"};
 }
 
-std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
+std::optional<InstanceEnd> Rejoining::check_cluster_defunct() {
   // Without --join, this node would create a cluster of its own.
   if (context_.settings.join.empty()) return std::nullopt;
   const Record& mine = engine_.record();
@@ -54,8 +54,8 @@ std::optional<InstanceEnd> Rejoining::if_cluster_ended() {
 /// then elected a goose, there would be two geese. Recovery is not the only possible cause of a
 /// second cluster: if founders lose their disks during bootstrap, two clusters can form that both
 /// list the same node as a voter.
-std::optional<InstanceEnd> Rejoining::met_foreign(const std::string& who,
-                                                  const wire::Hello& theirs) const {
+std::optional<InstanceEnd> Rejoining::on_foreign_cluster(const std::string& who,
+                                                         const wire::Hello& theirs) const {
   const Configuration& config = address_book_.config();
   const bool was_led = engine_.record().config.stamp.term > Term{};
   const bool is_out = config.removed_by(engine_.id()) == RemovedBy::operator_;

@@ -45,14 +45,14 @@ class Rejoining {
 
   /// Returns a NewId if the cluster can never elect a goose again. Call this when a node has
   /// responded at a voter's address.
-  [[nodiscard]] std::optional<InstanceEnd> if_cluster_ended();
+  [[nodiscard]] std::optional<InstanceEnd> check_cluster_defunct();
 
   /// Call this when the node at address `who` belongs to another cluster with the same name. If
   /// that node was a voter in this cluster, `duckduckgoose recover` might have created a new
   /// cluster from it, and this instance must end to prevent split brain. Returns the reason to end,
   /// if any.
-  [[nodiscard]] std::optional<InstanceEnd> met_foreign(const std::string& who,
-                                                       const wire::Hello& theirs) const;
+  [[nodiscard]] std::optional<InstanceEnd> on_foreign_cluster(const std::string& who,
+                                                              const wire::Hello& theirs) const;
 
  private:
   /// When this node first and last heard from a goose with a lower term than its own. An observer

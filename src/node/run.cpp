@@ -14,9 +14,9 @@
 namespace duckduckgoose::node {
 
 ProcessExit run(const Settings& settings) {
-  os::allow_open_files(Peers::links_max + net::ServerLimits{}.connections_max +
-                       net::files_reserved);
-  if (const auto kept = os::keep_code_in_memory(settings.secret_file.has_value()); !kept) {
+  os::raise_open_files_max(Peers::links_max + net::ServerLimits{}.connections_max +
+                           net::files_reserved);
+  if (const auto kept = os::lock_code_in_memory(settings.secret_file.has_value()); !kept) {
     Log{settings.log}.info(
         "memory",
         "cannot lock the binary in memory, so the node might stall under memory pressure: " +
@@ -34,7 +34,7 @@ ProcessExit run(const Settings& settings) {
   int signals = 0;
   // If there is a keeper, it ignores these signals for both processes.
   std::span<const int> ignored;
-  if (settings.ignore && !settings.keeper) ignored = os::for_services;
+  if (settings.ignore && !settings.keeper) ignored = os::reopen_signals;
   const auto on_signal = [&](int signal) {
     if (std::ranges::find(ignored, signal) != ignored.end()) return settings.ignore(signal);
     // A keeper receives the signals too, and kills the node on the second signal.

@@ -80,11 +80,11 @@ AsyncWriter::~AsyncWriter() {
   std::unique_lock lock{queue_->mutex};
   queue_->is_closed = true;
   queue_->has_news.notify_one();
-  queue_->is_done.wait_for(lock, last_words_time,
+  queue_->is_done.wait_for(lock, drain_timeout,
                            [this] { return queue_->lines.empty() && !queue_->is_writing; });
 }
 
-void AsyncWriter::write(std::string_view line, const TellLoss& tell_loss) {
+void AsyncWriter::write(std::string_view line, const DescribeLoss& describe_loss) {
   if (!has_thread_) has_thread_ = start_thread([to = queue_, file = file_] { to->write_to(file); });
   if (!has_thread_) return write_all(file_, line);
   const std::scoped_lock lock{queue_->mutex};
@@ -96,7 +96,7 @@ void AsyncWriter::write(std::string_view line, const TellLoss& tell_loss) {
   } else {
     if (!queue.loss_at) queue.loss_at = queue.lines.size();
     queue.lines.resize(*queue.loss_at);
-    queue.lines += tell_loss(++queue.lost);
+    queue.lines += describe_loss(++queue.lost);
   }
   queue.has_news.notify_one();
 }

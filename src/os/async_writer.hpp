@@ -23,21 +23,21 @@ class AsyncWriter {
   /// The capacity of the queue. A line that does not fit is dropped.
   static constexpr std::size_t bytes_max = 256U * 1024U;
   /// How long the destructor waits for the last lines to be written.
-  static constexpr Duration last_words_time = std::chrono::seconds{1};
+  static constexpr Duration drain_timeout = std::chrono::seconds{1};
 
   explicit AsyncWriter(int file = STDERR_FILENO);
-  /// Waits up to `last_words_time` for the queue to drain. If the process keeps running, the thread
+  /// Waits up to `drain_timeout` for the queue to drain. If the process keeps running, the thread
   /// still writes the rest.
   ~AsyncWriter();
   AsyncWriter(const AsyncWriter&) = delete;
   AsyncWriter& operator=(const AsyncWriter&) = delete;
 
   /// Builds the log line that reports `count` dropped lines.
-  using TellLoss = std::function<std::string(std::uint64_t count)>;
+  using DescribeLoss = std::function<std::string(std::uint64_t count)>;
 
   /// Queues a line, which must include its newline. If the queue is full, drops the line and calls
-  /// `tell_loss` before returning.
-  void write(std::string_view line, const TellLoss& tell_loss);
+  /// `describe_loss` before returning.
+  void write(std::string_view line, const DescribeLoss& describe_loss);
 
  private:
   struct Queue;

@@ -12,7 +12,7 @@ std::string last_error(const std::string& call) {
   return call + " failed: " + std::generic_category().message(errno);
 }
 
-void say(const std::string& message) {
+void print_error(const std::string& message) {
   const std::string line = "duckduckgoose: " + message + "\n";
   std::ignore = write(STDERR_FILENO, line.data(), line.size());
 }

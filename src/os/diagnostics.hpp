@@ -10,6 +10,6 @@ namespace duckduckgoose::os {
 /// Writes "duckduckgoose: MESSAGE" to standard error in one system call, so it works even just
 /// before exec. It can block if nothing is reading, so the node and the keeper use their
 /// non-blocking log instead.
-void say(const std::string& message);
+void print_error(const std::string& message);
 
 }  // namespace duckduckgoose::os

@@ -20,7 +20,7 @@ struct Liveness {
   /// a new sign of life with an older lease.
   Time lease_end{};
   /// The keeper increments this to show that it is alive.
-  std::atomic<std::uint64_t> keeper_passes{};
+  std::atomic<std::uint64_t> keeper_ticks{};
 
   static void set(Time& time, Instant to) { time = to.time_since_epoch().count(); }
   [[nodiscard]] static Instant get(const Time& time) { return Instant{Duration{time}}; }

@@ -41,7 +41,7 @@ int keep_object(dl_phdr_info* object, std::size_t /*size*/, void* uses_tls) {
 
 }  // namespace
 
-std::expected<void, std::string> keep_code_in_memory(bool uses_tls) {
+std::expected<void, std::string> lock_code_in_memory(bool uses_tls) {
   const int refusal = dl_iterate_phdr(keep_object, &uses_tls);
   if (refusal == 0) return {};
   errno = refusal;

@@ -14,6 +14,6 @@ namespace duckduckgoose::os {
 ///
 /// Returns an error if not everything could be locked.
 /// Source: mlock(2), RLIMIT_MEMLOCK; dl_iterate_phdr(3).
-[[nodiscard]] std::expected<void, std::string> keep_code_in_memory(bool uses_tls);
+[[nodiscard]] std::expected<void, std::string> lock_code_in_memory(bool uses_tls);
 
 }  // namespace duckduckgoose::os

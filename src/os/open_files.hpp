@@ -9,6 +9,6 @@ namespace duckduckgoose::os {
 
 /// Raises the open file limit to `wanted`, capped at the hard limit. Shells often set the soft
 /// limit to 1024 for the sake of select(2), which we do not use.
-void allow_open_files(std::size_t wanted);
+void raise_open_files_max(std::size_t wanted);
 
 }  // namespace duckduckgoose::os

@@ -10,12 +10,12 @@
 
 namespace duckduckgoose::os {
 
-bool is_port_of_ours(std::uint16_t port) {
+bool is_trusted_port(std::uint16_t port) {
   constexpr std::string_view listens = "0A";
   constexpr int hexadecimal = 16;
   bool is_ours = false;
   for (const char* table : {"/proc/self/net/tcp", "/proc/self/net/tcp6"}) {
-    std::istringstream lines{contents_of(table)};
+    std::istringstream lines{read_pseudo_file(table)};
     std::string line;
     std::getline(lines, line);  // skip the header
     while (std::getline(lines, line)) {

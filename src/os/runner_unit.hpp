@@ -11,7 +11,7 @@
 namespace duckduckgoose::os {
 
 /// Contains one file for each service that this machine can run.
-inline constexpr std::string_view names_folder = "/etc/duckduckgoose/names.d";
+inline constexpr std::string_view names_directory = "/etc/duckduckgoose/names.d";
 
 /// Contains a symlink for each enabled unit.
 inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-user.target.wants";

@@ -26,7 +26,7 @@ std::expected<TextFile, int> read_text_file(const std::string& path, std::size_t
     if (got < 0 && errno != EINTR) return std::unexpected(errno);
     if (got > 0) it.text.append(part.data(), static_cast<std::size_t>(got));
   }
-  it.is_cut = true;
+  it.is_truncated = true;
   it.text.resize(it.text.rfind('\n', bytes_max - 1) + 1);
   return it;
 }

@@ -12,7 +12,7 @@ inline constexpr std::size_t settings_bytes_max = std::size_t{1024} * 1024;
 /// The contents of a file, up to the read limit.
 struct TextFile {
   std::string text;
-  bool is_cut = false;  ///< The file exceeds the limit, so `text` has only its first lines.
+  bool is_truncated = false;  ///< The file exceeds the limit, so `text` has only its first lines.
   /// True if the file belongs to root or to this user, and is not world-writable.
   bool is_trusted = false;
 };

@@ -30,12 +30,12 @@ std::uint64_t count_open_files() {
 Usage usage() {
   rusage used{};
   getrusage(RUSAGE_SELF, &used);
-  std::istringstream pages{contents_of("/proc/self/statm")};
+  std::istringstream pages{read_pseudo_file("/proc/self/statm")};
   std::uint64_t all = 0;
   std::uint64_t resident = 0;
   pages >> all >> resident;
   const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-  return {.processor_time = duration_of(used.ru_utime) + duration_of(used.ru_stime),
+  return {.cpu_time = duration_of(used.ru_utime) + duration_of(used.ru_stime),
           .resident_bytes = resident * page_bytes,
           .virtual_bytes = all * page_bytes,
           .open_files = count_open_files()};

@@ -9,7 +9,7 @@ namespace duckduckgoose::os {
 
 /// The resource usage of this process. Source: getrusage(2), proc(5).
 struct Usage {
-  Duration processor_time{0};  ///< User and system CPU time of all threads.
+  Duration cpu_time{0};  ///< User and system CPU time of all threads.
   std::uint64_t resident_bytes = 0;
   std::uint64_t virtual_bytes = 0;
   std::uint64_t open_files = 0;

@@ -40,10 +40,11 @@ struct Workload {
   bool is_foreground = false;
 };
 
-/// True if the job has virtual IPs and an AddressGuard covers all of them. The kernel then stops
-/// responding on them when the lease expires, even if every process is dead or stopped.
-[[nodiscard]] inline bool frees_addresses(const Workload& job) {
-  return !job.addresses.empty() && std::ranges::all_of(job.addresses, &VirtualAddress::is_guarded);
+/// True if the workload has virtual IPs and an AddressGuard covers all of them. The kernel then
+/// stops responding on them when the lease expires, even if every process is dead or stopped.
+[[nodiscard]] inline bool frees_addresses(const Workload& workload) {
+  return !workload.addresses.empty() &&
+         std::ranges::all_of(workload.addresses, &VirtualAddress::is_guarded);
 }
 
 /// The warning that `only` prints if `program` has exited without waiting for its children.
@@ -60,7 +61,7 @@ struct Workload {
 /// does not stop the service.
 [[nodiscard]] inline std::string why_hook_failed(int exit_code,
                                                  const std::optional<Duration>& killed_after) {
-  if (!killed_after) return how_ended(exit_code);
+  if (!killed_after) return describe_exit(exit_code);
   std::string time = duckduckgoose::to_text(*killed_after);
   time.insert(time.find_first_not_of("0123456789"), " ");
   return "it timed out and was killed after " + time +

@@ -54,7 +54,7 @@ enum class Outcome {
   no_successor,
   draining,
   nothing_to_undo,
-  too_many,  ///< Too many requests are pending (Raft::questions_max).
+  too_many,  ///< Too many requests are pending (Raft::confirms_max).
   out_of_range,
 };
 /// The core's response to the request with the same `ticket`. Each request gets exactly one
@@ -116,8 +116,8 @@ struct Effects {
   /// duplicated or delayed.
   std::vector<Message> send{};
   /// A Notice that names the leader, for all connected nodes that receive no heartbeats (see
-  /// Raft::rounds_to()). None: no Notice is due. The host encodes it only once, because there can
-  /// be thousands of recipients.
+  /// Raft::heartbeat_targets()). None: no Notice is due. The host encodes it only once, because
+  /// there can be thousands of recipients.
   std::optional<Message> notice{};
   /// The response to a Hold event: this node sends no Release before this time. Equal to the step's
   /// `now` if the hold was refused. None: the event was not a Hold.

@@ -71,7 +71,7 @@ void Raft::receive(const Message& message, const Heartbeat& heartbeat) {
     if (std::holds_alternative<Candidate>(role_)) lose();
     promise(message.from, message.term, heartbeat.promise);
     become_follower(message.from, heartbeat.cause, free_to_campaign_at(message.from.id));
-    if (only_watches_ && !is_voter()) return;
+    if (observer_only_ && !is_voter()) return;
     // A node that has just restarted cannot campaign yet either (rule 6). The reported wait is
     // capped at one promise period, which is enough because every reply refreshes the value.
     const Instant ready = std::max(aside_until_, may_vote_at_);
@@ -125,7 +125,7 @@ bool Raft::become_pre_candidate() {
   jitter_ = prng_.up_to(jitter_max());
   role_ = PreCandidate{.round = new_round(),
                        .asked = Term{record_.term.value + 1},
-                       .ask_again_at = now_ + record_.config.promise / 2 + jitter_,
+                       .retry_at = now_ + record_.config.promise / 2 + jitter_,
                        .cause = std::move(cause),
                        .granted = {self_.id}};
   return true;
@@ -148,7 +148,7 @@ void Raft::pre_campaign() {
 
 void Raft::campaign() {
   auto& asking = std::get<PreCandidate>(role_);
-  const SentRound round{new_round(), now_, promise_of_election()};
+  const SentRound round{new_round(), now_, election_promise()};
   record_.term = asking.asked;
   record_.voted_for = self_.id;
   bind_self(round.promise);
@@ -217,7 +217,7 @@ std::ptrdiff_t Raft::voters_before_me(NodeId gone, std::optional<NodeId> first) 
   const auto is_before = [&](const LinkedPeer& it) {
     const NodeId id = it.who.id;
     const bool is_better = std::pair{rank(id), id} < std::pair{rank(self_.id), self_.id};
-    return may_lead_other(id) && id != gone && (id == first || is_better);
+    return is_other_eligible(id) && id != gone && (id == first || is_better);
   };
   return std::ranges::count_if(links_, is_before);
 }
@@ -255,7 +255,7 @@ void Raft::retry_soon() {
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (!follower->leader) follower->campaign_at = std::min(follower->campaign_at, soon);
   } else if (auto* asking = std::get_if<PreCandidate>(&role_)) {
-    asking->ask_again_at = std::min(asking->ask_again_at, soon);
+    asking->retry_at = std::min(asking->retry_at, soon);
   }
 }
 
@@ -319,7 +319,7 @@ bool Raft::is_majority(const std::vector<NodeId>& voters) const {
 /// The promise that a candidate requests. Suppose that the promise is 50 ms and a save takes 20 ms.
 /// Each vote needs two saves, the candidate's and the voter's, so it arrives after 40 ms, when the
 /// candidate has already given up. Without a longer promise, no leader could ever be elected.
-Duration Raft::promise_of_election() const {
+Duration Raft::election_promise() const {
   const Duration usual = record_.config.promise;
   const Duration longest = std::min<Duration>(longer_elections_max_ * usual, promise_max);
   return std::clamp<Duration>(3 * vote_latency_, usual, longest);

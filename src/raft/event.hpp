@@ -70,10 +70,10 @@ struct Readdress {
 };
 /// Sets whether a voter is allowed to lead. If not, it keeps its vote, like a witness. The leader
 /// cannot cordon itself: it has to hand over first.
-struct LetLead {
+struct SetMayLead {
   NodeId id{};
   bool may_lead = true;
-  bool operator==(const LetLead&) const = default;
+  bool operator==(const SetMayLead&) const = default;
 };
 /// Changes the cluster's settings. Unset members are left unchanged.
 struct ChangeSettings {
@@ -97,7 +97,7 @@ struct SetDisabled {
   std::vector<DisabledName> names;
   bool operator==(const SetDisabled&) const = default;
 };
-using Edit = std::variant<AddVoter, DropVoter, BarNode, Readdress, LetLead, ChangeSettings, Undo,
+using Edit = std::variant<AddVoter, DropVoter, BarNode, Readdress, SetMayLead, ChangeSettings, Undo,
                           RenewVersion, SetDisabled>;
 
 /// Asks the leader to change the configuration. The Answer carries the same ticket.

@@ -20,7 +20,7 @@ std::optional<Refusal> IncarnationTable::judge(Incarnation who, std::uint64_t sa
   const auto known = std::ranges::find_if(known_, of_node(who.id));
   if (known == known_.end()) return std::nullopt;
   const Seen& seen = known->seen;
-  if (seen.saves == Seen::old_copy_was_met && who != seen.who) return Refusal::old_copy;
+  if (seen.saves == Seen::old_copy_seen && who != seen.who) return Refusal::old_copy;
   if (who.starts < seen.who.starts) return Refusal::old_incarnation;
   if (who.starts > seen.who.starts) {
     return saves > seen.saves ? std::nullopt : std::optional{Refusal::old_copy};
@@ -29,11 +29,11 @@ std::optional<Refusal> IncarnationTable::judge(Incarnation who, std::uint64_t sa
   return std::nullopt;  // a lower `saves` from the same incarnation is just a late message
 }
 
-bool IncarnationTable::has_met(Incarnation who) const {
+bool IncarnationTable::is_newest(Incarnation who) const {
   return std::ranges::any_of(known_, [who](const Known& it) { return it.seen.who == who; });
 }
 
-void IncarnationTable::met(Incarnation who, std::uint64_t saves) {
+void IncarnationTable::update(Incarnation who, std::uint64_t saves) {
   const auto known = std::ranges::find_if(known_, of_node(who.id));
   if (known == known_.end()) {
     known_.push_back({{who, saves}});
@@ -48,7 +48,7 @@ void IncarnationTable::refused(Incarnation who, Refusal why) {
   const auto known = std::ranges::find_if(known_, of_node(who.id));
   if (known == known_.end()) return;
   if (why == Refusal::clone) known->cloned = true;
-  if (why == Refusal::old_copy) known->seen.saves = Seen::old_copy_was_met;
+  if (why == Refusal::old_copy) known->seen.saves = Seen::old_copy_seen;
 }
 
 void IncarnationTable::forget(NodeId id) { std::erase_if(known_, of_node(id)); }

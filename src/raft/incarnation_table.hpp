@@ -19,11 +19,11 @@ class IncarnationTable {
   [[nodiscard]] std::optional<Refusal> judge(Incarnation who, std::uint64_t saves) const;
 
   /// True if `who` is the newest known incarnation of its node.
-  [[nodiscard]] bool has_met(Incarnation who) const;
+  [[nodiscard]] bool is_newest(Incarnation who) const;
 
   /// Records the incarnation and the save counter (Record::saves) of a node that judge() has
   /// accepted.
-  void met(Incarnation who, std::uint64_t saves);
+  void update(Incarnation who, std::uint64_t saves);
 
   /// Records that a message from `who` was refused. Two values of `why` also affect later messages.
   /// Suppose that `who` is a process of n2.

@@ -80,7 +80,7 @@ void Raft::claim_configuration() {
 void Raft::send_round() {
   auto& leader = std::get<Leader>(role_);
   const SentRound round{new_round(), now_, record_.config.promise};
-  const std::vector<NodeId> to = rounds_to();
+  const std::vector<NodeId> to = heartbeat_targets();
   std::erase_if(leader.progress, [&](const Leader::Progress& it) {
     if (it.id == self_.id || std::ranges::binary_search(to, it.id)) return false;
     leader.lease.forget(it.id);
@@ -93,7 +93,7 @@ void Raft::send_round() {
   const auto& before = leader.change ? leader.change->before : std::nullopt;
   const Duration pace = std::min(round.promise, before ? before->promise : round.promise);
   leader.round_at = now_;
-  leader.heartbeat_at = now_ + pace / heartbeats_in_promise;
+  leader.heartbeat_at = now_ + pace / heartbeats_per_promise;
   bind_self(round.promise);
   for (const NodeId id : to) {
     const auto* known = leader.find(id);
@@ -105,7 +105,7 @@ void Raft::send_round() {
     notify();
   }
   keep_self_promise();
-  answer_acknowledged();
+  complete_requests();
 }
 
 void Raft::receive(const Message& message, const HeartbeatReply& reply) {
@@ -119,7 +119,7 @@ void Raft::receive(const Message& message, const HeartbeatReply& reply) {
   progress.heard = std::max(progress.heard, *stamp);
   progress.acknowledged = std::max(progress.acknowledged, std::optional{message.stamp});
   keep_self_promise();
-  answer_acknowledged();
+  complete_requests();
 }
 
 void Raft::keep_self_promise() {
@@ -130,7 +130,7 @@ void Raft::keep_self_promise() {
   bind_self(end - now_);
 }
 
-void Raft::answer_acknowledged() {
+void Raft::complete_requests() {
   auto& leader = std::get<Leader>(role_);
   if (leader.change && has_majority_acknowledged(leader)) {
     trace(TraceKind::change_in_force).stamp = record_.config.stamp;
@@ -140,12 +140,12 @@ void Raft::answer_acknowledged() {
     leader.notice_at = now_;
   }
   const Instant confirmed = leader.lease.confirmed(record_.config, self_.id);
-  std::erase_if(leader.questions, [&](const Leader::Question& it) {
+  std::erase_if(leader.confirms, [&](const Leader::PendingConfirm& it) {
     if (it.asked > confirmed) return false;
     effects_.answers.push_back({it.ticket, Outcome::in_force, {}});
     return true;
   });
-  if (!leader.questions.empty()) advance_next_round();
+  if (!leader.confirms.empty()) advance_next_round();
 }
 
 void Raft::advance_next_round() {
@@ -215,7 +215,7 @@ std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const E
     const auto member = std::ranges::find(next.members, moved->id, &Member::id);
     if (member == next.members.end()) return std::unexpected(Outcome::unknown_node);
     member->address = moved->address;
-  } else if (const auto* let = std::get_if<LetLead>(&edit)) {
+  } else if (const auto* let = std::get_if<SetMayLead>(&edit)) {
     if (let->id == self_.id && !let->may_lead) return std::unexpected(Outcome::is_leader);
     const auto member = std::ranges::find(next.members, let->id, &Member::id);
     if (member == next.members.end()) return std::unexpected(Outcome::unknown_node);
@@ -249,13 +249,13 @@ void Raft::change(Ticket ticket, Configuration next, bool is_undo) {
 
 void Raft::on(const Confirm& confirm) {
   auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr || leader->questions.size() == questions_max) {
+  if (leader == nullptr || leader->confirms.size() == confirms_max) {
     const Outcome why = leader == nullptr ? Outcome::not_leader : Outcome::too_many;
     effects_.answers.push_back({confirm.ticket, why, {}});
     return;
   }
-  leader->questions.push_back({confirm.ticket, now_});
-  answer_acknowledged();
+  leader->confirms.push_back({confirm.ticket, now_});
+  complete_requests();
 }
 
 void Raft::on(const Hold& hold) {
@@ -299,7 +299,7 @@ void Raft::on(const Drain& drain) {
   } else if (leader->drain) {
     refused = Outcome::draining;
   } else if (drain.successor && !is_fit(*leader, *drain.successor)) {
-    refused = may_lead_other(*drain.successor) ? Outcome::voters_silent : Outcome::unknown_node;
+    refused = is_other_eligible(*drain.successor) ? Outcome::voters_silent : Outcome::unknown_node;
   } else if (now_ >= aside_until_ && !best_successor(*leader)) {
     refused = Outcome::no_successor;
   }
@@ -315,7 +315,7 @@ void Raft::stop_leading(const Cause& cause) {
   auto& leader = std::get<Leader>(role_);
   const auto lost = [&](Ticket ticket) { effects_.answers.push_back({ticket, Outcome::lost, {}}); };
   if (leader.change) lost(leader.change->ticket);
-  for (const Leader::Question& it : leader.questions) lost(it.ticket);
+  for (const Leader::PendingConfirm& it : leader.confirms) lost(it.ticket);
   if (leader.drain) lost(leader.drain->ticket);
   released_term_ = leader.tenure.term;
   become_follower(std::nullopt, cause, now_ + prng_.up_to(jitter_max()));
@@ -324,7 +324,8 @@ void Raft::stop_leading(const Cause& cause) {
 
 void Raft::release_when_free() {
   if (is_work_running_ || held_until_ > now_) return;
-  if (pending_release_) send_release(*std::exchange(pending_release_, std::nullopt), rounds_to());
+  if (pending_release_)
+    send_release(*std::exchange(pending_release_, std::nullopt), heartbeat_targets());
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || !leader->drain) return;
   const Drain drain = *std::exchange(leader->drain, std::nullopt);
@@ -332,7 +333,7 @@ void Raft::release_when_free() {
                              ? drain.successor
                              : best_successor(*leader);
   const Release release{self_, record_.term, drain.reason, successor};
-  const std::vector<NodeId> to = rounds_to();
+  const std::vector<NodeId> to = heartbeat_targets();
   stop_leading({.code = CauseCode::handover, .previous = self_.id, .release = drain.reason});
   effects_.answers.push_back({drain.ticket, Outcome::in_force, {}});
   // Let the other voters campaign first, or this node could be re-elected immediately.
@@ -352,7 +353,7 @@ void Raft::send_release(const Release& release, std::vector<NodeId> to) {
 
 /// A voter that is being dropped keeps receiving heartbeats until the change is in force. If the
 /// change is undone, the lease depends on that voter again and must still be valid.
-std::vector<NodeId> Raft::rounds_to() const {
+std::vector<NodeId> Raft::heartbeat_targets() const {
   std::vector<NodeId> to;
   const auto is_there = [&](NodeId id) { return std::ranges::find(to, id) != to.end(); };
   const auto add_voters = [&](const Configuration& config) {
@@ -383,13 +384,15 @@ std::vector<NodeId> Raft::rounds_to() const {
 /// request. The successor then learns the newer configuration from them and retries.
 bool Raft::is_fit(const Leader& leader, NodeId id) const {
   const auto* progress = leader.find(id);
-  if (!may_lead_other(id) || progress == nullptr || !progress->acknowledged) return false;
+  if (!is_other_eligible(id) || progress == nullptr || !progress->acknowledged) return false;
   const ConfigVersion acknowledged = *progress->acknowledged;
   return (acknowledged == record_.config.stamp || acknowledged == leader.inherited) &&
          now_ - progress->heard < record_.config.promise && now_ >= progress->aside_until;
 }
 
-bool Raft::may_lead_other(NodeId id) const { return id != self_.id && record_.config.may_lead(id); }
+bool Raft::is_other_eligible(NodeId id) const {
+  return id != self_.id && record_.config.may_lead(id);
+}
 
 std::optional<NodeId> Raft::best_successor(const Leader& leader) const {
   const Leader::Progress* best = nullptr;
@@ -411,7 +414,7 @@ bool Raft::has_majority_acknowledged(const Leader& leader) const {
 }
 
 template <class Predicate>
-std::vector<NodeId> Raft::voters_unless(const Leader& leader, Predicate is_fine) const {
+std::vector<NodeId> Raft::voters_failing(const Leader& leader, Predicate is_fine) const {
   std::vector<NodeId> others;
   for (const Member& member : record_.config.members) {
     const auto* progress = leader.find(member.id);
@@ -422,12 +425,12 @@ std::vector<NodeId> Raft::voters_unless(const Leader& leader, Predicate is_fine)
 }
 
 std::vector<NodeId> Raft::voters_behind(const Leader& leader) const {
-  return voters_unless(leader,
-                       [&](const auto& it) { return it.acknowledged == record_.config.stamp; });
+  return voters_failing(leader,
+                        [&](const auto& it) { return it.acknowledged == record_.config.stamp; });
 }
 
 std::vector<NodeId> Raft::silent_voters(const Leader& leader, Instant since) const {
-  return voters_unless(leader, [&](const auto& it) { return it.heard > since; });
+  return voters_failing(leader, [&](const auto& it) { return it.heard > since; });
 }
 
 }  // namespace duckduckgoose

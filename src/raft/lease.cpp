@@ -15,9 +15,9 @@ std::optional<Instant> Lease::acknowledged(NodeId voter, Round round) {
   const auto sent = std::ranges::lower_bound(rounds_, round, {}, &SentRound::id);
   if (sent == rounds_.end() || sent->id != round) return std::nullopt;
   const Instant deadline = sent->stamp + minus_clock_drift(sent->promise);
-  const auto known = std::ranges::find(counted_, voter, &Counted::voter);
-  if (known == counted_.end()) {
-    counted_.push_back({voter, deadline, sent->promise, sent->stamp});
+  const auto known = std::ranges::find(promises_, voter, &VoterPromise::voter);
+  if (known == promises_.end()) {
+    promises_.push_back({voter, deadline, sent->promise, sent->stamp});
   } else {
     if (deadline > known->deadline) {
       known->deadline = deadline;
@@ -29,12 +29,12 @@ std::optional<Instant> Lease::acknowledged(NodeId voter, Round round) {
 }
 
 void Lease::forget(NodeId voter) {
-  std::erase_if(counted_, [voter](const Counted& it) { return it.voter == voter; });
+  std::erase_if(promises_, [voter](const VoterPromise& it) { return it.voter == voter; });
 }
 
 std::optional<Instant> Lease::deadline_of(NodeId voter) const {
-  const auto known = std::ranges::find(counted_, voter, &Counted::voter);
-  return known == counted_.end() ? std::nullopt : std::optional{known->deadline};
+  const auto known = std::ranges::find(promises_, voter, &VoterPromise::voter);
+  return known == promises_.end() ? std::nullopt : std::optional{known->deadline};
 }
 
 namespace {
@@ -62,14 +62,14 @@ Instant Lease::ends(const Configuration& config, NodeId leader) const {
 }
 
 std::optional<Duration> Lease::promise_until(Instant end) const {
-  const auto its = std::ranges::find(counted_, end, &Counted::deadline);
-  return its == counted_.end() ? std::nullopt : std::optional{its->promise};
+  const auto its = std::ranges::find(promises_, end, &VoterPromise::deadline);
+  return its == promises_.end() ? std::nullopt : std::optional{its->promise};
 }
 
 Instant Lease::confirmed(const Configuration& config, NodeId leader) const {
   const auto heard_of = [this](NodeId id) -> std::optional<Instant> {
-    const auto known = std::ranges::find(counted_, id, &Counted::voter);
-    return known == counted_.end() ? std::nullopt : std::optional{known->heard};
+    const auto known = std::ranges::find(promises_, id, &VoterPromise::voter);
+    return known == promises_.end() ? std::nullopt : std::optional{known->heard};
   };
   if (config.is_single()) return heard_of(leader).value_or(Instant{});
   return reached_by_majority(config, leader, heard_of);

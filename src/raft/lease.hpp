@@ -65,17 +65,17 @@ class Lease {
   static constexpr std::size_t rounds_max = 64;
 
   /// The complete state, which the simulator compares to detect duplicate states.
-  [[nodiscard]] auto state() const { return std::tie(rounds_, counted_); }
+  [[nodiscard]] auto state() const { return std::tie(rounds_, promises_); }
 
  private:
-  struct Counted {
+  struct VoterPromise {
     NodeId voter;
     Instant deadline;  ///< The voter is bound at least until this time, on the leader's clock.
     Duration promise;  ///< The promise length of the round that set `deadline`.
     Instant heard;     ///< The send time of the newest round that the voter has acknowledged.
   };
   std::deque<SentRound> rounds_;  ///< The most recently sent rounds, sorted by id.
-  std::vector<Counted> counted_;
+  std::vector<VoterPromise> promises_;
 };
 
 }  // namespace duckduckgoose

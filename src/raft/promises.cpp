@@ -39,7 +39,7 @@ bool Releases::accept(const Release& release) {
   if (covers(release.incarnation, release.until())) return false;
   const auto of_node = [&](const Entry& it) { return it.who.id == release.incarnation.id; };
   std::erase_if(entries_, of_node);
-  if (entries_.size() == kept_max) entries_.erase(entries_.begin());
+  if (entries_.size() == entries_max) entries_.erase(entries_.begin());
   entries_.push_back({release.incarnation, release.until()});
   last_ = release;
   return true;

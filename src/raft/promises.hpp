@@ -67,7 +67,7 @@ class Releases {
   [[nodiscard]] const std::optional<Release>& last() const { return last_; }
 
   /// The maximum number of nodes whose Release is remembered. The oldest entry is evicted first.
-  static constexpr std::size_t kept_max = 64;
+  static constexpr std::size_t entries_max = 64;
 
   /// The complete state, which the simulator compares to detect duplicate states.
   [[nodiscard]] auto state() const { return std::tie(entries_, last_); }

@@ -25,8 +25,8 @@ Raft::Raft(Record record, const Options& options, Instant now)
       self_{record_.node.id, record_.starts, options.nonce},
       prng_(options.seed),
       short_wait_(options.short_wait),
-      longer_elections_max_(options.longer_elections_max),
-      only_watches_(options.only_watches),
+      longer_elections_max_(options.election_stretch_max),
+      observer_only_(options.observer_only),
       now_(now),
       may_vote_at_(now + record_.promise_max),
       incarnations_(record_.seen),
@@ -120,7 +120,7 @@ void Raft::on(const Tick& /*tick*/) {
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (now_ >= follower->campaign_at) pre_campaign();
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
-    if (now_ >= asking->ask_again_at) pre_campaign();
+    if (now_ >= asking->retry_at) pre_campaign();
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
     if (now_ >= candidate->give_up_at) lose();
   } else if (now_ >= std::get<Leader>(role_).heartbeat_at) {
@@ -152,7 +152,7 @@ void Raft::on(const Received& received) {
     if (apply_release(*release)) campaign_as_successor(*release);
     return;
   }
-  incarnations_.met(message.from, message.saves);
+  incarnations_.update(message.from, message.saves);
   // Rule 0: first the Release, then the configuration, then the term, then the message itself.
   if (const auto* request = std::get_if<VoteRequest>(&message.body); request && request->release) {
     // The sender is already campaigning, so this node does not start a campaign of its own.
@@ -176,7 +176,7 @@ void Raft::on(const LinkUp& link) {
   if (const auto why = incarnations_.judge(link.who, link.saves); why || link.who.id == self_.id) {
     return refuse(link.who, why.value_or(Refusal::clone));
   }
-  incarnations_.met(link.who, link.saves);
+  incarnations_.update(link.who, link.saves);
   std::erase_if(links_, [&](const LinkedPeer& it) { return it.who.id == link.who.id; });
   const auto place = std::ranges::lower_bound(links_, link.who.id, {},
                                               [](const LinkedPeer& it) { return it.who.id; });
@@ -232,7 +232,7 @@ bool Raft::apply_release(const Release& release) {
   // Accept a Release only for an incarnation that this node has seen itself, because a forged one
   // could name an incarnation that never existed. If n1 accepted a Release for a future incarnation
   // of n2, it would ignore the real n2 from then on.
-  if (!was_promised && !incarnations_.has_met(release.incarnation)) return false;
+  if (!was_promised && !incarnations_.is_newest(release.incarnation)) return false;
   if (!releases_.accept(release)) return false;
   trace(TraceKind::heard_release, release.incarnation.id);
 
@@ -335,7 +335,7 @@ std::optional<Instant> Raft::wake_at() const {
   if (const auto* follower = std::get_if<Follower>(&role_)) {
     if (!record_.is_fresh()) wake = follower->campaign_at;
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
-    wake = asking->ask_again_at;
+    wake = asking->retry_at;
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
     wake = candidate->give_up_at;
   } else {
@@ -360,7 +360,7 @@ void Raft::send(NodeId to, Body body, bool with_config) {
 
 void Raft::notify() {
   const Leadership now = leadership();
-  const std::vector<NodeId> reached = rounds_to();
+  const std::vector<NodeId> reached = heartbeat_targets();
   const auto unreached = [&](const LinkedPeer& it) {
     return !std::ranges::binary_search(reached, it.who.id);
   };

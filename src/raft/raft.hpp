@@ -34,7 +34,7 @@ struct Follower {
 struct PreCandidate {
   Round round{};
   Term asked{};
-  Instant ask_again_at{};
+  Instant retry_at{};
   Cause cause{};
   std::vector<NodeId> granted{};
 };
@@ -84,12 +84,12 @@ struct Leader {
   std::optional<ConfigVersion> inherited{};
 
   /// A pending Confirm.
-  struct Question {
+  struct PendingConfirm {
     Ticket ticket{};
     /// When the Confirm arrived. Only a heartbeat sent at or after this time can satisfy it.
     Instant asked{};
   };
-  std::vector<Question> questions{};
+  std::vector<PendingConfirm> confirms{};
 
   /// The pending handover request, if any. The handover waits until Raft::held_until() has passed
   /// and the user's command has exited.
@@ -122,11 +122,11 @@ class Raft {
     /// long as the promise that comes with it, so a candidate whose last votes arrived too late
     /// asks for a longer promise. The simulator's exhaustive search sets this to 1, because each
     /// extra length would add states.
-    int longer_elections_max = 6;
+    int election_stretch_max = 6;
     Cause cause{};  ///< Why there is no leader at startup, if the host knows.
     /// True if the node must remain an observer (--observer). While such a node is a non-voter, it
     /// does not acknowledge heartbeats, so no leader can promote it.
-    bool only_watches = false;
+    bool observer_only = false;
   };
 
   /// `record` must be the result of started_again(), and must already have been saved.
@@ -186,7 +186,7 @@ class Raft {
 
   /// The nodes that receive heartbeats, sorted by id: the voters, any voter that an in-flight
   /// change drops, and some connected observers. Observers that the host prefers are chosen first.
-  [[nodiscard]] std::vector<NodeId> rounds_to() const;
+  [[nodiscard]] std::vector<NodeId> heartbeat_targets() const;
 
   /// All state that affects later steps, except the random number generator, the time and the
   /// measured vote latency. The simulator's exhaustive search compares these tuples to avoid
@@ -198,8 +198,8 @@ class Raft {
   }
 
   static constexpr std::size_t observers_in_rounds_max = 8;
-  static constexpr std::size_t questions_max = 256;
-  static constexpr int heartbeats_in_promise = 10;
+  static constexpr std::size_t confirms_max = 256;
+  static constexpr int heartbeats_per_promise = 10;
 
  private:
   /// Leadership without its cause. step() compares it before and after an event to decide whether
@@ -261,7 +261,7 @@ class Raft {
   static void count(std::vector<NodeId>& ballots, NodeId voter);
   [[nodiscard]] bool is_majority(const std::vector<NodeId>& voters) const;
   [[nodiscard]] Duration jitter_max() const;
-  [[nodiscard]] Duration promise_of_election() const;
+  [[nodiscard]] Duration election_promise() const;
   [[nodiscard]] Duration campaign_delay_after(const Release& release) const;
   [[nodiscard]] std::ptrdiff_t voters_before_me(NodeId gone, std::optional<NodeId> first) const;
   [[nodiscard]] std::ptrdiff_t rank(NodeId id) const;
@@ -273,7 +273,7 @@ class Raft {
   void send_next_round();
   void send_round();
   void keep_self_promise();
-  void answer_acknowledged();
+  void complete_requests();
   void advance_next_round();
   void on(const ChangeRequest& request);
   void on(const Confirm& confirm);
@@ -289,11 +289,11 @@ class Raft {
   void release_when_free();
   void send_release(const Release& release, std::vector<NodeId> to);
   [[nodiscard]] bool is_fit(const Leader& leader, NodeId id) const;
-  [[nodiscard]] bool may_lead_other(NodeId id) const;
+  [[nodiscard]] bool is_other_eligible(NodeId id) const;
   [[nodiscard]] std::optional<NodeId> best_successor(const Leader& leader) const;
   [[nodiscard]] bool has_majority_acknowledged(const Leader& leader) const;
   template <class Predicate>
-  [[nodiscard]] std::vector<NodeId> voters_unless(const Leader& leader, Predicate is_fine) const;
+  [[nodiscard]] std::vector<NodeId> voters_failing(const Leader& leader, Predicate is_fine) const;
   [[nodiscard]] std::vector<NodeId> voters_behind(const Leader& leader) const;
   [[nodiscard]] std::vector<NodeId> silent_voters(const Leader& leader, Instant since) const;
 
@@ -303,7 +303,7 @@ class Raft {
   /// The maximum random delay before a campaign (Options::short_wait).
   Duration short_wait_;
   int longer_elections_max_;
-  bool only_watches_;
+  bool observer_only_;
   std::vector<NodeId> preferred_;  ///< The ranking from the last Prefer event, best first.
   Instant now_;
   /// The earliest time at which this node can vote. By then, any promises made before its restart

@@ -19,7 +19,7 @@ struct Seen {
   /// A sentinel for `saves`, set after seeing a process that runs on an old copy of the peer's
   /// data. A restarted peer is accepted only with a higher counter, so this value locks out all
   /// later incarnations of the peer.
-  static constexpr std::uint64_t old_copy_was_met = std::numeric_limits<std::uint64_t>::max();
+  static constexpr std::uint64_t old_copy_seen = std::numeric_limits<std::uint64_t>::max();
   bool operator==(const Seen&) const = default;
 };
 

@@ -286,7 +286,7 @@ std::string to_text(const Edit& edit, const Names& names) {
           },
           [&](const BarNode& it) { return "bar " + names.name_of(it.id); },
           [&](const Readdress& it) { return names.name_of(it.id) + " is now at " + it.address; },
-          [&](const LetLead& it) {
+          [&](const SetMayLead& it) {
             return (it.may_lead ? "let " : "do not let ") + names.name_of(it.id) + " lead";
           },
           [](const ChangeSettings& it) {

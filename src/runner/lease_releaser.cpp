@@ -6,19 +6,19 @@ namespace duckduckgoose::runner {
 
 LeaseReleaser::LeaseReleaser(net::Loop& loop, const StoreSettings& settings,
                              const std::string& run_id,
-                             std::function<void(const std::string& message)> say,
+                             std::function<void(const std::string& message)> on_error,
                              std::function<void()> on_end)
     : loop_{loop},
-      elector_{{.me = elector::name_of_start(settings.machine, run_id), .wait = settings.wait}},
+      elector_{{.me = elector::runner_name(settings.machine, run_id), .wait = settings.wait}},
       on_end_{std::move(on_end)},
-      store_{settings.open(loop, {.say = std::move(say), .on_dead = [this] { end(); }})},
+      store_{settings.open(loop, {.on_error = std::move(on_error), .on_dead = [this] { end(); }})},
       poller_{loop, elector_, *store_,
-              [this](bool /*has_answered*/) {
+              [this](bool /*has_response*/) {
                 if (!elector_.may_hold(net::Loop::now()) || !store_->refusal().empty()) end();
               }},
       timer_{loop.timer_at(net::Loop::now() + settings.wait, [this] { end(); })} {
   elector_.wants(false);
-  elector_.turn_is_over("died");
+  elector_.end_turn("died");
   poller_.poll_now();
 }
 

@@ -13,11 +13,12 @@ namespace duckduckgoose::runner {
 /// not wait for it to expire. The keeper does this once all the runner's programs are dead.
 class LeaseReleaser {
  public:
-  /// `run_id` identifies the dead runner, and `say` writes to the log. `on_end` is called once,
-  /// from the loop, when the record no longer names that runner, when the lease has expired anyway,
-  /// or when the store refuses this machine or has failed permanently.
+  /// `run_id` identifies the dead runner, and `on_error` writes to the log. `on_end` is called
+  /// once, from the loop, when the record no longer names that runner, when the lease has expired
+  /// anyway, or when the store refuses this machine or has failed permanently.
   LeaseReleaser(net::Loop& loop, const StoreSettings& settings, const std::string& run_id,
-                std::function<void(const std::string& message)> say, std::function<void()> on_end);
+                std::function<void(const std::string& message)> on_error,
+                std::function<void()> on_end);
 
  private:
   void end();

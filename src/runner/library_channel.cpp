@@ -58,7 +58,7 @@ void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
   from->send(wire::encode_line(hello));
   if (is_taken) return;
   program_ = from;
-  if (ends_) end_hook(true);
+  if (must_stop_) finish_hook(true);
 }
 
 /// The program accepts only the response to its latest request. Once it has reported that it has no
@@ -67,7 +67,7 @@ void LibraryChannel::on_request(const names::RunnerRequest& request) {
   const bool works =
       request.is == names::ClaimState::runs || request.is == names::ClaimState::leaves;
   const bool has_ended = !works && turn_ && request.token == turn_;
-  const bool may_begin = request.is == names::ClaimState::waits && !ends_ && !has_ended;
+  const bool may_begin = request.is == names::ClaimState::waits && !must_stop_ && !has_ended;
   const auto lease = lease_source_.lease();
   const Duration left = lease ? lease->until - net::Loop::now() : Duration{0};
   names::RunnerResponse response{.number = request.number};
@@ -78,14 +78,14 @@ void LibraryChannel::on_request(const names::RunnerRequest& request) {
     response.lasts = left;
     response.promise = lease_source_.promise();
     response.cluster_id = ClusterId{turn_->value};  // so no token is rejected as too low
-    response.end = ends_;
+    response.end = must_stop_;
   }
   program_->send(wire::encode_line(response));
   // The program's next request shows whether it has started.
   if (may_work_ && !works) program_->send(wire::encode_line(names::RunnerWakeup{}));
-  if (!ends_ && has_ended) lease_source_.give_back(ReleaseReason::command_ended, {});
-  if (ends_ ? !may_work_ : works || has_ended) return end_hook(true);
-  if (request.is == names::ClaimState::over) end_hook(false);
+  if (!must_stop_ && has_ended) lease_source_.give_back(ReleaseReason::command_ended, {});
+  if (must_stop_ ? !may_work_ : works || has_ended) return finish_hook(true);
+  if (request.is == names::ClaimState::over) finish_hook(false);
 }
 
 void LibraryChannel::on_hook(net::LocalConnection* from, std::string_view text) {
@@ -95,26 +95,27 @@ void LibraryChannel::on_hook(net::LocalConnection* from, std::string_view text) 
   std::from_chars(digits.data(), digits.data() + digits.size(), token);
   if (!ends && token == 0) return end(from);
   hook_ = from;
-  ends_ = ends;
-  if (!ends_) turn_ = Token{token};
-  if (program_ == nullptr) return answer_without_program();
+  must_stop_ = ends;
+  if (!must_stop_) turn_ = Token{token};
+  if (program_ == nullptr) return respond_without_program();
   program_->send(wire::encode_line(names::RunnerWakeup{}));
 }
 
 /// Handles a hook while no program is connected. At startup, this machine must not request the name
 /// before the first program has joined. During a turn, a missing program can mean that the command
 /// has died.
-void LibraryChannel::answer_without_program() {
+void LibraryChannel::respond_without_program() {
   if (hook_ == nullptr) return;
-  if (!ends_ || may_work_ || lease_source_.has_lease()) return end_hook(ends_ && !may_work_);
+  if (!must_stop_ || may_work_ || lease_source_.has_lease())
+    return finish_hook(must_stop_ && !may_work_);
   constexpr Duration joining_time = std::chrono::seconds{5};
-  timer_ = loop_.timer_at(net::Loop::now() + joining_time, [this] { end_hook(false); });
+  timer_ = loop_.timer_at(net::Loop::now() + joining_time, [this] { finish_hook(false); });
 }
 
-void LibraryChannel::end_hook(bool ok) {
+void LibraryChannel::finish_hook(bool ok) {
   if (hook_ == nullptr) return;
   if (ok) hook_->send("done\n");
-  if (ok && ends_) turn_.reset();
+  if (ok && must_stop_) turn_.reset();
   end(hook_);
 }
 
@@ -124,7 +125,7 @@ void LibraryChannel::end(net::LocalConnection* connection) {
   if (connection == program_) {
     program_ = nullptr;
     if (may_work_) lease_source_.give_back(ReleaseReason::command_failed, {});
-    answer_without_program();
+    respond_without_program();
   }
   connections_.remove_if([connection](const auto& it) { return it.get() == connection; });
 }

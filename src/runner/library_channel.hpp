@@ -41,8 +41,8 @@ class LibraryChannel {
   void read(net::LocalConnection* from, std::string_view text);
   void on_request(const names::RunnerRequest& request);
   void on_hook(net::LocalConnection* from, std::string_view text);
-  void answer_without_program();
-  void end_hook(bool ok);
+  void respond_without_program();
+  void finish_hook(bool ok);
   void end(net::LocalConnection* connection);
 
   net::Loop& loop_;
@@ -56,9 +56,9 @@ class LibraryChannel {
   /// The token of the lease under which the program is working. Set from the "begin" hook until the
   /// "end" hook succeeds.
   std::optional<Token> turn_;
-  bool ends_ = false;      ///< The latest hook was "end", so the program must stop working.
-  bool may_work_ = false;  ///< The program is working, or has been told that it can.
-  net::Timer timer_;       ///< Fails a hook if no program joins in time.
+  bool must_stop_ = false;  ///< The latest hook was "end", so the program must stop working.
+  bool may_work_ = false;   ///< The program is working, or has been told that it can.
+  net::Timer timer_;        ///< Fails a hook if no program joins in time.
 };
 
 }  // namespace duckduckgoose::runner

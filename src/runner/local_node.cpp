@@ -18,15 +18,15 @@ LocalNode::LocalNode(net::Loop& loop, std::vector<std::string> paths,
       hello_{wire::encode_line(hello)},
       listener_{std::move(listener)} {}
 
-void LocalNode::leave_for(Duration delay) {
+void LocalNode::disconnect_for(Duration delay) {
   connection_.reset();
-  is_here_ = false;
+  is_connected_ = false;
   connect_after(delay);
 }
 
-void LocalNode::hurry(bool is_in_hurry) {
-  const bool was_in_hurry = std::exchange(is_in_hurry_, is_in_hurry);
-  if (is_in_hurry && !was_in_hurry && !connection_) connect_after(Duration{0});
+void LocalNode::set_fast_reconnect(bool is_fast) {
+  const bool was_in_hurry = std::exchange(is_fast_reconnect_, is_fast);
+  if (is_fast && !was_in_hurry && !connection_) connect_after(Duration{0});
 }
 
 void LocalNode::connect() {
@@ -36,7 +36,7 @@ void LocalNode::connect() {
                                       {.on_line = [this](std::string_view text) { on_line(text); },
                                        .on_end = [this] { on_connection_lost(); }});
     if (!connection_) continue;
-    timer_ = loop_.timer_at(net::Loop::now() + hello_time, [this, i] {
+    timer_ = loop_.timer_at(net::Loop::now() + hello_timeout, [this, i] {
       next_path_ = i + 1;
       on_connection_lost();
     });
@@ -52,7 +52,7 @@ void LocalNode::connect_after(Duration delay) {
 
 /// The node has exited, has not started yet, or has sent an invalid message.
 void LocalNode::on_connection_lost() {
-  leave_for(is_in_hurry_ ? delay_in_hurry : backoff_);
+  disconnect_for(is_fast_reconnect_ ? fast_reconnect_delay : backoff_);
   backoff_ = std::min(2 * backoff_, backoff_max);
   if (!std::exchange(is_known_lost_, true)) listener_.on_lost();
 }
@@ -62,11 +62,11 @@ void LocalNode::on_line(std::string_view text) {
   if (!message) return on_connection_lost();
   if (const auto* const hello = std::get_if<names::NodeHello>(&*message)) {
     timer_.cancel();
-    is_here_ = true;
+    is_connected_ = true;
     is_known_lost_ = false;
     backoff_ = backoff_min;
     listener_.on_hello(*hello);
-  } else if (!is_here_) {
+  } else if (!is_connected_) {
     return;  // the node's version is unknown until its hello
   } else if (const auto* const response = std::get_if<names::RunnerResponse>(&*message)) {
     listener_.on_response(*response);
@@ -81,7 +81,7 @@ void LocalNode::on_line(std::string_view text) {
   }
 }
 
-std::vector<std::string> LocalNode::places() const {
+std::vector<std::string> LocalNode::addresses() const {
   std::vector<std::string> places;
   for (const std::string& path : paths_) {
     sockaddr_un address{};

@@ -37,31 +37,31 @@ class LocalNode {
   void connect_after(Duration delay);
 
   /// Closes the connection and reconnects after `delay`.
-  void leave_for(Duration delay);
+  void disconnect_for(Duration delay);
 
   /// True if the node has sent its hello and is still connected.
-  [[nodiscard]] bool is_here() const { return is_here_; }
+  [[nodiscard]] bool is_connected() const { return is_connected_; }
 
   /// Sends a request or a Report. False: the message was not sent, or there is no node.
   bool send(const auto& message) {
-    return is_here_ && connection_->send(wire::encode_line(message));
+    return is_connected_ && connection_->send(wire::encode_line(message));
   }
 
-  /// Reconnects every `delay_in_hurry` if `is_in_hurry`, and with a backoff otherwise. A runner
+  /// Reconnects every `fast_reconnect_delay` if `is_fast`, and with a backoff otherwise. A runner
   /// that holds a lease passes true, because it must reach a restarted node before the lease
   /// expires.
-  void hurry(bool is_in_hurry);
+  void set_fast_reconnect(bool is_fast);
 
   /// The socket addresses on which the node might be listening, in the format used by connect(2).
-  [[nodiscard]] std::vector<std::string> places() const;
+  [[nodiscard]] std::vector<std::string> addresses() const;
 
   /// The fixed reconnection delay that replaces the backoff after hurry(true).
-  static constexpr Duration delay_in_hurry = std::chrono::milliseconds{10};
+  static constexpr Duration fast_reconnect_delay = std::chrono::milliseconds{10};
   static constexpr Duration backoff_min = std::chrono::milliseconds{50};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
   /// How long to wait for the node's hello before trying the next path. Another program might be
   /// listening on one of the paths.
-  static constexpr Duration hello_time = std::chrono::seconds{2};
+  static constexpr Duration hello_timeout = std::chrono::seconds{2};
 
  private:
   void connect();
@@ -74,9 +74,9 @@ class LocalNode {
   Listener listener_;
   std::unique_ptr<net::LocalConnection> connection_;  ///< Null: this runner is not connected.
   std::size_t next_path_ = 0;  ///< The index in `paths_` at which the next connect() starts.
-  bool is_here_ = false;
+  bool is_connected_ = false;
   bool is_known_lost_ = false;  ///< The listener was told that there is no node.
-  bool is_in_hurry_ = false;
+  bool is_fast_reconnect_ = false;
   Duration backoff_ = backoff_min;
   net::Timer timer_;  ///< Calls connect(), or times out the wait for the hello.
 };

@@ -26,27 +26,27 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 /// True if there are no hooks, health checks or virtual IPs. Nothing then remains to be done after
 /// the command exits, and the name is free immediately.
 bool has_only_command(const supervise::WorkloadSettings& settings) {
-  const os::Workload& job = settings.programs;
-  return settings.has_command() && job.on_goose.empty() && job.on_duck.empty() &&
-         job.health.empty() && job.addresses.empty();
+  const os::Workload& workload = settings.programs;
+  return settings.has_command() && workload.on_goose.empty() && workload.on_duck.empty() &&
+         workload.health.empty() && workload.addresses.empty();
 }
 
-static_assert(names::vip_lingers_max == keeper::address_outlives_lease_max);
+static_assert(names::vip_linger_max == keeper::address_linger_max);
 
 names::RunnerHello hello_of(const Settings& settings) {
   names::RunnerHello hello{
       .version = std::string{datadir::program_version},
       .name = settings.name,
       .priority = settings.priority,
-      .hook = !settings.job->programs.on_duck.empty() && !settings.uses_library,
-      .has_vip = !settings.job->programs.addresses.empty(),
-      .delay = settings.job->takeover_delay,
+      .hook = !settings.workload->programs.on_duck.empty() && !settings.uses_library,
+      .has_vip = !settings.workload->programs.addresses.empty(),
+      .delay = settings.workload->takeover_delay,
       .job = settings.schedule.has_value(),
       .notices = static_cast<bool>(settings.on_change)};
   // The run ID fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
-  static_cast<void>(
-      wire::parse_hex(settings.job->programs.containment.run_id(), mark.first(mark.size() / 2)));
+  static_cast<void>(wire::parse_hex(settings.workload->programs.containment.run_id(),
+                                    mark.first(mark.size() / 2)));
   return hello;
 }
 
@@ -61,7 +61,7 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
           hello_,
           {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
            .on_response = [this](const names::RunnerResponse& response) { on_response(response); },
-           .on_wakeup = [this] { ask(); },
+           .on_wakeup = [this] { send_request(); },
            .on_lost = [this] { listener_.on_change(); },
            .on_notice =
                [this](const names::RunnerNotice& it) {
@@ -70,7 +70,7 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
                }}} {}
 
 void NameLeaseSource::start(std::string_view /*last_run*/) {
-  if (net::Loop::now() < aside_until()) runner_.is(names::ClaimState::over);
+  if (net::Loop::now() < aside_until()) runner_.set_state(names::ClaimState::over);
   node_.connect_after(Duration{0});
 }
 
@@ -92,29 +92,29 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
         "to upgrade it";
   }
   if (refusal_.empty()) {
-    ask();
+    send_request();
   } else {
-    node_.leave_for(refused_delay);
+    node_.disconnect_for(refused_delay);
   }
   listener_.on_change();
 }
 
 /// An expired lease is never renewed, so no request is sent until its processes are dead, except
 /// for a request that blocks the name.
-void NameLeaseSource::ask() {
+void NameLeaseSource::send_request() {
   const Instant now = net::Loop::now();
   const auto until = runner_.until();
-  if (!until || (now < *until ? !stop_has_failed_ : owes_stop())) {
-    names::RunnerRequest request = runner_.ask(now);
-    request.frees_vip = os::frees_addresses(settings_.job->programs);
+  if (!until || (now < *until ? !stop_has_failed_ : has_unconfirmed_stop())) {
+    names::RunnerRequest request = runner_.request(now);
+    request.frees_vip = os::frees_addresses(settings_.workload->programs);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
-    request.link = link_;
+    request.link = carrier_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();
     request.last_resort = is_last_resort_;
     if (hello_.delay > Duration{0} && has_lease())
-      request.stop = settings_.job->stop_time(promise());
+      request.stop = settings_.workload->stop_time(promise());
     last_request_ = request.number;
-    is_answered_ = false;
+    has_response_ = false;
     node_.send(request);
   }
   arm();
@@ -125,24 +125,26 @@ void NameLeaseSource::ask() {
 /// after a failure, and still requests the name as a last resort.
 void NameLeaseSource::request_or_decline() {
   const bool declines = is_stopping_ || aside_until() == Instant::max();
-  runner_.is(declines ? names::ClaimState::over : names::ClaimState::waits);
-  ask();
+  runner_.set_state(declines ? names::ClaimState::over : names::ClaimState::waits);
+  send_request();
 }
 
-void NameLeaseSource::set_owes_stop(bool owes_stop) {
-  if (hello_.delay == Duration{0} || works_ || runner_.owes_stop() == owes_stop) return;
-  runner_.set_owes_stop(owes_stop);
-  listener_.on_owes_stop(owes_stop);
+void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
+  if (hello_.delay == Duration{0} || is_working_ ||
+      runner_.has_unconfirmed_stop() == has_unconfirmed_stop)
+    return;
+  runner_.set_unconfirmed_stop(has_unconfirmed_stop);
+  listener_.on_unconfirmed_stop(has_unconfirmed_stop);
   if (!has_lease()) request_or_decline();
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
-  is_answered_ = is_answered_ || response.number == last_request_;
+  has_response_ = has_response_ || response.number == last_request_;
   is_disabled_ = response.disabled;
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
-  runner_.read(response);
+  runner_.on_response(response);
   if (has_lease() && !had_lease) {
     cluster_ = response.cluster_id;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
@@ -150,7 +152,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
     set_addresses_free(runner_.is_late(), std::min(promise_before, promise()));
   }
   if (runner_.must_end()) offer_timer_.cancel();
-  if (runner_.must_end() && !works_ && !stop_has_failed_) return end_lease();
+  if (runner_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();
   arm();
   listener_.on_change();
 }
@@ -161,13 +163,14 @@ std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const 
   if (settings_.schedule && permitted_ != runner_.token()) return std::nullopt;
   WorkLease lease{.until = std::min(*until, limit_), .token = runner_.token().value_or(Token{})};
   const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
-  if (ends_ || runner_.must_end()) lease.end = revocation(ends_.value_or(move_reason));
+  if (release_reason_ || runner_.must_end())
+    lease.end = revocation(release_reason_.value_or(move_reason));
   return lease;
 }
 
 /// All the turn's processes are dead, so another machine can take the name immediately.
 void NameLeaseSource::end_lease() {
-  ends_.reset();
+  release_reason_.reset();
   stop_has_failed_ = false;
   on_answer_ = {};
   offer_timer_.cancel();
@@ -183,12 +186,12 @@ void NameLeaseSource::on_aside_changed() {
 /// one is found. Otherwise this machine cannot continue, and the name is freed once all processes
 /// are dead.
 void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
-  if (!has_lease() || ends_ || runner_.must_end()) return;
-  if (on_answer && why == ReleaseReason::handover && has_only_command(*settings_.job)) {
+  if (!has_lease() || release_reason_ || runner_.must_end()) return;
+  if (on_answer && why == ReleaseReason::handover && has_only_command(*settings_.workload)) {
     // The command exited successfully, and all its children are dead. If there is no spare, the
     // name returns to this machine. The next beat tells the keeper that the turn has ended.
-    works_ = false;
-    set_owes_stop(false);
+    is_working_ = false;
+    set_unconfirmed_stop(false);
     restart_at_ = net::Loop::now() + restart_delay;
     end_lease();
     return on_answer(true);
@@ -197,23 +200,23 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
     if (on_answer_) return;
     offer_reason_ = why;
     on_answer_ = std::move(on_answer);
-    runner_.is(names::ClaimState::leaves);
-    ask();
+    runner_.set_state(names::ClaimState::leaves);
+    send_request();
     offer_timer_ =
         loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
     return;
   }
-  ends_ = why;
+  release_reason_ = why;
   on_answer_ = {};  // this machine cannot wait for a successor
   offer_timer_.cancel();
-  if (!works_) return end_lease();
+  if (!is_working_) return end_lease();
   listener_.on_change();
 }
 
 void NameLeaseSource::on_offer_timeout() {
   if (!has_lease() || !on_answer_) return;
-  runner_.is(names::ClaimState::runs);
-  ask();
+  runner_.set_state(names::ClaimState::runs);
+  send_request();
   std::exchange(on_answer_, {})(false);
 }
 
@@ -222,8 +225,8 @@ void NameLeaseSource::stop(ReleaseReason why) {
   on_answer_ = {};
   offer_timer_.cancel();
   if (!has_lease()) return request_or_decline();
-  if (!ends_) ends_ = why;
-  if (!works_ && !stop_has_failed_) return end_lease();
+  if (!release_reason_) release_reason_ = why;
+  if (!is_working_ && !stop_has_failed_) return end_lease();
   listener_.on_change();
 }
 
@@ -231,8 +234,8 @@ void NameLeaseSource::wake() {
   const auto until = runner_.until();
   if (!until) return request_or_decline();
   const Instant now = net::Loop::now();
-  if (!works_ && now >= *until) return end_lease();
-  ask();
+  if (!is_working_ && now >= *until) return end_lease();
+  send_request();
   if (restart_at_ == Instant{} || now < restart_at_) return;
   restart_at_ = {};
   listener_.on_change();
@@ -240,15 +243,15 @@ void NameLeaseSource::wake() {
 
 /// A runner that is only waiting needs no timer, because its node sends it a RunnerWakeup.
 void NameLeaseSource::arm() {
-  node_.hurry(has_lease());
+  node_.set_fast_reconnect(has_lease());
   timer_.cancel();
   std::optional<Instant> at;
   const Instant now = net::Loop::now();
   if (const auto until = runner_.until()) {
-    if (!works_) at = *until;
-    const auto ask_at = runner_.ask_at();
-    const bool may_ask = node_.is_here() && now < *until && !stop_has_failed_;
-    if (may_ask && ask_at) at = std::min(*ask_at, *until);
+    if (!is_working_) at = *until;
+    const auto request_at = runner_.request_at();
+    const bool may_ask = node_.is_connected() && now < *until && !stop_has_failed_;
+    if (may_ask && request_at) at = std::min(*request_at, *until);
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
   } else if (is_last_resort_) {
     at = aside_until();
@@ -263,22 +266,22 @@ keeper::Proof NameLeaseSource::death_proof() const {
   const names::RunnerRequest release{
       .number = 1, .is = names::ClaimState::over, .token = runner_.token(), .cluster_id = cluster_};
   return {.request = wire::encode_line(hello_) + wire::encode_line(release),
-          .answer = answer_of_node,
-          .voters = {node_.places()}};
+          .response = answer_of_node,
+          .voters = {node_.addresses()}};
 }
 
 std::string NameLeaseSource::trouble() const {
   const std::string& name = settings_.name;
-  if (has_lease()) return node_.is_here() ? "" : "the local node is not responding";
+  if (has_lease()) return node_.is_connected() ? "" : "the local node is not responding";
   if (!refusal_.empty()) {
     return "the local node cannot assign " + name + " to this runner: " + refusal_;
   }
-  return node_.is_here() ? ""
-                         : "waiting for the local node (" + settings_.node + "); start it with " +
-                               settings_.how_to_start_node;
+  return node_.is_connected() ? ""
+                              : "waiting for the local node (" + settings_.node +
+                                    "); start it with " + settings_.how_to_start_node;
 }
 
-void NameLeaseSource::add_to(StateFacts& facts) const {
+void NameLeaseSource::add_facts(StateFacts& facts) const {
   if (facts.cut_off.empty() && !notice_.has_goose)
     facts.cut_off = "the local node sees no goose, because it cannot reach a quorum";
   if (!has_lease() || !node_hello_ || !node_hello_->notices) return;
@@ -298,8 +301,8 @@ void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
   failed_until_ = failed_until;
 }
 
-void NameLeaseSource::set_link(names::CarrierState link) {
-  if (std::exchange(link_, link) != link && node_.is_here()) ask();
+void NameLeaseSource::set_carrier(names::CarrierState carrier) {
+  if (std::exchange(carrier_, carrier) != carrier && node_.is_connected()) send_request();
 }
 
 /// The token is the fencing token of the name, not that of the goose.
@@ -321,7 +324,7 @@ std::vector<std::string> NameLeaseSource::variables() const {
   return variables;
 }
 
-std::string NameLeaseSource::why_it_ends(ReleaseReason why) const {
+std::string NameLeaseSource::end_cause(ReleaseReason why) const {
   switch (why) {
     case ReleaseReason::stopped:
     case ReleaseReason::removed:

@@ -29,7 +29,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   /// How long a stopping runner waits for the node to confirm the release. Without a confirmation,
   /// the keeper resends it.
-  static constexpr Duration answer_timeout = std::chrono::milliseconds{250};
+  static constexpr Duration response_timeout = std::chrono::milliseconds{250};
   /// The delay before retrying after the node has refused this runner.
   static constexpr Duration refused_delay = std::chrono::seconds{5};
 
@@ -39,29 +39,31 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::optional<Token> held_token() const override {
     return has_lease() ? runner_.token() : std::nullopt;
   }
-  [[nodiscard]] bool owes_stop() const override { return runner_.owes_stop(); }
-  void set_owes_stop(bool owes_stop) override;
-  [[nodiscard]] bool is_release_confirmed() const override {
-    return is_answered_ || !runner_.token();
+  [[nodiscard]] bool has_unconfirmed_stop() const override {
+    return runner_.has_unconfirmed_stop();
   }
-  [[nodiscard]] Duration release_timeout() const override { return answer_timeout; }
+  void set_unconfirmed_stop(bool has_unconfirmed_stop) override;
+  [[nodiscard]] bool is_release_confirmed() const override {
+    return has_response_ || !runner_.token();
+  }
+  [[nodiscard]] Duration release_timeout() const override { return response_timeout; }
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
-  [[nodiscard]] std::string waits_for() const override {
+  [[nodiscard]] std::string waiting_text() const override {
     return "waiting as a spare for " + settings_.name;
   }
   [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
-  void set_link(names::CarrierState link) override;
+  void set_carrier(names::CarrierState carrier) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
-  void add_to(StateFacts& facts) const override;
+  void add_facts(StateFacts& facts) const override;
 
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return runner_.promise(); }
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
-  [[nodiscard]] std::string why_it_ends(ReleaseReason why) const override;
+  [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
   [[nodiscard]] std::optional<Instant> until() const override { return runner_.until(); }
@@ -72,7 +74,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   void on_node_hello(const names::NodeHello& hello);
   void on_response(const names::RunnerResponse& response);
-  void ask();
+  void send_request();
   void request_or_decline();
   void on_offer_timeout();
   void wake();
@@ -86,11 +88,11 @@ class NameLeaseSource final : public RunnerLeaseSource {
   names::RunnerLease runner_;   ///< Builds the requests and computes the lease from the responses.
   std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
-  bool is_answered_ = false;          ///< The node has answered the last request.
+  bool has_response_ = false;         ///< The node has answered the last request.
   bool is_disabled_ = false;
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
   Instant restart_at_;    ///< The command is not restarted before this time.
-  names::CarrierState link_ = names::CarrierState::up;
+  names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   /// Times out give_back() if no other machine takes the name.
   net::Timer offer_timer_;

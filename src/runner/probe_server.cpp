@@ -14,13 +14,13 @@ namespace {
 constexpr std::size_t probe_connections_max = 64;
 
 net::Response no_such_path() {
-  return net::problem_answer(404, "not_found", "No such path",
-                             "A runner serves only /healthz, /readyz and /metrics.");
+  return net::problem_response(404, "not_found", "No such path",
+                               "A runner serves only /healthz, /readyz and /metrics.");
 }
 
 net::Response verdict(const std::string& good, std::string_view type, const std::string& why_not) {
   if (why_not.empty()) return {.body = good + "\n", .content_type = "text/plain; charset=utf-8"};
-  return net::problem_answer(503, type, "This runner is not " + good, why_not);
+  return net::problem_response(503, type, "This runner is not " + good, why_not);
 }
 
 }  // namespace
@@ -38,8 +38,8 @@ std::expected<void, net::ListenError> ProbeServer::listen(net::Loop& loop, std::
 
 net::Response ProbeServer::answer(const net::Request& request) const {
   if (request.method != net::Method::get && request.method != net::Method::head) {
-    net::Response refusal = net::problem_answer(405, "method_not_allowed", "Method not allowed",
-                                                "A runner accepts only GET and HEAD.");
+    net::Response refusal = net::problem_response(405, "method_not_allowed", "Method not allowed",
+                                                  "A runner accepts only GET and HEAD.");
     refusal.headers.emplace_back("Allow", "GET, HEAD");
     return refusal;
   }
@@ -48,7 +48,7 @@ net::Response ProbeServer::answer(const net::Request& request) const {
   if (request.path() == "/readyz") return verdict("ready", "not_ready", state_().why_unready);
   if (request.path() != "/metrics") return no_such_path();
   using enum wire::MetricsFormat;
-  const wire::MetricsFormat format = request.takes_openmetrics ? openmetrics : prometheus;
+  const wire::MetricsFormat format = request.accepts_openmetrics ? openmetrics : prometheus;
   return {.body = metrics(format), .content_type = content_type_of(format)};
 }
 
@@ -65,16 +65,16 @@ std::string ProbeServer::metrics(wire::MetricsFormat format) const {
   gauge(wire::name_running, it.is_running);
   gauge(wire::name_spare, !it.has_lease && it.why_unready.empty());
   gauge(wire::name_expects_spare, it.expects_spare);
-  out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::word_of(it.state)}});
+  out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::enum_name(it.state)}});
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the command has failed on this machine.")
       .add(it.failures, {{"name", name_}});
   gauge({"duckduckgoose_store_up", "1 if the external store is responding and accepting writes."},
-        it.store_works);
+        it.is_store_healthy);
   gauge({"duckduckgoose_store_refuses",
          "1 if the external store is rejecting requests because an access token, a permission or "
          "the Kubernetes Lease is missing."},
-        it.store_refuses);
+        it.is_store_refusing);
   return std::move(out).finish();
 }
 

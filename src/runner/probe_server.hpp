@@ -19,12 +19,12 @@ struct ProbeState {
   std::string why_unready{};
   names::ServiceState state = names::ServiceState::starting;
   bool has_lease = false;
-  bool is_running = false;     ///< The command is running here, and its check has passed.
-  bool has_trouble = false;    ///< See names::Report::trouble.
-  bool store_works = false;    ///< The store is responding and accepting this runner's writes.
-  bool store_refuses = false;  ///< The store has refused the last request.
-  bool expects_spare = true;   ///< The value of --expect-spare.
-  std::uint64_t failures = 0;  ///< How many times the command has exited with an error.
+  bool is_running = false;         ///< The command is running here, and its check has passed.
+  bool has_trouble = false;        ///< See names::Report::trouble.
+  bool is_store_healthy = false;   ///< The store is responding and accepting this runner's writes.
+  bool is_store_refusing = false;  ///< The store has refused the last request.
+  bool expects_spare = true;       ///< The value of --expect-spare.
+  std::uint64_t failures = 0;      ///< How many times the command has exited with an error.
 };
 
 /// The read-only HTTP server for --probe-port. It serves /healthz, /readyz and /metrics on all

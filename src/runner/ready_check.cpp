@@ -40,7 +40,7 @@ void ReadyCheck::stop() {
 void ReadyCheck::run() {
   const Instant now = net::Loop::now();
   schedule_.attempt_starts(now);
-  static_cast<void>(channel_.send(os::request_of(std::to_string(++number_), {})));
+  static_cast<void>(channel_.send(os::encode_request(std::to_string(++number_), {})));
   timer_ = loop_.timer_at(now + settings_.timeout + report_timeout, [this] {
     run();
     set_verdict("its helper process is not responding");
@@ -53,7 +53,7 @@ void ReadyCheck::on_report(std::string_view packet) {
   const auto exit_code =
       report.exit_code == "late" ? std::nullopt : std::optional{std::stoi(report.exit_code)};
   const std::string how =
-      supervise::verdict_of(settings_.command, exit_code, report.output, settings_.timeout);
+      supervise::check_verdict(settings_.command, exit_code, report.output, settings_.timeout);
   timer_ =
       loop_.timer_at(schedule_.attempt_ended(net::Loop::now(), how.empty()), [this] { run(); });
   listener_.on_output(report.output);

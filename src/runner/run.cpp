@@ -13,7 +13,7 @@ namespace duckduckgoose::runner {
 ProcessExit run(const Settings& settings) {
   // The binary's pages are shared with the keeper and the node. If they had to be paged back in
   // under memory pressure, this process would renew its lease too late.
-  static_cast<void>(os::keep_code_in_memory(false));
+  static_cast<void>(os::lock_code_in_memory(false));
   net::Loop loop;
   ProcessExit ended;
   RunnerProcess process{loop, settings, [&](ProcessExit why) {
@@ -22,7 +22,7 @@ ProcessExit run(const Settings& settings) {
                         }};
   // The keeper receives the signals too, and kills this process on the second signal.
   std::span<const int> ignored;
-  if (settings.ignore && !settings.keeper) ignored = os::for_services;
+  if (settings.ignore && !settings.keeper) ignored = os::reopen_signals;
   loop.on_signal(
       [&](int signal) {
         if (std::ranges::find(ignored, signal) != ignored.end()) return settings.ignore(signal);

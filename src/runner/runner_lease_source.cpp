@@ -3,19 +3,19 @@
 namespace duckduckgoose::runner {
 
 bool RunnerLeaseSource::work_begins() {
-  if (has_lease()) set_owes_stop(true);
-  return works_ = has_lease();
+  if (has_lease()) set_unconfirmed_stop(true);
+  return is_working_ = has_lease();
 }
 
 void RunnerLeaseSource::work_ended(bool ok) {
-  works_ = false;
-  if (ok) set_owes_stop(false);
+  is_working_ = false;
+  if (ok) set_unconfirmed_stop(false);
   if (!has_lease()) return;
   const bool is_offer_taken = on_answer_ && has_successor();
   if (is_offer_taken) std::exchange(on_answer_, {})(true);
   if (!ok) {
     stop_has_failed_ = true;
-    if (!ends_) ends_ = ReleaseReason::command_failed;
+    if (!release_reason_) release_reason_ = ReleaseReason::command_failed;
     stop_renewing();
     arm();
     return listener_.on_change();
@@ -36,8 +36,8 @@ void RunnerLeaseSource::set_ready(bool is_ready) {
 }
 
 void RunnerLeaseSource::end_lease_if_over() {
-  if (!has_lease() || works_) return;
-  const bool is_over = ends_ || has_successor() || net::Loop::now() >= *until();
+  if (!has_lease() || is_working_) return;
+  const bool is_over = release_reason_ || has_successor() || net::Loop::now() >= *until();
   return is_over ? end_lease() : arm();
 }
 

@@ -26,8 +26,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void()> on_change;
     /// This runner can never get a lease, so it has to exit.
     std::function<void(ProcessExit why)> on_end;
-    /// owes_stop() has changed. It becomes true before any program starts.
-    std::function<void(bool owes_stop)> on_owes_stop;
+    /// has_unconfirmed_stop() has changed. It becomes true before any program starts.
+    std::function<void(bool has_unconfirmed_stop)> on_unconfirmed_stop;
     /// See names::RunnerResponse::conflict.
     std::function<void(const std::string& conflict)> on_conflict{};
   };
@@ -60,9 +60,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// True from the start of a service with a takeover delay until its stop is confirmed. During
   /// that time, this machine prevents the service from starting on any other machine
   /// (docs/protocol.md, rule N12).
-  [[nodiscard]] virtual bool owes_stop() const { return false; }
+  [[nodiscard]] virtual bool has_unconfirmed_stop() const { return false; }
   /// Has no effect without a takeover delay, or while the work is running.
-  virtual void set_owes_stop(bool /*owes_stop*/) {}
+  virtual void set_unconfirmed_stop(bool /*has_unconfirmed_stop*/) {}
 
   /// True if the node or the store knows that this runner has no lease, or if it never had one.
   [[nodiscard]] virtual bool is_release_confirmed() const = 0;
@@ -78,7 +78,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// When the store began continuously refusing this runner. None: it is not refusing it.
   [[nodiscard]] virtual std::optional<Instant> refused_since() const { return std::nullopt; }
   /// Describes a runner that is waiting normally: "waiting as a spare for mail".
-  [[nodiscard]] virtual std::string waits_for() const = 0;
+  [[nodiscard]] virtual std::string waiting_text() const = 0;
   /// True if the node has reported that the service is disabled.
   [[nodiscard]] virtual bool is_disabled() const { return false; }
   /// Forwards the service's state to the node, which shows it in `status`.
@@ -88,13 +88,13 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// machines should be preferred for a free lease.
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
   /// Forwards the state of the --vip interfaces to the goose. An external store ignores it.
-  virtual void set_link(names::CarrierState /*link*/) {}
+  virtual void set_carrier(names::CarrierState /*carrier*/) {}
   /// Sets the result of --ready. A machine that is not ready does not request a lease.
   void set_ready(bool is_ready);
   /// The environment variables that describe this lease to the command: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
   /// Adds what only the node knows. An external store has nothing to add.
-  virtual void add_to(StateFacts& /*facts*/) const {}
+  virtual void add_facts(StateFacts& /*facts*/) const {}
 
   // LeaseSource
   [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }
@@ -134,13 +134,14 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   const Settings& settings_;
   Listener listener_;
   keeper::TakeAddresses addresses_free_;
-  std::optional<Token> permitted_;     ///< See permit().
-  Instant limit_ = Instant::max();     ///< See limit().
-  bool works_ = false;                 ///< True from work_begins() until work_ended().
-  bool stop_has_failed_ = false;       ///< The current lease's last hook failed.
-  bool is_failing_ = false;            ///< The first argument of the last set_failures().
-  bool is_stopping_ = false;           ///< stop() was called.
-  std::optional<ReleaseReason> ends_;  ///< Why the lease is being released. None: it is not.
+  std::optional<Token> permitted_;  ///< See permit().
+  Instant limit_ = Instant::max();  ///< See limit().
+  bool is_working_ = false;         ///< True from work_begins() until work_ended().
+  bool stop_has_failed_ = false;    ///< The current lease's last hook failed.
+  bool is_failing_ = false;         ///< The first argument of the last set_failures().
+  bool is_stopping_ = false;        ///< stop() was called.
+  std::optional<ReleaseReason>
+      release_reason_;  ///< Why the lease is being released. None: it is not.
   /// The callback from give_back(). Set while this runner is offering the lease to other machines.
   OnAnswer on_answer_;
   /// The reason passed to give_back() for that offer.

@@ -26,7 +26,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
     : loop_{loop},
       settings_{settings},
       on_end_{std::move(on_end)},
-      began_{net::Loop::now()},
+      started_at_{net::Loop::now()},
       log_{settings_.log, &loop},
       keeper_{loop,
               settings_.keeper,
@@ -44,7 +44,7 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                .on_dead = [this] { on_keeper_dead(); },
                .on_alive = [this] { on_lease_changed(); }}},
       lease_source_{make_lease_source()},
-      exit_{settings_.job->once ? exit_code::try_again : exit_code::success, {}} {
+      exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
 
@@ -52,7 +52,8 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
   const RunnerLeaseSource::Listener listener{
       .on_change = [this] { on_lease_changed(); },
       .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
-      .on_owes_stop = [this](bool owes_stop) { note_owes_stop(owes_stop); },
+      .on_unconfirmed_stop =
+          [this](bool has_unconfirmed_stop) { save_unconfirmed_stop(has_unconfirmed_stop); },
       .on_conflict = [this](const std::string& it) { log_.error("name_twice", it); }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
@@ -64,7 +65,7 @@ void RunnerProcess::start() {
                          " is starting the runner for service " + settings_.name);
   log_.info("containment",
             "process containment method (--contain) for the service's command and hooks: " +
-                std::string{os::to_text(settings_.job->programs.containment.level())});
+                std::string{os::to_text(settings_.workload->programs.containment.level())});
   if (const auto port =
           settings_.external_store ? settings_.external_store->probe_port : std::nullopt) {
     probes_.emplace(settings_.name, [this] { return probe_state(); });
@@ -81,15 +82,15 @@ void RunnerProcess::start() {
 
 void RunnerProcess::on_work(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
-  if (exit != nullptr && exit->part == keeper::ProgramKind::command) {
+  if (exit != nullptr && exit->kind == keeper::ProgramKind::command) {
     if (library_) library_->reset();
     if (job_ && is_stopping_ && exit_.message.empty())
       exit_ = {exit->exit_code, interruption_message(settings_.name, "by SIGTERM")};
   }
-  const bool left_others = exit != nullptr
-                               ? exit->left_others
-                               : std::holds_alternative<keeper::LeftoversKilled>(message);
-  if (job_ && left_others) settings_.schedule->warn(os::leftovers_warning("the job"));
+  const bool left_orphans = exit != nullptr
+                                ? exit->left_orphans
+                                : std::holds_alternative<keeper::LeftoversKilled>(message);
+  if (job_ && left_orphans) settings_.schedule->warn(os::leftovers_warning("the job"));
   if (driver_) driver_->on_keeper_message(message);
 }
 
@@ -97,14 +98,14 @@ void RunnerProcess::on_work(const keeper::FromKeeper& message) {
 /// the other has exited, because this runner's hooks would interfere with the other runner's work.
 void RunnerProcess::lock_directory() {
   std::string error = "no runtime directory is available";
-  for (const std::string& folder : settings_.marker_directories) {
-    auto opened = datadir::Directory::open(files_, folder);
+  for (const std::string& path : settings_.marker_directories) {
+    auto opened = datadir::Directory::open(files_, path);
     if (opened) {
       if (settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
       directory_.emplace(*std::move(opened));
       return begin();
     }
-    if (opened.error().kind == datadir::StoreErrorKind::in_use) return wait_for_lock();
+    if (opened.error().kind == datadir::ErrorKind::in_use) return wait_for_lock();
     error = opened.error().message;
   }
   end({exit_code::disk, error});
@@ -128,8 +129,8 @@ void RunnerProcess::begin() {
   }
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] {
-      if (may_start_unit()) return StartAnswer::yes;
-      return lease_source_->is_disabled() ? StartAnswer::disabled : StartAnswer::no;
+      if (may_start_unit()) return StartResponse::yes;
+      return lease_source_->is_disabled() ? StartResponse::disabled : StartResponse::no;
     });
     const std::string why = start_socket_->listen();
     if (!why.empty()) {
@@ -156,19 +157,19 @@ void RunnerProcess::begin() {
         ReadyCheck::Listener{[this](bool had_failed) { on_ready_changed(had_failed); }, on_dead,
                              on_output});
     ready_check_->start();
-    ready_timer_ = loop_.timer_at(began_ + warning_delay, [this] { log_readiness(); });
+    ready_timer_ = loop_.timer_at(started_at_ + warning_delay, [this] { log_readiness(); });
   }
   // The driver replaces the run marker when it starts, so the marker is read first.
-  const std::string last_run = os::last_run_in(directory_->run_marker().value_or(""));
+  const std::string last_run = os::finished_run_id(directory_->run_marker().value_or(""));
   driver_.emplace(
       supervise::DriverContext{.loop = loop_,
                                .log = log_,
                                .keeper = keeper_,
-                               .job = settings_.job,
+                               .workload = settings_.workload,
                                .make_publisher = settings_.make_publisher,
                                .directory = *directory_,
-                               .began = began_,
-                               .words = log_vocabulary_of(settings_)},
+                               .began = started_at_,
+                               .phrases = log_vocabulary_of(settings_)},
       *lease_source_,
       supervise::SupervisorDriver::Listener{
           .environment = [this] { return environment(); },
@@ -177,9 +178,10 @@ void RunnerProcess::begin() {
                          ReleaseReason why) { job_ ? job_->finish(code) : stop(why, {code, {}}); },
           .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); }});
   driver_->start();
-  if (settings_.job->takeover_delay > Duration{0} && directory_->owes_stop()) inherit_owed_stop();
+  if (settings_.workload->takeover_delay > Duration{0} && directory_->has_unconfirmed_stop())
+    inherit_unconfirmed_stop();
   keeper_.beat();
-  lease_source_->set_link(driver_->link_state());
+  lease_source_->set_carrier(driver_->carrier_state());
   lease_source_->start(last_run);
   if (settings_.unit_problems) poll_unit();
 }
@@ -191,7 +193,7 @@ bool RunnerProcess::may_start_unit() const {
   if (!lease || lease->end || is_stopping_ || lease_source_->stop_has_failed()) return false;
   const Duration promise = lease_source_->promise();
   return net::Loop::now() <
-         keeper::sigterm_time(lease->until, promise, settings_.job->grace_for(promise));
+         keeper::sigterm_time(lease->until, promise, settings_.workload->grace_for(promise));
 }
 
 void RunnerProcess::poll_unit() {
@@ -236,8 +238,8 @@ void RunnerProcess::follow_readiness() {
 /// also the health check.
 void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair =
-      had_failed || settings_.ready->command == settings_.job->programs.health;
-  if (ready_check_->is_ready() && proves_repair) driver_->forgive_health();
+      had_failed || settings_.ready->command == settings_.workload->programs.health;
+  if (ready_check_->is_ready() && proves_repair) driver_->clear_health_failure();
   log_readiness();
   on_lease_changed();
 }
@@ -245,7 +247,7 @@ void RunnerProcess::on_ready_changed(bool had_failed) {
 void RunnerProcess::log_readiness() {
   const std::string& line = ready_check_->last_line();
   if (line.empty()) return;
-  const bool warns = settings_.expects_spare && net::Loop::now() >= began_ + warning_delay;
+  const bool warns = settings_.expects_spare && net::Loop::now() >= started_at_ + warning_delay;
   log_.repeat(warns ? LogLevel::warn : LogLevel::info, "health",
               warns ? "ready check" : "ready check at start",
               "the readiness check failed: " + ready_check_->verdict().value_or("") +
@@ -254,10 +256,10 @@ void RunnerProcess::log_readiness() {
 
 /// The marker lets the next runner keep blocking the service if this one exits before confirming
 /// the stop. Otherwise restarting the runner would let the service run twice.
-void RunnerProcess::note_owes_stop(bool owes_stop) {
+void RunnerProcess::save_unconfirmed_stop(bool has_unconfirmed_stop) {
   block_timer_.cancel();
-  owed_start_ = driver_->supervisor().service().counts().starts;
-  const auto noted = directory_->set_owes_stop(owes_stop);
+  unconfirmed_start_ = driver_->supervisor().service().counts().starts;
+  const auto noted = directory_->set_unconfirmed_stop(has_unconfirmed_stop);
   if (!noted) log_.warn("earlier_run", noted.error().message);
 }
 
@@ -265,11 +267,11 @@ void RunnerProcess::note_owes_stop(bool owes_stop) {
 /// block for a whole takeover delay unless this machine requests the service, and a warm command
 /// might take minutes to start before the runner can request it. A warm runner therefore blocks
 /// only if the old processes are still alive after half of the delay.
-void RunnerProcess::inherit_owed_stop() {
-  if (!driver_->supervisor().is_warm()) return lease_source_->set_owes_stop(true);
-  block_timer_ = loop_.timer_at(net::Loop::now() + settings_.job->takeover_delay / 2, [this] {
-    if (is_stop_seen()) return note_owes_stop(false);
-    lease_source_->set_owes_stop(true);
+void RunnerProcess::inherit_unconfirmed_stop() {
+  if (!driver_->supervisor().is_warm()) return lease_source_->set_unconfirmed_stop(true);
+  block_timer_ = loop_.timer_at(net::Loop::now() + settings_.workload->takeover_delay / 2, [this] {
+    if (is_stop_confirmed()) return save_unconfirmed_stop(false);
+    lease_source_->set_unconfirmed_stop(true);
     report_state();
   });
 }
@@ -277,10 +279,10 @@ void RunnerProcess::inherit_owed_stop() {
 /// A failed last hook is retried without a lease, and its success confirms the stop. A dead warm
 /// command needs no hook (docs/protocol.md, rule N11), and a new warm command starts only after the
 /// previous one has died.
-bool RunnerProcess::is_stop_seen() const {
+bool RunnerProcess::is_stop_confirmed() const {
   const supervise::Supervisor& supervisor = driver_->supervisor();
   return supervisor.is_clean() ||
-         (supervisor.is_warm() && supervisor.service().counts().starts > owed_start_);
+         (supervisor.is_warm() && supervisor.service().counts().starts > unconfirmed_start_);
 }
 
 void RunnerProcess::on_lease_changed() {
@@ -343,14 +345,14 @@ void RunnerProcess::resume_stopping() {
   const Instant now = net::Loop::now();
   const bool stop_has_failed = lease_source_->stop_has_failed();
   if (lease_source_->has_lease() && !stop_has_failed) return;  // on_lease_changed() resumes
-  if (driver_ && driver_->is_busy_alone())
+  if (driver_ && driver_->is_cleaning_up())
     return again_at(now + supervise::KeeperFallback::first_poll_delay);
   const bool awaits_confirmation = !stop_has_failed && !lease_source_->is_release_confirmed();
   release_deadline_ = std::min(release_deadline_, now + lease_source_->release_timeout());
   if (awaits_confirmation && lease_source_->trouble().empty() && now < release_deadline_) {
     return again_at(release_deadline_);
   }
-  if (!awaits_confirmation && !stop_has_failed) keeper_.tell(keeper::CleanExit{});
+  if (!awaits_confirmation && !stop_has_failed) keeper_.send(keeper::CleanExit{});
   const bool is_all_dead = driver_ && driver_->supervisor().is_clean() &&
                            !driver_->supervisor().is_unkillable() &&
                            !driver_->supervisor().is_warm();  // the keeper stops the command later

@@ -60,9 +60,9 @@ class RunnerProcess {
   void report_spare() const;
   void follow_readiness();
   void on_ready_changed(bool had_failed);
-  void note_owes_stop(bool owes_stop);
-  void inherit_owed_stop();
-  [[nodiscard]] bool is_stop_seen() const;
+  void save_unconfirmed_stop(bool has_unconfirmed_stop);
+  void inherit_unconfirmed_stop();
+  [[nodiscard]] bool is_stop_confirmed() const;
   void on_lease_changed();
   void publish_soon();
   void publish_state();
@@ -83,7 +83,7 @@ class RunnerProcess {
   net::Loop& loop_;
   Settings settings_;
   std::function<void(ProcessExit)> on_end_;
-  Instant began_;  ///< When this process started.
+  Instant started_at_;  ///< When this process started.
   Log log_;
   supervise::KeeperChannel keeper_;
   std::unique_ptr<RunnerLeaseSource> lease_source_;
@@ -109,7 +109,7 @@ class RunnerProcess {
   Instant release_deadline_;
   /// Identifies the start of the warm command whose stop this runner has yet to confirm. 0: the
   /// command belonged to the earlier run.
-  std::uint64_t owed_start_ = 0;
+  std::uint64_t unconfirmed_start_ = 0;
   /// The delay before the next attempt to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
   /// When the current problem with the node or the store escalates to a warning. None: there is no

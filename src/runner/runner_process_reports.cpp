@@ -16,12 +16,13 @@ void RunnerProcess::report_state() {
                     " is running on this machine; waiting for it to exit",
                 "");
   }
-  if (is_stop_seen() && !lease_source_->has_lease()) lease_source_->set_owes_stop(false);
+  if (is_stop_confirmed() && !lease_source_->has_lease())
+    lease_source_->set_unconfirmed_stop(false);
   names::Report report = report_of(facts());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
   const supervise::StandAside& aside = driver_->supervisor().aside();
-  lease_source_->set_failures(aside.kept(net::Loop::now()) != nullptr, aside.distrust().until);
-  lease_source_->set_link(driver_->link_state());
+  lease_source_->set_failures(aside.stayed(net::Loop::now()) != nullptr, aside.distrust().until);
+  lease_source_->set_carrier(driver_->carrier_state());
   lease_source_->report(report);
   report_changes();
   if (settings_.record_hook && (report.on_duck_failure || driver_->supervisor().is_clean())) {
@@ -34,7 +35,7 @@ void RunnerProcess::report_state() {
   std::string detail = needs_detail ? "; " + report.why : "";
   const std::string hint = supervise::output_hint(line);
   if (detail.ends_with(hint)) detail.resize(detail.size() - hint.size());
-  show(sentence_of(facts(), report.trouble), detail + supervise::output_suffix(line));
+  show(status_sentence(facts(), report.trouble), detail + supervise::output_suffix(line));
 }
 
 void RunnerProcess::report_changes() {

@@ -12,23 +12,23 @@ namespace {
 /// Why this machine might be unable to run the service, as a sentence. Empty: no known reason.
 std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  const std::string stays_away = "this machine will not run " + facts.settings.name;
+  const std::string stands_aside = "this machine will not run " + facts.settings.name;
   if (facts.lease_source.has_lease()) {
     if (facts.lease_source.stop_has_failed()) {
       if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
     }
-    if (const auto* const kept = supervisor.aside().kept(now)) return kept->why();
+    if (const auto* const stayed = supervisor.aside().stayed(now)) return stayed->why();
   } else if (facts.waits_for_library) {
     return "the command has not called ddg_join() yet; if it does not use the library, set "
            "DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
     if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
     const std::string fails = facts.settings.last_hook + " is failing (" + *hook + "), so ";
-    if (!facts.lease_source.owes_stop()) return fails + stays_away;
+    if (!facts.lease_source.has_unconfirmed_stop()) return fails + stands_aside;
     return fails + facts.settings.name +
            " might still be running here and no other machine can take over";
   } else if (const auto* const aside = supervisor.aside().moved(now)) {
-    return stays_away + " for up to 1 min, because " + aside->why();
+    return stands_aside + " for up to 1 min, because " + aside->why();
   } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
     return supervisor.service().crash_loop(now);
   }
@@ -53,7 +53,7 @@ supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   if (lease && lease->end && !facts.driver.supervisor().service().is_active()) return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
   if (it.state != running || !facts.waits_for_unit) return it;
-  return {starting, facts.settings.job->unit + " is not active yet"};
+  return {starting, facts.settings.workload->unit + " is not active yet"};
 }
 
 supervise::Condition without_lease(const RunnerFacts& facts, const std::string& trouble,
@@ -88,8 +88,9 @@ std::string why_unhealthy(const RunnerFacts& facts, Instant now) {
   };
   if (const auto* const moved = supervisor.aside().moved(now); is_fault(moved)) return moved->why();
   if (facts.driver.is_up() || (!source.has_lease() && !supervisor.is_warm())) return {};
-  const auto* const kept = supervisor.aside().kept(now);
-  return is_fault(kept) && source.has_lease() ? kept->why() : supervisor.service().crash_loop(now);
+  const auto* const stayed = supervisor.aside().stayed(now);
+  return is_fault(stayed) && source.has_lease() ? stayed->why()
+                                                : supervisor.service().crash_loop(now);
 }
 
 /// Why the runner is not ready. A waiting pod is ready, because a rollout would otherwise hang.
@@ -99,7 +100,7 @@ std::string why_unready(const RunnerFacts& facts, const names::Report& report) {
                                report.trouble.empty() && facts.lease_source.trouble().empty();
   if (would_take_over) return {};
   const bool has_reason = report.trouble.empty() && !report.why.empty();
-  return sentence_of(facts, report.trouble) + (has_reason ? "; " + report.why : "");
+  return status_sentence(facts, report.trouble) + (has_reason ? "; " + report.why : "");
 }
 
 std::string why_it_starts(const RunnerFacts& facts) {
@@ -131,15 +132,15 @@ void add_cause_of_stop(const RunnerFacts& facts, StateFacts& to) {
 }  // namespace
 
 std::string why_unit_may_run(const Settings& settings) {
-  if (settings.job->unit.empty()) return {};
+  if (settings.workload->unit.empty()) return {};
   return os::RunDirectory{settings.name}.read(os::RunDirectory::failed_stop);
 }
 
 names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();
   names::Report report{.trouble = trouble_of(facts, now),
-                       .notes = facts.settings.job->warnings,
-                       .job = facts.settings.marks,
+                       .notes = facts.settings.workload->warnings,
+                       .job = facts.settings.fingerprints,
                        .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
                        .units = facts.settings.units};
   if (!facts.settings.uses_library) {
@@ -158,11 +159,11 @@ names::Report report_of(const RunnerFacts& facts) {
   return report;
 }
 
-std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
+std::string status_sentence(const RunnerFacts& facts, const std::string& trouble) {
   std::string source_trouble = facts.lease_source.trouble();
   if (facts.lease_source.has_lease()) {
     const auto lease = facts.lease_source.lease();
-    if (facts.lease_source.owes_stop() && lease && net::Loop::now() >= lease->until) {
+    if (facts.lease_source.has_unconfirmed_stop() && lease && net::Loop::now() >= lease->until) {
       return "this machine has lost its lease on " + facts.settings.name +
              " and will stop the service before the takeover delay ends";
     }
@@ -181,7 +182,7 @@ std::string sentence_of(const RunnerFacts& facts, const std::string& trouble) {
   }
   if (!trouble.empty()) return trouble;
   const std::string not_ready = why_not_ready(facts);
-  if (not_ready.empty()) return facts.lease_source.waits_for();
+  if (not_ready.empty()) return facts.lease_source.waiting_text();
   return "this machine will not run " + facts.settings.name + ", because " + not_ready;
 }
 
@@ -197,11 +198,11 @@ StateFacts state_facts_of(const RunnerFacts& facts) {
   if (!facts.waits_for_library) it.unready = report.trouble;
   if (it.unready.empty() && has_failed_check) it.unready = why_not_ready(facts);
   it.cut_off = facts.lease_source.trouble();
-  facts.lease_source.add_to(it);
+  facts.lease_source.add_facts(it);
   if (facts.is_stopping) it.unready = it.cut_off = "";
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   it.might_run = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
-                 facts.lease_source.owes_stop();
+                 facts.lease_source.has_unconfirmed_stop();
   if (it.might_run && !facts.lease_source.has_lease()) {
     it.failure =
         facts.is_stopping ? "the runner is exiting without a confirmed stop" : report.trouble;
@@ -217,8 +218,8 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
           .has_lease = facts.lease_source.has_lease(),
           .is_running = facts.driver.is_up(),
           .has_trouble = !report.trouble.empty(),
-          .store_works = facts.lease_source.trouble().empty(),
-          .store_refuses = facts.lease_source.refused_since().has_value(),
+          .is_store_healthy = facts.lease_source.trouble().empty(),
+          .is_store_refusing = facts.lease_source.refused_since().has_value(),
           .expects_spare = facts.settings.expects_spare,
           .failures = facts.driver.supervisor().service().counts().exits.at("failure")};
 }
@@ -229,10 +230,10 @@ supervise::LogVocabulary log_vocabulary_of(const Settings& settings) {
       .self = "this runner",
       .owner = name,
       .begin = "start " + name,
-      .stays_away = "this machine will not run " + name,
-      .nobody_else = "no other machine can take over " + name,
-      .has_started = "its runner is starting",
-      .was_late = "this machine could not renew its lease on " + name,
+      .stands_aside = "this machine will not run " + name,
+      .no_successor = "no other machine can take over " + name,
+      .startup_cause = "its runner is starting",
+      .late_cause = "this machine could not renew its lease on " + name,
       .last_hook = settings.uses_library ? "the command's switch to standby" : settings.last_hook};
 }
 

@@ -29,7 +29,7 @@ struct RunnerFacts {
 [[nodiscard]] names::Report report_of(const RunnerFacts& facts);
 /// One sentence about this machine: "waiting as a spare for mail". `trouble` is
 /// names::Report::trouble.
-[[nodiscard]] std::string sentence_of(const RunnerFacts& facts, const std::string& trouble);
+[[nodiscard]] std::string status_sentence(const RunnerFacts& facts, const std::string& trouble);
 [[nodiscard]] ProbeState probe_state_of(const RunnerFacts& facts);
 [[nodiscard]] StateFacts state_facts_of(const RunnerFacts& facts);
 

@@ -20,7 +20,7 @@ constexpr Duration explain_interval = std::chrono::milliseconds{500};
 jobs::JobInvocation::Kind kind_of(const Schedule& schedule) {
   using enum jobs::JobInvocation::Kind;
   if (schedule.is_now) return now;
-  return schedule.service.empty() ? scheduled : beside;
+  return schedule.service.empty() ? scheduled : with_service;
 }
 
 }  // namespace
@@ -58,13 +58,13 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
   is_node_unusable_ = !hello.jobs || hello.refused || (hold_ && !hello.holds);
   if (!is_node_unusable_) {
     awaits_service_ = hold_.has_value();
-    return hold_ ? hold_->ask() : perform(invocation_.on_connected(net::Loop::now()));
+    return hold_ ? hold_->send_request() : perform(invocation_.on_connected(net::Loop::now()));
   }
   response_.why =
       hello.refused.value_or(fmt::format("the local node runs an older version that does not "
                                          "support {}; restart the node to upgrade it",
                                          hello.jobs ? "--name for jobs" : "jobs"));
-  node_.leave_for(LocalNode::backoff_max);
+  node_.disconnect_for(LocalNode::backoff_max);
   if (invocation_.state() == Invocation::State::saving)
     return end(exit_for(jobs::JobVerdict::unconfirmed));
   if (invocation_.state() != Invocation::State::joining) return;
@@ -160,14 +160,14 @@ void ScheduledJob::explain_wait() {
   if (has_ended_) return;
   explain_timer_ = loop_.timer_at(net::Loop::now() + explain_interval, [this] { explain_wait(); });
   if (invocation_.attempt() > 0) return explain_timer_.cancel();
-  if (!schedule_.expects_node && !node_.is_here() &&
+  if (!schedule_.expects_node && !node_.is_connected() &&
       invocation_.state() == Invocation::State::joining) {
     return end({exit_code::configuration,
                 fmt::format("cannot run job {}: jobs need a node, but none is running on this "
                             "machine ({}); an external store (DUCK_ELECTOR) cannot run jobs",
                             settings_.name, settings_.node)});
   }
-  const bool is_elsewhere = node_.is_here() && response_.verdict == jobs::JobVerdict::running;
+  const bool is_elsewhere = node_.is_connected() && response_.verdict == jobs::JobVerdict::running;
   const std::string why = invocation_.is_yielding()
                               ? "the other machines have a head start, because this one is a "
                                 "witness or its last attempt failed"
@@ -236,11 +236,11 @@ ProcessExit ScheduledJob::exit_for(jobs::JobVerdict outcome) const {
 
 /// True if nothing but the absence of the job's service keeps this machine from running the job.
 bool ScheduledJob::lacks_service() const {
-  return node_.is_here() && response_.why.empty() && hold_ && !hold_->is_running();
+  return node_.is_connected() && response_.why.empty() && hold_ && !hold_->is_running();
 }
 
 std::string ScheduledJob::why_unconfirmed() const {
-  if (!node_.is_here() && !is_node_unusable_)
+  if (!node_.is_connected() && !is_node_unusable_)
     return "the local node (" + settings_.node + ") is not running";
   if (lacks_service() && !exit_code_)
     return "service " + schedule_.service + " is not running on this machine";

@@ -17,23 +17,23 @@ ServiceHold::ServiceHold(net::Loop& loop, LocalNode& node, RunnerLeaseSource& le
                          std::string service)
     : loop_{loop}, node_{node}, lease_{lease}, request_{.name = std::move(service)} {}
 
-void ServiceHold::ask() {
+void ServiceHold::send_request() {
   ++request_.number;
   request_.wanted = job_token_ ? lease_.promise() : Duration{0};
   sent_ = net::Loop::now();
-  ask_timer_.cancel();
+  request_timer_.cancel();
   node_.send(request_);
 }
 
 void ServiceHold::follow_lease() {
   if (std::exchange(job_token_, lease_.held_token()) == job_token_) return;
   service_token_.reset();
-  node_.hurry(job_token_.has_value());
+  node_.set_fast_reconnect(job_token_.has_value());
   expiry_timer_.cancel();
   if (!job_token_) return;
   was_down_ = false;
   expire_at(net::Loop::now() + lease_.promise());
-  ask();
+  send_request();
 }
 
 void ServiceHold::expire_at(Instant until) {
@@ -48,12 +48,12 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
   const Instant now = net::Loop::now();
   const bool is_same_turn =
       response.token && response.token == service_token_.value_or(*response.token);
-  answered_ = sent_;
+  last_confirmed_ = sent_;
   is_running_ = is_same_turn && response.running;
   was_down_ = was_down_ || (has_begun() && !is_running_);
   const Duration interval =
       job_token_ ? lease_.promise() / renewals_per_promise : service_poll_interval;
-  ask_timer_ = loop_.timer_at(now + interval, [this] { ask(); });
+  request_timer_ = loop_.timer_at(now + interval, [this] { send_request(); });
   lease_.set_ready(is_running_);
   if (!job_token_) return;
   if (!has_begun() && !is_running_) return lease_.give_back(ReleaseReason::handover, {});

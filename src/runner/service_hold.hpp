@@ -18,7 +18,7 @@ class ServiceHold {
   ServiceHold(net::Loop& loop, LocalNode& node, RunnerLeaseSource& lease, std::string service);
 
   /// Sends a request now, and ignores the responses to earlier ones.
-  void ask();
+  void send_request();
   void on_response(const names::HoldResponse& response);
   /// Must be called when the job's lease might have changed.
   void follow_lease();
@@ -31,7 +31,7 @@ class ServiceHold {
   [[nodiscard]] bool has_kept_running() const { return has_begun() && !was_down_; }
   /// True if the service has stopped or left during the latest hold.
   [[nodiscard]] bool was_down() const { return was_down_; }
-  [[nodiscard]] bool has_response_since(Instant time) const { return answered_ >= time; }
+  [[nodiscard]] bool has_response_since(Instant time) const { return last_confirmed_ >= time; }
 
  private:
   void expire_at(Instant until);
@@ -40,14 +40,14 @@ class ServiceHold {
   LocalNode& node_;
   RunnerLeaseSource& lease_;
   names::HoldRequest request_;
-  Instant sent_;                        ///< When `request_` was sent.
-  std::optional<Instant> answered_;     ///< When the last answered request was sent.
-  std::optional<Token> job_token_;      ///< None: the job has no lease.
-  std::optional<Token> service_token_;  ///< The turn that is held. None: no hold has begun.
-  Instant until_;                       ///< When the hold expires.
+  Instant sent_;                           ///< When `request_` was sent.
+  std::optional<Instant> last_confirmed_;  ///< When the last answered request was sent.
+  std::optional<Token> job_token_;         ///< None: the job has no lease.
+  std::optional<Token> service_token_;     ///< The turn that is held. None: no hold has begun.
+  Instant until_;                          ///< When the hold expires.
   bool is_running_ = false;
   bool was_down_ = false;
-  net::Timer ask_timer_;
+  net::Timer request_timer_;
   net::Timer expiry_timer_;
 };
 

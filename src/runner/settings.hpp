@@ -22,8 +22,8 @@ namespace duckduckgoose::runner {
 
 /// An external store in which one record determines which machine runs the command (src/elector/).
 struct StoreSettings {
-  std::string place;    ///< The store's name in messages: "script:/etc/duckduckgoose/etcd.sh".
-  std::string machine;  ///< The name of this machine in the record.
+  std::string location;  ///< The store's name in messages: "script:/etc/duckduckgoose/etcd.sh".
+  std::string machine;   ///< The name of this machine in the record.
   /// How long a record must remain unchanged before another machine can take it over. It serves as
   /// the promise for a runner with a store.
   Duration wait = elector::wait_default;
@@ -108,23 +108,23 @@ struct Settings {
   /// Queues a call of the on-change hook with these variables, without blocking. False: the hook's
   /// process has exited. Empty: there is no such hook.
   std::function<bool(const std::vector<std::string>& variables)> on_change{};
-  /// What messages call the job's on-duck hook, which might be built in rather than supplied by the
-  /// user.
+  /// What messages call the workload's on-duck hook, which might be built in rather than supplied
+  /// by the user.
   std::string last_hook = "the on-duck hook";
   bool expects_spare = true;  ///< False if --expect-spare says that no spare needs to be ready.
-  std::vector<std::string> marks{};  ///< The settings in the format of names::Report::job.
+  std::vector<std::string> fingerprints{};  ///< The settings in the format of names::Report::job.
   std::vector<std::string> units{};  ///< The IDs of the systemd units that the runner manages.
   /// True if the --warm command uses the library. The command then uses the socket named by
   /// DUCK_LINE to learn when it is allowed to work.
   bool uses_library = false;
-  /// The programs to run, and their timeouts. Always set. A job without a command only holds the
-  /// name.
-  std::optional<supervise::WorkloadSettings> job;
+  /// The programs to run, and their timeouts. Always set. A workload without a command only holds
+  /// the name.
+  std::optional<supervise::WorkloadSettings> workload;
   supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The socket to the keeper. None: there is no keeper.
   std::optional<int> keeper;
   os::SharedLiveness liveness{};  ///< The memory that this process shares with its keeper.
-  /// If set and there is no keeper, the os::for_services signals call this function instead of
+  /// If set and there is no keeper, the os::reopen_signals signals call this function instead of
   /// stopping the runner.
   std::function<void(int signal)> ignore;
   LogSettings log;

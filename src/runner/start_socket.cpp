@@ -13,9 +13,10 @@ namespace {
 
 constexpr auto answer_words = std::to_array<std::string_view>({"yes", "no", "disabled"});
 
-StartAnswer answer_in(std::string_view line) {
+StartResponse answer_in(std::string_view line) {
   const auto* const word = std::ranges::find(answer_words, line);
-  return word == answer_words.end() ? StartAnswer::no : StartAnswer(word - answer_words.begin());
+  return word == answer_words.end() ? StartResponse::no
+                                    : StartResponse(word - answer_words.begin());
 }
 
 }  // namespace
@@ -31,9 +32,9 @@ std::string StartSocket::listen() {
   return {};
 }
 
-std::optional<StartAnswer> ask_for_start(const std::string& path) {
+std::optional<StartResponse> request_start(const std::string& path) {
   net::Loop loop;
-  StartAnswer may_start = StartAnswer::no;
+  StartResponse may_start = StartResponse::no;
   const auto connection = net::LocalConnection::connect(
       loop, path,
       {.on_line = [&](std::string_view answer) { may_start = answer_in(answer); },

@@ -13,7 +13,7 @@
 namespace duckduckgoose::runner {
 
 /// Whether a unit is allowed to start. `disabled` means no, because the service is disabled.
-enum class StartAnswer : std::uint8_t { yes, no, disabled };
+enum class StartResponse : std::uint8_t { yes, no, disabled };
 
 /// The socket on which a unit's ExecCondition= asks the runner for permission to start. The runner
 /// responds to each connection with one line: "yes", "no" or "disabled".
@@ -23,7 +23,7 @@ enum class StartAnswer : std::uint8_t { yes, no, disabled };
 /// it afterwards can run.
 class StartSocket {
  public:
-  StartSocket(net::Loop& loop, std::string path, std::function<StartAnswer()> may_start)
+  StartSocket(net::Loop& loop, std::string path, std::function<StartResponse()> may_start)
       : loop_{loop}, path_{std::move(path)}, may_start_{std::move(may_start)} {}
 
   /// Returns an error message, or an empty string on success.
@@ -32,12 +32,12 @@ class StartSocket {
  private:
   net::Loop& loop_;
   std::string path_;
-  std::function<StartAnswer()> may_start_;
+  std::function<StartResponse()> may_start_;
   std::unique_ptr<net::LocalServer> server_;
 };
 
 /// Asks the runner at `path` whether its unit can start. No response within 5 s is treated as `no`.
 /// None: no runner owned by this user is listening there.
-[[nodiscard]] std::optional<StartAnswer> ask_for_start(const std::string& path);
+[[nodiscard]] std::optional<StartResponse> request_start(const std::string& path);
 
 }  // namespace duckduckgoose::runner

@@ -44,7 +44,7 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
       log_{log},
       store_settings_{*settings.external_store},
       store_{store_settings_.open(
-          loop, {.say =
+          loop, {.on_error =
                      [this](const std::string& message) {
                        if (message == store_->refusal()) return;  // trouble() reports it
                        log_.repeat(LogLevel::warn, "store", "store", message, net::Loop::now());
@@ -53,15 +53,15 @@ StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& se
                      [this] {
                        listener_.on_end(
                            {exit_code::try_again,
-                            "the helper processes for " + store_settings_.place + " have died"});
+                            "the helper processes for " + store_settings_.location + " have died"});
                      }})} {}
 
 void StoreLeaseSource::start(std::string_view last_run) {
   const std::string& machine = store_settings_.machine;
-  const std::string& run_id = settings_.job->programs.containment.run_id();
+  const std::string& run_id = settings_.workload->programs.containment.run_id();
   elector_.emplace(elector::LeaseElector::Settings{
-      .me = elector::name_of_start(machine, run_id),
-      .former = last_run.empty() ? "" : elector::name_of_start(machine, last_run),
+      .me = elector::runner_name(machine, run_id),
+      .former = last_run.empty() ? "" : elector::runner_name(machine, last_run),
       .wait = store_settings_.wait});
   reconcile();
 }
@@ -72,15 +72,15 @@ void StoreLeaseSource::reconcile() {
   const bool is_ready = aside_until() != Instant::max();
   if (!poller_ && is_ready && !is_stopping_) {
     poller_.emplace(loop_, *elector_, *store_,
-                    [this](bool has_answered) { on_read(has_answered); });
+                    [this](bool has_response) { on_read(has_response); });
   }
   elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until());
   if (poller_ && !stop_has_failed_) poller_->poll_now();
   arm();
 }
 
-void StoreLeaseSource::on_read(bool has_answered) {
-  is_answered_ = has_answered;
+void StoreLeaseSource::on_read(bool has_response) {
+  has_response_ = has_response;
   if (store_->refusal().empty()) {
     refused_since_.reset();
   } else if (!refused_since_) {
@@ -88,19 +88,20 @@ void StoreLeaseSource::on_read(bool has_answered) {
   }
   if (has_lease() && !had_lease_) set_addresses_free(elector_->is_late(), promise());
   had_lease_ = has_lease();
-  if (has_lease() && !ends_) seek_heir();
+  if (has_lease() && !release_reason_) seek_successor();
   arm();
   listener_.on_change();
 }
 
 /// Ends the turn once there is a successor. If none appears in time, the turn continues.
-void StoreLeaseSource::seek_heir() {
-  if (elector_->has_heir()) return end_with(on_answer_ ? offer_reason_ : ReleaseReason::handover);
-  if (elector_->sought_heir().empty() || heir_timer_.was_set()) return;
-  const Duration timeout = std::min(elector::heirs_time, store_settings_.wait);
-  heir_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
-    heir_timer_.cancel();
-    elector_->seeks_heir(is_failing_ ? elector::anybody : std::string_view{});
+void StoreLeaseSource::seek_successor() {
+  if (elector_->has_successor())
+    return release_with(on_answer_ ? offer_reason_ : ReleaseReason::handover);
+  if (elector_->sought_successor().empty() || successor_timer_.was_set()) return;
+  const Duration timeout = std::min(elector::successor_timeout, store_settings_.wait);
+  successor_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
+    successor_timer_.cancel();
+    elector_->seek_successor(is_failing_ ? elector::anybody : std::string_view{});
     poller_->poll_now();
     if (on_answer_) std::exchange(on_answer_, {})(false);
   });
@@ -111,38 +112,38 @@ void StoreLeaseSource::seek_heir() {
 void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
   const bool begins = is_failing && !is_failing_;
   is_failing_ = is_failing;
-  if (begins && has_lease() && !ends_ && elector_->sought_heir().empty()) {
-    elector_->seeks_heir(elector::anybody);
+  if (begins && has_lease() && !release_reason_ && elector_->sought_successor().empty()) {
+    elector_->seek_successor(elector::anybody);
   }
 }
 
-void StoreLeaseSource::end_with(ReleaseReason why) {
-  ends_ = ends_.value_or(why);
-  heir_timer_.cancel();
-  if (!works_ && !stop_has_failed_) end_lease();
+void StoreLeaseSource::release_with(ReleaseReason why) {
+  release_reason_ = release_reason_.value_or(why);
+  successor_timer_.cancel();
+  if (!is_working_ && !stop_has_failed_) end_lease();
 }
 
 std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
   if (!has_lease()) return std::nullopt;
   WorkLease lease{.until = *elector_->until(), .token = elector_->token()};
-  if (ends_) lease.end = revocation(*ends_);
+  if (release_reason_) lease.end = revocation(*release_reason_);
   return lease;
 }
 
 void StoreLeaseSource::stop_renewing() {
   poller_->pause();
-  heir_timer_.cancel();
+  successor_timer_.cancel();
 }
 
 /// All the turn's processes are dead, so another machine can take the record immediately.
 void StoreLeaseSource::end_lease() {
   const ReleaseReason why =
-      std::exchange(ends_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
-  elector_->turn_is_over(stop_has_failed_ ? std::string{elector::not_undone} : why_over(why));
+      std::exchange(release_reason_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
+  elector_->end_turn(stop_has_failed_ ? std::string{elector::not_undone} : why_over(why));
   had_lease_ = false;
   stop_has_failed_ = false;
   on_answer_ = {};
-  heir_timer_.cancel();
+  successor_timer_.cancel();
   reconcile();
   listener_.on_change();
 }
@@ -153,16 +154,16 @@ void StoreLeaseSource::on_aside_changed() { reconcile(); }
 /// found. Otherwise this machine cannot continue, and the record is freed once all processes are
 /// dead.
 void StoreLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
-  if (!has_lease() || ends_) return;
+  if (!has_lease() || release_reason_) return;
   if (on_answer) {
     if (on_answer_) return;
     offer_reason_ = why;
     on_answer_ = std::move(on_answer);
-    elector_->seeks_heir(elector::anybody);
+    elector_->seek_successor(elector::anybody);
     return poller_->poll_now();
   }
   on_answer_ = {};  // this machine cannot wait for a successor
-  end_with(why);
+  release_with(why);
   listener_.on_change();
 }
 
@@ -171,7 +172,7 @@ void StoreLeaseSource::stop(ReleaseReason why) {
   on_answer_ = {};
   reconcile();
   if (!has_lease()) return;
-  end_with(why);
+  release_with(why);
   listener_.on_change();
 }
 
@@ -179,17 +180,17 @@ bool StoreLeaseSource::is_release_confirmed() const {
   return !elector_ || !elector_->seen() || !elector_->may_hold(net::Loop::now());
 }
 
-Duration StoreLeaseSource::release_timeout() const { return elector::request_time(promise()); }
+Duration StoreLeaseSource::release_timeout() const { return elector::script_timeout(promise()); }
 
 keeper::Proof StoreLeaseSource::death_proof() const {
   if (!poller_) return {};
-  return {.request = {}, .answer = {}, .voters = {{store_settings_.mailbox}}};
+  return {.request = {}, .response = {}, .voters = {{store_settings_.mailbox}}};
 }
 
 void StoreLeaseSource::arm() {
   timer_.cancel();
   const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until();
-  const bool needs_timer = has_lease() ? !works_ : is_aside && aside_until() != Instant::max();
+  const bool needs_timer = has_lease() ? !is_working_ : is_aside && aside_until() != Instant::max();
   if (!needs_timer) return;
   timer_ = loop_.timer_at(until().value_or(aside_until()),
                           [this] { has_lease() ? end_lease() : reconcile(); });
@@ -198,21 +199,22 @@ void StoreLeaseSource::arm() {
 std::string StoreLeaseSource::trouble() const {
   if (!poller_) return {};
   if (std::string refusal = store_->refusal(); !refusal.empty()) return refusal;
-  const std::string& place = store_settings_.place;
-  if (!is_answered_) {
-    return has_lease() ? place + " is not responding" : "waiting for a response from " + place;
+  const std::string& location = store_settings_.location;
+  if (!has_response_) {
+    return has_lease() ? location + " is not responding"
+                       : "waiting for a response from " + location;
   }
   if (!poller_->are_writes_lost()) return {};
-  const bool is_script = place.starts_with("script:");
-  return place +
+  const bool is_script = location.starts_with("script:");
+  return location +
          " is not saving this runner's updates to the lease record, even though no other machine "
          "is writing to it" +
-         (is_script ? "; test the script with `duckduckgoose try-elector " + place + "`" : "");
+         (is_script ? "; test the script with `duckduckgoose try-elector " + location + "`" : "");
 }
 
 /// The very first start is delayed by one `wait`. The text explains this, so that the delay does
 /// not confuse users.
-std::string StoreLeaseSource::waits_for() const {
+std::string StoreLeaseSource::waiting_text() const {
   const std::string& name = settings_.name;
   const auto& read_result = elector_ ? elector_->seen() : std::nullopt;
   if (!read_result || !read_result->record) return "waiting as a spare for " + name;
@@ -221,7 +223,7 @@ std::string StoreLeaseSource::waits_for() const {
     return "waiting as a spare for " + name + ", which is on " +
            std::string{elector::machine_of(record.holder)};
   }
-  if (record.wait == Duration{0} || !record.heir.empty()) {
+  if (record.wait == Duration{0} || !record.successor.empty()) {
     return "waiting as a spare for " + name;
   }
   return "the lease record for " + name + " is new, so this machine is waiting " +
@@ -237,8 +239,8 @@ std::vector<std::string> StoreLeaseSource::variables() const {
           "DUCK_CAUSE=" + (cause.empty() ? "no machine held the lease before" : cause)};
 }
 
-std::string StoreLeaseSource::why_it_ends(ReleaseReason why) const {
-  return store_settings_.machine + " " + std::string{elector::displayed(why_over(why))};
+std::string StoreLeaseSource::end_cause(ReleaseReason why) const {
+  return store_settings_.machine + " " + std::string{elector::display_text(why_over(why))};
 }
 
 }  // namespace duckduckgoose::runner

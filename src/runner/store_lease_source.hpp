@@ -32,7 +32,7 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
   [[nodiscard]] std::optional<Instant> refused_since() const override { return refused_since_; }
-  [[nodiscard]] std::string waits_for() const override;
+  [[nodiscard]] std::string waiting_text() const override;
   void set_failures(bool is_failing, Instant failed_until) override;
   [[nodiscard]] std::vector<std::string> variables() const override;
 
@@ -40,22 +40,22 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return store_settings_.wait; }
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
-  [[nodiscard]] std::string why_it_ends(ReleaseReason why) const override;
+  [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
   [[nodiscard]] std::optional<Instant> until() const override {
     return elector_ ? elector_->until() : std::nullopt;
   }
-  [[nodiscard]] bool has_successor() const override { return elector_->has_heir(); }
+  [[nodiscard]] bool has_successor() const override { return elector_->has_successor(); }
   void end_lease() override;
   void stop_renewing() override;
   void on_aside_changed() override;
   void arm() override;
 
   void reconcile();
-  void on_read(bool has_answered);
-  void seek_heir();
-  void end_with(ReleaseReason why);
+  void on_read(bool has_response);
+  void seek_successor();
+  void release_with(ReleaseReason why);
 
   Log& log_;
   const StoreSettings& store_settings_;
@@ -65,11 +65,11 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   /// processes from an earlier run might still be alive, and a poller would free that run's record
   /// too early.
   std::optional<StorePoller> poller_;
-  bool is_answered_ = false;  ///< The last read returned the record.
-  bool had_lease_ = false;    ///< This runner had the lease after the last read.
+  bool has_response_ = false;  ///< The last read returned the record.
+  bool had_lease_ = false;     ///< This runner had the lease after the last read.
   std::optional<Instant> refused_since_;
-  net::Timer heir_timer_;  ///< Ends the search for a successor.
-  net::Timer timer_;       ///< Fires when the lease expires, or at `aside_until_`.
+  net::Timer successor_timer_;  ///< Ends the search for a successor.
+  net::Timer timer_;            ///< Fires when the lease expires, or at `aside_until_`.
 };
 
 }  // namespace duckduckgoose::runner

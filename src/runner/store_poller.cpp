@@ -14,7 +14,7 @@ Token wall_clock() { return Token{net::Loop::unix_ms() * 1000}; }
 }  // namespace
 
 StorePoller::StorePoller(net::Loop& loop, elector::LeaseElector& lease_elector,
-                         elector::Store& store, std::function<void(bool has_answered)> on_read)
+                         elector::Store& store, std::function<void(bool has_response)> on_read)
     : loop_{loop}, elector_{lease_elector}, store_{store}, on_read_{std::move(on_read)} {}
 
 void StorePoller::poll_now() {

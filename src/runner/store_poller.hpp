@@ -17,7 +17,7 @@ class StorePoller {
   /// `on_read` is called after each read, even if the store did not respond, and before the next
   /// write.
   StorePoller(net::Loop& loop, elector::LeaseElector& lease_elector, elector::Store& store,
-              std::function<void(bool has_answered)> on_read);
+              std::function<void(bool has_response)> on_read);
 
   /// Reads immediately, or as soon as the current request completes, and keeps polling until
   /// pause().
@@ -41,7 +41,7 @@ class StorePoller {
   net::Loop& loop_;
   elector::LeaseElector& elector_;
   elector::Store& store_;
-  std::function<void(bool has_answered)> on_read_;
+  std::function<void(bool has_response)> on_read_;
   bool is_busy_ = false;      ///< A request is in flight.
   bool is_due_ = false;       ///< poll_now() was called since the last read began.
   bool is_paused_ = true;     ///< No new request is issued until poll_now().

@@ -27,18 +27,20 @@ constexpr int condition_fails_unit = 255;
 bool has_arguments(const ExecCommand& command, const std::vector<std::string>& arguments) {
   std::string text;
   for (const std::string& it : arguments) text += " " + it;
-  return (" " + command.words).ends_with(text);
+  return (" " + command.argv).ends_with(text);
 }
 
 bool is_guard(const ExecCommand& command) {
   constexpr std::string_view option = "--name ";
-  const std::size_t at = command.words.rfind(option);
+  const std::size_t at = command.argv.rfind(option);
   if (at == std::string::npos) return false;
-  const std::string rest = command.words.substr(at + option.size());
-  return has_arguments(command, guard_of(rest.substr(0, rest.find(' '))));
+  const std::string rest = command.argv.substr(at + option.size());
+  return has_arguments(command, guard_arguments(rest.substr(0, rest.find(' '))));
 }
 
-bool is_recorder(const ExecCommand& command) { return has_arguments(command, recorder_words()); }
+bool is_recorder(const ExecCommand& command) {
+  return has_arguments(command, recorder_arguments());
+}
 
 /// A command with full privileges. See "Command lines" in systemd.service(5).
 std::string command_line(const std::string& program, const std::vector<std::string>& words) {
@@ -49,7 +51,7 @@ std::string command_line(const std::string& program, const std::vector<std::stri
 }
 
 bool counts_as_success(const UnitProperties& unit, const std::string& status) {
-  return std::ranges::count(words_of(unit, {"SuccessExitStatus"}), status) > 0;
+  return std::ranges::count(list_items(unit, {"SuccessExitStatus"}), status) > 0;
 }
 
 std::optional<ExitStatus> skipping_exit(const UnitProperties& unit) {
@@ -61,13 +63,13 @@ std::optional<ExitStatus> skipping_exit(const UnitProperties& unit) {
 
 /// True if systemd might have carried on after a failure of this command.
 bool can_hide_failure(const UnitProperties& unit, const ExecCommand& command) {
-  return command.ignores_errors || !words_of(unit, {"SuccessExitStatus"}).empty();
+  return command.ignores_errors || !list_items(unit, {"SuccessExitStatus"}).empty();
 }
 
 /// The message for a line in our drop-in that another file has overridden.
 std::string overridden(const UnitProperties& unit, std::string_view risk, std::string_view line) {
   std::string file = "a drop-in";
-  const auto paths = words_of(unit, {"DropInPaths"});
+  const auto paths = list_items(unit, {"DropInPaths"});
   if (!paths.empty() && !paths.back().starts_with("/run/systemd/generator/")) {
     file += ", probably " + paths.back() + ",";
   }
@@ -79,13 +81,15 @@ std::string overridden(const UnitProperties& unit, std::string_view risk, std::s
 
 }  // namespace
 
-std::vector<std::string> guard_of(const std::string& name) {
+std::vector<std::string> guard_arguments(const std::string& name) {
   return {"only", "-E", "1", "--name", name, "--", "true", std::string{guard_mark}};
 }
 
-std::vector<std::string> recorder_words() { return {"unit", "ended", std::string{recorder_mark}}; }
+std::vector<std::string> recorder_arguments() {
+  return {"unit", "ended", std::string{recorder_mark}};
+}
 
-std::string drop_in_of(std::string_view name) {
+std::string drop_in_name(std::string_view name) {
   return fmt::format("{}{}.conf", drop_in_prefix, name);
 }
 
@@ -102,23 +106,23 @@ std::string drop_in_text(const std::string& program, const std::string& name,
       "CollectMode=inactive\nStartLimitIntervalSec=0\n"
       "RefuseManualStart=no\nRefuseManualStop=no\nStopWhenUnneeded=no\n"
       "[Service]\nRestart=no\nRestartForceExitStatus=\n";
-  text += "ExecCondition=" + command_line(program, guard_of(name)) + "\n";
+  text += "ExecCondition=" + command_line(program, guard_arguments(name)) + "\n";
   if (!is_oneshot) return text;
   return text + fmt::format("SendSIGKILL=yes\nExecStop={0}\nExecStopPost={0}\n",
-                            command_line(program, recorder_words()));
+                            command_line(program, recorder_arguments()));
 }
 
-std::vector<std::string> drop_ins_of(const UnitProperties& unit) {
-  auto paths = words_of(unit, {"DropInPaths"});
+std::vector<std::string> drop_in_paths(const UnitProperties& unit) {
+  auto paths = list_items(unit, {"DropInPaths"});
   std::erase_if(paths, [](const std::filesystem::path& it) {
     return !it.filename().string().starts_with(drop_in_prefix);
   });
   return paths;
 }
 
-std::vector<std::string> services_of(const UnitProperties& unit) {
+std::vector<std::string> owning_services(const UnitProperties& unit) {
   std::vector<std::string> services;
-  for (const std::filesystem::path path : drop_ins_of(unit)) {
+  for (const std::filesystem::path path : drop_in_paths(unit)) {
     services.push_back(path.stem().string().substr(drop_in_prefix.size()));
   }
   return services;
@@ -151,7 +155,7 @@ bool has_stop_command(const UnitProperties& unit) {
          !std::ranges::all_of(commands_of(unit, "ExecStop"), is_recorder);
 }
 
-std::string why_guard_is_lost(const UnitProperties& unit) {
+std::string why_guard_is_inactive(const UnitProperties& unit) {
   constexpr std::string_view risk = "could start on any machine";
   if (has_guard(unit)) return {};
   if (refusing_exit(unit)) return overridden(unit, risk, "ExecCondition=");
@@ -162,7 +166,7 @@ std::string why_guard_is_lost(const UnitProperties& unit) {
 }
 
 std::string why_drop_in_is_overridden(const UnitProperties& unit) {
-  if (std::string why = why_guard_is_lost(unit); !why.empty() || !is_oneshot(unit)) return why;
+  if (std::string why = why_guard_is_inactive(unit); !why.empty() || !is_oneshot(unit)) return why;
   if (value_of(unit, "RefuseManualStop") == "yes") {
     return overridden(unit, "cannot be stopped during a failover", "RefuseManualStop=no");
   }
@@ -195,18 +199,18 @@ std::optional<ExitStatus> failing_exit(const UnitProperties& unit) {
 /// When it runs as ExecStopPost=, it cannot distinguish an erased exit code from a skipped command.
 StopProof judge_stop(const UnitProperties& unit) {
   const bool is_stop_command = value_of(unit, "SubState") == "stop";
-  if (!has_stop_command(unit)) return {.flaw = "it is masked or has no ExecStop="};
+  if (!has_stop_command(unit)) return {.problem = "it is masked or has no ExecStop="};
   auto commands = commands_of(unit, "ExecStop");
   if (is_stop_command && !std::ranges::is_partitioned(commands, std::not_fn(is_recorder)))
     return {};
   std::erase_if(commands, is_recorder);
   for (const ExecCommand& it : commands) {
     if (it.status == "0") continue;
-    const std::string command = "ExecStop=" + it.words;
-    if (it.status) return {.flaw = command + " failed with status " + *it.status};
-    if (!is_stop_command) return {.flaw = command + " did not run"};
+    const std::string command = "ExecStop=" + it.argv;
+    if (it.status) return {.problem = command + " failed with status " + *it.status};
+    if (!is_stop_command) return {.problem = command + " did not run"};
     if (can_hide_failure(unit, it)) {
-      return {.flaw = "a daemon-reload erased the exit code of " + command};
+      return {.problem = "a daemon-reload erased the exit code of " + command};
     }
   }
   return {.is_proven = true};

@@ -19,21 +19,21 @@
 namespace duckduckgoose::systemd {
 
 /// The guard's arguments for the service `name`.
-[[nodiscard]] std::vector<std::string> guard_of(const std::string& name);
-[[nodiscard]] std::vector<std::string> recorder_words();
+[[nodiscard]] std::vector<std::string> guard_arguments(const std::string& name);
+[[nodiscard]] std::vector<std::string> recorder_arguments();
 
 /// The drop-in's file name for the service `name`.
-[[nodiscard]] std::string drop_in_of(std::string_view name);
+[[nodiscard]] std::string drop_in_name(std::string_view name);
 /// The contents of the drop-in. The unit starts after `earlier_units`.
 [[nodiscard]] std::string drop_in_text(const std::string& program, const std::string& name,
                                        std::span<const std::string> earlier_units, bool is_oneshot);
 
 /// The paths of our drop-in files that systemd has read for this unit.
-[[nodiscard]] std::vector<std::string> drop_ins_of(const UnitProperties& unit);
+[[nodiscard]] std::vector<std::string> drop_in_paths(const UnitProperties& unit);
 /// The services that those files belong to, one for each service file that names the unit.
-[[nodiscard]] std::vector<std::string> services_of(const UnitProperties& unit);
+[[nodiscard]] std::vector<std::string> owning_services(const UnitProperties& unit);
 [[nodiscard]] inline bool has_drop_in(const UnitProperties& unit) {
-  return !drop_ins_of(unit).empty();
+  return !drop_in_paths(unit).empty();
 }
 
 /// True if systemd runs the guard before each start, and the guard can refuse.
@@ -49,8 +49,8 @@ namespace duckduckgoose::systemd {
 
 /// Explains why the guard is not in effect although its file is loaded, and how to fix that. Empty:
 /// it is in effect.
-[[nodiscard]] std::string why_guard_is_lost(const UnitProperties& unit);
-/// Like why_guard_is_lost(), but also checks the drop-in's other settings that a safe failover
+[[nodiscard]] std::string why_guard_is_inactive(const UnitProperties& unit);
+/// Like why_guard_is_inactive(), but also checks the drop-in's other settings that a safe failover
 /// depends on.
 [[nodiscard]] std::string why_drop_in_is_overridden(const UnitProperties& unit);
 
@@ -72,7 +72,7 @@ struct ExitStatus {
 struct StopProof {
   bool is_proven = false;  ///< All of the unit's own ExecStop= commands exited with 0.
   /// Why that cannot be proven, as a clause. Empty if it is proven, or more commands will follow.
-  std::string flaw{};
+  std::string problem{};
 };
 [[nodiscard]] StopProof judge_stop(const UnitProperties& unit);
 

@@ -14,7 +14,7 @@ OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
       stopped_{fmt::format("{}/{}.stopped", os::RunDirectory::oneshots, id)},
       doubt_{fmt::format("{}/{}.starting", os::RunDirectory::oneshots, id)} {}
 
-std::optional<OneshotMarker> OneshotMarker::of_own_unit(const std::string& name) {
+std::optional<OneshotMarker> OneshotMarker::for_own_unit(const std::string& name) {
   for (const std::filesystem::path file : os::RunDirectory{name}.list(os::RunDirectory::oneshots)) {
     if (const std::string id = file.stem(); is_own_unit(id)) return OneshotMarker{name, id};
   }

@@ -23,7 +23,7 @@ class OneshotMarker {
 
   /// The marker of the unit that this process runs in. None: that is not a oneshot unit of the
   /// service `name`.
-  [[nodiscard]] static std::optional<OneshotMarker> of_own_unit(const std::string& name);
+  [[nodiscard]] static std::optional<OneshotMarker> for_own_unit(const std::string& name);
 
   /// Creates the file unless it exists.
   [[nodiscard]] os::RunDirectory::Result create() const;

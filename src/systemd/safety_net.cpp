@@ -26,11 +26,12 @@ StopPlan plan_for(const std::string& name, const Unit& unit) {
   const StopTimes times{name};
   const auto [hurry, kill] =
       unit.is_oneshot ? times.from(now) : StopTimes::Deadlines{now, now + grace};
-  return {.method = unit.is_oneshot ? StopPlan::Method::ask_oneshot : StopPlan::Method::ask,
-          .start_wait = times.start_wait(),
-          .hurry_at = hurry,
-          .kill_leftovers_at = kill,
-          .kill_at = kill};
+  return {
+      .method = unit.is_oneshot ? StopPlan::Method::graceful_oneshot : StopPlan::Method::graceful,
+      .start_wait = times.start_wait(),
+      .hurry_at = hurry,
+      .kill_leftovers_at = kill,
+      .kill_at = kill};
 }
 
 }  // namespace
@@ -72,8 +73,8 @@ void SafetyNet::begin_stop(const Unit& unit, const UnitProperties& state) {
       "{} started on this machine although service {} is not active here, so the runner is "
       "stopping it; {}",
       unit.name, name_,
-      had_guard_ ? "see `journalctl -u " + config::shell_word(unit.name) + "`"
-                 : why_guard_is_lost(state));
+      had_guard_ ? "see `journalctl -u " + config::shell_quote(unit.name) + "`"
+                 : why_guard_is_inactive(state));
 }
 
 }  // namespace duckduckgoose::systemd

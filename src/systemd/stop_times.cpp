@@ -24,15 +24,15 @@ StopTimes::StopTimes(std::string name) : name_{std::move(name)} {
   std::string delay;
   std::string timeout;
   std::istringstream{os::RunDirectory{name_}.read(os::RunDirectory::times)} >> delay >> timeout;
-  takeover_delay_ = Duration{number_in(delay)};
-  stop_timeout_ = Duration{number_in(timeout)};
+  takeover_delay_ = Duration{leading_number(delay)};
+  stop_timeout_ = Duration{leading_number(timeout)};
   is_saved_ = !delay.empty();
   if (is_saved_) return;
   // The runner is an older version that kept running through an upgrade.
   const std::string file =
-      os::text_of_file(std::string{config::names_folder} + "/" + name_, os::settings_bytes_max);
+      os::text_of_file(std::string{config::names_directory} + "/" + name_, os::settings_bytes_max);
   const auto in_file =
-      wire::parse_duration(config::value_in_name_file(file, "DUCK_TAKEOVER_DELAY"));
+      wire::parse_duration(config::value_in_service_file(file, "DUCK_TAKEOVER_DELAY"));
   takeover_delay_ = stop_timeout_ = in_file.value_or(Duration{0});
 }
 
@@ -47,7 +47,7 @@ StopTimes::Deadlines StopTimes::from(Instant began) const {
 StopTimes::Deadlines StopTimes::begin() const {
   const TurnLog log{name_};
   const auto earlier = log.first(TurnLog::stopping);
-  const Instant began = earlier ? Instant{Duration{number_in(*earlier)}} : os::now();
+  const Instant began = earlier ? Instant{Duration{leading_number(*earlier)}} : os::now();
   log.add(TurnLog::stopping, std::to_string(began.time_since_epoch().count()));
   return from(began);
 }

@@ -49,9 +49,9 @@ std::string_view text_after(std::string_view text, std::string_view mark) {
 
 }  // namespace
 
-SystemctlResult systemctl(const std::string& words, int seconds) {
+SystemctlResult systemctl(const std::string& args, int seconds) {
   const std::string command =
-      "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + words;
+      "exec timeout --signal=KILL " + std::to_string(seconds) + " systemctl " + args;
   FILE* const pipe = popen(command.c_str(), "re");
   if (pipe == nullptr) return {};
   SystemctlResult reply;
@@ -64,7 +64,7 @@ SystemctlResult systemctl(const std::string& words, int seconds) {
   const bool is_whole = std::feof(pipe) != 0;
   const int status = pclose(pipe);
   reply.is_ok = is_whole && status == 0;
-  reply.is_late = WIFSIGNALED(status);  // timeout(1) kills its whole process group
+  reply.has_timed_out = WIFSIGNALED(status);  // timeout(1) kills its whole process group
   return reply;
 }
 
@@ -73,8 +73,8 @@ std::string value_of(const UnitProperties& unit, std::string_view key) {
   return found == unit.end() ? std::string{} : found->second;
 }
 
-std::vector<std::string> words_of(const UnitProperties& unit,
-                                  std::initializer_list<std::string_view> keys) {
+std::vector<std::string> list_items(const UnitProperties& unit,
+                                    std::initializer_list<std::string_view> keys) {
   std::vector<std::string> all;
   for (const std::string_view key : keys) {
     std::istringstream list{value_of(unit, key)};
@@ -83,7 +83,7 @@ std::vector<std::string> words_of(const UnitProperties& unit,
   return all;
 }
 
-std::int64_t number_in(std::string_view text) {
+std::int64_t leading_number(std::string_view text) {
   std::int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
@@ -94,12 +94,12 @@ std::int64_t number_in(std::string_view text) {
 std::vector<ExecCommand> commands_of(const UnitProperties& unit, std::string_view key) {
   std::vector<ExecCommand> commands;
   const std::string text = value_of(unit, key);
-  for (const std::string_view line : config::lines_in(text)) {
+  for (const std::string_view line : config::split_lines(text)) {
     if (line.empty()) continue;
     const std::size_t end = std::min(line.rfind(" ; ignore_errors="), line.size());
     const std::string_view fields = line.substr(end);
     ExecCommand& it = commands.emplace_back();
-    it.words = text_after(line.substr(0, end), " ; argv[]=");
+    it.argv = text_after(line.substr(0, end), " ; argv[]=");
     it.ignores_errors = fields.starts_with(" ; ignore_errors=yes");
     if (!fields.contains(" ; code=") || fields.contains(" ; code=(null)")) continue;
     const std::string_view status = text_after(fields, " ; status=");
@@ -117,9 +117,9 @@ std::string control_group_of(const UnitProperties& unit) {
     // The output is a number such as "257.8-1", which some distributions prefix with "v".
     const std::string text =
         systemctl("show --value --property=Version", startup_seconds_max).output;
-    return static_cast<int>(number_in(text.substr(text.starts_with('v') ? 1 : 0)));
+    return static_cast<int>(leading_number(text.substr(text.starts_with('v') ? 1 : 0)));
   };
-  return os::Cgroup::of_unit(value_of(unit, "Slice"), value_of(unit, "Id"), version).path();
+  return os::Cgroup::for_unit(value_of(unit, "Slice"), value_of(unit, "Id"), version).path();
 }
 
 std::string unit_of_group(std::string_view path) {
@@ -129,35 +129,35 @@ std::string unit_of_group(std::string_view path) {
 
 /// With Delegate=, the process can be in a subgroup of its unit's control group.
 bool is_in_unit(const std::string& groups, const std::string& id) {
-  return std::ranges::any_of(config::lines_in(groups), [&id](const std::filesystem::path& line) {
+  return std::ranges::any_of(config::split_lines(groups), [&id](const std::filesystem::path& line) {
     return std::ranges::any_of(
         line, [&id](const auto& part) { return unit_of_group(part.native()) == id; });
   });
 }
 
 bool is_own_unit(const std::string& id) {
-  return is_in_unit(os::contents_of("/proc/self/cgroup"), id);
+  return is_in_unit(os::read_pseudo_file("/proc/self/cgroup"), id);
 }
 
 /// Resets the environment, because this process runs as root and inherits the unit's variables.
 /// Those must not be able to select or configure the programs that this process runs.
-std::optional<UnitProperties> ask_about_own_unit(int attempts) {
-  const config::Environment environment = config::Environment::of_process();
+std::optional<UnitProperties> query_own_unit(int attempts) {
+  const config::Environment environment = config::Environment::from_process();
   if (!environment.has("INVOCATION_ID")) return std::nullopt;
   std::string path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
   if (const auto own = environment.find("PATH"); own && !own->empty()) path += ":" + *own;
   clearenv();                       // NOLINT(concurrency-mt-unsafe): there is only one thread
   setenv("PATH", path.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
   std::string id;
-  const std::string groups = os::contents_of("/proc/self/cgroup");
-  for (const std::string_view line : config::lines_in(groups)) {
+  const std::string groups = os::read_pseudo_file("/proc/self/cgroup");
+  for (const std::string_view line : config::split_lines(groups)) {
     if (!line.starts_with("0::")) continue;
     for (const auto& part : std::filesystem::path{line}) {
       if (part.extension() == ".service") id = unit_of_group(part.native());
     }
   }
   std::optional<UnitProperties> unit;
-  while (!id.empty() && !unit && attempts-- > 0) unit = ask_systemd(id);
+  while (!id.empty() && !unit && attempts-- > 0) unit = query_unit(id);
   return unit;
 }
 
@@ -168,10 +168,10 @@ bool print_if_failed(const os::RunDirectory::Result& result) {
 
 bool queue_job(const std::string& job, const std::string& unit) {
   const SystemctlResult reply =
-      systemctl(job + " --no-block " + config::shell_word(unit) + " 2>&1");
+      systemctl(job + " --no-block " + config::shell_quote(unit) + " 2>&1");
   if (reply.is_ok) return true;
-  const std::string why =
-      reply.is_late ? "systemd is not responding" : reply.output.substr(0, reply.output.find('\n'));
+  const std::string why = reply.has_timed_out ? "systemd is not responding"
+                                              : reply.output.substr(0, reply.output.find('\n'));
   config::print_error(fmt::format("`systemctl {} {}` failed: {}", job, unit, why));
   return false;
 }
@@ -186,15 +186,15 @@ bool has_restart_job(const UnitProperties& unit) {
   return false;
 }
 
-std::optional<UnitProperties> ask_systemd(const std::string& unit, int seconds) {
-  auto all = ask_systemd_for_all({unit}, seconds);
+std::optional<UnitProperties> query_unit(const std::string& unit, int seconds) {
+  auto all = query_units({unit}, seconds);
   return all ? std::optional{std::move(all->front())} : std::nullopt;
 }
 
 std::vector<UnitProperties> parse_properties(std::string_view output) {
   std::vector<UnitProperties> all(1);
   std::string* open_command = nullptr;
-  for (const std::string_view line : config::lines_in(output)) {
+  for (const std::string_view line : config::split_lines(output)) {
     if (open_command != nullptr) {
       open_command->append(" ").append(line);
     } else if (line.empty()) {
@@ -210,21 +210,21 @@ std::vector<UnitProperties> parse_properties(std::string_view output) {
   return all;
 }
 
-std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
-    const std::vector<std::string>& units, int seconds) {
+std::optional<std::vector<UnitProperties>> query_units(const std::vector<std::string>& units,
+                                                       int seconds) {
   // systemctl parses "-.mount" as an option unless it follows "--".
-  std::string words = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
-  for (const std::string& unit : units) words += " " + config::shell_word(unit);
-  const SystemctlResult reply = systemctl(words, seconds);
+  std::string args = units.size() == 1 && !units.front().starts_with('-') ? "show" : "show --";
+  for (const std::string& unit : units) args += " " + config::shell_quote(unit);
+  const SystemctlResult reply = systemctl(args, seconds);
   if (!reply.is_ok) return std::nullopt;
   auto all = parse_properties(reply.output);
   if (all.size() != units.size()) return std::nullopt;
   return all;
 }
 
-std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
+std::optional<std::vector<UnitProperties>> query_units_at_startup(
     const std::vector<std::string>& units) {
-  return ask_systemd_for_all(units, startup_seconds_max);
+  return query_units(units, startup_seconds_max);
 }
 
 }  // namespace duckduckgoose::systemd

@@ -31,13 +31,13 @@ inline constexpr int startup_seconds_max = 60;
 
 /// The result of one run of systemctl.
 struct SystemctlResult {
-  bool is_ok = false;    ///< systemctl exited with 0, and `output` is complete.
-  bool is_late = false;  ///< systemctl timed out and was killed.
-  std::string output;    ///< Its stdout.
+  bool is_ok = false;          ///< systemctl exited with 0, and `output` is complete.
+  bool has_timed_out = false;  ///< systemctl timed out and was killed.
+  std::string output;          ///< Its stdout.
 };
-/// Runs systemctl for at most `seconds`. A shell parses `words`, so the caller must quote them.
+/// Runs systemctl for at most `seconds`. A shell parses `args`, so the caller must quote them.
 /// More than 16 MiB of output is treated as a failure.
-[[nodiscard]] SystemctlResult systemctl(const std::string& words, int seconds = reply_seconds_max);
+[[nodiscard]] SystemctlResult systemctl(const std::string& args, int seconds = reply_seconds_max);
 
 /// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
 [[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
@@ -45,15 +45,15 @@ struct SystemctlResult {
 /// The value of one property. Empty: the unit has no such property.
 [[nodiscard]] std::string value_of(const UnitProperties& unit, std::string_view key);
 /// All items in the list-valued properties `keys`, such as "Wants".
-[[nodiscard]] std::vector<std::string> words_of(const UnitProperties& unit,
-                                                std::initializer_list<std::string_view> keys);
+[[nodiscard]] std::vector<std::string> list_items(const UnitProperties& unit,
+                                                  std::initializer_list<std::string_view> keys);
 
 /// The number at the start of a text. 0: there is none.
-[[nodiscard]] std::int64_t number_in(std::string_view text);
+[[nodiscard]] std::int64_t leading_number(std::string_view text);
 
 /// One command of a setting such as ExecStop=.
 struct ExecCommand {
-  std::string words;            ///< The program and its arguments, separated by spaces.
+  std::string argv;             ///< The program and its arguments, separated by spaces.
   bool ignores_errors = false;  ///< The command has the prefix "-".
   /// The real exit code or signal: "0", "9/KILL". None: systemd has not recorded an exit.
   std::optional<std::string> status{};
@@ -74,7 +74,7 @@ struct ExecCommand {
 [[nodiscard]] bool is_own_unit(const std::string& id);
 /// The properties of the unit that this process runs in. None: systemd did not start this process,
 /// or did not respond to any of the `attempts`. Resets this process's environment.
-[[nodiscard]] std::optional<UnitProperties> ask_about_own_unit(int attempts);
+[[nodiscard]] std::optional<UnitProperties> query_own_unit(int attempts);
 
 /// Prints the error, if there is one. False: there was an error.
 bool print_if_failed(const os::RunDirectory::Result& result);
@@ -88,14 +88,14 @@ bool queue_job(const std::string& job, const std::string& unit);
 [[nodiscard]] bool has_restart_job(const UnitProperties& unit);
 
 /// Fetches a unit's properties. None: systemd is not responding.
-[[nodiscard]] std::optional<UnitProperties> ask_systemd(const std::string& unit,
-                                                        int seconds = reply_seconds_max);
+[[nodiscard]] std::optional<UnitProperties> query_unit(const std::string& unit,
+                                                       int seconds = reply_seconds_max);
 /// Fetches the properties of several units in one call, and returns one item per unit. None:
 /// systemd is not responding.
-[[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_for_all(
+[[nodiscard]] std::optional<std::vector<UnitProperties>> query_units(
     const std::vector<std::string>& units, int seconds = reply_seconds_max);
-/// Like ask_systemd_for_all(), but waits for up to `startup_seconds_max`.
-[[nodiscard]] std::optional<std::vector<UnitProperties>> ask_systemd_at_startup(
+/// Like query_units(), but waits for up to `startup_seconds_max`.
+[[nodiscard]] std::optional<std::vector<UnitProperties>> query_units_at_startup(
     const std::vector<std::string>& units);
 
 }  // namespace duckduckgoose::systemd

@@ -32,7 +32,7 @@ constexpr std::string_view runtime_units = "/run/systemd/system";
 /// The items in a property that satisfy `is_wanted`, separated by spaces.
 std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wanted) {
   std::string text;
-  for (const std::string& word : words_of(unit, {key})) {
+  for (const std::string& word : list_items(unit, {key})) {
     if (is_wanted(word)) text += (text.empty() ? "" : " ") + word;
   }
   return text;
@@ -68,14 +68,14 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
 }
 
 bool is_after(const UnitProperties& unit, const UnitProperties& other) {
-  const auto earlier = words_of(unit, {"After"});
+  const auto earlier = list_items(unit, {"After"});
   return std::ranges::find(earlier, value_of(other, "Id")) != earlier.end();
 }
 
 /// False if the service files might be newer than the drop-in files that systemd has read.
 bool are_guarded_in_order(std::span<const UnitProperties> units, const std::string& name) {
   for (std::size_t i = 0; i < units.size(); ++i) {
-    if (services_of(units[i]) != std::vector{name}) return false;
+    if (owning_services(units[i]) != std::vector{name}) return false;
     if (!why_drop_in_is_overridden(units[i]).empty()) return false;
     if (has_recorder(units[i]) != is_oneshot(units[i])) return false;
     if (i > 0 && !is_after(units[i], units[i - 1])) return false;
@@ -85,7 +85,7 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
 
 /// Explains why the unit is not guarded by this service alone. Empty: it is.
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
-  if (std::ranges::count(services_of(unit), name) > 0) {
+  if (std::ranges::count(owning_services(unit), name) > 0) {
     const std::string why = why_shared(unit, name, startup_seconds_max);
     return why.empty() ? why_drop_in_is_overridden(unit) : why;
   }
@@ -93,7 +93,7 @@ std::string why_not_guarded(const UnitProperties& unit, const std::string& name)
       "{} could start on machines where service {} is not active, because its generated drop-in is "
       "missing; make sure that /etc/systemd/system-generators/duckduckgoose is a symlink to {}, "
       "then look for generator errors with `journalctl -b -g duckduckgoose`",
-      value_of(unit, "Id"), name, config::own_program());
+      value_of(unit, "Id"), name, config::executable_path());
 }
 
 /// Removes drop-ins left by an earlier --unit, because they would shadow the generated ones. True:
@@ -101,7 +101,8 @@ std::string why_not_guarded(const UnitProperties& unit, const std::string& name)
 bool remove_runtime_drop_ins(const UnitRequest& request) {
   bool is_any = false;
   for (const std::string& it : request.units) {
-    const std::string path = fmt::format("{}/{}.d/{}", runtime_units, it, drop_in_of(request.name));
+    const std::string path =
+        fmt::format("{}/{}.d/{}", runtime_units, it, drop_in_name(request.name));
     is_any = unlink(path.c_str()) == 0 || is_any;
   }
   return is_any;
@@ -150,21 +151,22 @@ config::Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
 
 /// Fetches the units' properties, and rejects any unit that the service cannot run.
 config::Expected<std::vector<UnitProperties>> usable_units(
-    const UnitRequest& request, const decltype(config::Machine::units)& ask) {
-  const std::string& place = request.place;
-  auto found = ask(request.units);
+    const UnitRequest& request, const decltype(config::Machine::units)& query) {
+  const std::string& source = request.source;
+  auto found = query(request.units);
   if (!found)
     return config::refuse(exit_code::try_again, "systemd is not responding to `systemctl show`");
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
-    const std::string why_not = why_no_unit_for_names(it, request.has_delay);
-    if (!why_not.empty()) return config::refuse(exit_code::configuration, "{}: {}", place, why_not);
-    const auto others = drop_ins_of(it);
+    const std::string why_not = why_unit_is_unusable(it, request.has_delay);
+    if (!why_not.empty())
+      return config::refuse(exit_code::configuration, "{}: {}", source, why_not);
+    const auto others = drop_in_paths(it);
     // Refusing before the drop-in file is written leaves nothing to clean up.
-    if (request.is_option && !others.empty() &&
-        !others.back().ends_with(drop_in_of(request.name))) {
+    if (request.is_from_option && !others.empty() &&
+        !others.back().ends_with(drop_in_name(request.name))) {
       return config::refuse(exit_code::configuration,
-                            "{}: {} already belongs to another service ({})", place,
+                            "{}: {} already belongs to another service ({})", source,
                             value_of(it, "Id"), joined(others));
     }
   }
@@ -175,28 +177,28 @@ config::Expected<std::vector<UnitProperties>> usable_units(
 /// those that claimed it with --unit.
 std::set<std::string> services_that_name(UnitProperties unit, const config::Machine& machine) {
   std::set<std::string> services;
-  const auto aliases = words_of(unit, {"Id", "Names"});
+  const auto aliases = list_items(unit, {"Id", "Names"});
   for (const auto& [name, text] : machine.service_files()) {
-    if (std::ranges::find_first_of(aliases, config::units_in_name_file(text)) != aliases.end())
+    if (std::ranges::find_first_of(aliases, config::units_in_service_file(text)) != aliases.end())
       services.insert(name);
   }
   unit["DropInPaths"] = chosen(unit, "DropInPaths", [](const auto& it) {
     return it.starts_with(runtime_units) && it[runtime_units.size()] == '/';
   });
-  for (const std::string& it : services_of(unit)) services.insert(it);
+  for (const std::string& it : owning_services(unit)) services.insert(it);
   return services;
 }
 
 }  // namespace
 
-std::string Unit::group_word() const {
+std::string Unit::group_argument() const {
   return is_oneshot ? std::string{oneshot_prefix} + group : group;
 }
 
-Unit Unit::of_words(std::string name, std::string_view group_word) {
-  const bool has_prefix = group_word.starts_with(oneshot_prefix);
-  if (has_prefix) group_word.remove_prefix(oneshot_prefix.size());
-  return {.name = std::move(name), .group = std::string{group_word}, .is_oneshot = has_prefix};
+Unit Unit::from_arguments(std::string name, std::string_view group_argument) {
+  const bool has_prefix = group_argument.starts_with(oneshot_prefix);
+  if (has_prefix) group_argument.remove_prefix(oneshot_prefix.size());
+  return {.name = std::move(name), .group = std::string{group_argument}, .is_oneshot = has_prefix};
 }
 
 std::vector<std::string> names_of(std::span<const Unit> units) {
@@ -205,13 +207,13 @@ std::vector<std::string> names_of(std::span<const Unit> units) {
   return names;
 }
 
-Duration stop_timeout_of(std::span<const Unit> units) {
+Duration total_stop_timeout(std::span<const Unit> units) {
   Duration sum{0};
   for (const Unit& it : units) sum += it.stop_timeout;
   return std::min(sum, stop_timeout_max);
 }
 
-Duration stop_timeout_in(const std::string& text) {
+Duration parse_stop_timeout(const std::string& text) {
   std::istringstream parts{text};
   Duration sum{0};
   for (std::string part; parts >> part;) {
@@ -220,7 +222,7 @@ Duration stop_timeout_in(const std::string& text) {
   return std::min(sum, stop_timeout_max);
 }
 
-std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
+std::string why_unit_is_unusable(const UnitProperties& unit, bool has_delay) {
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "LoadState");
   if (state == "not-found") {
@@ -233,8 +235,8 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
     if (std::string why = why_no_oneshot(unit, has_delay); !why.empty()) return why;
   }
   const std::string starter = value_of(unit, "TriggeredBy");
-  const auto needed = words_of(unit, {"Requires", "BindsTo"});
-  for (const std::string& it : words_of(unit, {"TriggeredBy"})) {
+  const auto needed = list_items(unit, {"Requires", "BindsTo"});
+  for (const std::string& it : list_items(unit, {"TriggeredBy"})) {
     if (std::ranges::find(needed, it) == needed.end()) continue;
     // systemd refuses to start a unit that requires a masked one.
     return fmt::format(
@@ -248,7 +250,7 @@ std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay) {
            ", but must be started only by duckduckgoose; run `systemctl mask --now " + starter +
            "`, or use CMD= to run the program directly";
   }
-  return why_sandbox_blocks_guard(unit, config::own_program());
+  return why_sandbox_blocks_guard(unit, config::executable_path());
 }
 
 std::string why_not_in_order(std::span<const UnitProperties> units) {
@@ -273,17 +275,17 @@ config::Expected<std::vector<UnitProperties>> check_units(const UnitRequest& req
   if (auto can = check_cgroup_kill(request, F_OK); !can) return std::unexpected(can.error());
   auto found = usable_units(request, machine.units);
   if (!found) return found;
-  if (const std::string why = why_not_in_order(in_their_own_order(*found)); !why.empty()) {
-    return config::refuse(exit_code::configuration, "{}: {}", request.place, why);
+  if (const std::string why = why_not_in_order(with_native_order(*found)); !why.empty()) {
+    return config::refuse(exit_code::configuration, "{}: {}", request.source, why);
   }
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
     const bool is_current = has_drop_in(it) && value_of(it, "NeedDaemonReload") == "no";
-    if (const std::string why = why_guard_is_lost(it); is_current && !why.empty()) {
+    if (const std::string why = why_guard_is_inactive(it); is_current && !why.empty()) {
       return config::refuse(exit_code::configuration, why);
     }
     if (const std::string why = why_working_directory_blocks_guard(it); !why.empty()) {
-      return config::refuse(exit_code::configuration, "{}: {}", request.place, why);
+      return config::refuse(exit_code::configuration, "{}: {}", request.source, why);
     }
     for (const std::string& other : services_that_name(it, machine)) {
       if (other == request.name || !machine.has_runner(other)) continue;
@@ -297,23 +299,23 @@ config::Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
   const std::string& name = request.name;
   if (auto can = check_cgroup_kill(request, W_OK); !can) return std::unexpected(can.error());
   config::Expected<std::vector<UnitProperties>> found = request.states;
-  bool must_reload = request.is_option || remove_runtime_drop_ins(request);
+  bool must_reload = request.is_from_option || remove_runtime_drop_ins(request);
   // The first reload might pick up an edit that changes a unit's type, and so its drop-in file.
   for (int reloads = 0;; ++reloads) {
     if (auto can = make_markers(request, *found); !can) return std::unexpected(can.error());
     must_reload = must_reload || (reloads == 0 && !are_guarded_in_order(*found, name));
     if (!must_reload || reloads == 2) break;
-    if (request.is_option &&
+    if (request.is_from_option &&
         !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
       return config::refuse(exit_code::disk, {});
     }
     static_cast<void>(systemctl("daemon-reload", startup_seconds_max));
-    const auto before = std::exchange(found, usable_units(request, ask_systemd_at_startup));
+    const auto before = std::exchange(found, usable_units(request, query_units_at_startup));
     if (!found) return std::unexpected(found.error());
     must_reload = !std::ranges::equal(*before, *found, {}, is_oneshot, is_oneshot);
   }
   if (const std::string why_not = why_not_in_order(*found); !why_not.empty()) {
-    return config::refuse(exit_code::configuration, "{}: {}", request.place, why_not);
+    return config::refuse(exit_code::configuration, "{}: {}", request.source, why_not);
   }
   std::vector<Unit> units;
   for (const UnitProperties& it : *found) {
@@ -326,8 +328,8 @@ config::Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
     units.push_back({.name = request.units[units.size()],
                      .group = control_group_of(it),
                      .is_oneshot = is_oneshot(it),
-                     .stop_timeout = stop_timeout_in(value_of(it, "TimeoutStopUSec")),
-                     .services = services_of(it)});
+                     .stop_timeout = parse_stop_timeout(value_of(it, "TimeoutStopUSec")),
+                     .services = owning_services(it)});
   }
   return units;
 }

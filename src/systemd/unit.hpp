@@ -26,22 +26,22 @@ struct Unit {
   [[nodiscard]] std::string id() const { return unit_of_group(group); }
   /// The GROUP argument of `unit follow UNIT GROUP`: the path, prefixed with "oneshot:" for a
   /// oneshot unit.
-  [[nodiscard]] std::string group_word() const;
-  /// The unit with this name and this group_word().
-  [[nodiscard]] static Unit of_words(std::string name, std::string_view group_word);
+  [[nodiscard]] std::string group_argument() const;
+  /// The unit with this name and this group_argument().
+  [[nodiscard]] static Unit from_arguments(std::string name, std::string_view group_argument);
 };
 
 [[nodiscard]] std::vector<std::string> names_of(std::span<const Unit> units);
 
 /// Parses a TimeoutStopUSec value, such as "1min 30s" or "infinity". Capped at 4 min.
-[[nodiscard]] Duration stop_timeout_in(const std::string& text);
+[[nodiscard]] Duration parse_stop_timeout(const std::string& text);
 
 /// The time needed to stop the units one at a time. Capped at 4 min.
-[[nodiscard]] Duration stop_timeout_of(std::span<const Unit> units);
+[[nodiscard]] Duration total_stop_timeout(std::span<const Unit> units);
 
 /// Explains why this unit cannot be used in UNIT=, and how to fix that. Empty: it can be used.
 /// `has_delay`: the service has a takeover delay.
-[[nodiscard]] std::string why_no_unit_for_names(const UnitProperties& unit, bool has_delay);
+[[nodiscard]] std::string why_unit_is_unusable(const UnitProperties& unit, bool has_delay);
 
 /// Explains why these units cannot start in this order, and how to fix that. Empty: they can.
 [[nodiscard]] std::string why_not_in_order(std::span<const UnitProperties> units);
@@ -53,9 +53,9 @@ struct UnitRequest {
   /// True if the units come from --unit, false if from UNIT= in the service file. The generator
   /// does not know about --unit, so guard_units() writes those drop-ins, which last until the next
   /// boot.
-  bool is_option = false;
+  bool is_from_option = false;
   bool has_delay = false;  ///< True if the service has a takeover delay.
-  std::string place{};     ///< Where the units were set, for messages: "--unit" or a file path.
+  std::string source{};    ///< Where the units were set, for messages: "--unit" or a file path.
   std::vector<UnitProperties> states{};  ///< Each unit's properties, as fetched by read_units().
 };
 

@@ -17,9 +17,9 @@ namespace duckduckgoose::systemd {
 /// `unit end`, the first part of the on-duck hook of a service with UNIT=. `unit follow` might have
 /// been killed and left its units running. This kills ordinary units and stops oneshot units.
 /// Returns the exit code, which is 0 only if nothing is left of any unit.
-[[nodiscard]] int end_units(const std::string& name, std::span<const Unit> units);
+[[nodiscard]] int terminate_units(const std::string& name, std::span<const Unit> units);
 
 /// Kills or stops the recorded units of a runner that was killed together with its keeper.
-void end_abandoned_units(const std::string& name);
+void terminate_abandoned_units(const std::string& name);
 
 }  // namespace duckduckgoose::systemd

@@ -30,7 +30,7 @@ constexpr auto job_words =
 std::string name_for_systemd(const Unit& unit) { return unit.is_oneshot ? unit.id() : unit.name; }
 
 pid_t control_process_of(const UnitProperties& unit) {
-  return static_cast<pid_t>(number_in(value_of(unit, "ControlPID")));
+  return static_cast<pid_t>(leading_number(value_of(unit, "ControlPID")));
 }
 
 /// systemd gives each command its own session, but a program such as su(1) opens another one.
@@ -44,7 +44,7 @@ bool belongs_to(pid_t process, pid_t command) {
 void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& report) {
   report.record = marker.read();
   if (must_reset_failure(report)) {
-    static_cast<void>(systemctl("reset-failed " + config::shell_word(unit.id())));
+    static_cast<void>(systemctl("reset-failed " + config::shell_quote(unit.id())));
   }
   const OneshotState next = next_record(report);
   if (next == report.record) return;
@@ -59,9 +59,9 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
         "{} {}, so whatever it started might still be running; clean up manually, then {}",
         unit.name, cause, fix);
   };
-  const std::string word = config::shell_word(unit.id());
+  const std::string word = config::shell_quote(unit.id());
   if (polled.report.record == OneshotState::in_doubt) {
-    const std::string file = config::shell_word(OneshotMarker{name, unit.id()}.doubt_file());
+    const std::string file = config::shell_quote(OneshotMarker{name, unit.id()}.doubt_file());
     return advice("has not run its ExecStop= successfully", "run `rm " + file + "`");
   }
   if (polled.report.has_stop_command) {
@@ -77,7 +77,7 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
   const std::string file = std::filesystem::path{value_of(state, "FragmentPath")}.filename();
   return advice("is masked and its ExecStop= did not run",
                 fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "",
-                            file.ends_with("@.service") ? config::shell_word(file) : word));
+                            file.ends_with("@.service") ? config::shell_quote(file) : word));
 }
 
 }  // namespace
@@ -94,7 +94,7 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
                               .earlier_record = OneshotMarker{name, it.id()}.read()},
                    .processes = group.processes()});
   }
-  auto states = ask_systemd_for_all(names);
+  auto states = query_units(names);
   if (!states) return std::nullopt;
   const auto uptime =
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
@@ -105,7 +105,7 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
     const UnitReport before = std::exchange(report, report_of(properties, uptime));
     report.has_processes = before.has_processes || !group.is_empty();
     const auto is_command = [id = control_process_of(properties)](pid_t it) { return it == id; };
-    report.only_cleans_up =
+    report.has_only_cleanup =
         report.is(UnitPhase::cleaning_up) && std::ranges::all_of(group.processes(), is_command);
     if (!units[i].is_oneshot) continue;
     report.earlier_record = before.earlier_record;
@@ -125,7 +125,7 @@ void perform(GroupAction action, const Unit& unit, const PolledUnit& polled) {
     case GroupAction::none:
       return;
     case GroupAction::freeze:
-      if (os::contents_of(unit.group + "/cgroup.freeze").starts_with('1')) return;
+      if (os::read_pseudo_file(unit.group + "/cgroup.freeze").starts_with('1')) return;
       [[fallthrough]];
     case GroupAction::freeze_and_kill:
       return static_cast<void>(group.freeze_and_kill());
@@ -135,7 +135,7 @@ void perform(GroupAction action, const Unit& unit, const PolledUnit& polled) {
       return group.kill();
     case GroupAction::kill_leftovers:
       for (const pid_t it : polled.processes) {
-        const Descriptor process = os::descriptor_of(it);
+        const Descriptor process = os::open_process(it);
         if (process.is_open() && !belongs_to(it, control_process_of(polled.properties)))
           os::kill_process(process);
       }
@@ -154,7 +154,7 @@ StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop) {
   const auto all = poll_units(name, {&unit, 1});
   const PolledUnit polled = all ? all->front() : PolledUnit{};
   StopStep step{.effects = stop.step(os::now(), all ? std::optional{polled.report} : std::nullopt),
-                .is_silent = !all};
+                .is_unresponsive = !all};
   check(step.effects.transitions);
   if (step.effects.job == UnitJob::refused_start) TurnLog{name}.add(TurnLog::repeated, unit.name);
   perform(step.effects.group, unit, polled);
@@ -167,11 +167,11 @@ StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop) {
                              : fmt::format(
                                    "{} has not stopped yet, so whatever it started might still be "
                                    "running; check `systemctl status {}`",
-                                   unit.name, config::shell_word(unit.name));
+                                   unit.name, config::shell_quote(unit.name));
   return step;
 }
 
-int report_silent_systemd() {
+int report_unresponsive_systemd() {
   config::print_error("systemd is not responding to `systemctl show`");
   return exit_code::try_again;
 }

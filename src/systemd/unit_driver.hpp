@@ -38,7 +38,7 @@ void check(std::span<const Transition> transitions);
 /// The result of step_stop().
 struct StopStep {
   StopEffects effects;
-  bool is_silent = false;  ///< systemd is not responding.
+  bool is_unresponsive = false;  ///< systemd is not responding.
   /// Why the unit's work might still be running, with the fix. Empty: the stop is confirmed.
   std::string why_unconfirmed{};
 };
@@ -46,6 +46,6 @@ struct StopStep {
 [[nodiscard]] StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop);
 
 /// Prints that systemd is not responding, and returns the exit code for that.
-[[nodiscard]] int report_silent_systemd();
+[[nodiscard]] int report_unresponsive_systemd();
 
 }  // namespace duckduckgoose::systemd

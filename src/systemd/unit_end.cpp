@@ -38,7 +38,7 @@ StopStep stop_unit(const std::string& name, const Unit& unit, const StopPlan& pl
     // The keeper might kill this process before the stop is over.
     if (unit.is_oneshot && backoff == unit_backoff_min) publish(name, step.why_unconfirmed);
     if (step.effects.group == GroupAction::thaw) {
-      os::Cgroup::at(unit.group).await_end(unit_backoff_max);
+      os::Cgroup::at(unit.group).await_empty(unit_backoff_max);
     }
     const Instant now = os::now();
     std::this_thread::sleep_for(std::min(now + backoff, stop.wake_at(now)) - now);
@@ -58,13 +58,13 @@ int stop_units(const std::string& name, std::span<const Unit> units, bool had_tu
     if (!it.is_oneshot) {
       const bool can_repeat = had_turn && !TurnLog{name}.has(TurnLog::repeated, it.name);
       const StopPlan plan{.method = StopPlan::Method::kill, .can_repeat_cleanup = can_repeat};
-      if (stop_unit(name, it, plan).is_silent && exit_code == exit_code::success) {
-        exit_code = report_silent_systemd();
+      if (stop_unit(name, it, plan).is_unresponsive && exit_code == exit_code::success) {
+        exit_code = report_unresponsive_systemd();
       }
       continue;
     }
     const StopPlan plan{
-        .method = StopPlan::Method::ask_oneshot,
+        .method = StopPlan::Method::graceful_oneshot,
         .start_wait = times.start_wait(),
         .hurry_at = deadlines.next_unit,
         .kill_leftovers_at = &it == &*stopped_last ? deadlines.kill : deadlines.next_unit,
@@ -82,7 +82,7 @@ int stop_units(const std::string& name, std::span<const Unit> units, bool had_tu
 
 }  // namespace
 
-int end_units(const std::string& name, std::span<const Unit> units) {
+int terminate_units(const std::string& name, std::span<const Unit> units) {
   const std::string started_file = os::RunDirectory{name}.path(os::RunDirectory::started);
   const Descriptor started{open(started_file.c_str(), O_RDONLY | O_CLOEXEC)};
   const bool had_turn = started.is_open() && flock(started.get(), LOCK_EX) == 0;
@@ -98,7 +98,7 @@ int end_units(const std::string& name, std::span<const Unit> units) {
 /// Kills the ordinary units first, because systemd might be slow. Gives up on oneshot units when
 /// the stop time runs out, because systemd must start the next runner early enough for that runner
 /// to block the service.
-void end_abandoned_units(const std::string& name) {
+void terminate_abandoned_units(const std::string& name) {
   std::vector<Unit> oneshots;
   for (const Unit& it : recorded_units(name)) {
     if (it.is_oneshot) {

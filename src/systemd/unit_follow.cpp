@@ -37,14 +37,14 @@ std::vector<StopPlan> plans_for(std::span<const Unit> units, const StopTimes& ti
   std::vector<StopPlan> plans;
   for (const Unit& it : units) {
     plans.push_back(
-        {.method = it.is_oneshot ? StopPlan::Method::ask_oneshot : StopPlan::Method::ask,
+        {.method = it.is_oneshot ? StopPlan::Method::graceful_oneshot : StopPlan::Method::graceful,
          .start_wait = times.start_wait()});
   }
   return plans;
 }
 
 bool has_lost_main_process(const PolledUnit& unit) {
-  const auto process = static_cast<pid_t>(number_in(value_of(unit.properties, "MainPID")));
+  const auto process = static_cast<pid_t>(leading_number(value_of(unit.properties, "MainPID")));
   return unit.report.is_active() && process != 0 && !os::is_alive(process);
 }
 
@@ -74,7 +74,7 @@ class UnitFollower {
       }
       const bool has_answer = poll();
       if (has_new_sigterm()) continue;  // the signal hits systemctl too
-      if (!has_answer && !might_have_work()) return report_silent_systemd();
+      if (!has_answer && !might_have_work()) return report_unresponsive_systemd();
       if (has_answer) can_continue = step();
       if (group_.has_ended()) return finish();
       if (can_continue) wait(has_answer ? poll_interval() : unit_backoff_max);
@@ -164,7 +164,7 @@ class UnitFollower {
     for (const Instant end = os::now() + limit; !has_new_sigterm();) {
       const Duration left = end - os::now();
       if (left <= 0s) return;
-      os::Cgroup::await_end_of_any(populated_, std::min<Duration>(left + 1ms, 1s));
+      os::Cgroup::await_any_empty(populated_, std::min<Duration>(left + 1ms, 1s));
       if (std::ranges::any_of(populated_, &os::Cgroup::is_empty) ||
           std::ranges::any_of(polled_, has_lost_main_process)) {
         backoff_ = unit_backoff_min;

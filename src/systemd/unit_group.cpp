@@ -17,7 +17,7 @@ UnitGroup::UnitGroup(std::span<const StopPlan> plans, std::optional<Duration> st
     : stop_timeout_{stop_timeout} {
   for (const StopPlan& it : plans) {
     units_.push_back(
-        {.stop = UnitStop{it}, .is_oneshot = it.method == StopPlan::Method::ask_oneshot});
+        {.stop = UnitStop{it}, .is_oneshot = it.method == StopPlan::Method::graceful_oneshot});
   }
 }
 

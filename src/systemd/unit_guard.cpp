@@ -50,20 +50,20 @@ std::optional<bool> may_start(const std::string& name) {
   const bool is_ending = started.is_open() && flock(started.get(), LOCK_SH | LOCK_NB) != 0;
   if (is_ending) return false;
   if (started.is_open()) flock(started.get(), LOCK_UN);  // `unit end` waits for the lock
-  const auto answer = runner::ask_for_start(directory.path(os::RunDirectory::start_socket));
+  const auto answer = runner::request_start(directory.path(os::RunDirectory::start_socket));
   if (!answer) return std::nullopt;
-  if (answer == runner::StartAnswer::disabled) {
+  if (answer == runner::StartResponse::disabled) {
     config::print_error(fmt::format(
         "this unit cannot start because service {0} is disabled; run `duckduckgoose "
         "enable {0}`, and disable its clients instead if you need it running for maintenance",
         name));
-  } else if (answer == runner::StartAnswer::no) {
+  } else if (answer == runner::StartResponse::no) {
     config::print_error(
         fmt::format("this unit can start only on the active machine for service {0}; see "
                     "`duckduckgoose status --name {0}`",
                     name));
   }
-  return answer == runner::StartAnswer::yes;
+  return answer == runner::StartResponse::yes;
 }
 
 /// The unit that this process runs in, if the runner for `name` manages it.
@@ -86,8 +86,8 @@ std::vector<std::string> services_to_ask(const std::string& name) {
 /// The fallback for a runner without a start socket, such as a runner from an older release.
 bool does_node_permit_start(const std::string& name) {
   const std::string command =
-      fmt::format("exec {} only -E 1 --name {} -- true", config::shell_word(config::own_program()),
-                  config::shell_word(name));
+      fmt::format("exec {} only -E 1 --name {} -- true",
+                  config::shell_quote(config::executable_path()), config::shell_quote(name));
   return std::system(command.c_str()) == 0;  // NOLINT(concurrency-mt-unsafe,cert-env33-c)
 }
 
@@ -128,7 +128,7 @@ int check_start(const std::string& name) {
   bool has_answer = false;
   bool might_have_work = false;
   for (const std::string& service : services_to_ask(name)) {
-    const auto marker = OneshotMarker::of_own_unit(service);
+    const auto marker = OneshotMarker::for_own_unit(service);
     const auto answer = may_start(service);
     if (answer == true) {
       const auto own = own_unit_in(service);
@@ -137,11 +137,11 @@ int check_start(const std::string& name) {
             "this unit cannot start because its Slice= has changed, so its runner could not kill "
             "it; restart duckduckgoose@" +
             service);
-        return refuse_in(ask_about_own_unit(1), true);
+        return refuse_in(query_own_unit(1), true);
       }
       // Without the record, a start that fails halfway would not block the next machine.
       if (marker && !marker->write(OneshotState::started))
-        return refuse_in(ask_about_own_unit(1), true);
+        return refuse_in(query_own_unit(1), true);
       if (own) TurnLog{service}.add(TurnLog::permitted, own->name);
       return exit_code::success;
     }
@@ -149,8 +149,8 @@ int check_start(const std::string& name) {
     has_answer = has_answer || answer.has_value();
   }
   if (!has_answer && !might_have_work && does_node_permit_start(name)) return exit_code::success;
-  const bool is_in_unit = config::Environment::of_process().has("INVOCATION_ID");
-  const auto unit = ask_about_own_unit(1);
+  const bool is_in_unit = config::Environment::from_process().has("INVOCATION_ID");
+  const auto unit = query_own_unit(1);
   if (is_in_unit && !unit && !might_have_work) return rarely_listed_exit_code;
   return refuse_in(unit, might_have_work);
 }
@@ -158,17 +158,18 @@ int check_start(const std::string& name) {
 int record_stop() {
   std::vector<OneshotMarker> markers;
   for (const std::string& service : os::RunDirectory::services()) {
-    const auto marker = OneshotMarker::of_own_unit(service);
+    const auto marker = OneshotMarker::for_own_unit(service);
     if (marker && marker->read() != OneshotState::stopped) markers.push_back(*marker);
   }
   if (markers.empty()) return exit_code::success;
   const auto write = [&markers](OneshotState record) {
     for (const OneshotMarker& it : markers) it.write(record);
   };
-  const auto unit = ask_about_own_unit(recorder_attempts);
-  const StopProof proof = unit ? judge_stop(*unit) : StopProof{.flaw = "systemd is not responding"};
+  const auto unit = query_own_unit(recorder_attempts);
+  const StopProof proof =
+      unit ? judge_stop(*unit) : StopProof{.problem = "systemd is not responding"};
   if (proof.is_proven) write(OneshotState::stopped);
-  if (proof.flaw.empty()) return exit_code::success;
+  if (proof.problem.empty()) return exit_code::success;
   // A skipped start always leaves the unit inactive, which would look like a lifted block.
   if (unit && value_of(*unit, "Result") == "exec-condition") {
     if (!has_passed_guard(*unit)) write(OneshotState::in_doubt);
@@ -176,7 +177,7 @@ int record_stop() {
   }
   write(OneshotState::started);
   if (unit && value_of(*unit, "Result") != "success") return exit_code::success;
-  config::print_error("cannot confirm that this unit has stopped: " + proof.flaw);
+  config::print_error("cannot confirm that this unit has stopped: " + proof.problem);
   return refuse_in(unit, true);
 }
 
@@ -200,7 +201,7 @@ bool is_held_by_a_runner(const std::string& id) {
 /// other checks, a different runner could survive on each machine, and the unit would run twice.
 bool has_runner(const std::string& name, int seconds) {
   if (os::is_runner_enabled(name) || is_runner_listening(name)) return true;
-  const auto runner = ask_systemd("duckduckgoose@" + name + ".service", seconds);
+  const auto runner = query_unit("duckduckgoose@" + name + ".service", seconds);
   return !runner || value_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
 }
 
@@ -209,11 +210,11 @@ std::string shared_unit_error(const UnitProperties& unit, const std::string& nam
   return fmt::format(
       "{} belongs to two services, {} and {}, so it could run on two machines at once; disable "
       "the runner of one service, and remove that service's file from {}",
-      value_of(unit, "Id"), name, other, config::names_folder);
+      value_of(unit, "Id"), name, other, config::names_directory);
 }
 
 std::string why_shared(const UnitProperties& unit, const std::string& name, int seconds) {
-  const std::vector<std::string> services = services_of(unit);
+  const std::vector<std::string> services = owning_services(unit);
   for (const std::string& other : services) {
     if (other == name || !has_runner(other, seconds)) continue;
     if (std::ranges::count(services, name) == 0) {
@@ -227,14 +228,15 @@ std::string why_shared(const UnitProperties& unit, const std::string& name, int 
   return {};
 }
 
-bool write_drop_ins(const std::filesystem::path& folder, const std::string& name,
+bool write_drop_ins(const std::filesystem::path& directory, const std::string& name,
                     std::span<const std::string> units, const std::string& origin, bool orders) {
   bool are_written = true;
   for (std::size_t i = 0; i < units.size(); ++i) {
-    const auto path = folder / (units[i] + ".d") / drop_in_of(name);
+    const auto path = directory / (units[i] + ".d") / drop_in_name(name);
     // A generator cannot ask systemd for the unit's type, so it relies on the runner's marker.
-    const std::string text = drop_in_text(config::own_program(), name, units.first(orders ? i : 0),
-                                          OneshotMarker{name, units[i]}.exists());
+    const std::string text =
+        drop_in_text(config::executable_path(), name, units.first(orders ? i : 0),
+                     OneshotMarker{name, units[i]}.exists());
     const std::string file = fmt::format("# Generated from {}\n{}", origin, text);
     are_written = write_drop_in(path, name, file) && are_written;
   }
@@ -243,12 +245,12 @@ bool write_drop_ins(const std::filesystem::path& folder, const std::string& name
 
 /// The drop-ins for an unused copy of a service file must not set a start order, because the copy
 /// might list the units in a different order from the file in use.
-int generate_drop_ins(const std::filesystem::path& folder) {
+int generate_drop_ins(const std::filesystem::path& directory) {
   std::error_code error;
   std::map<std::string, std::vector<std::string>> services;
   std::map<std::string, int> mentions;
-  for (const auto& [name, text] : config::texts_of_service_files()) {
-    services[name] = config::units_in_name_file(text);
+  for (const auto& [name, text] : config::service_file_texts()) {
+    services[name] = config::units_in_service_file(text);
     for (const std::string& unit : services[name]) ++mentions[unit];
   }
   bool are_written = true;
@@ -257,8 +259,8 @@ int generate_drop_ins(const std::filesystem::path& folder) {
         std::ranges::any_of(units, [&](const auto& it) { return mentions[it] > 1; }) &&
         !os::is_runner_enabled(name) &&
         !std::filesystem::exists(os::RunDirectory{name}.path(), error);
-    const std::string origin = std::string{config::names_folder} + "/" + name;
-    are_written = write_drop_ins(folder, name, units, origin, !is_copy) && are_written;
+    const std::string origin = std::string{config::names_directory} + "/" + name;
+    are_written = write_drop_ins(directory, name, units, origin, !is_copy) && are_written;
   }
   return are_written ? exit_code::success : exit_code::disk;
 }

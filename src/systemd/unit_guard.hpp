@@ -35,14 +35,14 @@ namespace duckduckgoose::systemd {
 [[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name,
                                      int seconds);
 
-/// Writes the drop-in file for each of the `units` of `name` into the unit directory `folder`.
+/// Writes the drop-in file for each of the `units` of `name` into the unit directory `directory`.
 /// `origin` becomes a comment that names their source. If `orders` is set, each unit is ordered
 /// after the earlier ones. False: a file could not be written, and the reason was printed.
-[[nodiscard]] bool write_drop_ins(const std::filesystem::path& folder, const std::string& name,
+[[nodiscard]] bool write_drop_ins(const std::filesystem::path& directory, const std::string& name,
                                   std::span<const std::string> units, const std::string& origin,
                                   bool orders = true);
 
 /// The systemd.generator(7): writes a drop-in for each unit in names.d. Returns the exit code.
-[[nodiscard]] int generate_drop_ins(const std::filesystem::path& folder);
+[[nodiscard]] int generate_drop_ins(const std::filesystem::path& directory);
 
 }  // namespace duckduckgoose::systemd

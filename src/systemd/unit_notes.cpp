@@ -36,12 +36,12 @@ constexpr int poll_seconds_max = 60;
 
 /// The units that systemd starts together with this one. See systemd.unit(5).
 std::vector<std::string> pulled_in_by(const UnitProperties& unit) {
-  return words_of(unit, {"Requires", "Wants", "BindsTo", "Upholds"});
+  return list_items(unit, {"Requires", "Wants", "BindsTo", "Upholds"});
 }
 
 /// The units in `next` and everything that they pull in. The walk skips the units in `seen`.
 std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::string> seen,
-                                   const AskForUnits& ask) {
+                                   const UnitQuery& query) {
   UnitsById found;
   while (found.size() < walked_units_max) {
     std::vector<std::string> asked;
@@ -49,7 +49,7 @@ std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::
       if (seen.insert(next.back()).second) asked.push_back(next.back());
     }
     if (asked.empty()) break;
-    const auto units = ask(asked);
+    const auto units = query(asked);
     if (!units) return std::nullopt;
     for (const UnitProperties& unit : *units) {
       for (std::string& it : pulled_in_by(unit)) next.push_back(std::move(it));
@@ -74,7 +74,7 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
   const std::string id = value_of(unit, "Id");
   const std::string state = value_of(unit, "UnitFileState");
   if (state == "enabled" || (state == "generated" && !starters.empty())) {
-    return "is enabled; run `systemctl disable --now " + config::shell_word(id) + "`";
+    return "is enabled; run `systemctl disable --now " + config::shell_quote(id) + "`";
   }
   constexpr std::string_view postgresql = "postgresql@";
   if (state == "enabled-runtime" && id.starts_with(postgresql)) {
@@ -87,11 +87,11 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
     return fmt::format(
         "is enabled for {} by a symlink in /run/systemd; run `systemctl disable --runtime --now "
         "{}`, or disable the generator that creates the symlink",
-        config::few_of(words_of(unit, {"WantedBy", "RequiredBy"}), named_units_max),
-        config::shell_word(id));
+        config::short_list(list_items(unit, {"WantedBy", "RequiredBy"}), named_units_max),
+        config::shell_quote(id));
   }
   if (starters.empty()) return {};
-  return "is started at boot by " + config::few_of(starters, named_units_max) +
+  return "is started at boot by " + config::short_list(starters, named_units_max) +
          "; remove that dependency";
 }
 
@@ -107,19 +107,20 @@ std::string note_on_work(const Unit& unit, const UnitProperties& state) {
            "killed or waited for; if it uses `su -`, use `runuser` instead, or make sure that its "
            "stop command waits until the daemon has exited";
   }
-  const std::string groups = os::contents_of("/proc/" + value_of(state, "MainPID") + "/cgroup");
+  const std::string groups =
+      os::read_pseudo_file("/proc/" + value_of(state, "MainPID") + "/cgroup");
   return note_on_main_process(state, groups);
 }
 
 /// A warning for each other service file that names the unit, such as a backup copy.
 void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
                          std::vector<std::string>& notes) {
-  for (const std::string& other : services_of(unit)) {
+  for (const std::string& other : owning_services(unit)) {
     if (other == name) continue;
     notes.push_back(fmt::format(
         "{0} is also listed in {2}/{1}, so it could run on two machines at once if service {1} is "
         "ever started; if that file is a backup copy, move it to another directory",
-        value_of(unit, "Id"), other, os::names_folder));
+        value_of(unit, "Id"), other, os::names_directory));
   }
 }
 
@@ -133,27 +134,27 @@ auto identity_of(const std::string& path) {
 }  // namespace
 
 std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperties& unit,
-                                                              const AskForUnits& ask) {
+                                                              const UnitQuery& query) {
   const std::string id = value_of(unit, "Id");
-  const auto aliases = words_of(unit, {"Id", "Names"});
+  const auto aliases = list_items(unit, {"Id", "Names"});
   const std::set<std::string> itself{aliases.begin(), aliases.end()};
   // The runner's own unit pulls these in too, so they run on every spare anyway.
   const std::vector<std::string> of_runner{"sysinit.target", "basic.target",
                                            "network-online.target", "duckduckgoose.service"};
   std::set<std::string> seen = itself;
   seen.insert(of_runner.begin(), of_runner.end());
-  auto pulled = walk_from(pulled_in_by(unit), seen, ask);
+  auto pulled = walk_from(pulled_in_by(unit), seen, query);
   if (!pulled) return std::nullopt;
   std::erase_if(*pulled, [](const auto& it) { return !stays_behind(it.second); });
 
   // Booting involves hundreds of units, so read them only if necessary.
-  auto starters = words_of(unit, {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"});
+  auto starters = list_items(unit, {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"});
   std::vector<std::string> roots;
   if (!pulled->empty() || !starters.empty()) {
     roots = of_runner;
     roots.emplace_back("default.target");
   }
-  const auto at_boot = walk_from(roots, itself, ask);
+  const auto at_boot = walk_from(roots, itself, query);
   if (!at_boot) return std::nullopt;
   std::erase_if(starters, [&](const auto& it) { return !at_boot->contains(it); });
   std::vector<std::string> others;
@@ -170,7 +171,7 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   }
   if (!others.empty()) {
     notes.push_back(
-        id + " pulls in " + config::few_of(others, named_units_max) +
+        id + " pulls in " + config::short_list(others, named_units_max) +
         "; dependencies do not move with the service, so make sure that they can safely run on "
         "all machines at once");
   }
@@ -192,7 +193,7 @@ std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
 
 std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
   const std::string id = value_of(unit, "Id");
-  for (const std::string_view line : config::lines_in(groups)) {
+  for (const std::string_view line : config::split_lines(groups)) {
     if (!line.starts_with("0::") || is_in_unit(std::string{line}, id)) continue;
     const bool has_session = unit.contains("PAMName");
     return fmt::format(
@@ -205,9 +206,9 @@ std::string note_on_main_process(const UnitProperties& unit, const std::string& 
   return {};
 }
 
-std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
+std::string why_unit_is_unsafe(const Unit& unit, const UnitProperties& state) {
   // The runner accepts a oneshot unit only if there is a takeover delay, so assume one.
-  if (std::string why = why_no_unit_for_names(state, true); !why.empty()) return why;
+  if (std::string why = why_unit_is_unusable(state, true); !why.empty()) return why;
   if (!has_drop_in(state)) {
     return unit.name +
            " is no longer listed in any file in names.d, so systemd could start it on any machine; "
@@ -225,7 +226,7 @@ std::string trouble_of_unit(const Unit& unit, const UnitProperties& state) {
         unit.name, group, unit.group);
   }
   if (std::string why = why_drop_in_is_overridden(state); !why.empty()) return why;
-  const auto upholders = words_of(state, {"UpheldBy"});
+  const auto upholders = list_items(state, {"UpheldBy"});
   if (upholders.empty()) return {};
   return fmt::format(
       "systemd keeps trying to start {} on spares, which can hold up a failover; remove it from "
@@ -238,15 +239,15 @@ UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
   if (auto thread = os::make_thread([this](const std::stop_token& stop) { watch(stop); })) {
     thread_ = *std::move(thread);
   } else {
-    on_dependencies_.push_back("cannot check " + joined(names_of(units_)) + ": " +
-                               thread.error().message());
+    dependency_notes_.push_back("cannot check " + joined(names_of(units_)) + ": " +
+                                thread.error().message());
   }
 }
 
 runner::UnitProblems UnitWatcher::problems() const {
   const std::scoped_lock lock{mutex_};
-  runner::UnitProblems all = others_;
-  all.risks.insert(all.risks.end(), on_dependencies_.begin(), on_dependencies_.end());
+  runner::UnitProblems all = other_problems_;
+  all.risks.insert(all.risks.end(), dependency_notes_.begin(), dependency_notes_.end());
   return all;
 }
 
@@ -287,22 +288,22 @@ void UnitWatcher::watch(const std::stop_token& stop) {
 }
 
 /// Returns true if the dependencies were read. Keeps the old notes if systemd is not responding.
-bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
-  const auto ask = [&stop](const std::vector<std::string>& units) {
-    return stop.stop_requested() ? std::nullopt : ask_systemd_for_all(units);
+bool UnitWatcher::poll(bool with_dependencies, const std::stop_token& stop) {
+  const auto query = [&stop](const std::vector<std::string>& units) {
+    return stop.stop_requested() ? std::nullopt : query_units(units);
   };
   const bool was_spare = is_spare_;
-  const auto states = ask(names_of(units_));
+  const auto states = query(names_of(units_));
   if (!states) return false;
   runner::UnitProblems others = safety_net_.check(units_, *states, was_spare && is_spare_);
   std::vector<std::string> on_dependencies;
   for (std::size_t i = 0; i < units_.size(); ++i) {
     const Unit& unit = units_[i];
     const UnitProperties& state = (*states)[i];
-    const auto notes = at_dependencies ? notes_on_dependencies(state, ask) : std::nullopt;
-    at_dependencies = notes.has_value();
+    const auto notes = with_dependencies ? notes_on_dependencies(state, query) : std::nullopt;
+    with_dependencies = notes.has_value();
     if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
-    if (others.trouble.empty()) others.trouble = trouble_of_unit(unit, state);
+    if (others.trouble.empty()) others.trouble = why_unit_is_unsafe(unit, state);
     if (others.trouble.empty()) others.trouble = why_shared(state, name_, reply_seconds_max);
     add_notes_on_copies(name_, state, others.risks);
     std::ranges::move(notes_on_settings(state), std::back_inserter(others.risks));
@@ -311,9 +312,9 @@ bool UnitWatcher::poll(bool at_dependencies, const std::stop_token& stop) {
     }
   }
   const std::scoped_lock lock{mutex_};
-  others_ = std::move(others);
-  if (at_dependencies) on_dependencies_ = std::move(on_dependencies);
-  return at_dependencies;
+  other_problems_ = std::move(others);
+  if (with_dependencies) dependency_notes_ = std::move(on_dependencies);
+  return with_dependencies;
 }
 
 }  // namespace duckduckgoose::systemd

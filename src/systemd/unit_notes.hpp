@@ -17,16 +17,16 @@
 
 namespace duckduckgoose::systemd {
 
-/// A function that asks systemd for the properties of several units, like ask_systemd_for_all().
+/// A function that asks systemd for the properties of several units, like query_units().
 /// Tests pass a fake.
-using AskForUnits =
+using UnitQuery =
     std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>;
 
 /// One warning for each way in which `unit`, or part of its work, could run on a machine that does
 /// not hold the name: for example, if the unit starts at boot or pulls in other units. None:
 /// systemd is not responding.
 [[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
-    const UnitProperties& unit, const AskForUnits& ask);
+    const UnitProperties& unit, const UnitQuery& query);
 
 /// One warning for each of the unit's own settings that can block a start or a failover.
 [[nodiscard]] std::vector<std::string> notes_on_settings(const UnitProperties& unit);
@@ -38,7 +38,7 @@ using AskForUnits =
 
 /// Explains why a runner that started with `unit` can no longer run it safely, given its current
 /// `state`. Empty: it can.
-[[nodiscard]] std::string trouble_of_unit(const Unit& unit, const UnitProperties& state);
+[[nodiscard]] std::string why_unit_is_unsafe(const Unit& unit, const UnitProperties& state);
 
 /// Watches a service's units for the risks that `status --all` reports as notes. A separate thread
 /// polls systemd, because systemd can hang and the runner must not.
@@ -53,7 +53,7 @@ class UnitWatcher {
 
  private:
   void watch(const std::stop_token& stop);
-  [[nodiscard]] bool poll(bool at_dependencies, const std::stop_token& stop);
+  [[nodiscard]] bool poll(bool with_dependencies, const std::stop_token& stop);
 
   std::string name_;  ///< The name of the service.
   std::vector<Unit> units_;
@@ -63,8 +63,8 @@ class UnitWatcher {
   /// The polling thread waits on this between polls, so that a stop request wakes it.
   std::condition_variable_any sleep_;
   /// The latest warnings about the units' dependencies.
-  std::vector<std::string> on_dependencies_;
-  runner::UnitProblems others_;  ///< All other problems at the latest poll.
+  std::vector<std::string> dependency_notes_;
+  runner::UnitProblems other_problems_;  ///< All other problems at the latest poll.
   std::jthread thread_;
 };
 

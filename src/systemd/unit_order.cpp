@@ -22,15 +22,15 @@ bool files_list(const std::vector<std::string>& paths, const UnitProperties& uni
                 std::string_view key, const UnitProperties& other) {
   const std::string id = value_of(unit, "Id");
   const std::string stem = id.substr(0, id.rfind('.'));
-  const auto aliases = words_of(other, {"Id", "Names"});
+  const auto aliases = list_items(other, {"Id", "Names"});
   for (const std::string& path : paths) {
     std::string text = os::text_of_file(path, os::settings_bytes_max);
     replace_all(text, "\\\n", " ");
     replace_all(text, "%i", stem.substr(stem.find('@') + 1));
-    for (const std::string_view line : config::lines_in(text)) {
+    for (const std::string_view line : config::split_lines(text)) {
       const auto setting = config::key_and_value(line);
       if (!setting || wire::normalize(setting->first) != key) continue;
-      if (std::ranges::find_first_of(aliases, wire::items_in(setting->second)) != aliases.end())
+      if (std::ranges::find_first_of(aliases, wire::split_list(setting->second)) != aliases.end())
         return true;
     }
   }
@@ -38,25 +38,25 @@ bool files_list(const std::vector<std::string>& paths, const UnitProperties& uni
 }
 
 std::vector<std::string> own_files_of(const UnitProperties& unit) {
-  auto paths = words_of(unit, {"FragmentPath", "DropInPaths"});
-  for (const std::string& ours : drop_ins_of(unit)) std::erase(paths, ours);
+  auto paths = list_items(unit, {"FragmentPath", "DropInPaths"});
+  for (const std::string& ours : drop_in_paths(unit)) std::erase(paths, ours);
   return paths;
 }
 
 bool must_follow(const UnitProperties& unit, const UnitProperties& other) {
-  if (std::ranges::count(words_of(unit, {"After"}), value_of(other, "Id")) == 0) return false;
+  if (std::ranges::count(list_items(unit, {"After"}), value_of(other, "Id")) == 0) return false;
   if (files_list(own_files_of(unit), unit, "After", other) ||
       files_list(own_files_of(other), other, "Before", unit))
     return true;
   // No file lists the dependency, so either it is implicit or it was removed after the last reload.
   const bool is_outdated =
       value_of(unit, "NeedDaemonReload") == "yes" || value_of(other, "NeedDaemonReload") == "yes";
-  return !is_outdated && !files_list(drop_ins_of(unit), unit, "After", other);
+  return !is_outdated && !files_list(drop_in_paths(unit), unit, "After", other);
 }
 
 }  // namespace
 
-std::vector<UnitProperties> in_their_own_order(const std::vector<UnitProperties>& units) {
+std::vector<UnitProperties> with_native_order(const std::vector<UnitProperties>& units) {
   std::vector<UnitProperties> reduced = units;
   for (UnitProperties& unit : reduced) {
     std::string after;

@@ -43,7 +43,7 @@ os::RunDirectory::Result record_units(const std::string& name, std::span<const U
   // Older releases read the whole file as one path, so there is no trailing newline.
   std::string text;
   for (const Unit& it : units | std::views::reverse)
-    text += (text.empty() ? "" : "\n") + it.group_word();
+    text += (text.empty() ? "" : "\n") + it.group_argument();
   const auto saved = StopTimes::save(name, settings.takeover_delay, settings.stop_timeout);
   const auto written = directory.write_or_remove(os::RunDirectory::groups, text);
   return written ? saved : written;
@@ -52,9 +52,9 @@ os::RunDirectory::Result record_units(const std::string& name, std::span<const U
 std::vector<Unit> recorded_units(const std::string& name) {
   const std::string text = os::RunDirectory{name}.read(os::RunDirectory::groups);
   std::vector<Unit> units;
-  for (const std::string_view line : config::lines_in(text)) {
+  for (const std::string_view line : config::split_lines(text)) {
     if (line.empty()) continue;
-    Unit& unit = units.emplace_back(Unit::of_words({}, line));
+    Unit& unit = units.emplace_back(Unit::from_arguments({}, line));
     unit.name = unit.id();
   }
   return units;
@@ -62,13 +62,13 @@ std::vector<Unit> recorded_units(const std::string& name) {
 
 std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t usual) {
   const std::string file =
-      os::text_of_file(std::string{config::names_folder} + "/" + name, os::settings_bytes_max);
-  if (!config::value_in_name_file(file, "DUCK_ELECTOR").empty()) return std::nullopt;
-  return wire::parse_port(config::value_in_name_file(file, "DUCK_PORT")).value_or(usual);
+      os::text_of_file(std::string{config::names_directory} + "/" + name, os::settings_bytes_max);
+  if (!config::value_in_service_file(file, "DUCK_ELECTOR").empty()) return std::nullopt;
+  return wire::parse_port(config::value_in_service_file(file, "DUCK_PORT")).value_or(usual);
 }
 
 std::optional<Duration> delay_in_file(const std::string& name) {
-  const auto file = config::read_name_file(name);
+  const auto file = config::read_service_file_for(name);
   if (!file) return std::nullopt;
   const auto work = config::read_fields(config::Values{{}, config::Environment{file->settings}});
   return work ? std::optional{work->takeover_delay} : std::nullopt;
@@ -93,14 +93,14 @@ void record_runner(const config::Environment& environment, const std::string& na
 }
 
 /// A drop-in might have passed --port to the runner, and only the runner's own record shows that.
-void record_end_of_unit(const config::Environment& environment, const std::string& name) {
+void record_runner_exit(const config::Environment& environment, const std::string& name) {
   wire::UnitRecord record{.invocation = environment.find("INVOCATION_ID").value_or(""),
                           .result = environment.find("SERVICE_RESULT").value_or("unknown"),
                           .exit_status = environment.find("EXIT_STATUS").value_or("")};
   const auto own = wire::read_unit_record(name);
   const bool has_begun = own && own->invocation == record.invocation;
   // Otherwise the units would run until the next runner starts, which might be late or fail.
-  if (has_begun && !own->result) end_abandoned_units(name);
+  if (has_begun && !own->result) terminate_abandoned_units(name);
   const auto usual = wire::parse_port(environment.find("DUCK_PORT").value_or(""));
   if (has_begun) {
     record.port = own->port;
@@ -113,8 +113,9 @@ void record_end_of_unit(const config::Environment& environment, const std::strin
 std::string state_of_store_runner(const std::string& name) {
   const auto record = wire::read_unit_record(name);
   if (!record || record->port || record->result == "success") return {};
-  const std::string unit = config::shell_word("duckduckgoose@" + name);
-  if (record->result) return wire::failure_in(*record) + "; see `journalctl -u " + unit + " -n 20`";
+  const std::string unit = config::shell_quote("duckduckgoose@" + name);
+  if (record->result)
+    return wire::describe_failure(*record) + "; see `journalctl -u " + unit + " -n 20`";
   const std::string text = systemctl("show --value --property=StatusText " + unit).output;
   return text.substr(0, text.find('\n'));
 }

@@ -48,7 +48,7 @@ void record_runner(const config::Environment& environment, const std::string& na
 /// The ExecStopPost= of duckduckgoose@NAME. Records how the runner exited, even if it was killed or
 /// could not read its settings. If the keeper was killed, this also kills the ordinary units in
 /// UNIT= and stops the oneshot units.
-void record_end_of_unit(const config::Environment& environment, const std::string& name);
+void record_runner_exit(const config::Environment& environment, const std::string& name);
 
 /// The local state of a service that uses an external store, as a sentence. Empty: its unit is
 /// stopped, or has never run here.

@@ -33,7 +33,7 @@ UnitReport report_of(const UnitProperties& unit, Duration uptime) {
                     .cleanup_was_missed = cleanup.contains("code=(null)")};
   const std::string type = value_of(unit, "Type");
   if ((type == "simple" || type == "exec" || type == "idle") && value_of(unit, "MainPID") != "0") {
-    const Duration since{number_in(value_of(unit, "ActiveEnterTimestampMonotonic"))};
+    const Duration since{leading_number(value_of(unit, "ActiveEnterTimestampMonotonic"))};
     report.start_running_for = uptime - since;
   }
   return report;

@@ -44,7 +44,7 @@ struct UnitReport {
   bool is_guarded = true;        ///< The guard is in effect, so systemd runs it before each start.
   /// How long ExecStart= has been running, if systemd already reports the unit as active.
   std::optional<Duration> start_running_for{};
-  bool only_cleans_up = false;      ///< ExecStopPost= is the only process in the control group.
+  bool has_only_cleanup = false;    ///< ExecStopPost= is the only process in the control group.
   bool cleanup_was_killed = false;  ///< An ExecStopPost= command was killed.
   bool cleanup_was_missed = false;  ///< An ExecStopPost= command has no exit status.
   /// The record before and after the poll. The two differ if the guard or the recorder ran during

@@ -33,7 +33,7 @@ std::string obstacle_to(const UnitProperties& unit, const std::string& path,
   std::size_t depth = 0;
   for (const std::string key :
        {"TemporaryFileSystem", "MountImages", "BindReadOnlyPaths", "BindPaths"}) {
-    for (const std::string& mount : words_of(unit, {key})) {
+    for (const std::string& mount : list_items(unit, {key})) {
       // A mount is "[-]SOURCE:TARGET[:OPTIONS]", or "TARGET[:OPTIONS]" for a temporary file system.
       std::istringstream fields{mount.substr(mount.starts_with('-') ? 1 : 0)};
       std::string source;
@@ -99,11 +99,11 @@ std::string why_working_directory_blocks_guard(const UnitProperties& unit) {
   // `systemctl show` prints the prefix "-" as "!".
   if (geteuid() != 0 || directory.empty() || directory.starts_with('!')) return {};
   const std::string word = directory == "~"
-                               ? "~" + config::shell_word(value_of(unit, "User"))
-                               : config::shell_word(value_of(unit, "RootDirectory") + directory);
+                               ? "~" + config::shell_quote(value_of(unit, "User"))
+                               : config::shell_quote(value_of(unit, "RootDirectory") + directory);
   const std::string command =
       fmt::format("exec timeout --signal=KILL {} {} unit enter {}", reply_seconds_max,
-                  config::shell_word(config::own_program()), word);
+                  config::shell_quote(config::executable_path()), word);
   const int status = std::system(command.c_str());  // NOLINT(concurrency-mt-unsafe,cert-env33-c)
   const int error = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   const bool is_only_in_image = error == ENOENT && unit.contains("RootImage") &&

@@ -40,7 +40,7 @@ config::Expected<std::vector<std::string>> units_of_option(const config::ParsedC
 void stop_units_of_systemd(std::span<const Unit> units) {
   std::string words;
   for (const Unit& it : units | std::views::reverse) {
-    if (!it.is_oneshot) words += " " + config::shell_word(it.name);
+    if (!it.is_oneshot) words += " " + config::shell_quote(it.name);
   }
   if (!words.empty()) static_cast<void>(systemctl("stop" + words, stop_seconds_max));
 }
@@ -50,23 +50,25 @@ void stop_units_of_systemd(std::span<const Unit> units) {
 std::string end_command(std::span<const Unit> units, const std::string& name) {
   std::string text;
   if (std::ranges::none_of(units, &Unit::is_oneshot)) {
-    for (const Unit& it : units) text += "[ ! -e " + config::shell_word(it.group) + " ] && ";
-    text += "[ ! -e " + config::shell_word(os::RunDirectory{name}.path(os::RunDirectory::started)) +
-            " ] ||";
+    for (const Unit& it : units) text += "[ ! -e " + config::shell_quote(it.group) + " ] && ";
+    text += "[ ! -e " +
+            config::shell_quote(os::RunDirectory{name}.path(os::RunDirectory::started)) + " ] ||";
   }
-  for (const std::string& word : unit_command("end", units)) text += " " + config::shell_word(word);
+  for (const std::string& word : unit_command("end", units))
+    text += " " + config::shell_quote(word);
   return text;
 }
 
 /// The setting that names the units, for messages.
 std::string setting_of(const UnitRequest& request) {
-  return request.is_option ? request.place : request.place + ": UNIT=" + joined(request.units);
+  return request.is_from_option ? request.source
+                                : request.source + ": UNIT=" + joined(request.units);
 }
 
 /// Fills in the rest of `request`, and rejects settings that cannot be used with units.
 config::Expected<void> complete_request(UnitRequest& request, const config::Values& values,
                                         const config::ServiceFile& file) {
-  request.place = request.is_option ? "--unit" : file.path;
+  request.source = request.is_from_option ? "--unit" : file.path;
   if (values.find(config::Opt::elector)) {
     return config::refuse(
         exit_code::configuration,
@@ -74,7 +76,7 @@ config::Expected<void> complete_request(UnitRequest& request, const config::Valu
         setting_of(request));
   }
   const bool is_warm = values.is_on(config::Opt::warm).value_or(false);
-  if (is_warm || values.word(config::Opt::contain) == "pidns") {
+  if (is_warm || values.choice(config::Opt::contain) == "pidns") {
     return config::refuse(
         exit_code::configuration,
         "{} cannot be combined with UNIT= because systemd manages the processes of {}; "
@@ -94,9 +96,9 @@ config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
                                          const config::ServiceFile& file, const std::string& name,
                                          const config::Machine& machine) {
   UnitRequest request{
-      .name = name, .units = file.units, .is_option = values.has_flag(config::Opt::unit)};
-  if (request.is_option) {
-    if (auto can = config::put(units_of_option(call), request.units); !can) {
+      .name = name, .units = file.units, .is_from_option = values.has_flag(config::Opt::unit)};
+  if (request.is_from_option) {
+    if (auto can = config::try_assign(units_of_option(call), request.units); !can) {
       return std::unexpected(can.error());
     }
   }
@@ -107,37 +109,38 @@ config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
         exit_code::configuration,
         "{} requires the runner to run as root (the unit still runs as its own user); {}",
         setting_of(request),
-        request.is_option ? "run this command with sudo"
-                          : "remove User= from duckduckgoose@" + name);
+        request.is_from_option ? "run this command with sudo"
+                               : "remove User= from duckduckgoose@" + name);
   }
-  if (auto can = config::put(check_units(request, machine), request.states); !can)
+  if (auto can = config::try_assign(check_units(request, machine), request.states); !can)
     return std::unexpected(can.error());
   return request;
 }
 
 std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {
-  std::vector<std::string> words{config::own_program(), "unit", verb};
-  for (const Unit& it : units) words.insert(words.end(), {it.name, it.group_word()});
+  std::vector<std::string> words{config::executable_path(), "unit", verb};
+  for (const Unit& it : units) words.insert(words.end(), {it.name, it.group_argument()});
   return words;
 }
 
 void add_units(std::span<const Unit> units, const config::Values& values,
                runner::Settings& runner) {
-  supervise::WorkloadSettings& settings = *runner.job;
-  os::Workload& job = settings.programs;
+  supervise::WorkloadSettings& settings = *runner.workload;
+  os::Workload& workload = settings.programs;
   const bool is_first_since_boot = !std::filesystem::exists(runner.marker_directories.front());
   if (is_first_since_boot) stop_units_of_systemd(units);
   const os::RunDirectory directory{runner.name};
   runner.start_socket = directory.path(os::RunDirectory::start_socket);
   runner.active_socket = directory.path(os::RunDirectory::active_socket);
   for (const Unit& it : units) {
-    if (!it.is_oneshot) job.containment.add_service(os::Cgroup::at(it.group));
+    if (!it.is_oneshot) workload.containment.add_service(os::Cgroup::at(it.group));
   }
   const std::string end = end_command(units, runner.name);
-  if (job.on_duck.empty()) runner.last_hook = "the cleanup of " + joined(names_of(units));
-  job.on_duck = job.on_duck.empty() ? end : "{ " + end + "; } && {\n" + job.on_duck + "\n}";
+  if (workload.on_duck.empty()) runner.last_hook = "the cleanup of " + joined(names_of(units));
+  workload.on_duck =
+      workload.on_duck.empty() ? end : "{ " + end + "; } && {\n" + workload.on_duck + "\n}";
   if (!values.find(config::Opt::stop_timeout)) {
-    settings.stop_timeout = std::max(settings.stop_timeout, stop_timeout_of(units));
+    settings.stop_timeout = std::max(settings.stop_timeout, total_stop_timeout(units));
   }
 }
 

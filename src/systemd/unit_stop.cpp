@@ -7,7 +7,7 @@ namespace duckduckgoose::systemd {
 
 StopEffects UnitStop::begin() {
   StopEffects out;
-  if (plan_.method != StopPlan::Method::ask || !state_.is(State::pending)) return out;
+  if (plan_.method != StopPlan::Method::graceful || !state_.is(State::pending)) return out;
   out.job = UnitJob::stop;
   state_.set(State::requested, out.transitions);
   return out;
@@ -16,11 +16,11 @@ StopEffects UnitStop::begin() {
 StopEffects UnitStop::step(Instant now, const std::optional<UnitReport>& unit) {
   StopEffects out;
   if (!unit) {
-    on_silence(out);
+    on_no_response(out);
   } else if (plan_.method == StopPlan::Method::kill) {
     kill(*unit, out);
   } else {
-    ask(now, *unit, out);
+    request_stop(now, *unit, out);
   }
   return out;
 }
@@ -34,7 +34,7 @@ Instant UnitStop::wake_at(Instant now) const {
   return next;
 }
 
-void UnitStop::on_silence(StopEffects& out) {
+void UnitStop::on_no_response(StopEffects& out) {
   if (!is_oneshot()) {
     out.group = GroupAction::freeze_and_kill;
   } else if (plan_.give_up_at != Instant::max()) {
@@ -43,7 +43,7 @@ void UnitStop::on_silence(StopEffects& out) {
   state_.set(State::unconfirmed, out.transitions);
 }
 
-void UnitStop::ask(Instant now, const UnitReport& unit, StopEffects& out) {
+void UnitStop::request_stop(Instant now, const UnitReport& unit, StopEffects& out) {
   if (unit.has_ended() && !unit.has_processes) {
     const bool is_proven = !is_oneshot() || unit.record == OneshotState::stopped;
     // If the record changed during the poll, this report might not match it, so wait for the next
@@ -102,7 +102,7 @@ void UnitStop::kill(const UnitReport& unit, StopEffects& out) {
     out.job = UnitJob::refused_start;
     return state_.set(State::cleaning, out.transitions);
   }
-  const bool cleans_up = was_thawed ? !unit.has_started() : unit.only_cleans_up;
+  const bool cleans_up = was_thawed ? !unit.has_started() : unit.has_only_cleanup;
   state_.set(cleans_up ? State::cleaning : State::killing, out.transitions);
   if (cleans_up && !unit.has_ended()) {
     out.group = GroupAction::thaw;

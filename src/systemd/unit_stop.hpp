@@ -37,11 +37,11 @@ enum class GroupAction : std::uint8_t {
 /// How a unit is stopped, and by when.
 struct StopPlan {
   enum class Method : std::uint8_t {
-    ask,          ///< systemd stops the unit.
-    ask_oneshot,  ///< systemd stops the unit once it has started, and our record must confirm it.
-    kill,         ///< The control group is frozen and killed.
+    graceful,          ///< systemd stops the unit.
+    graceful_oneshot,  ///< systemd stops the unit once it has started. Our record must agree.
+    kill,              ///< The control group is frozen and killed.
   };
-  Method method = Method::ask;
+  Method method = Method::graceful;
   /// How long a oneshot unit's ExecStart= can delay the stop. It might be a daemon.
   Duration start_wait{0};
   Instant hurry_at = Instant::max();           ///< Dependent units can no longer delay the stop.
@@ -113,12 +113,14 @@ class UnitStop {
  private:
   using State = UnitStopStates::State;
 
-  void on_silence(StopEffects& out);
-  void ask(Instant now, const UnitReport& unit, StopEffects& out);
+  void on_no_response(StopEffects& out);
+  void request_stop(Instant now, const UnitReport& unit, StopEffects& out);
   void kill(const UnitReport& unit, StopEffects& out);
   [[nodiscard]] UnitJob job_for(Instant now, const UnitReport& unit) const;
   [[nodiscard]] GroupAction kill_for(Instant now, const UnitReport& unit) const;
-  [[nodiscard]] bool is_oneshot() const { return plan_.method == StopPlan::Method::ask_oneshot; }
+  [[nodiscard]] bool is_oneshot() const {
+    return plan_.method == StopPlan::Method::graceful_oneshot;
+  }
 
   StopPlan plan_;
   StateMachine<UnitStopStates> state_;

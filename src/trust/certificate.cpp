@@ -80,7 +80,7 @@ void sign(X509* certificate, const Key& key) {
 }  // namespace
 
 Identity make_authority(const Secret& secret, Role role) {
-  begin_openssl();
+  init_openssl();
   Key key = derive_key(secret, role);
   const std::string holders = role == Role::node ? "nodes " : "operators ";
   Certificate made = draft(key, "DuckDuckGoose " + holders + hex_text(secret.name().value));

@@ -59,7 +59,7 @@ Context make_context() {
 std::shared_ptr<Credentials::Impl> make(const Secrets& secrets, Role role,
                                         const std::string& holder,
                                         const std::vector<std::string>& names) {
-  begin_openssl();
+  init_openssl();
   auto made = std::make_shared<Credentials::Impl>(
       Credentials::Impl{.context = make_context(),
                         .authorities = {},
@@ -67,7 +67,7 @@ std::shared_ptr<Credentials::Impl> make(const Secrets& secrets, Role role,
                         .role = role,
                         .holder = holder,
                         .names = names,
-                        .first_names = names.size()});
+                        .initial_names = names.size()});
   made->certify();
   SSL_CTX* it = made->context.get();
   for (const Secret& secret : secrets.all()) {
@@ -98,23 +98,23 @@ void Credentials::Impl::add_host(const std::string& host) {
   // A machine can own a whole subnet, such as 127.0.0.0/8, so cap the list. Dropped addresses are
   // added again on demand.
   constexpr std::size_t added_max = 64;
-  if (names.size() == first_names + added_max) names.resize(first_names);
+  if (names.size() == initial_names + added_max) names.resize(initial_names);
   names.push_back(host);
   certify();
 }
 
-Credentials Credentials::of_node(const Secrets& secrets, NodeId id,
-                                 const std::vector<std::string>& names) {
+Credentials Credentials::for_node(const Secrets& secrets, NodeId id,
+                                  const std::vector<std::string>& names) {
   return Credentials{make(secrets, Role::node, to_text(id), names)};
 }
 
-Credentials Credentials::of_operator(const Secrets& secrets) {
+Credentials Credentials::for_operator(const Secrets& secrets) {
   return Credentials{make(secrets, Role::operator_, "operator", {})};
 }
 
-std::optional<Credentials> Credentials::of_stranger(const std::string& authorities,
-                                                    const std::string& host) {
-  begin_openssl();
+std::optional<Credentials> Credentials::for_stranger(const std::string& authorities,
+                                                     const std::string& host) {
+  init_openssl();
   auto made = std::make_shared<Impl>();
   made->context = make_context();
   SSL_CTX* it = made->context.get();
@@ -130,7 +130,7 @@ std::optional<Credentials> Credentials::of_stranger(const std::string& authoriti
 }
 
 Credentials Credentials::unverified(const std::string& server_name) {
-  begin_openssl();
+  init_openssl();
   auto made = std::make_shared<Impl>();
   made->context.reset(SSL_CTX_new(TLS_client_method()));
   SSL_CTX* it = made->context.get();

@@ -27,7 +27,7 @@ struct Credentials::Impl {
   std::string holder;              ///< The subject name of our own certificate.
   std::vector<std::string> names;  ///< The host names and numeric addresses in the certificate.
   /// The number of entries in `names` before add_host() added any.
-  std::size_t first_names = 0;
+  std::size_t initial_names = 0;
   /// The host name that a client sends in its ClientHello, which gateways use for routing (SNI, RFC
   /// 6066). Empty: none is sent.
   std::string server_name{};

@@ -7,8 +7,7 @@
 
 namespace duckduckgoose::trust {
 
-std::string print_certificate(const Secrets& secrets, Role role,
-                              const std::vector<std::string>& names) {
+std::string issue_pem(const Secrets& secrets, Role role, const std::vector<std::string>& names) {
   const Identity made = issue(make_authority(secrets.first(), role), role,
                               role == Role::node ? "node" : "operator", names);
   const Owned<BIO, BIO_free> text{BIO_new(BIO_s_mem())};

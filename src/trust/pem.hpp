@@ -12,7 +12,7 @@ namespace duckduckgoose::trust {
 /// new certificate for `role` (operator or node), its key, and the nodes' certificate authorities,
 /// so one file works for both options of `curl --cert FILE --cacert FILE`. `names` are the host
 /// names and IP addresses for which a server's certificate is valid.
-[[nodiscard]] std::string print_certificate(const Secrets& secrets, Role role,
-                                            const std::vector<std::string>& names);
+[[nodiscard]] std::string issue_pem(const Secrets& secrets, Role role,
+                                    const std::vector<std::string>& names);
 
 }  // namespace duckduckgoose::trust

@@ -74,8 +74,8 @@ std::vector<std::string> secrets_in(std::string_view line) {
 
 }  // namespace
 
-Secret Secret::draw() {
-  begin_openssl();
+Secret Secret::generate() {
+  init_openssl();
   Secret secret;
   ensure(RAND_priv_bytes(secret.bytes_.data(), static_cast<int>(bytes)) == 1);
   return secret;
@@ -117,16 +117,16 @@ std::string Secret::text() const {
   return std::string{prefix} + encode(coded);
 }
 
-KeyName Secret::name() const {
-  std::array<std::uint8_t, sizeof(KeyName::value)> derived{};
+KeyId Secret::name() const {
+  std::array<std::uint8_t, sizeof(KeyId::value)> derived{};
   derive("name", derived);
-  KeyName name;
+  KeyId name;
   for (const std::uint8_t byte : derived) name.value = name.value << 8U | byte;
   return name;
 }
 
 void Secret::derive(std::string_view purpose, std::span<std::uint8_t> into) const {
-  begin_openssl();
+  init_openssl();
   const Owned<EVP_KDF, EVP_KDF_free> hkdf{EVP_KDF_fetch(nullptr, OSSL_KDF_NAME_HKDF, nullptr)};
   const Owned<EVP_KDF_CTX, EVP_KDF_CTX_free> context{EVP_KDF_CTX_new(hkdf.get())};
   // OpenSSL takes non-const pointers to these, but does not modify them.
@@ -145,7 +145,7 @@ void Secret::derive(std::string_view purpose, std::span<std::uint8_t> into) cons
 
 std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
   std::vector<Secret> all;
-  const std::string file = wire::in_utf8(bytes);
+  const std::string file = wire::to_utf8(bytes);
   std::string_view text = file;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
@@ -169,7 +169,7 @@ std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
   return Secrets{std::move(all)};
 }
 
-Secrets::Standing Secrets::standing(KeyName key) const {
+Secrets::Standing Secrets::standing(KeyId key) const {
   const auto found = std::ranges::find(all_, key, &Secret::name);
   if (found == all_.end()) return Standing::none;
   return found == all_.begin() ? Standing::current : Standing::old;

@@ -14,7 +14,7 @@
 namespace duckduckgoose::trust {
 
 /// A secret's fingerprint, which does not help anyone guess the secret. 0: there is no secret.
-using KeyName = Strong<struct KeyNameTag>;
+using KeyId = Strong<struct KeyIdTag>;
 
 /// A cluster's shared secret: 32 random bytes from which all its certificate authorities are
 /// derived. It never expires.
@@ -22,7 +22,7 @@ class Secret {
  public:
   static constexpr std::size_t bytes = 32;
 
-  [[nodiscard]] static Secret draw();
+  [[nodiscard]] static Secret generate();
 
   /// Parses the output of text(). An error is a phrase to which the caller prepends a subject, such
   /// as the file's path. The error never quotes `text`, which might be a secret.
@@ -33,7 +33,7 @@ class Secret {
   /// double click selects the whole text, because it has no punctuation that ends a word.
   [[nodiscard]] std::string text() const;
 
-  [[nodiscard]] KeyName name() const;
+  [[nodiscard]] KeyId name() const;
 
   /// Fills `into` with key material derived from the secret for `purpose` (HKDF-SHA256, RFC 5869).
   /// The bytes for one purpose reveal nothing about those for another.
@@ -66,7 +66,7 @@ class Secrets {
     old,      ///< The secret is on a later line.
     none,     ///< The secret is not in the file.
   };
-  [[nodiscard]] Standing standing(KeyName key) const;
+  [[nodiscard]] Standing standing(KeyId key) const;
 
   bool operator==(const Secrets&) const = default;
 
@@ -80,12 +80,12 @@ struct SecretFile {
   Secrets secrets;
   /// True if the file's permissions let more users read it than necessary. This causes only a
   /// warning, because Docker and Kubernetes mount secrets with such permissions.
-  bool read_by_others = false;
+  bool is_widely_readable = false;
 };
 
 /// True if the user passed the secret itself instead of the path to a secret file. Such a `path`
 /// must never appear in a message, because that would leak the secret.
-[[nodiscard]] bool is_secret_itself(std::string_view path);
+[[nodiscard]] bool is_literal_secret(std::string_view path);
 
 /// Reads a secret file, rejecting one that other users can write to. The error is one sentence that
 /// includes the path, and the fix if that is not obvious.

@@ -38,7 +38,7 @@ std::unexpected<std::string> failed(const std::string& what, const std::string& 
 
 }  // namespace
 
-bool is_secret_itself(std::string_view path) {
+bool is_literal_secret(std::string_view path) {
   constexpr std::string_view beginning = "duckduckgoose_";
   constexpr std::size_t longer_than_any_name = 40;
   const auto at = path.rfind(beginning);
@@ -49,7 +49,7 @@ bool is_secret_itself(std::string_view path) {
 std::expected<SecretFile, std::string> read_secret_file(const std::string& path) {
   // Without O_NONBLOCK, opening a FIFO would block until it has a writer.
   const Descriptor file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
-  if (!file.is_open() && is_secret_itself(path)) {
+  if (!file.is_open() && is_literal_secret(path)) {
     return std::unexpected(
         "expected the path of a secret file, but got the secret itself; save the secret to a file "
         "and specify that file's path");
@@ -88,13 +88,13 @@ std::expected<SecretFile, std::string> read_secret_file(const std::string& path)
   auto secrets = Secrets::parse(text);
   if (!secrets) return std::unexpected("the secret file " + path + " " + secrets.error());
   return SecretFile{.secrets = std::move(*secrets),
-                    .read_by_others = belongs_to_others || (found.st_mode & too_much) != 0};
+                    .is_widely_readable = belongs_to_others || (found.st_mode & too_much) != 0};
 }
 
 std::expected<Secret, std::string> make_secret_file(const std::string& path) {
   std::error_code error;
-  const std::filesystem::path folder = std::filesystem::path{path}.parent_path();
-  if (!folder.empty()) std::filesystem::create_directories(folder, error);
+  const std::filesystem::path directory = std::filesystem::path{path}.parent_path();
+  if (!directory.empty()) std::filesystem::create_directories(directory, error);
   if (error) return failed("create", path, error.value());
 
   Descriptor file{open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)};
@@ -107,7 +107,7 @@ std::expected<Secret, std::string> make_secret_file(const std::string& path) {
                            "need the same secret, so copy this file to the other machines"));
   }
   if (!file.is_open()) return failed("create", path, reason_not_made);
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   const std::string line = secret.text() + "\n";
   if (write(file.get(), line.data(), line.size()) != static_cast<ssize_t>(line.size()) ||
       fsync(file.get()) != 0) {

@@ -199,7 +199,7 @@ Tls::Tls(Tls&&) noexcept = default;
 Tls& Tls::operator=(Tls&&) noexcept = default;
 Tls::~Tls() = default;
 
-std::expected<Tls::Progress, std::string> Tls::shake_hands() {
+std::expected<Tls::Progress, std::string> Tls::do_handshake() {
   begin_call(*impl_);
   const int result = SSL_do_handshake(impl_->ssl.get());
   impl_->usable = result == 1;

@@ -22,7 +22,7 @@ struct Caller {
   Role role = Role::stranger;
   /// The fingerprint of the secret that the certificate was derived from. Secrets::standing() says
   /// whether that secret is current.
-  KeyName key;
+  KeyId key;
   bool operator==(const Caller&) const = default;
 };
 
@@ -31,14 +31,14 @@ struct Caller {
 class Credentials {
  public:
   /// `names` are the host names and IP addresses at which others reach the node.
-  [[nodiscard]] static Credentials of_node(const Secrets& secrets, NodeId id,
-                                           const std::vector<std::string>& names);
-  [[nodiscard]] static Credentials of_operator(const Secrets& secrets);
+  [[nodiscard]] static Credentials for_node(const Secrets& secrets, NodeId id,
+                                            const std::vector<std::string>& names);
+  [[nodiscard]] static Credentials for_operator(const Secrets& secrets);
   /// For a client with neither a secret nor a certificate. It trusts a server whose certificate is
   /// valid for `host` and was issued by a CA in the PEM file `authorities`. None: that file
   /// contains no certificate.
-  [[nodiscard]] static std::optional<Credentials> of_stranger(const std::string& authorities,
-                                                              const std::string& host);
+  [[nodiscard]] static std::optional<Credentials> for_stranger(const std::string& authorities,
+                                                               const std::string& host);
   /// The credentials of a built-in https:// check, which accepts TLS 1.2 and any certificate.
   /// `server_name` is sent as SNI unless it is empty.
   [[nodiscard]] static Credentials unverified(const std::string& server_name);
@@ -75,7 +75,7 @@ class Tls {
   /// Advances the handshake as far as possible without blocking. An error is a phrase whose subject
   /// is the peer, such as "shows a certificate of another secret". After an error the connection is
   /// unusable.
-  [[nodiscard]] std::expected<Progress, std::string> shake_hands();
+  [[nodiscard]] std::expected<Progress, std::string> do_handshake();
   /// Reads decrypted bytes. Call it until it returns a Need other than `none`, because data can be
   /// buffered even when the socket is not readable. If a server rejects the client's certificate,
   /// the client gets the error from its first call to read().
@@ -101,7 +101,7 @@ class Tls {
 };
 
 /// Appended to the error message if two machines have different secrets.
-inline constexpr std::string_view advice_about_secret =
+inline constexpr std::string_view secret_advice =
     "; all machines in a cluster need the same secret, so copy /etc/duckduckgoose/secret from one "
     "of them to the machine whose secret differs, then restart that machine's node";
 

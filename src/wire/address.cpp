@@ -84,7 +84,7 @@ std::expected<Address, WireError> parse_address(std::string_view text) {
 
 std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view text) {
   std::vector<Address> addresses;
-  for (const std::string& item : items_in(text)) {
+  for (const std::string& item : split_list(text)) {
     auto address = parse_address(item);
     if (!address) return std::unexpected(address.error());
     *address = to_lower(*address);

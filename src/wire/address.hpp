@@ -29,7 +29,7 @@ inline constexpr std::uint16_t port_default = 4001;
 [[nodiscard]] std::expected<Address, WireError> parse_address(std::string_view text);
 
 /// Parses a list such as DUCK_JOIN, "a:4001,b:4001,c:4001", and lowercases the hosts. The list can
-/// have any form that items_in() accepts, with no duplicates and at most `addresses_max` entries.
+/// have any form that split_list() accepts, with no duplicates and at most `addresses_max` entries.
 [[nodiscard]] std::expected<std::vector<Address>, WireError> parse_addresses(std::string_view text);
 
 /// Parses a port number from 1 to 65535.

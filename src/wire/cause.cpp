@@ -35,7 +35,7 @@ constexpr std::array<ReleaseWords, 11> release_words{{
     {ReleaseReason::dead, "died", "proof_of_death"},
 }};
 
-static_assert(release_words.size() == json::words_of<ReleaseReason>.size());
+static_assert(release_words.size() == json::enum_table<ReleaseReason>.size());
 
 const ReleaseWords& words_of(std::optional<ReleaseReason> reason) {
   return *std::ranges::find(release_words, reason.value_or(ReleaseReason::handover),
@@ -124,7 +124,7 @@ constexpr std::array<std::string_view, std::variant_size_v<NoGoose>> no_goose_co
     "waiting_to_found", "no_majority", "promised",    "foreign_cluster", "disk_failed",
     "standing_aside",   "hook_failed", "cleaning_up", "electing"};
 
-std::string text_of(const WaitingToFound& it) {
+std::string text_of(const AwaitingBootstrap& it) {
   return "this node " + (it.message.empty() ? "is waiting to join a cluster" : it.message);
 }
 
@@ -136,9 +136,9 @@ std::string text_of(const NoMajority& it, bool names_voters = true) {
          (it.voters == 1 ? " voter" : " voters") +
          (it.unreachable.size() == 1 ? " is unreachable" : " are unreachable") +
          (names_voters ? ": " + joined(it.unreachable, with_reason) : "") +
-         (it.may_be_for_ever ? "; if they never come back, stop a surviving voter, run "
-                               "`duckduckgoose recover` on its data directory, and start it again"
-                             : "");
+         (it.may_be_permanent ? "; if they never come back, stop a surviving voter, run "
+                                "`duckduckgoose recover` on its data directory, and start it again"
+                              : "");
 }
 
 std::string text_of(const Promised& it) {
@@ -173,9 +173,9 @@ std::string text_of(const HookFailed& it) {
 std::string text_of(const CleaningUp& it) { return "this node " + it.what; }
 
 std::string text_of(const Electing& it) {
-  return it.since_then.empty()
+  return it.previous_cause.empty()
              ? "the voters are electing a goose in term " + std::to_string(it.term.value)
-             : it.since_then;
+             : it.previous_cause;
 }
 
 }  // namespace
@@ -183,7 +183,7 @@ std::string text_of(const Electing& it) {
 std::string_view code_of(const Cause& cause) {
   if (cause.code == CauseCode::handover) return words_of(cause.release).code;
   if (cause.code == CauseCode::founded && cause.previous) return "recovered";
-  return json::word(cause.code);
+  return json::enum_text(cause.code);
 }
 
 std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Names& names,

@@ -33,7 +33,7 @@ struct Unreachable {
 
 /// This node has not joined a cluster yet. It is waiting for an existing cluster to respond, or for
 /// the other nodes with which it will bootstrap a new one.
-struct WaitingToFound {
+struct AwaitingBootstrap {
   /// Which nodes are missing and why, as the rest of a sentence that starts with "this node".
   /// Empty: no details are known yet.
   std::string message{};
@@ -45,7 +45,7 @@ struct NoMajority {
   std::vector<Unreachable> unreachable{};  ///< The voters that this node cannot reach.
   /// True if quorum might be lost permanently, because the voters have been unreachable for a long
   /// time or different nodes are responding at their addresses.
-  bool may_be_for_ever = false;
+  bool may_be_permanent = false;
 };
 
 /// This node is not yet allowed to vote or campaign.
@@ -96,11 +96,11 @@ struct CleaningUp {
 /// decline to lead.
 struct Electing {
   Term term{};
-  std::string since_then{};  ///< Why the last goose is gone. Empty: this node has not seen one.
+  std::string previous_cause{};  ///< Why the last goose is gone. Empty: this node has not seen one.
 };
 
 /// Why this node currently sees no goose. A Cause, in contrast, says why the last goose is gone.
-using NoGoose = std::variant<WaitingToFound, NoMajority, Promised, ForeignCluster, DiskFailed,
+using NoGoose = std::variant<AwaitingBootstrap, NoMajority, Promised, ForeignCluster, DiskFailed,
                              StandingAside, HookFailed, CleaningUp, Electing>;
 
 /// The `cause_code` for this reason: "waiting_to_found", "no_majority", "promised",

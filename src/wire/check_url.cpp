@@ -77,7 +77,7 @@ std::string probe_status_line(unsigned status) {
   return std::string{probe_status_key} + std::to_string(status);
 }
 
-std::optional<unsigned> probe_status_in(std::string_view output) {
+std::optional<unsigned> find_probe_status(std::string_view output) {
   const std::size_t at = output.find(probe_status_key);
   if (at == std::string_view::npos) return std::nullopt;
   output.remove_prefix(at + probe_status_key.size());

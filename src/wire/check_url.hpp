@@ -37,6 +37,6 @@ enum class ProbeFailure : std::uint8_t { bad_status = 1, no_connection = 3, no_r
 /// response.
 [[nodiscard]] std::string probe_status_line(unsigned status);
 /// Finds probe_status_line() in the output of a built-in check. None: no status has arrived.
-[[nodiscard]] std::optional<unsigned> probe_status_in(std::string_view output);
+[[nodiscard]] std::optional<unsigned> find_probe_status(std::string_view output);
 
 }  // namespace duckduckgoose::wire

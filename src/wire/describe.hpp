@@ -32,21 +32,21 @@ inline constexpr bool is_optional<std::optional<T>> = true;
 /// A placeholder that converts to any type. arity() counts the members of an aggregate by
 /// initialising the aggregate with more and more placeholders. There is no conversion to
 /// std::optional<T>, because that would be ambiguous with the conversion to T.
-struct Anything {
+struct AnyValue {
   template <class T>
     requires(!is_optional<T>)
   operator T() const;  // NOLINT(google-explicit-constructor)
 };
 
 template <class T, std::size_t... I>
-constexpr bool takes(std::index_sequence<I...>) {
-  return requires { T{(static_cast<void>(I), Anything{})...}; };
+constexpr bool accepts_args(std::index_sequence<I...>) {
+  return requires { T{(static_cast<void>(I), AnyValue{})...}; };
 }
 
 /// The number of members in an aggregate.
 template <class T, std::size_t N = 0>
 constexpr std::size_t arity() {
-  if constexpr (takes<T>(std::make_index_sequence<N + 1>{})) {
+  if constexpr (accepts_args<T>(std::make_index_sequence<N + 1>{})) {
     return arity<T, N + 1>();
   } else {
     return N;
@@ -59,28 +59,28 @@ template <class T>
 inline constexpr bool fully_described = arity<T>() == boost::mp11::mp_size<MembersOf<T>>::value;
 
 /// An enumerator's JSON string: its name, minus any trailing '_' that avoids a C++ keyword.
-[[nodiscard]] constexpr std::string_view word_in(std::string_view name) {
+[[nodiscard]] constexpr std::string_view json_name(std::string_view name) {
   return name.ends_with('_') ? name.substr(0, name.size() - 1) : name;
 }
 
 /// An enumerator and its JSON string.
-struct Word {
+struct EnumEntry {
   std::string_view text;
   int value = 0;
 };
 
 template <template <class...> class List, class... Enumerator>
 constexpr auto table_of(List<Enumerator...> /*enumerators*/) {
-  return std::array{Word{word_in(Enumerator::name), static_cast<int>(Enumerator::value)}...};
+  return std::array{EnumEntry{json_name(Enumerator::name), static_cast<int>(Enumerator::value)}...};
 }
 
 /// The enumerators that BOOST_DESCRIBE_ENUM lists for E.
 template <DescribedEnum E>
-inline constexpr auto words_of = table_of(boost::describe::describe_enumerators<E>{});
+inline constexpr auto enum_table = table_of(boost::describe::describe_enumerators<E>{});
 
 /// The JSON key of a member, if it differs from the member's name. Empty: the key is the name.
 template <auto Member>
-inline constexpr std::string_view other_key{};
+inline constexpr std::string_view json_key{};
 
 /// A JSON key, which consists of `name` followed by `unit`. Keys are constants that never need
 /// escaping.
@@ -97,7 +97,7 @@ struct Key {
 /// The JSON key of a described member of type T. The key of a Duration ends with its unit, "_us".
 template <class T, class Member>
 inline constexpr Key key_of{
-    other_key<Member::pointer>.empty() ? Member::name : other_key<Member::pointer>,
+    json_key<Member::pointer>.empty() ? Member::name : json_key<Member::pointer>,
     std::same_as<T, Duration> ? "_us" : ""};
 
 /// Converts T to and from a helper struct, for types whose JSON is shaped differently from the C++
@@ -113,16 +113,16 @@ concept Mirrored = requires { typename Mirror<T>::Text; };
 /// True for a purely informational type, which is parsed leniently. If a newer version sends an
 /// unknown enumerator in an optional member of such a type, the member is treated as missing.
 template <class T>
-inline constexpr bool informative = false;
+inline constexpr bool is_lenient = false;
 
 /// The fallback for an unknown enumerator of E, which a newer version might send. None: an unknown
 /// enumerator is an error.
 template <DescribedEnum E>
-inline constexpr std::optional<E> unknown_word{};
+inline constexpr std::optional<E> enum_fallback{};
 
 /// True for a member that is omitted from the JSON when it has its default value.
 template <auto Member>
-inline constexpr bool mostly_usual = false;
+inline constexpr bool omit_if_default = false;
 
 /// True for a member that has a `min` and a `max`, and is written as [min, max].
 template <auto Member>

@@ -38,9 +38,9 @@ BOOST_DESCRIBE_STRUCT(Rejected, (), (refusal))
 namespace wire::json {
 
 template <>
-inline constexpr bool informative<Cause> = true;
+inline constexpr bool is_lenient<Cause> = true;
 template <>
-inline constexpr std::optional<CauseCode> unknown_word<CauseCode>{CauseCode::none_yet};
+inline constexpr std::optional<CauseCode> enum_fallback<CauseCode>{CauseCode::none_yet};
 
 /// The JSON shape of a Configuration. `term` and `version` of Configuration::stamp are top-level
 /// keys here, not a nested object.
@@ -58,11 +58,11 @@ BOOST_DESCRIBE_STRUCT(ConfigurationText, (),
                       (term, version, token_base, promise, limits, members, removed, disabled))
 static_assert(arity<Configuration>() == 7);
 template <>
-inline constexpr bool mostly_usual<&ConfigurationText::disabled> = true;
+inline constexpr bool omit_if_default<&ConfigurationText::disabled> = true;
 template <>
-inline constexpr bool mostly_usual<&DisabledName::because> = true;
+inline constexpr bool omit_if_default<&DisabledName::because> = true;
 template <>
-inline constexpr bool mostly_usual<&DisabledName::delay> = true;
+inline constexpr bool omit_if_default<&DisabledName::delay> = true;
 
 /// The JSON of a Configuration is a ConfigurationText.
 template <>

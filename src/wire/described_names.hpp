@@ -35,7 +35,7 @@ BOOST_DESCRIBE_STRUCT(JobRequest, (),
 BOOST_DESCRIBE_STRUCT(JobResponse, (),
                       (number, verdict, clock, run, attempt, why, age, address, exit_code, early,
                        quiet, yields))
-[[nodiscard]] std::optional<std::string> flaw_in(const JobRequest& request);
+[[nodiscard]] std::optional<std::string> validate(const JobRequest& request);
 
 }  // namespace duckduckgoose::jobs
 
@@ -52,7 +52,7 @@ struct RenewRequestText {
 BOOST_DESCRIBE_STRUCT(RenewRequestText, (), (number, term, as, list))
 static_assert(json::arity<names::RenewRequest>() == 4);
 
-[[nodiscard]] inline std::optional<std::string> flaw_in(const RenewRequestText& text) {
+[[nodiscard]] inline std::optional<std::string> validate(const RenewRequestText& text) {
   if (text.as.has_value() != text.list.has_value()) return {};
   return R"(exactly one of the keys "as" and "list" must be present)";
 }
@@ -71,53 +71,53 @@ constexpr void read_last_resort(auto& it) {
 namespace json {
 
 template <>
-inline constexpr bool mostly_usual<&names::Claim::priority> = true;
+inline constexpr bool omit_if_default<&names::Claim::priority> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::frees_vip> = true;
+inline constexpr bool omit_if_default<&names::Claim::frees_vip> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::stop> = true;
+inline constexpr bool omit_if_default<&names::Claim::stop> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::failed> = true;
+inline constexpr bool omit_if_default<&names::Claim::failed> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::delay> = true;
+inline constexpr bool omit_if_default<&names::Claim::delay> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::stopped> = true;
+inline constexpr bool omit_if_default<&names::Claim::stopped> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::blocks> = true;
+inline constexpr bool omit_if_default<&names::Claim::blocks> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::link> = true;
+inline constexpr bool omit_if_default<&names::Claim::link> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::cordoned> = true;
+inline constexpr bool omit_if_default<&names::Claim::cordoned> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Claim::last_resort> = true;
+inline constexpr bool omit_if_default<&names::Claim::last_resort> = true;
 template <>
-inline constexpr std::optional<names::CarrierState> unknown_word<names::CarrierState>{
+inline constexpr std::optional<names::CarrierState> enum_fallback<names::CarrierState>{
     names::CarrierState::up};
 template <>
-inline constexpr std::optional<names::ServiceState> unknown_word<names::ServiceState>{
+inline constexpr std::optional<names::ServiceState> enum_fallback<names::ServiceState>{
     names::ServiceState::unknown};
 template <>
-inline constexpr bool mostly_usual<&names::Claim::keeps_vip> = true;
+inline constexpr bool omit_if_default<&names::Claim::keeps_vip> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RenewResponse::promise> = true;
+inline constexpr bool omit_if_default<&names::RenewResponse::promise> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Grant::late> = true;
+inline constexpr bool omit_if_default<&names::Grant::late> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RenewResponse::end> = true;
+inline constexpr bool omit_if_default<&names::RenewResponse::end> = true;
 template <>
-inline constexpr bool mostly_usual<&jobs::JobRequest::node> = true;
+inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>
-inline constexpr bool mostly_usual<&jobs::JobRequest::now> = true;
+inline constexpr bool omit_if_default<&jobs::JobRequest::now> = true;
 template <>
-inline constexpr std::string_view other_key<&jobs::JobResponse::age> = "age_us";
+inline constexpr std::string_view json_key<&jobs::JobResponse::age> = "age_us";
 template <>
-inline constexpr bool mostly_usual<&jobs::JobResponse::address> = true;
+inline constexpr bool omit_if_default<&jobs::JobResponse::address> = true;
 template <>
-inline constexpr bool mostly_usual<&jobs::JobResponse::early> = true;
+inline constexpr bool omit_if_default<&jobs::JobResponse::early> = true;
 template <>
-inline constexpr bool mostly_usual<&jobs::JobResponse::quiet> = true;
+inline constexpr bool omit_if_default<&jobs::JobResponse::quiet> = true;
 template <>
-inline constexpr bool mostly_usual<&jobs::JobResponse::yields> = true;
+inline constexpr bool omit_if_default<&jobs::JobResponse::yields> = true;
 
 /// The JSON of a RenewRequest is a RenewRequestText.
 template <>

@@ -13,17 +13,17 @@ BOOST_DESCRIBE_STRUCT(RunnerStatus, (),
 namespace json {
 
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::why> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::why> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::job> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::job> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::cordoned> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::cordoned> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::unready> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::unready> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::stop_failed> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::stop_failed> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerStatus::units> = true;
+inline constexpr bool omit_if_default<&RunnerStatus::units> = true;
 
 }  // namespace json
 

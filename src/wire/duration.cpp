@@ -35,10 +35,10 @@ constexpr std::array units{Unit{"d", std::chrono::days{1}},
 /// Also accepts plurals, such as "hours" for "hour".
 bool is_unit(const Unit& unit, std::string_view name) {
   const bool is_word = unit.name.size() > 2;
-  if (is_word && is_same_name(name.substr(std::max<std::size_t>(name.size(), 1) - 1), "s")) {
+  if (is_word && iequals(name.substr(std::max<std::size_t>(name.size(), 1) - 1), "s")) {
     name.remove_suffix(1);
   }
-  return is_same_name(unit.name, name);
+  return iequals(unit.name, name);
 }
 
 WireError no_duration(std::string_view text, std::string_view why) {

@@ -65,7 +65,7 @@ std::string event(std::string_view name, const NameStatus& status, std::string_v
 }
 
 GooseEvent goose_event(const Status& status, const History& history) {
-  GooseEvent event{.mode = std::string{word_of(status.mode)},
+  GooseEvent event{.mode = std::string{enum_name(status.mode)},
                    .term = status.term,
                    .token = status.token,
                    .cause = status.cause,
@@ -75,7 +75,7 @@ GooseEvent goose_event(const Status& status, const History& history) {
   if (status.goose) event.goose = NamedGoose{status.goose->id, status.goose->address};
   const auto& tenures = history.tenures;
   if (tenures.empty() || tenures.front().token != status.token) return event;
-  if (!tenures.front().is_guess("gap_ms")) event.gap_ms = tenures.front().gap_ms;
+  if (!tenures.front().is_estimate("gap_ms")) event.gap_ms = tenures.front().gap_ms;
   if (tenures.size() > 1) event.previous = FormerGoose{tenures[1].goose.id, tenures[1].token};
   return event;
 }
@@ -90,7 +90,7 @@ std::string events_between(const NameStatus& before, const NameStatus& after,
                            const History& history) {
   std::string events;
   const auto add = [&](std::string_view name, const auto& data) {
-    events += event(name, after, json::to_text_of(data));
+    events += event(name, after, json::stringify(data));
   };
   const bool is_new = after.goose && (!before.goose || before.token != after.token);
   const std::string_view move = is_new ? "goose" : before.goose && !after.goose ? "no_goose" : "";

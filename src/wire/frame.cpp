@@ -32,7 +32,7 @@ struct WelcomeText {
 BOOST_DESCRIBE_STRUCT(WelcomeText, (), (cluster, fresh, cluster_id, config, goose))
 static_assert(json::arity<Welcome>() == 3);
 
-std::optional<std::string> flaw_in(const WelcomeText& text) {
+std::optional<std::string> validate(const WelcomeText& text) {
   if (text.fresh == !text.cluster_id && text.fresh == !text.config) return {};
   return "a welcome message must have both cluster_id and config if the node is in a cluster "
          "(fresh=false), and neither otherwise";
@@ -48,7 +48,7 @@ struct EnvelopeText {
 BOOST_DESCRIBE_STRUCT(EnvelopeText, (), (saves, term, stamp, config))
 static_assert(json::arity<Unbound>() == 6);
 
-std::optional<std::string> flaw_in(const EnvelopeText& text) {
+std::optional<std::string> validate(const EnvelopeText& text) {
   if (!text.config || text.config->stamp == text.stamp) return {};
   return "the keys stamp and config refer to different configurations";
 }
@@ -70,12 +70,12 @@ namespace json {
 
 /// The key `type` is already taken by the frame's own type.
 template <>
-inline constexpr std::string_view other_key<&Unsupported::type> = "unsupported";
+inline constexpr std::string_view json_key<&Unsupported::type> = "unsupported";
 
 template <>
 inline constexpr bool is_range<&Hello::protocol> = true;
 template <>
-inline constexpr bool mostly_usual<&Hello::link> = true;
+inline constexpr bool omit_if_default<&Hello::link> = true;
 
 template <>
 struct Mirror<Welcome> {
@@ -96,7 +96,7 @@ struct Mirror<Welcome> {
 namespace {
 
 template <class T>
-bool read_names(json::Reader& reader, const boost::json::object& object, AboutNames& to) {
+bool read_names(json::Reader& reader, const boost::json::object& object, NamePayload& to) {
   std::optional<T> names;
   if (!reader.read_member(object, names_key, names)) return false;
   if (names) to.renewal = std::move(*names);
@@ -104,7 +104,7 @@ bool read_names(json::Reader& reader, const boost::json::object& object, AboutNa
 }
 
 bool read_names(json::Reader& reader, const boost::json::object& object, const Body& body,
-                AboutNames& to) {
+                NamePayload& to) {
   if (std::holds_alternative<Heartbeat>(body)) {
     std::optional<bool> cautious;
     if (!reader.read_member(object, cautious_key, cautious)) return false;
@@ -121,13 +121,13 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
   json::Reader reader;
   EnvelopeText envelope;
   Body body;
-  AboutNames about_names;
+  NamePayload name_payload;
   const auto read_body = [&](auto alternative) {
     return reader.read_member(tree.get_object(), "body", body.emplace<alternative>());
   };
   if (!reader.read(tree, envelope) ||
       !boost::mp11::mp_with_index<std::variant_size_v<Body>>(number, read_body) ||
-      !read_names(reader, tree.get_object(), body, about_names)) {
+      !read_names(reader, tree.get_object(), body, name_payload)) {
     return std::unexpected(reader.error());
   }
   return Unbound{.saves = envelope.saves,
@@ -135,7 +135,7 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
                  .stamp = envelope.stamp,
                  .config = std::move(envelope.config),
                  .body = std::move(body),
-                 .about_names = std::move(about_names)};
+                 .name_payload = std::move(name_payload)};
 }
 
 }  // namespace
@@ -143,7 +143,7 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
 std::expected<Frame, WireError> decode_frame(std::string_view text) {
   const auto frame = json::parse_typed(text, frame_bytes_max, "a frame");
   if (!frame) return std::unexpected(frame.error());
-  if (auto flaw = flaw_in(Unknown{frame->type})) return invalid(*flaw);
+  if (auto flaw = validate(Unknown{frame->type})) return invalid(*flaw);
   const auto message = std::ranges::find(body_types, frame->type);
   if (message == body_types.end()) return json::read_one_of<Frame>(frame_types, *frame);
   return decode_message(frame->tree, static_cast<std::size_t>(message - body_types.begin()));
@@ -173,27 +173,27 @@ std::string encode(const names::RenewResponse& it) {
   return json::write_one_of<Frame>(frame_types, it);
 }
 
-std::string encode(const Message& message, const AboutNames& about_names) {
+std::string encode(const Message& message, const NamePayload& name_payload) {
   std::string out = json::begin_typed(type_of(message.body));
   json::write_members(out,
                       EnvelopeText{message.saves, message.term, message.stamp, message.config});
   std::visit([&out](const auto& body) { json::write_member(out, "body", body); }, message.body);
-  if (const auto* question = std::get_if<names::RenewRequest>(&about_names.renewal)) {
-    json::write_member(out, names_key, *question);
-  } else if (const auto* answer = std::get_if<names::RenewResponse>(&about_names.renewal)) {
-    json::write_member(out, names_key, *answer);
+  if (const auto* request = std::get_if<names::RenewRequest>(&name_payload.renewal)) {
+    json::write_member(out, names_key, *request);
+  } else if (const auto* response = std::get_if<names::RenewResponse>(&name_payload.renewal)) {
+    json::write_member(out, names_key, *response);
   }
-  if (about_names.cautious) json::write_member(out, cautious_key, true);
-  json::write_member(out, grants_left_key, about_names.grants_left);
+  if (name_payload.cautious) json::write_member(out, cautious_key, true);
+  json::write_member(out, grants_left_key, name_payload.grants_left);
   out += '}';
   return out;
 }
 
 std::string_view type_of(const Body& body) { return body_types.at(body.index()); }
 
-std::string_view word_of(Refusal refusal) { return json::word(refusal); }
+std::string_view enum_name(Refusal refusal) { return json::enum_text(refusal); }
 
-std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs) {
+std::optional<std::uint32_t> negotiate(ProtocolRange mine, ProtocolRange theirs) {
   const std::uint32_t highest = std::min(mine.max, theirs.max);
   if (highest < std::max(mine.min, theirs.min)) return std::nullopt;
   return highest;

@@ -24,10 +24,10 @@ struct ProtocolRange {
 };
 
 /// The versions that this release speaks. CONTRIBUTING.md says when they change.
-[[nodiscard]] ProtocolRange protocol_spoken();
+[[nodiscard]] ProtocolRange supported_protocol();
 
 /// The highest version that both nodes speak. None: there is no such version.
-[[nodiscard]] std::optional<std::uint32_t> agree(ProtocolRange mine, ProtocolRange theirs);
+[[nodiscard]] std::optional<std::uint32_t> negotiate(ProtocolRange mine, ProtocolRange theirs);
 
 /// The first protocol version in which a configuration can list disabled services.
 inline constexpr std::uint32_t disabled_since = 2;
@@ -55,7 +55,7 @@ struct Founding {
 
 /// The first frame that each side sends on a link. It identifies the sender.
 struct Hello {
-  ProtocolRange protocol = protocol_spoken();
+  ProtocolRange protocol = supported_protocol();
   /// The sender's properties, such as its host and priority, as a list of strings (see
   /// membership::Profile). A receiver is free to ignore them.
   std::vector<std::string> features{};
@@ -134,13 +134,13 @@ struct Unsupported {
 
 /// The information about services ("names", see `run --name`) that is piggybacked on a Raft
 /// message. Programs that do not support services ignore it.
-struct AboutNames {
+struct NamePayload {
   /// The key `names`: a RenewResponse on a heartbeat, or a RenewRequest on a heartbeat_reply.
   std::variant<std::monostate, names::RenewRequest, names::RenewResponse> renewal{};
   bool cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
   /// On a vote_reply: the result of names::GrantHistory::grants_left().
   std::optional<Duration> grants_left{};
-  bool operator==(const AboutNames&) const = default;
+  bool operator==(const NamePayload&) const = default;
 };
 
 /// A Raft message in its wire form, without cluster, sender or receiver. The link's Hello frames
@@ -151,7 +151,7 @@ struct Unbound {
   ConfigVersion stamp{};
   std::optional<Configuration> config{};
   Body body{};
-  AboutNames about_names{};
+  NamePayload name_payload{};
   bool operator==(const Unbound&) const = default;
 };
 
@@ -189,15 +189,15 @@ struct Binding {
 [[nodiscard]] std::string encode(const Call& call);
 [[nodiscard]] std::string encode(const Reply& reply);
 [[nodiscard]] std::string encode(const Unsupported& unsupported);
-[[nodiscard]] std::string encode(const names::RenewRequest& question);
-[[nodiscard]] std::string encode(const names::RenewResponse& answer);
+[[nodiscard]] std::string encode(const names::RenewRequest& request);
+[[nodiscard]] std::string encode(const names::RenewResponse& response);
 /// Encodes a Raft message without `cluster`, `from` and `to`, which the link's Binding supplies.
-[[nodiscard]] std::string encode(const Message& message, const AboutNames& about_names = {});
+[[nodiscard]] std::string encode(const Message& message, const NamePayload& name_payload = {});
 
 /// The type of a message's frame: "heartbeat", "vote_reply".
 [[nodiscard]] std::string_view type_of(const Body& body);
 
 /// A refusal's JSON string: "old_copy".
-[[nodiscard]] std::string_view word_of(Refusal refusal);
+[[nodiscard]] std::string_view enum_name(Refusal refusal);
 
 }  // namespace duckduckgoose::wire

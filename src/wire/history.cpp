@@ -20,22 +20,22 @@ BOOST_DESCRIBE_STRUCT(DisabledPeriod, (), (name, from, until, because))
 BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled))
 
 template <>
-inline constexpr bool json::mostly_usual<&PastTenure::outages> = true;
+inline constexpr bool json::omit_if_default<&PastTenure::outages> = true;
 template <>
-inline constexpr bool json::mostly_usual<&History::disabled> = true;
+inline constexpr bool json::omit_if_default<&History::disabled> = true;
 
-bool PastTenure::is_guess(std::string_view key) const {
+bool PastTenure::is_estimate(std::string_view key) const {
   return about && std::ranges::find(*about, key) != about->end();
 }
 
-void PastTenure::mark_guess(std::string_view key, bool is_guess) {
+void PastTenure::mark_estimate(std::string_view key, bool is_estimate) {
   std::vector<std::string> marks = about.value_or(std::vector<std::string>{});
   std::erase(marks, key);
-  if (is_guess) marks.emplace_back(key);
+  if (is_estimate) marks.emplace_back(key);
   about = marks.empty() ? std::nullopt : std::optional{std::move(marks)};
 }
 
-History by_clock_of_reader(History history, WallTime now) {
+History to_local_clock(History history, WallTime now) {
   // Clocks synchronised by NTP differ by less than this.
   constexpr std::chrono::milliseconds difference_min{2000};
   const auto behind = history.now ? now - *history.now : std::chrono::milliseconds{0};
@@ -61,10 +61,10 @@ History by_clock_of_reader(History history, WallTime now) {
   return history;
 }
 
-std::string to_json(const History& history) { return json::to_text_of(history); }
+std::string to_json(const History& history) { return json::stringify(history); }
 
 std::expected<History, WireError> parse_history(std::string_view json) {
-  return json::from_text<History>(json, answer_bytes_max);
+  return json::from_text<History>(json, response_bytes_max);
 }
 
 }  // namespace duckduckgoose::wire

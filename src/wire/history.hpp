@@ -52,8 +52,8 @@ struct PastTenure {
   std::vector<Outage> outages{};
   bool operator==(const PastTenure&) const = default;
 
-  [[nodiscard]] bool is_guess(std::string_view key) const;
-  void mark_guess(std::string_view key, bool is_guess = true);
+  [[nodiscard]] bool is_estimate(std::string_view key) const;
+  void mark_estimate(std::string_view key, bool is_estimate = true);
 };
 
 /// The history of one service ("name", see `run --name`): the machines that have run it. In these
@@ -91,7 +91,7 @@ struct History {
 };
 /// Shifts the times in `history` from the sender's wall clock to the caller's, which reads `now`.
 /// They are left unchanged if the clocks differ by less than 2 s.
-[[nodiscard]] History by_clock_of_reader(History history, WallTime now);
+[[nodiscard]] History to_local_clock(History history, WallTime now);
 
 [[nodiscard]] std::string to_json(const History& history);
 [[nodiscard]] std::expected<History, WireError> parse_history(std::string_view json);

@@ -57,14 +57,14 @@ std::expected<NodeId, WireError> parse_node_id(std::string_view text) {
   return NodeId{*bits};
 }
 
-std::vector<NodeId> nodes_meant(std::string_view word, const std::vector<NodeName>& nodes) {
+std::vector<NodeId> match_nodes(std::string_view word, const std::vector<NodeName>& nodes) {
   std::vector<NodeId> meant;
   const auto add = [&meant](NodeId id) {
     if (std::ranges::find(meant, id) == meant.end()) meant.push_back(id);
   };
   const std::string with_port = std::string{word} + ":" + std::to_string(port_default);
   for (const NodeName& it : nodes) {
-    if (is_same_name(it.address, word) || is_same_name(it.address, with_port)) add(it.id);
+    if (iequals(it.address, word) || iequals(it.address, with_port)) add(it.id);
   }
   if (!meant.empty() || word.empty()) return meant;
   for (const NodeName& it : nodes) {
@@ -72,7 +72,7 @@ std::vector<NodeId> nodes_meant(std::string_view word, const std::vector<NodeNam
   }
   if (!meant.empty() || word.size() < id_digits_min) return meant;
   for (const NodeName& it : nodes) {
-    if (is_same_name(to_text(it.id).substr(0, word.size()), word)) add(it.id);
+    if (iequals(to_text(it.id).substr(0, word.size()), word)) add(it.id);
   }
   return meant;
 }

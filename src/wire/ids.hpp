@@ -42,7 +42,7 @@ struct NodeName {
 /// 2. The nodes on this host. The domain can be omitted, so `a` matches a.example:4002.
 /// 3. The nodes whose id begins with `word`. This needs at least `id_digits_min` digits, because
 ///    otherwise `a` could mean any node.
-[[nodiscard]] std::vector<NodeId> nodes_meant(std::string_view word,
+[[nodiscard]] std::vector<NodeId> match_nodes(std::string_view word,
                                               const std::vector<NodeName>& nodes);
 inline constexpr std::size_t id_digits_min = 4;
 

@@ -27,7 +27,7 @@ struct Character {
 Character first_of(std::string_view text) {
   const auto rest = [&](std::size_t at) { return byte_at(text, at) & 0x3fU; };
   const unsigned first = byte_at(text, 0);
-  const std::size_t length = utf8_sequence_at(text);
+  const std::size_t length = utf8_sequence_length(text);
   if (length == 2) return {(first & 0x1fU) << 6U | rest(1), 2};
   if (length == 3) return {(first & 0x0fU) << 12U | rest(1) << 6U | rest(2), 3};
   return {first, 1};
@@ -113,12 +113,12 @@ bool is_in_brackets(std::string_view text) {
 Encoding encoding_of(std::string_view bytes) {
   // UTF-8 text never contains a zero byte, whereas every ASCII character in UTF-16 does.
   if (bytes.contains('\0')) return Encoding::utf16;
-  return bytes.starts_with(mark_of_utf8) ? Encoding::utf8_with_mark : Encoding::utf8;
+  return bytes.starts_with(mark_of_utf8) ? Encoding::utf8_with_bom : Encoding::utf8;
 }
 
-std::string in_utf8(std::string_view bytes) {
+std::string to_utf8(std::string_view bytes) {
   const Encoding encoding = encoding_of(bytes);
-  if (encoding == Encoding::utf8_with_mark) bytes.remove_prefix(mark_of_utf8.size());
+  if (encoding == Encoding::utf8_with_bom) bytes.remove_prefix(mark_of_utf8.size());
   if (encoding != Encoding::utf16) return std::string{bytes};
   const bool has_high_byte_first = bytes.starts_with("\xfe\xff") || bytes.starts_with('\0');
   if (bytes.starts_with("\xfe\xff") || bytes.starts_with("\xff\xfe")) bytes.remove_prefix(2);
@@ -131,7 +131,7 @@ std::string in_utf8(std::string_view bytes) {
   return text;
 }
 
-std::size_t utf8_sequence_at(std::string_view text) {
+std::size_t utf8_sequence_length(std::string_view text) {
   const auto byte = [&](std::size_t i) { return byte_at(text, i); };
   const auto continues = [&](std::size_t i) { return (byte(i) & 0xc0U) == 0x80U; };
   const unsigned first = byte(0);
@@ -153,7 +153,7 @@ std::size_t utf8_sequence_at(std::string_view text) {
 
 bool is_utf8(std::string_view text) {
   while (!text.empty()) {
-    const std::size_t length = utf8_sequence_at(text);
+    const std::size_t length = utf8_sequence_length(text);
     if (length == 0) return false;
     text.remove_prefix(length);
   }
@@ -167,7 +167,7 @@ std::string normalize(std::string_view value) {
   return std::string{text};
 }
 
-std::vector<std::string> items_in(std::string_view list) {
+std::vector<std::string> split_list(std::string_view list) {
   const std::string typed = normalize(list);
   std::string_view text = typed;
   if (is_in_brackets(text)) text = text.substr(1, text.size() - 2);
@@ -212,7 +212,7 @@ std::string to_upper(std::string_view text) {
   return capital;
 }
 
-bool is_same_name(std::string_view one, std::string_view other) {
+bool iequals(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, {}, lower_case, lower_case);
 }
 

@@ -13,16 +13,16 @@ namespace duckduckgoose::wire {
 /// The character encoding of a text file.
 enum class Encoding : std::uint8_t {
   utf8,
-  utf8_with_mark,  ///< UTF-8 with a leading byte order mark.
-  utf16,           ///< Notepad's "Unicode", or the output of PowerShell's `>`.
+  utf8_with_bom,  ///< UTF-8 with a leading byte order mark.
+  utf16,          ///< Notepad's "Unicode", or the output of PowerShell's `>`.
 };
 [[nodiscard]] Encoding encoding_of(std::string_view bytes);
 
 /// Converts text in any of these encodings to UTF-8 without a byte order mark.
-[[nodiscard]] std::string in_utf8(std::string_view bytes);
+[[nodiscard]] std::string to_utf8(std::string_view bytes);
 
 /// The length of the UTF-8 sequence at the start of `text`. 0: it is invalid (RFC 3629, section 4).
-[[nodiscard]] std::size_t utf8_sequence_at(std::string_view text);
+[[nodiscard]] std::size_t utf8_sequence_length(std::string_view text);
 [[nodiscard]] bool is_utf8(std::string_view text);
 
 /// Cleans up a typed or pasted value. Removes surrounding whitespace and quotes, and invisible
@@ -31,7 +31,7 @@ enum class Encoding : std::uint8_t {
 
 /// Splits a list on commas and whitespace. The list can be enclosed in brackets, as in `['a:4001',
 /// 'b:4001']`.
-[[nodiscard]] std::vector<std::string> items_in(std::string_view list);
+[[nodiscard]] std::vector<std::string> split_list(std::string_view list);
 
 /// Describes a common mistake in a rejected value: "contains a comment; ...". Empty: none found.
 [[nodiscard]] std::string common_mistake(std::string_view value);
@@ -41,6 +41,6 @@ enum class Encoding : std::uint8_t {
 [[nodiscard]] std::string to_upper(std::string_view text);
 
 /// Compares two strings case-insensitively.
-[[nodiscard]] bool is_same_name(std::string_view one, std::string_view other);
+[[nodiscard]] bool iequals(std::string_view one, std::string_view other);
 
 }  // namespace duckduckgoose::wire

@@ -15,7 +15,7 @@ BOOST_DESCRIBE_STRUCT(JobRecord, (),
                        attempts, token, node, address, started, exit_code, lasted, succeeded))
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
-std::optional<std::string> flaw_in(const JobRequest& request) {
+std::optional<std::string> validate(const JobRequest& request) {
   if (!names::is_name(request.name)) return "invalid job name";
   if (request.period < period_min || request.period > wire::duration_max) return "invalid period";
   if (request.run > wire::integer_max / 2) return "invalid run";
@@ -26,7 +26,7 @@ std::optional<std::string> flaw_in(const JobRequest& request) {
 
 /// Checks that the names are valid, because they appear unescaped in metrics and messages, and that
 /// the table is sorted, because it is searched by name.
-static std::optional<std::string> flaw_in(const JobTable& table) {
+static std::optional<std::string> validate(const JobTable& table) {
   const bool is_valid = table.jobs.size() <= jobs_max && table.clock <= clock_max &&
                         std::ranges::is_sorted(table.jobs, {}, &JobRecord::name) &&
                         std::ranges::all_of(table.jobs, names::is_name, &JobRecord::name);
@@ -46,15 +46,15 @@ BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began, failed))
 BOOST_DESCRIBE_STRUCT(SavedJobs, (), (cluster_id, saved, table, joined))
 
 template <>
-inline constexpr bool json::mostly_usual<&jobs::JobRecord::node> = true;
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::node> = true;
 template <>
-inline constexpr bool json::mostly_usual<&jobs::JobRecord::skipped_on> = true;
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::skipped_on> = true;
 template <>
-inline constexpr bool json::mostly_usual<&JoinedRun::failed> = true;
+inline constexpr bool json::omit_if_default<&JoinedRun::failed> = true;
 
 template <class Document>
 std::string job_json(const Document& document) {
-  return json::to_text_of(document);
+  return json::stringify(document);
 }
 template std::string job_json(const jobs::JobRequest&);
 template std::string job_json(const jobs::JobResponse&);
@@ -74,6 +74,6 @@ template std::expected<JobList, WireError> parse_job_json(std::string_view);
 template std::expected<JobTableCall, WireError> parse_job_json(std::string_view);
 template std::expected<SavedJobs, WireError> parse_job_json(std::string_view);
 
-std::string_view word_of(jobs::RunState state) { return json::word(state); }
+std::string_view enum_name(jobs::RunState state) { return json::enum_text(state); }
 
 }  // namespace duckduckgoose::wire

@@ -70,6 +70,6 @@ template <class Document>
 template <class Document>
 [[nodiscard]] std::expected<Document, WireError> parse_job_json(std::string_view json);
 
-[[nodiscard]] std::string_view word_of(jobs::RunState state);
+[[nodiscard]] std::string_view enum_name(jobs::RunState state);
 
 }  // namespace duckduckgoose::wire

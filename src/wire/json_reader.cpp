@@ -69,9 +69,9 @@ const boost::json::value* find_member(const boost::json::object& object, const K
   return key.unit.empty() ? object.if_contains(key.name) : object.if_contains(text_of(key));
 }
 
-const Word* find_word(std::span<const Word> words, std::string_view text) {
-  const auto found = std::ranges::find(words, text, &Word::text);
-  return found == words.end() ? nullptr : &*found;
+const EnumEntry* find_enumerator(std::span<const EnumEntry> entries, std::string_view text) {
+  const auto found = std::ranges::find(entries, text, &EnumEntry::text);
+  return found == entries.end() ? nullptr : &*found;
 }
 
 std::expected<boost::json::value, WireError> parse(std::string_view text, std::size_t bytes_max) {
@@ -111,7 +111,7 @@ bool Reader::fail(std::string rule) {
 }
 
 bool Reader::read_integer(const boost::json::value& from, std::uint64_t max, std::uint64_t& to) {
-  if (is_of_people_ && from.is_string()) {
+  if (is_handwritten_ && from.is_string()) {
     const std::string text = normalize(std::string_view{from.get_string()});
     const char* const end = text.data() + text.size();
     std::uint64_t number = 0;

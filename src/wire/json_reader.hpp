@@ -35,12 +35,13 @@ namespace duckduckgoose::wire::json {
                                                     const Key& key);
 
 /// The enumerator with the JSON string `text`. Null: there is none.
-[[nodiscard]] const Word* find_word(std::span<const Word> words, std::string_view text);
+[[nodiscard]] const EnumEntry* find_enumerator(std::span<const EnumEntry> entries,
+                                               std::string_view text);
 
 /// Sets `to` to the enumerator with the name `word`. False: there is none.
 template <DescribedEnum E>
-[[nodiscard]] bool word_value(std::string_view word, E& to) {
-  const Word* const found = find_word(words_of<E>, word);
+[[nodiscard]] bool parse_enum(std::string_view word, E& to) {
+  const EnumEntry* const found = find_enumerator(enum_table<E>, word);
   if (found != nullptr) to = static_cast<E>(found->value);
   return found != nullptr;
 }
@@ -50,10 +51,10 @@ template <DescribedEnum E>
 /// Reading stops at the first error.
 class Reader {
  public:
-  /// `is_of_people` is true for JSON written by a person or a script. Integers can then be given as
-  /// strings, because templating tools such as Ansible turn every value into one. In JSON from
+  /// `is_handwritten` is true for JSON written by a person or a script. Integers can then be given
+  /// as strings, because templating tools such as Ansible turn every value into one. In JSON from
   /// another node, a quoted integer is an error.
-  explicit Reader(bool is_of_people = false) : is_of_people_{is_of_people} {}
+  explicit Reader(bool is_handwritten = false) : is_handwritten_{is_handwritten} {}
 
   template <class T>
   [[nodiscard]] bool read(const boost::json::value& from, T& to);
@@ -117,18 +118,18 @@ class Reader {
   /// True inside a type for which informative<T> holds. An unknown enumerator in an optional member
   /// then leaves the member empty instead of causing an error.
   bool lenient_ = false;
-  bool is_of_people_;
+  bool is_handwritten_;
 };
 
 template <class T>
 bool Reader::read(const boost::json::value& from, T& to) {
   const bool lenient_before = lenient_;
-  lenient_ = lenient_ || informative<T>;
+  lenient_ = lenient_ || is_lenient<T>;
   bool good = read_as(from, to);
   lenient_ = lenient_before;
-  if constexpr (requires { flaw_in(to); }) {
+  if constexpr (requires { validate(to); }) {
     if (good) {
-      if (auto flaw = flaw_in(to)) good = fail(std::move(*flaw));
+      if (auto flaw = validate(to)) good = fail(std::move(*flaw));
     }
   }
   return good;
@@ -167,7 +168,7 @@ bool Reader::read_as(const boost::json::value& from, std::optional<T>& to) {
   if constexpr (DescribedEnum<T>) {
     if (lenient_ && from.is_string()) {
       T known{};
-      if (word_value(std::string_view{from.get_string()}, known)) to = known;
+      if (parse_enum(std::string_view{from.get_string()}, known)) to = known;
       return true;
     }
   }
@@ -178,9 +179,9 @@ template <DescribedEnum E>
 bool Reader::read_as(const boost::json::value& from, E& to) {
   if (!from.is_string()) return fail("must be a string");
   const std::string_view word{from.get_string()};
-  if (word_value(word, to)) return true;
-  if (!unknown_word<E>) return fail("unknown value " + wire::quoted(word));
-  to = *unknown_word<E>;
+  if (parse_enum(word, to)) return true;
+  if (!enum_fallback<E>) return fail("unknown value " + wire::quoted(word));
+  to = *enum_fallback<E>;
   return true;
 }
 
@@ -220,7 +221,7 @@ bool Reader::read_as(const boost::json::value& from, T& to) {
   boost::mp11::mp_for_each<MembersOf<T>>([&](auto d) {
     using Member = std::remove_cvref_t<decltype(to.*d.pointer)>;
     const Key& key = key_of<Member, decltype(d)>;
-    if constexpr (mostly_usual<decltype(d)::pointer>) {
+    if constexpr (omit_if_default<decltype(d)::pointer>) {
       // `to` is freshly constructed, so an omitted member keeps its default.
       const auto* const found = find_member(from.get_object(), key);
       if (found == nullptr || found->is_null()) return;

@@ -13,7 +13,7 @@ namespace {
 std::string mended(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    const std::size_t length = utf8_sequence_at(text);
+    const std::size_t length = utf8_sequence_length(text);
     out += length == 0 ? "\xef\xbf\xbd" : text.substr(0, length);
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
@@ -49,9 +49,9 @@ void write_key(std::string& out, const Key& key) {
   out += "\":";
 }
 
-std::string_view word(std::span<const Word> words, int value) {
-  const auto found = std::ranges::find(words, value, &Word::value);
-  ensure(found != words.end());
+std::string_view enum_text(std::span<const EnumEntry> entries, int value) {
+  const auto found = std::ranges::find(entries, value, &EnumEntry::value);
+  ensure(found != entries.end());
   return found->text;
 }
 

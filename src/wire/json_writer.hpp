@@ -54,16 +54,16 @@ inline void write(std::string& out, Duration duration) {
   write_integer(out, static_cast<std::uint64_t>(duration.count()));
 }
 
-[[nodiscard]] std::string_view word(std::span<const Word> words, int value);
+[[nodiscard]] std::string_view enum_text(std::span<const EnumEntry> entries, int value);
 
 template <DescribedEnum E>
-[[nodiscard]] std::string_view word(E value) {
-  return word(words_of<E>, static_cast<int>(value));
+[[nodiscard]] std::string_view enum_text(E value) {
+  return enum_text(enum_table<E>, static_cast<int>(value));
 }
 
 template <DescribedEnum E>
 void write(std::string& out, E value) {
-  write_text(out, word(value));
+  write_text(out, enum_text(value));
 }
 
 template <Mirrored T>
@@ -111,7 +111,7 @@ void write_members(std::string& out, const T& object) {
   static_assert(fully_described<T>);
   boost::mp11::mp_for_each<MembersOf<T>>([&](auto d) {
     using Member = std::remove_cvref_t<decltype(object.*d.pointer)>;
-    if constexpr (mostly_usual<decltype(d)::pointer>) {
+    if constexpr (omit_if_default<decltype(d)::pointer>) {
       if (object.*d.pointer == T{}.*d.pointer) return;
     }
     const Key& key = key_of<Member, decltype(d)>;
@@ -136,7 +136,7 @@ void write(std::string& out, const T& object) {
 }
 
 template <class T>
-[[nodiscard]] std::string to_text_of(const T& value) {
+[[nodiscard]] std::string stringify(const T& value) {
   std::string out;
   write(out, value);
   return out;

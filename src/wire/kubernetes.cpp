@@ -64,7 +64,7 @@ void write_slice_labels(std::string& out, const std::string& service) {
 }  // namespace
 
 std::expected<Lease, WireError> parse_lease(std::string_view json) {
-  const auto tree = json::parse(json, answer_bytes_max);
+  const auto tree = json::parse(json, response_bytes_max);
   if (!tree) return std::unexpected(tree.error());
   Lease lease{.version = text_at(*tree, "/metadata/resourceVersion"),
               .record = text_at(*tree, "/metadata/annotations/duckduckgoose~1record"),
@@ -89,7 +89,7 @@ std::string new_lease(const std::string& name, const Lease& lease, WallTime acqu
 }
 
 std::expected<EndpointSlice, WireError> parse_endpoint_slice(std::string_view json) {
-  const auto tree = json::parse(json, answer_bytes_max);
+  const auto tree = json::parse(json, response_bytes_max);
   if (!tree) return std::unexpected(tree.error());
   const boost::json::value* const ready = value_at(*tree, "/endpoints/0/conditions/ready");
   EndpointSlice slice{.version = text_at(*tree, "/metadata/resourceVersion"),
@@ -156,8 +156,8 @@ std::string empty_endpoint_slice(const std::string& service, std::string_view ad
   return out + "}}";
 }
 
-std::string message_in(std::string_view json) {
-  const auto tree = json::parse(json, answer_bytes_max);
+std::string parse_error_message(std::string_view json) {
+  const auto tree = json::parse(json, response_bytes_max);
   return tree ? text_at(*tree, "/message") : "";
 }
 

@@ -75,6 +75,6 @@ struct EndpointSlice {
 
 /// Extracts the error message from a response of the Kubernetes API server. Empty: `json` has no
 /// message.
-[[nodiscard]] std::string message_in(std::string_view json);
+[[nodiscard]] std::string parse_error_message(std::string_view json);
 
 }  // namespace duckduckgoose::wire

@@ -17,7 +17,7 @@ inline constexpr std::size_t frame_bytes_max = std::size_t{256} * 1024;
 inline constexpr std::size_t body_bytes_max = std::size_t{96} * 1024;
 
 /// The longest HTTP response that a client accepts, such as /status or a page of /members.
-inline constexpr std::size_t answer_bytes_max = std::size_t{4} * 1024 * 1024;
+inline constexpr std::size_t response_bytes_max = std::size_t{4} * 1024 * 1024;
 
 inline constexpr std::size_t type_bytes_max = 64;
 inline constexpr std::size_t cluster_name_bytes_max = 64;
@@ -25,7 +25,7 @@ inline constexpr std::size_t version_bytes_max = 64;
 inline constexpr std::size_t feature_bytes_max = 64;
 inline constexpr std::size_t features_max = 32;
 /// The longest reason that an operator can give for a handover.
-inline constexpr std::size_t because_bytes_max = 200;
+inline constexpr std::size_t reason_bytes_max = 200;
 /// The longest host name, as text (RFC 1035, 2.3.4).
 inline constexpr std::size_t host_bytes_max = 253;
 inline constexpr std::size_t address_bytes_max = host_bytes_max + sizeof("[]:65535") - 1;

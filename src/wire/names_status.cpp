@@ -28,27 +28,27 @@ BOOST_DESCRIBE_STRUCT(NameStatus, (),
                        disabled))
 
 template <>
-inline constexpr bool json::informative<NamesPage> = true;
+inline constexpr bool json::is_lenient<NamesPage> = true;
 template <>
-inline constexpr bool json::informative<NameStatus> = true;
+inline constexpr bool json::is_lenient<NameStatus> = true;
 template <>
-inline constexpr bool json::mostly_usual<&MachineState::unready> = true;
+inline constexpr bool json::omit_if_default<&MachineState::unready> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::vips> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::vips> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::units> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::units> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::differs> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::differs> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::spare_optional> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::spare_optional> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::machines> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::machines> = true;
 template <>
-inline constexpr bool json::mostly_usual<&ServiceStatus::link_down> = true;
+inline constexpr bool json::omit_if_default<&ServiceStatus::link_down> = true;
 template <>
-inline constexpr bool json::mostly_usual<&WaitingNode::link_down> = true;
+inline constexpr bool json::omit_if_default<&WaitingNode::link_down> = true;
 template <>
-inline constexpr bool json::mostly_usual<&NameStatus::vips> = true;
+inline constexpr bool json::omit_if_default<&NameStatus::vips> = true;
 /// The JSON includes only some of Status's members, but all of NameStatus's own.
 template <>
 inline constexpr bool json::fully_described<NameStatus> = json::arity<NameStatus>() == 9;
@@ -68,30 +68,30 @@ std::string target_of(std::string_view name, std::string_view rest) {
   return std::string{names_path}.append("/").append(name).append(rest);
 }
 
-std::string to_json(const NamesPage& page) { return json::to_text_of(page); }
+std::string to_json(const NamesPage& page) { return json::stringify(page); }
 
 std::expected<NamesPage, WireError> parse_names(std::string_view json) {
-  return json::from_text<NamesPage>(json, answer_bytes_max);
+  return json::from_text<NamesPage>(json, response_bytes_max);
 }
 
 std::string to_json(const NameStatus& status) {
   return status.name.empty() ? to_json(static_cast<const Status&>(status))
-                             : json::to_text_of(status);
+                             : json::stringify(status);
 }
 
 std::expected<NameStatus, WireError> parse_status_of(std::string_view name, std::string_view json) {
-  if (!name.empty()) return json::from_text<NameStatus>(json, answer_bytes_max);
+  if (!name.empty()) return json::from_text<NameStatus>(json, response_bytes_max);
   auto status = parse_status(json);
   if (!status) return std::unexpected(status.error());
   return NameStatus{*std::move(status)};
 }
 
-std::optional<std::string> flaw_in(const ServiceStatus& name) {
+std::optional<std::string> validate(const ServiceStatus& name) {
   if (names::is_name(name.name)) return std::nullopt;
   return "name: " + wire::quoted(name.name) + " is not a valid service name";
 }
 
-std::string trouble_with(const ServiceStatus& name) {
+std::string describe_trouble(const ServiceStatus& name) {
   if (name.cause) return *name.cause;
   if (!name.free_in_ms) return {};
   static constexpr std::uint64_t shown_max = 3'600'000;  // the value comes from external input

@@ -113,10 +113,10 @@ struct ServiceStatus {
 };
 /// Validates the name (names::is_name()), because it appears in commands that users are told to
 /// run. Returns the error, or none.
-[[nodiscard]] std::optional<std::string> flaw_in(const ServiceStatus& name);
+[[nodiscard]] std::optional<std::string> validate(const ServiceStatus& name);
 /// Explains why no machine is known to be running the service: "c:4001 is not responding; another
 /// machine can take over in 1.1 s". Empty: a machine holds the name or is about to.
-[[nodiscard]] std::string trouble_with(const ServiceStatus& name);
+[[nodiscard]] std::string describe_trouble(const ServiceStatus& name);
 /// True if a planned move to the machine `to` would take the service from a machine whose network
 /// link is up to one whose link is down.
 [[nodiscard]] inline bool would_lose_link(const ServiceStatus& name, const WaitingNode& to) {

@@ -16,11 +16,11 @@ namespace wire {
 
 // A fresh record has no cluster id and no configuration.
 template <>
-inline constexpr bool json::mostly_usual<&Record::Cluster::id> = true;
+inline constexpr bool json::omit_if_default<&Record::Cluster::id> = true;
 template <>
-inline constexpr bool json::mostly_usual<&Record::config> = true;
+inline constexpr bool json::omit_if_default<&Record::config> = true;
 
-std::string to_json(const Record& record) { return json::to_text_of(record); }
+std::string to_json(const Record& record) { return json::stringify(record); }
 
 }  // namespace wire
 }  // namespace duckduckgoose

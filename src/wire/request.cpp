@@ -51,14 +51,14 @@ std::optional<WireError> misspelt_node(std::string_view json, std::string_view k
 
 }  // namespace
 
-std::string to_json(const InviteRequest& request) { return json::to_text_of(request); }
-std::string to_json(const HandoverRequest& request) { return json::to_text_of(request); }
-std::string to_json(const CordonRequest& request) { return json::to_text_of(request); }
-std::string to_json(const DisableRequest& request) { return json::to_text_of(request); }
-std::string to_json(const EnableRequest& request) { return json::to_text_of(request); }
-std::string to_json(const SettingsRequest& request) { return json::to_text_of(request); }
-std::string to_json(const HoldRequest& request) { return json::to_text_of(request); }
-std::string to_json(const DeathRequest& request) { return json::to_text_of(request); }
+std::string to_json(const InviteRequest& request) { return json::stringify(request); }
+std::string to_json(const HandoverRequest& request) { return json::stringify(request); }
+std::string to_json(const CordonRequest& request) { return json::stringify(request); }
+std::string to_json(const DisableRequest& request) { return json::stringify(request); }
+std::string to_json(const EnableRequest& request) { return json::stringify(request); }
+std::string to_json(const SettingsRequest& request) { return json::stringify(request); }
+std::string to_json(const HoldRequest& request) { return json::stringify(request); }
+std::string to_json(const DeathRequest& request) { return json::stringify(request); }
 
 template <class Request>
 std::expected<Request, WireError> parse_request(std::string_view json) {

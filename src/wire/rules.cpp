@@ -30,7 +30,7 @@ Flaw unless(bool holds, fmt::format_string<const Values&...> rule, const Values&
   return holds ? Flaw{} : Flaw{fmt::format(rule, values...)};
 }
 
-Flaw flaw_in_count(std::string_view key, std::size_t count, std::size_t most) {
+Flaw validate_count(std::string_view key, std::size_t count, std::size_t most) {
   return unless(count <= most, "{}: must have at most {} entries (got {})", key, most, count);
 }
 
@@ -39,9 +39,9 @@ Flaw flaw_of(const std::expected<T, WireError>& parsed) {
   return parsed ? Flaw{} : Flaw{parsed.error().reason};
 }
 
-Flaw flaw_in_address(std::string_view address) { return flaw_of(parse_address(address)); }
+Flaw validate_address(std::string_view address) { return flaw_of(parse_address(address)); }
 
-Flaw flaw_in_promise(Duration promise) {
+Flaw validate_promise(Duration promise) {
   return unless(promise >= promise_min && promise <= promise_max,
                 "promise_us: must be between 50ms and 60s (got {}us)", promise.count());
 }
@@ -50,7 +50,7 @@ bool is_printable(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7f; });
 }
 
-Flaw flaw_in_word(std::string_view key, std::string_view text, std::size_t bytes_max) {
+Flaw validate_word(std::string_view key, std::string_view text, std::size_t bytes_max) {
   return unless(!text.empty() && text.size() <= bytes_max && is_printable(text),
                 "{}: must be 1 to {} printable ASCII characters without spaces (got {})", key,
                 bytes_max, wire::quoted(text));
@@ -67,60 +67,60 @@ bool has_control_characters(std::string_view text) {
   });
 }
 
-Flaw flaw_in_because(std::string_view text) {
+Flaw validate_because(std::string_view text) {
   return first_of(
-      {unless(!text.empty() && text.size() <= because_bytes_max,
-              "because: the reason must be 1 to {} bytes long (got {})", because_bytes_max,
+      {unless(!text.empty() && text.size() <= reason_bytes_max,
+              "because: the reason must be 1 to {} bytes long (got {})", reason_bytes_max,
               text.size()),
        unless(!has_control_characters(text),
               "because: the reason must not contain control characters such as newlines (got {})",
               wire::quoted(text))});
 }
 
-Flaw flaw_in_voters(std::int64_t voters) {
+Flaw validate_voters(std::int64_t voters) {
   return unless(voters % 2 == 1 && std::cmp_less_equal(voters, members_max),
                 "voters must be an odd number between 1 and {} (got {})", members_max, voters);
 }
 
-/// The first flaw that `flaw_in_one` finds in an item.
+/// The first flaw that `validate_one` finds in an item.
 template <class Items, class Find>
-Flaw first_flaw(const Items& items, Find flaw_in_one) {
+Flaw first_flaw(const Items& items, Find validate_one) {
   Flaw flaw;
   for (const auto& it : items) {
-    if (!flaw) flaw = flaw_in_one(it);
+    if (!flaw) flaw = validate_one(it);
   }
   return flaw;
 }
 
-Flaw flaw_in_body(std::string_view body) {
+Flaw validate_body(std::string_view body) {
   return unless(body.size() <= body_bytes_max, "body: must be at most {} bytes (got {})",
                 body_bytes_max, body.size());
 }
 
-Flaw flaw_in_name(const std::string& name) {
+Flaw validate_name(const std::string& name) {
   if (names::is_name(name)) return {};
   return "invalid service name " + wire::quoted(name) + ": expected 1 to " +
          std::to_string(names::name_bytes_max) +
          " letters, digits, '.', '_' or '-', starting with a letter or digit";
 }
 
-Flaw flaw_in_number_of_names(std::string_view key, std::size_t count) {
+Flaw validate_number_of_names(std::string_view key, std::size_t count) {
   return unless(count <= names::names_max, "{}: must have at most {} services (got {})", key,
                 names::names_max, count);
 }
 
 }  // namespace
 
-Flaw flaw_in(const Member& member) { return flaw_in_address(member.address); }
+Flaw validate(const Member& member) { return validate_address(member.address); }
 
-Flaw flaw_in(const Limits& limits) { return flaw_in_voters(limits.voters); }
+Flaw validate(const Limits& limits) { return validate_voters(limits.voters); }
 
-Flaw flaw_in(const DisabledName& disabled) {
-  return first_of({flaw_in_name(disabled.name),
-                   disabled.because.empty() ? Flaw{} : flaw_in_because(disabled.because)});
+Flaw validate(const DisabledName& disabled) {
+  return first_of({validate_name(disabled.name),
+                   disabled.because.empty() ? Flaw{} : validate_because(disabled.because)});
 }
 
-Flaw flaw_in(const Configuration& config) {
+Flaw validate(const Configuration& config) {
   const auto& members = config.members;
   const auto out_of_order =
       std::ranges::adjacent_find(members, std::ranges::greater_equal{}, &Member::id);
@@ -128,62 +128,62 @@ Flaw flaw_in(const Configuration& config) {
       {unless(!members.empty() && members.size() <= members_max,
               "members: must have 1 to {} entries (got {})", members_max, members.size()),
        unless(out_of_order == members.end(), "members: must be sorted by id, without duplicates"),
-       flaw_in_count("removed", config.removed.size(), Configuration::removed_max),
-       flaw_in_count("disabled", config.disabled.size(), Configuration::disabled_max),
+       validate_count("removed", config.removed.size(), Configuration::removed_max),
+       validate_count("disabled", config.disabled.size(), Configuration::disabled_max),
        unless(config.token_base <= integer_max - config.stamp.term.value,
               "token_base: too large; the token for this term must be below 2^53"),
-       flaw_in_promise(config.promise)});
+       validate_promise(config.promise)});
 }
 
-Flaw flaw_in(const Cause& cause) {
-  return flaw_in_count("electors", cause.electors.size(), members_max);
+Flaw validate(const Cause& cause) {
+  return validate_count("electors", cause.electors.size(), members_max);
 }
 
-Flaw flaw_in(const Heartbeat& heartbeat) { return flaw_in_promise(heartbeat.promise); }
+Flaw validate(const Heartbeat& heartbeat) { return validate_promise(heartbeat.promise); }
 
-Flaw flaw_in(const VoteRequest& request) { return flaw_in_promise(request.promise); }
+Flaw validate(const VoteRequest& request) { return validate_promise(request.promise); }
 
-Flaw flaw_in(const ProtocolRange& protocol) {
+Flaw validate(const ProtocolRange& protocol) {
   return unless(protocol.min >= 1 && protocol.min <= protocol.max,
                 "invalid protocol version range {} to {}", protocol.min, protocol.max);
 }
 
-Flaw flaw_in(const Founding& founding) {
+Flaw validate(const Founding& founding) {
   const auto& slots = founding.slots;
   const bool ascend =
       std::ranges::adjacent_find(slots, std::ranges::greater_equal{}) == slots.end();
   return first_of({unless(!slots.empty() && slots.size() <= founders_max,
                           "slots: must have 1 to {} entries (got {})", founders_max, slots.size()),
-                   first_flaw(slots, flaw_in_address),
+                   first_flaw(slots, validate_address),
                    unless(ascend, "slots: must be sorted, without duplicates"),
-                   flaw_in_promise(founding.promise)});
+                   validate_promise(founding.promise)});
 }
 
-Flaw flaw_in(const Hello& hello) {
-  const auto flaw_in_feature = [](const std::string& name) {
-    return flaw_in_word("features", name, feature_bytes_max);
+Flaw validate(const Hello& hello) {
+  const auto validate_feature = [](const std::string& name) {
+    return validate_word("features", name, feature_bytes_max);
   };
   return first_of(
-      {flaw_in(hello.protocol), first_flaw(hello.features, flaw_in_feature),
+      {validate(hello.protocol), first_flaw(hello.features, validate_feature),
        unless(hello.features.size() <= features_max, "features: must have at most {} entries",
               features_max),
-       flaw_in_word("version", hello.version, version_bytes_max),
-       flaw_of(parse_cluster_name(hello.cluster)), flaw_in_address(hello.address),
+       validate_word("version", hello.version, version_bytes_max),
+       flaw_of(parse_cluster_name(hello.cluster)), validate_address(hello.address),
        unless(!hello.founding || !hello.cluster_id,
               "founding: this key is only allowed if the node is not in a cluster yet")});
 }
 
-Flaw flaw_in(const Welcome& welcome) {
+Flaw validate(const Welcome& welcome) {
   return first_of({flaw_of(parse_cluster_name(welcome.cluster)),
-                   welcome.goose ? flaw_in_address(welcome.goose->address) : Flaw{},
+                   welcome.goose ? validate_address(welcome.goose->address) : Flaw{},
                    unless(welcome.enrolment || !welcome.goose,
                           "goose: this key is not allowed in the welcome message of a node that is "
                           "not in a cluster yet")});
 }
 
-Flaw flaw_in(const Invite& invite) { return flaw_in_address(invite.address); }
+Flaw validate(const Invite& invite) { return validate_address(invite.address); }
 
-Flaw flaw_in(const Call& call) {
+Flaw validate(const Call& call) {
   constexpr std::array<std::string_view, 3> methods{"GET", "POST", "DELETE"};
   return first_of(
       {unless(std::ranges::find(methods, call.method) != methods.end(),
@@ -191,76 +191,78 @@ Flaw flaw_in(const Call& call) {
        unless(call.target.starts_with('/') && call.target.size() <= target_bytes_max,
               "target: must start with '/' and be at most {} bytes (got {})", target_bytes_max,
               wire::quoted(call.target)),
-       flaw_in_body(call.body)});
+       validate_body(call.body)});
 }
 
-Flaw flaw_in(const Reply& reply) {
+Flaw validate(const Reply& reply) {
   constexpr std::uint32_t lowest = 200;
   constexpr std::uint32_t highest = 599;
   return first_of({unless(reply.status >= lowest && reply.status <= highest,
                           "status: must be between 200 and 599 (got {})", reply.status),
-                   flaw_in_body(reply.body)});
+                   validate_body(reply.body)});
 }
 
-Flaw flaw_in(const Unsupported& unsupported) { return flaw_in(Unknown{unsupported.type}); }
+Flaw validate(const Unsupported& unsupported) { return validate(Unknown{unsupported.type}); }
 
-Flaw flaw_in(const Unknown& unknown) { return flaw_in_word("type", unknown.type, type_bytes_max); }
+Flaw validate(const Unknown& unknown) {
+  return validate_word("type", unknown.type, type_bytes_max);
+}
 
-Flaw flaw_in(const names::Claim& claim) {
-  if (auto flaw = flaw_in_name(claim.name)) return flaw;
+Flaw validate(const names::Claim& claim) {
+  if (auto flaw = validate_name(claim.name)) return flaw;
   if (claim.is != names::ClaimState::waits && !claim.token) return "token: missing required key";
   return unless(claim.priority > 0, "priority: must be between 1 and 255 (got 0)");
 }
 
-Flaw flaw_in(const names::RenewRequest& question) {
-  if (auto flaw = flaw_in_number_of_names("list", question.list.size())) return flaw;
+Flaw validate(const names::RenewRequest& request) {
+  if (auto flaw = validate_number_of_names("list", request.list.size())) return flaw;
   const auto out_of_order =
-      std::ranges::adjacent_find(question.list, std::ranges::greater_equal{}, &names::Claim::name);
-  return out_of_order == question.list.end()
+      std::ranges::adjacent_find(request.list, std::ranges::greater_equal{}, &names::Claim::name);
+  return out_of_order == request.list.end()
              ? Flaw{}
              : Flaw{"list: must be sorted by name, without duplicates"};
 }
 
-Flaw flaw_in(const names::Grant& grant) { return flaw_in_name(grant.name); }
+Flaw validate(const names::Grant& grant) { return validate_name(grant.name); }
 
-Flaw flaw_in(const names::RenewResponse& answer) {
-  if (auto flaw = flaw_in_number_of_names("yours", answer.yours.size())) return flaw;
-  if (auto flaw = flaw_in_number_of_names("end", answer.end.size())) return flaw;
-  if (answer.promise > Duration{0}) {
-    if (auto flaw = flaw_in_promise(answer.promise)) return flaw;
-  } else if (answer.lasts < names::grant_of(promise_min)) {
+Flaw validate(const names::RenewResponse& response) {
+  if (auto flaw = validate_number_of_names("yours", response.yours.size())) return flaw;
+  if (auto flaw = validate_number_of_names("end", response.end.size())) return flaw;
+  if (response.promise > Duration{0}) {
+    if (auto flaw = validate_promise(response.promise)) return flaw;
+  } else if (response.lasts < names::grant_length(promise_min)) {
     return "lasts_us: must be at least twice the minimum election timeout";
   }
-  return first_flaw(answer.end, flaw_in_name);
+  return first_flaw(response.end, validate_name);
 }
 
-Flaw flaw_in(const names::RunnerHello& hello) {
-  if (auto flaw = flaw_in(ProtocolRange{hello.versions.min, hello.versions.max})) return flaw;
+Flaw validate(const names::RunnerHello& hello) {
+  if (auto flaw = validate(ProtocolRange{hello.versions.min, hello.versions.max})) return flaw;
   // Apply the same rules as for a claim in a RenewRequest.
-  return flaw_in(names::Claim{.name = hello.name, .priority = hello.priority});
+  return validate(names::Claim{.name = hello.name, .priority = hello.priority});
 }
 
-Flaw flaw_in(const names::NodeHello& hello) {
-  if (auto flaw = flaw_in(ProtocolRange{hello.versions.min, hello.versions.max})) return flaw;
+Flaw validate(const names::NodeHello& hello) {
+  if (auto flaw = validate(ProtocolRange{hello.versions.min, hello.versions.max})) return flaw;
   return flaw_of(parse_cluster_name(hello.cluster));
 }
 
-Flaw flaw_in(const InviteRequest& request) { return flaw_in_address(request.address); }
+Flaw validate(const InviteRequest& request) { return validate_address(request.address); }
 
-Flaw flaw_in(const HandoverRequest& request) {
-  return first_of({request.to ? flaw_in_word("to", *request.to, address_bytes_max) : Flaw{},
-                   request.because ? flaw_in_because(*request.because) : Flaw{}});
+Flaw validate(const HandoverRequest& request) {
+  return first_of({request.to ? validate_word("to", *request.to, address_bytes_max) : Flaw{},
+                   request.because ? validate_because(*request.because) : Flaw{}});
 }
 
-Flaw flaw_in(const CordonRequest& request) {
-  return request.node ? flaw_in_word("node", *request.node, address_bytes_max) : Flaw{};
+Flaw validate(const CordonRequest& request) {
+  return request.node ? validate_word("node", *request.node, address_bytes_max) : Flaw{};
 }
 
-Flaw flaw_in(const DisableRequest& request) {
-  return request.because ? flaw_in_because(*request.because) : Flaw{};
+Flaw validate(const DisableRequest& request) {
+  return request.because ? validate_because(*request.because) : Flaw{};
 }
 
-Flaw flaw_in(const SettingsRequest& request) {
+Flaw validate(const SettingsRequest& request) {
   using std::chrono::milliseconds;
   const auto in_range = [](std::string_view key, std::optional<std::uint64_t> ms, Duration least,
                            Duration most, std::string_view range) {
@@ -278,7 +280,7 @@ Flaw flaw_in(const SettingsRequest& request) {
        in_range("promise", request.promise_ms, promise_min, promise_max, "50ms and 60s"),
        in_range("replace-after", request.replace_after_ms, least, most, "1s and 30d"),
        in_range("shrink-after", request.shrink_after_ms, least, most, "1s and 30d"),
-       request.voters ? flaw_in_voters(static_cast<std::int64_t>(*request.voters)) : Flaw{}});
+       request.voters ? validate_voters(static_cast<std::int64_t>(*request.voters)) : Flaw{}});
 }
 
 }  // namespace duckduckgoose::wire

@@ -46,7 +46,7 @@ BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
                        link, last_resort))
 static_assert(json::arity<names::RunnerRequest>() == 11);
 
-std::optional<std::string> flaw_in(const RunnerRequestText& text) {
+std::optional<std::string> validate(const RunnerRequestText& text) {
   if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
   return "a runner that holds the lease must send token, cluster_id and left_us";
 }
@@ -69,7 +69,7 @@ BOOST_DESCRIBE_STRUCT(RunnerResponseText, (),
                        disabled, conflict))
 static_assert(json::arity<names::RunnerResponse>() == 11);
 
-std::optional<std::string> flaw_in(const RunnerResponseText& text) {
+std::optional<std::string> validate(const RunnerResponseText& text) {
   const bool has_token = text.token.has_value();
   if (has_token == text.lasts_us.has_value() && has_token == text.promise_us.has_value() &&
       has_token == text.cluster_id.has_value()) {
@@ -87,71 +87,71 @@ constexpr std::array<std::string_view, 6> node_types{"node", "answer", "call",
 namespace json {
 
 template <>
-inline constexpr std::string_view other_key<&names::RunnerHello::versions> = "protocol";
+inline constexpr std::string_view json_key<&names::RunnerHello::versions> = "protocol";
 template <>
-inline constexpr std::string_view other_key<&names::NodeHello::versions> = "protocol";
+inline constexpr std::string_view json_key<&names::NodeHello::versions> = "protocol";
 template <>
 inline constexpr bool is_range<&names::RunnerHello::versions> = true;
 template <>
 inline constexpr bool is_range<&names::NodeHello::versions> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::hook> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::hook> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::alone> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::alone> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::notes> = true;
+inline constexpr bool omit_if_default<&names::Report::notes> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::state> = true;
+inline constexpr bool omit_if_default<&names::Report::state> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::why> = true;
+inline constexpr bool omit_if_default<&names::Report::why> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::job> = true;
+inline constexpr bool omit_if_default<&names::Report::job> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::unready> = true;
+inline constexpr bool omit_if_default<&names::Report::unready> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::reaped> = true;
+inline constexpr bool omit_if_default<&names::Report::reaped> = true;
 template <>
-inline constexpr bool mostly_usual<&names::Report::units> = true;
+inline constexpr bool omit_if_default<&names::Report::units> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::delay> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::delay> = true;
 template <>
-inline constexpr bool mostly_usual<&names::NodeHello::delays> = true;
+inline constexpr bool omit_if_default<&names::NodeHello::delays> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::job> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::job> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::records> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::records> = true;
 template <>
-inline constexpr bool mostly_usual<&names::NodeHello::jobs> = true;
+inline constexpr bool omit_if_default<&names::NodeHello::jobs> = true;
 template <>
-inline constexpr bool mostly_usual<&names::RunnerHello::notices> = true;
+inline constexpr bool omit_if_default<&names::RunnerHello::notices> = true;
 template <>
-inline constexpr bool mostly_usual<&names::NodeHello::notices> = true;
+inline constexpr bool omit_if_default<&names::NodeHello::notices> = true;
 template <>
-inline constexpr bool mostly_usual<&names::NodeHello::holds> = true;
+inline constexpr bool omit_if_default<&names::NodeHello::holds> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::failed> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::failed> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::blocks> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::blocks> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::link> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::link> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::last_resort> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::last_resort> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::frees_vip> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::frees_vip> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerRequestText::stop> = true;
+inline constexpr bool omit_if_default<&RunnerRequestText::stop> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::late> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::late> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::end> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::end> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::goose> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::goose> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::why> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::why> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::disabled> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::disabled> = true;
 template <>
-inline constexpr bool mostly_usual<&RunnerResponseText::conflict> = true;
+inline constexpr bool omit_if_default<&RunnerResponseText::conflict> = true;
 
 template <>
 struct Mirror<names::RunnerRequest> {

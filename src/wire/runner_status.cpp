@@ -12,15 +12,15 @@
 
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_STRUCT(RunnerNews, (), (anew, runners, gone))
+BOOST_DESCRIBE_STRUCT(RunnerUpdate, (), (anew, runners, gone))
 BOOST_DESCRIBE_STRUCT(UnitRecord, (), (port, invocation, enabled, result, exit_status))
 
-std::optional<std::string> flaw_in(const RunnerStatus& runner) {
+std::optional<std::string> validate(const RunnerStatus& runner) {
   if (names::is_name(runner.name)) return std::nullopt;
   return "name: " + wire::quoted(runner.name) + " is not a valid service name";
 }
 
-std::string_view word_of(names::ServiceState state) { return json::word(state); }
+std::string_view enum_name(names::ServiceState state) { return json::enum_text(state); }
 
 std::uint16_t hash_of(const std::vector<std::string>& words) {
   constexpr std::uint32_t basis = 2166136261;
@@ -34,35 +34,36 @@ std::uint16_t hash_of(const std::vector<std::string>& words) {
   return static_cast<std::uint16_t>((hash >> 16U) ^ hash);
 }
 
-std::string mark_of(std::string_view key, const std::vector<std::string>& words) {
+std::string fingerprint_of(std::string_view key, const std::vector<std::string>& words) {
   return fmt::format("{}={:04x}", key, hash_of(words));
 }
 
-std::vector<std::string> values_in(const std::vector<std::string>& job, std::string_view key) {
+std::vector<std::string> fingerprint_values(const std::vector<std::string>& fingerprints,
+                                            std::string_view key) {
   const std::string start = std::string{key} + "=";
   std::vector<std::string> values;
-  for (const std::string& mark : job) {
-    if (mark.starts_with(start)) values.push_back(mark.substr(start.size()));
+  for (const std::string& fingerprint : fingerprints) {
+    if (fingerprint.starts_with(start)) values.push_back(fingerprint.substr(start.size()));
   }
   return values;
 }
 
-std::vector<std::string> identity_in(const std::vector<std::string>& job) {
-  std::vector<std::string> marks;
-  for (const std::string& mark : job) {
-    const bool counts =
-        mark.starts_with("kind=") || mark.starts_with("vip=") || mark.starts_with("delay=");
-    if (counts) marks.push_back(mark);
+std::vector<std::string> shared_fingerprints(const std::vector<std::string>& fingerprints) {
+  std::vector<std::string> shared;
+  for (const std::string& fingerprint : fingerprints) {
+    const bool counts = fingerprint.starts_with("kind=") || fingerprint.starts_with("vip=") ||
+                        fingerprint.starts_with("delay=");
+    if (counts) shared.push_back(fingerprint);
   }
-  return marks;
+  return shared;
 }
 
-/// An older node passes on only the runner's marks, which omit a delay of 0.
+/// An older node passes on only the runner's fingerprints, which omit a delay of 0.
 std::optional<Duration> delay_of(const RunnerStatus& runner) {
   if (runner.delay || runner.job.empty()) return runner.delay;
-  const std::vector<std::string> marks = values_in(runner.job, "delay");
-  if (marks.empty()) return Duration{0};
-  const auto delay = parse_duration(marks.front());
+  const std::vector<std::string> fingerprints = fingerprint_values(runner.job, "delay");
+  if (fingerprints.empty()) return Duration{0};
+  const auto delay = parse_duration(fingerprints.front());
   return delay ? std::optional{*delay} : std::nullopt;
 }
 
@@ -76,16 +77,16 @@ std::vector<std::string> resources_of(const std::vector<std::string>& units,
 }
 
 bool expects_spare(const RunnerStatus& runner) {
-  return std::ranges::count(runner.job, no_spare_mark) == 0;
+  return std::ranges::count(runner.job, no_spare_fingerprint) == 0;
 }
 
-std::string to_json(const RunnerNews& news) { return json::to_text_of(news); }
+std::string to_json(const RunnerUpdate& update) { return json::stringify(update); }
 
-std::expected<RunnerNews, WireError> parse_runner_news(std::string_view json) {
-  return json::from_text<RunnerNews>(json, body_bytes_max);
+std::expected<RunnerUpdate, WireError> parse_runner_update(std::string_view json) {
+  return json::from_text<RunnerUpdate>(json, body_bytes_max);
 }
 
-std::string failure_in(const UnitRecord& record) {
+std::string describe_failure(const UnitRecord& record) {
   if (!record.result || record.result == "success") return {};
   const std::string& status = record.exit_status;
   if (record.result == "signal") return "its runner was killed (signal " + status + ")";
@@ -95,7 +96,7 @@ std::string failure_in(const UnitRecord& record) {
          (" (exit code " + status + ")");
 }
 
-std::string to_json(const UnitRecord& record) { return json::to_text_of(record); }
+std::string to_json(const UnitRecord& record) { return json::stringify(record); }
 
 std::expected<UnitRecord, WireError> parse_unit_record(std::string_view json) {
   return json::from_text<UnitRecord>(json, UnitRecord::bytes_max);

@@ -22,7 +22,7 @@ struct RunnerStatus {
   /// How long the service has been in `state`. All names::is_down() states count as a single state,
   /// so that a crash loop does not keep resetting the time.
   std::uint64_t state_ms = 0;
-  std::vector<std::string> job{};  ///< The marks of names::Report::job. Empty: they are unknown.
+  std::vector<std::string> job{};  ///< See names::Report::job. Empty: they are unknown.
   bool cordoned = false;           ///< The state is `aside` only because the node is cordoned.
   bool unready = false;            ///< The machine's readiness check has not passed.
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
@@ -36,20 +36,22 @@ struct RunnerStatus {
 
 /// Validates the name, because it appears in commands that users are told to run. Returns the
 /// error, or none.
-[[nodiscard]] std::optional<std::string> flaw_in(const RunnerStatus& runner);
+[[nodiscard]] std::optional<std::string> validate(const RunnerStatus& runner);
 
-[[nodiscard]] std::string_view word_of(names::ServiceState state);
+[[nodiscard]] std::string_view enum_name(names::ServiceState state);
 
-/// Builds a setting's mark, such as "command=3f2a": its `key` and a 16-bit FNV-1a hash of its value
-/// `words`. Marks show that two machines differ while revealing almost nothing about the value.
-[[nodiscard]] std::string mark_of(std::string_view key, const std::vector<std::string>& words);
-/// The hash that mark_of() uses.
+/// Builds a fingerprint, such as "command=3f2a": the `key` and a 16-bit FNV-1a hash of the value
+/// `words`. It shows that two machines differ while revealing almost nothing about the value.
+[[nodiscard]] std::string fingerprint_of(std::string_view key,
+                                         const std::vector<std::string>& words);
+/// The hash that fingerprint_of() uses.
 [[nodiscard]] std::uint16_t hash_of(const std::vector<std::string>& words);
-/// The values of the marks with this key: "10.0.0.7" for the key "vip".
-[[nodiscard]] std::vector<std::string> values_in(const std::vector<std::string>& job,
-                                                 std::string_view key);
-/// The marks that must match on all of a service's machines: kind, virtual IPs and takeover delay.
-[[nodiscard]] std::vector<std::string> identity_in(const std::vector<std::string>& job);
+/// The values of the fingerprints with this key: "10.0.0.7" for the key "vip".
+[[nodiscard]] std::vector<std::string> fingerprint_values(
+    const std::vector<std::string>& fingerprints, std::string_view key);
+/// The fingerprints that must match on all machines: kind, virtual IPs and takeover delay.
+[[nodiscard]] std::vector<std::string> shared_fingerprints(
+    const std::vector<std::string>& fingerprints);
 /// The service's takeover delay on this machine. None: the delay is unknown.
 [[nodiscard]] std::optional<Duration> delay_of(const RunnerStatus& runner);
 /// The resources that only one service at a time can use: "systemd unit nginx.service", "virtual IP
@@ -57,22 +59,22 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> resources_of(const std::vector<std::string>& units,
                                                     const std::vector<std::string>& vips);
 [[nodiscard]] inline std::vector<std::string> resources_of(const RunnerStatus& runner) {
-  return resources_of(runner.units, values_in(runner.job, "vip"));
+  return resources_of(runner.units, fingerprint_values(runner.job, "vip"));
 }
-/// The mark of a service with DUCK_EXPECT_SPARE=no.
-inline constexpr std::string_view no_spare_mark = "expect_spare=no";
-/// False if the runner has `no_spare_mark`.
+/// The fingerprint of a service with DUCK_EXPECT_SPARE=no.
+inline constexpr std::string_view no_spare_fingerprint = "expect_spare=no";
+/// False if the runner has `no_spare_fingerprint`.
 [[nodiscard]] bool expects_spare(const RunnerStatus& runner);
 
 /// The body of the call in which a node reports changes in its runners to the goose.
-struct RunnerNews {
+struct RunnerUpdate {
   bool anew = false;  ///< The goose must first discard all earlier reports from this node.
   std::vector<RunnerStatus> runners{};  ///< The runners that are new or have changed.
   std::vector<std::string> gone{};      ///< The services that no longer have a runner on the node.
-  bool operator==(const RunnerNews&) const = default;
+  bool operator==(const RunnerUpdate&) const = default;
 };
-[[nodiscard]] std::string to_json(const RunnerNews& news);
-[[nodiscard]] std::expected<RunnerNews, WireError> parse_runner_news(std::string_view json);
+[[nodiscard]] std::string to_json(const RunnerUpdate& update);
+[[nodiscard]] std::expected<RunnerUpdate, WireError> parse_runner_update(std::string_view json);
 
 /// The file that records the last start or exit of the unit duckduckgoose@NAME. The node cannot
 /// query systemd from its sandbox, so it reads this file to learn that a runner has failed.
@@ -90,7 +92,7 @@ struct UnitRecord {
   static constexpr std::size_t bytes_max = 512;
 };
 /// How the runner failed, as a clause. Empty: it is running, or exited successfully.
-[[nodiscard]] std::string failure_in(const UnitRecord& record);
+[[nodiscard]] std::string describe_failure(const UnitRecord& record);
 [[nodiscard]] std::string to_json(const UnitRecord& record);
 [[nodiscard]] std::expected<UnitRecord, WireError> parse_unit_record(std::string_view json);
 

@@ -13,18 +13,18 @@
 
 namespace duckduckgoose::wire {
 
-BOOST_DESCRIBE_ENUM(ShownRole, leader, follower, pre_candidate, candidate, observer, witness,
+BOOST_DESCRIBE_ENUM(NodeRole, leader, follower, pre_candidate, candidate, observer, witness,
                     waiting, joining, restarting, removed)
-BOOST_DESCRIBE_ENUM(KeyStanding, current, old, none)
+BOOST_DESCRIBE_ENUM(KeyStatus, current, old, none)
 BOOST_DESCRIBE_STRUCT(ProtocolRange, (), (min, max))
 BOOST_DESCRIBE_STRUCT(MemberStatus, (),
                       (id, address, voter, mode, connected, heard_ms, version, key, trouble,
                        trouble_code, cordoned, lacks))
 BOOST_DESCRIBE_STRUCT(FatalHost, (), (host, votes, better_voters))
-BOOST_DESCRIBE_STRUCT(Slowness, (), (all, slow))
+BOOST_DESCRIBE_STRUCT(SlowCount, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
-BOOST_DESCRIBE_STRUCT(Figures, (),
+BOOST_DESCRIBE_STRUCT(Diagnostics, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
                        disk_full, delays, disabled))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
@@ -43,21 +43,21 @@ BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 namespace json {
 
 template <>
-inline constexpr bool mostly_usual<&Figures::disabled> = true;
+inline constexpr bool omit_if_default<&Diagnostics::disabled> = true;
 template <>
-inline constexpr bool informative<Status> = true;
+inline constexpr bool is_lenient<Status> = true;
 template <>
-inline constexpr bool informative<MembersPage> = true;
+inline constexpr bool is_lenient<MembersPage> = true;
 template <>
-inline constexpr bool mostly_usual<&Figures::notes> = true;
+inline constexpr bool omit_if_default<&Diagnostics::notes> = true;
 template <>
-inline constexpr bool mostly_usual<&Figures::runners> = true;
+inline constexpr bool omit_if_default<&Diagnostics::runners> = true;
 template <>
-inline constexpr bool mostly_usual<&Figures::foreign_names> = true;
+inline constexpr bool omit_if_default<&Diagnostics::foreign_names> = true;
 template <>
-inline constexpr bool mostly_usual<&Figures::disk_full> = true;
+inline constexpr bool omit_if_default<&Diagnostics::disk_full> = true;
 template <>
-inline constexpr bool mostly_usual<&Figures::delays> = true;
+inline constexpr bool omit_if_default<&Diagnostics::delays> = true;
 
 }  // namespace json
 
@@ -86,13 +86,13 @@ const MemberStatus* Status::find(NodeId member) const {
   return found == members.end() ? nullptr : &*found;
 }
 
-std::string to_json(const Status& status) { return json::to_text_of(status); }
+std::string to_json(const Status& status) { return json::stringify(status); }
 
 std::expected<Status, WireError> parse_status(std::string_view json) {
-  return json::from_text<Status>(json, answer_bytes_max);
+  return json::from_text<Status>(json, response_bytes_max);
 }
 
-std::optional<std::string> flaw_in(const Figures& figures) {
+std::optional<std::string> validate(const Diagnostics& figures) {
   for (const auto& all : {figures.names, figures.ill_names, figures.foreign_names}) {
     const auto wrong = std::ranges::find_if_not(all, names::is_name);
     if (wrong != all.end()) return wire::quoted(*wrong) + " is not a valid service name";
@@ -109,22 +109,22 @@ std::vector<std::string> variables_of(const Status& status) {
   return variables;
 }
 
-std::string to_json(const MembersPage& page) { return json::to_text_of(page); }
+std::string to_json(const MembersPage& page) { return json::stringify(page); }
 
 std::expected<MembersPage, WireError> parse_members(std::string_view json) {
-  return json::from_text<MembersPage>(json, answer_bytes_max);
+  return json::from_text<MembersPage>(json, response_bytes_max);
 }
 
-std::string to_json(const Done& done) { return json::to_text_of(done); }
+std::string to_json(const Done& done) { return json::stringify(done); }
 
 std::expected<Done, WireError> parse_done(std::string_view json) {
-  return json::from_text<Done>(json, answer_bytes_max);
+  return json::from_text<Done>(json, response_bytes_max);
 }
 
-std::string to_json(const Problem& problem) { return json::to_text_of(problem); }
+std::string to_json(const Problem& problem) { return json::stringify(problem); }
 
 std::expected<Problem, WireError> parse_problem(std::string_view json) {
-  return json::from_text<Problem>(json, answer_bytes_max);
+  return json::from_text<Problem>(json, response_bytes_max);
 }
 
 std::string options_text(const std::vector<std::string>& work) {
@@ -139,8 +139,8 @@ std::string options_text(const std::vector<std::string>& work) {
   return joined(work, option_of);
 }
 
-std::string_view word_of(Mode mode) { return json::word(mode); }
-std::string_view word_of(ShownRole role) { return json::word(role); }
-std::string_view word_of(KeyStanding key) { return json::word(key); }
+std::string_view enum_name(Mode mode) { return json::enum_text(mode); }
+std::string_view enum_name(NodeRole role) { return json::enum_text(role); }
+std::string_view enum_name(KeyStatus key) { return json::enum_text(key); }
 
 }  // namespace duckduckgoose::wire

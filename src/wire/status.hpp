@@ -19,7 +19,7 @@ namespace duckduckgoose::wire {
 enum class Mode : std::uint8_t { goose, duck };
 
 /// A node's role in Raft's terms.
-enum class ShownRole : std::uint8_t {
+enum class NodeRole : std::uint8_t {
   leader,
   follower,
   pre_candidate,
@@ -36,7 +36,7 @@ enum class ShownRole : std::uint8_t {
 
 /// The position of a member's secret in the reporting node's secret file. During a rotation, the
 /// file contains several secrets, one per line.
-enum class KeyStanding : std::uint8_t {
+enum class KeyStatus : std::uint8_t {
   current,  ///< The secret is the first line of the file.
   old,      ///< The secret is another line of the file.
   none,     ///< The secret is not in the file, or the member presented no certificate.
@@ -53,7 +53,7 @@ struct MemberStatus {
   std::optional<std::string> version{};
   /// Whether the member uses the current secret or an old one. None: the reporting node has no
   /// secret.
-  std::optional<KeyStanding> key{};
+  std::optional<KeyStatus> key{};
   /// A human-readable reason why the reporting node has no link to the member.
   std::optional<std::string> trouble{};
   /// `trouble` as a machine-readable code: `other_secret_code`, which has_other_secret() reads, or
@@ -99,10 +99,10 @@ struct FatalHost {
 /// How many events of one kind, such as saves, have occurred since the node started, and how many
 /// of them were slow. An event is slow if it took more than a tenth of the election timeout
 /// (Status::promise_ms).
-struct Slowness {
+struct SlowCount {
   std::uint64_t all = 0;
   std::uint64_t slow = 0;
-  bool operator==(const Slowness&) const = default;
+  bool operator==(const SlowCount&) const = default;
 };
 
 /// How long a voter took to acknowledge the last heartbeat.
@@ -121,9 +121,9 @@ struct Note {
 };
 
 /// A node's diagnostic data, which `status --all` inspects for problems on that machine.
-struct Figures {
-  Slowness saves{};   ///< Saves of the node's state file.
-  Slowness timers{};  ///< The node's timers, which count as slow if they fired late.
+struct Diagnostics {
+  SlowCount saves{};   ///< Saves of the node's state file.
+  SlowCount timers{};  ///< The node's timers, which count as slow if they fired late.
   /// The round trip to each voter. Empty: the node is not the goose.
   std::vector<RoundTrip> round_trips{};
   /// The services that have a runner (a `run --name` process) on the node's machine.
@@ -138,11 +138,11 @@ struct Figures {
   bool disk_full = false;  ///< The file system holding the node's data directory is full.
   bool delays = false;     ///< The node supports takeover delays, which older versions do not.
   std::vector<std::string> disabled{};  ///< The disabled services in the node's configuration.
-  bool operator==(const Figures&) const = default;
+  bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `figures` (names::is_name()), because they appear in commands that users
 /// are told to run. Returns the error, or none.
-[[nodiscard]] std::optional<std::string> flaw_in(const Figures& figures);
+[[nodiscard]] std::optional<std::string> validate(const Diagnostics& figures);
 
 /// Two excerpts of the sentence in Status::cause, for a client that shows the other details
 /// separately.
@@ -162,7 +162,7 @@ struct Status {
   std::string cluster = "default";
   std::optional<ClusterId> cluster_id{};
   std::string address{};
-  std::optional<ShownRole> role{};
+  std::optional<NodeRole> role{};
   std::optional<Term> term{};
   std::optional<Token> token{};
   std::optional<std::uint64_t> lease_ms{};
@@ -216,12 +216,12 @@ struct Status {
   /// True if the node has a shared secret. None: its version does not support secrets.
   std::optional<bool> secure{};
   std::optional<std::uint64_t> promise_ms{};
-  ProtocolRange protocol = protocol_spoken();
+  ProtocolRange protocol = supported_protocol();
   std::string version{};
   std::optional<WallTime> started{};
   std::uint64_t starts = 0;
   /// Diagnostic data for `status --all`. Set only if the request asked for it.
-  std::optional<Figures> figures{};
+  std::optional<Diagnostics> figures{};
   /// How long this node is guaranteed not to be replaced as the goose. Set only if the request
   /// asked for a `hold`.
   std::optional<std::uint64_t> held_for_ms{};
@@ -286,8 +286,8 @@ struct Problem {
 [[nodiscard]] std::string to_json(const Problem& problem);
 [[nodiscard]] std::expected<Problem, WireError> parse_problem(std::string_view json);
 
-[[nodiscard]] std::string_view word_of(Mode mode);
-[[nodiscard]] std::string_view word_of(ShownRole role);
-[[nodiscard]] std::string_view word_of(KeyStanding key);
+[[nodiscard]] std::string_view enum_name(Mode mode);
+[[nodiscard]] std::string_view enum_name(NodeRole role);
+[[nodiscard]] std::string_view enum_name(KeyStatus key);
 
 }  // namespace duckduckgoose::wire

@@ -48,7 +48,7 @@ void say(const wire::Hello& theirs, const char* what) {
 
 }  // namespace
 
-wire::ProtocolRange wire::protocol_spoken() {
+wire::ProtocolRange wire::supported_protocol() {
   static const ProtocolRange spoken = [] {
     ProtocolRange range;
     const std::string text = told("NEXT_PROTOCOL", "2-3");
@@ -70,7 +70,7 @@ std::string next::with_unknown_fields(const std::string& frame) {
 
 std::optional<std::string> next::gossip_after(const wire::Hello& theirs, const wire::Frame& frame) {
   static const bool to_all = told("NEXT_GOSSIP", "") == "all";
-  const auto agreed = wire::agree(wire::protocol_spoken(), theirs.protocol);
+  const auto agreed = wire::negotiate(wire::supported_protocol(), theirs.protocol);
   if (!to_all && agreed.value_or(0) < gossip_since) return std::nullopt;
   const bool is_fresh = std::holds_alternative<wire::Welcome>(frame);
   if (!is_fresh && !std::holds_alternative<wire::Unbound>(frame)) return std::nullopt;

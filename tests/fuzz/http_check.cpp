@@ -26,7 +26,7 @@ void read_as_url(std::string_view text) {
 std::optional<unsigned> status_in_pieces(std::string_view bytes, std::size_t piece) {
   duckduckgoose::net::ProbeResponse response;
   for (std::size_t at = 0; at < bytes.size(); at += piece) {
-    if (!response.put(bytes.substr(at, piece))) return std::nullopt;
+    if (!response.feed(bytes.substr(at, piece))) return std::nullopt;
     ensure(response.status().has_value() || !response.is_done());
   }
   return response.status();

@@ -25,7 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     in += rest.substr(0, piece);
     rest.remove_prefix(std::min(piece, rest.size()));
     while (!in.empty()) {
-      const auto taken = parser.put(in);
+      const auto taken = parser.feed(in);
       if (!taken) {
         ensure(taken.error().status >= 400 && taken.error().status < 500);
         ensure(!taken.error().detail.empty());

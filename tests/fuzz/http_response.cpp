@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   while (!rest.empty()) {
     in += rest.substr(0, piece);
     rest.remove_prefix(std::min(piece, rest.size()));
-    const auto taken = parser.put(in);
+    const auto taken = parser.feed(in);
     if (!taken) return 0;
     ensure(*taken <= in.size());
     in.erase(0, *taken);
@@ -31,6 +31,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     ensure(in.size() <= header_bytes_max || parser.done());
     if (parser.done()) return 0;
   }
-  static_cast<void>(parser.put_end());
+  static_cast<void>(parser.feed_eof());
   return 0;
 }

@@ -12,7 +12,7 @@ namespace {
 constexpr Binding binding{ClusterId{1}, {NodeId{2}, 3, {4}}, NodeId{5}};
 
 std::string encoded(const Unbound& unbound) {
-  return encode(bound(unbound, binding), unbound.about_names);
+  return encode(bound(unbound, binding), unbound.name_payload);
 }
 
 template <class F>

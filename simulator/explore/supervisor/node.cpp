@@ -17,16 +17,16 @@ constexpr Duration renewal_interval = 200ms;
 constexpr Duration election_time = 100ms;
 
 supervise::WorkloadSettings workload_of(const SupervisorWorld& setup) {
-  os::Workload job{.command = {"command"},
-                   .on_goose = setup.has_hooks ? "on-goose" : "",
-                   .on_duck = setup.has_hooks ? "on-duck" : "",
-                   .health = setup.has_check ? "health" : "",
-                   .containment = *os::Containment::choose({}, "")};
+  os::Workload workload{.command = {"command"},
+                        .on_goose = setup.has_hooks ? "on-goose" : "",
+                        .on_duck = setup.has_hooks ? "on-duck" : "",
+                        .health = setup.has_check ? "health" : "",
+                        .containment = *os::Containment::choose({}, "")};
   if (setup.has_address) {
-    job.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
+    workload.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
   }
-  if (setup.is_warm) job.warm = 1s;
-  return {.programs = std::move(job),
+  if (setup.is_warm) workload.warm = 1s;
+  return {.programs = std::move(workload),
           .stop_timeout = 1500ms,
           .start_timeout = 0s,
           // Leaves room for one extra attempt between two checks. More would only add states.
@@ -42,7 +42,7 @@ SupervisedNode::SupervisedNode(fake::World& world, const SupervisorWorld& setup,
       setup_{setup},
       checker_{checker},
       listener_{std::move(listener)},
-      job_{workload_of(setup)} {}
+      workload_{workload_of(setup)} {}
 
 SupervisedNode::Run::Run(SupervisedNode& node)
     : log{{.level = node.writes_log ? LogLevel::info : LogLevel::off,
@@ -94,7 +94,7 @@ void SupervisedNode::begin() {
   run.driver.emplace(supervise::DriverContext{*loop,
                                               run.log,
                                               run.channel,
-                                              job_,
+                                              workload_,
                                               no_publisher,
                                               *run.directory,
                                               net::Loop::now(),
@@ -106,7 +106,7 @@ void SupervisedNode::begin() {
                          .on_done = [](int, ReleaseReason) {},
                          .on_change = [] {}});
   run.channel.beat();
-  run.channel.arm({.request = {}, .answer = {}, .voters = {{"a voter"}}});
+  run.channel.arm({.request = {}, .response = {}, .voters = {{"a voter"}}});
   run.driver->start();
   step();
 }
@@ -218,11 +218,11 @@ void SupervisedNode::stop() {
 /// Mirrors GracefulStop.
 void SupervisedNode::exit_when_done() {
   Run& run = *run_;
-  if (run.until || run.driver->is_busy_alone()) {
+  if (run.until || run.driver->is_cleaning_up()) {
     run.exit_timer = loop->timer_at(net::Loop::now() + 20ms, [this] { exit_when_done(); });
     return;
   }
-  if (net::Loop::now() >= run.held_until) run.channel.tell(keeper::CleanExit{});
+  if (net::Loop::now() >= run.held_until) run.channel.send(keeper::CleanExit{});
   end_itself({exit_code::success, {}});
 }
 

@@ -66,7 +66,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
 
   // SimProcess
   [[nodiscard]] bool needs_keeper() const override { return true; }
-  [[nodiscard]] os::Workload* job() override { return &job_->programs; }
+  [[nodiscard]] os::Workload* workload() override { return &workload_->programs; }
   void begin() override;
   void clear() override { run_.reset(); }
   void proven_dead() override { checker_.on_release(); }
@@ -79,7 +79,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   void work_ended(bool ok) override;
   void stand_aside(Instant until) override;
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
-  [[nodiscard]] std::string why_it_ends(ReleaseReason /*why*/) const override { return {}; }
+  [[nodiscard]] std::string end_cause(ReleaseReason /*why*/) const override { return {}; }
 
   void step();
   void update_lease();
@@ -90,7 +90,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   const SupervisorWorld& setup_;
   WorkChecker& checker_;
   Listener listener_;
-  std::optional<supervise::WorkloadSettings> job_;
+  std::optional<supervise::WorkloadSettings> workload_;
   std::optional<Run> run_;
 };
 

@@ -34,7 +34,7 @@ constexpr int events_max = 100'000;
 constexpr std::array program_names{"on-goose", "command", "on-duck", "health"};
 
 ProgramKind kind_of(const fake::Program& program) {
-  const auto is_named = [&](const char* name) { return program.what.words.back().ends_with(name); };
+  const auto is_named = [&](const char* name) { return program.what.argv.back().ends_with(name); };
   return ProgramKind(std::ranges::find_if(program_names, is_named) - program_names.begin());
 }
 

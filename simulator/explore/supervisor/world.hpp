@@ -38,7 +38,7 @@ enum class Deviation : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_text(Deviation deviation);
 
-/// One machine with a job, and the bounds of an exhaustive search over it.
+/// One machine with a workload, and the bounds of an exhaustive search over it.
 struct SupervisorWorld {
   std::string_view name;
 

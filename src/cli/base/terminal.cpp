@@ -39,7 +39,7 @@ Colorizer Colorizer::for_output(int file_descriptor, const Environment& environm
 }
 
 std::string Colorizer::operator()(Style style, std::string_view text) const {
-  std::string words = config::without_controls(text, false);
+  std::string words = config::mask_control_chars(text, false);
   if (!in_colour_ || style == Style::plain) return words;
   return std::string{colours.at(std::to_underlying(style))} + words + "\x1b[0m";
 }
@@ -48,7 +48,7 @@ bool has_terminal() {
   return Descriptor{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)}.is_open();
 }
 
-std::size_t columns_of(int file_descriptor) {
+std::size_t terminal_width(int file_descriptor) {
   constexpr std::size_t usual = 80;
   constexpr std::size_t least = 40;
   winsize window{};
@@ -56,25 +56,25 @@ std::size_t columns_of(int file_descriptor) {
   return std::max<std::size_t>(window.ws_col, least);
 }
 
-std::size_t width_of(std::string_view text) {
+std::size_t display_width(std::string_view text) {
   std::size_t width = 0;
   while (!text.empty()) {
-    const std::size_t colour = config::colour_bytes(text);
+    const std::size_t colour = config::colour_code_length(text);
     if (colour == 0 && !is_continuation(text.front())) ++width;
     text.remove_prefix(std::max(colour, std::size_t{1}));
   }
   return width;
 }
 
-std::vector<std::string> folded(std::string_view line, std::size_t columns, std::size_t indent) {
+std::vector<std::string> wrap_line(std::string_view line, std::size_t columns, std::size_t indent) {
   std::vector<std::string> parts;
   std::string rest{line};
-  while (width_of(rest) > columns) {
+  while (display_width(rest) > columns) {
     const std::size_t begin = rest.find_first_not_of(' ');
     std::size_t cut = std::string::npos;
     for (std::size_t at = rest.find(' ', begin); at != std::string::npos;
          at = rest.find(' ', at + 1)) {
-      const bool fits = width_of(std::string_view{rest}.substr(0, at)) <= columns;
+      const bool fits = display_width(std::string_view{rest}.substr(0, at)) <= columns;
       if (fits || cut == std::string::npos) cut = at;
       if (!fits) break;
     }
@@ -102,7 +102,7 @@ std::vector<std::string> Table::lines(const Colorizer& paint, std::size_t column
   for (const Row& row : rows_) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t i = 0; i + 1 < row.size(); ++i) {
-      widths[i] = std::max(widths[i], width_of(row[i].text));
+      widths[i] = std::max(widths[i], display_width(row[i].text));
     }
   }
   std::vector<std::string> lines;
@@ -110,24 +110,24 @@ std::vector<std::string> Table::lines(const Colorizer& paint, std::size_t column
     std::string line;
     for (std::size_t i = 0; i + 1 < row.size(); ++i) {
       line += paint(row[i].style, row[i].text);
-      line.append(widths[i] - width_of(row[i].text) + gap, ' ');
+      line.append(widths[i] - display_width(row[i].text) + gap, ' ');
     }
-    const std::size_t begin = width_of(line);
+    const std::size_t begin = display_width(line);
     const std::string last = row.empty() ? "" : paint(row.back().style, row.back().text);
-    const bool is_beside =
-        width_of(last) <= columns - std::min(begin, columns) || begin + last_column_min <= columns;
+    const bool is_beside = display_width(last) <= columns - std::min(begin, columns) ||
+                           begin + last_column_min <= columns;
     if (!is_beside) {
       lines.push_back(line.substr(0, line.find_last_not_of(' ') + 1));
       line = std::string(indent, ' ');
     }
-    std::ranges::move(folded(line + last, columns, is_beside ? begin : indent),
+    std::ranges::move(wrap_line(line + last, columns, is_beside ? begin : indent),
                       std::back_inserter(lines));
   }
   return lines;
 }
 
 void print_line(std::string_view line) {
-  const std::string text = config::without_controls(line, true);
+  const std::string text = config::mask_control_chars(line, true);
   std::fwrite(text.data(), 1, text.size(), stdout);
   std::fputc('\n', stdout);
   std::fflush(stdout);
@@ -135,9 +135,9 @@ void print_line(std::string_view line) {
 
 void print_lines(const std::vector<std::string>& lines) {
   const std::size_t columns =
-      config::is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
+      config::is_terminal(STDOUT_FILENO) ? terminal_width(STDOUT_FILENO) : no_wrap;
   for (const std::string& line : lines) {
-    for (const std::string& part : folded(line, columns, 4)) print_line(part);
+    for (const std::string& part : wrap_line(line, columns, 4)) print_line(part);
   }
 }
 
@@ -147,7 +147,7 @@ void print_body(std::string_view body) {
 }
 
 Expected<void> confirm(const Values& values, const std::string& cluster,
-                       std::string_view not_done) {
+                       std::string_view error_prefix) {
   std::string typed;
   const bool may_ask = !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json);
   if (const auto given = values.find(Opt::confirm)) {
@@ -162,7 +162,7 @@ Expected<void> confirm(const Values& values, const std::string& cluster,
                               ? "confirmation is required"
                               : wire::quoted(typed) + " does not match the cluster's name";
   return refuse(exit_code::usage, "{0}: {2}; enter \"{1}\" at the prompt, or add --confirm {1}",
-                not_done, cluster, why);
+                error_prefix, cluster, why);
 }
 
 }  // namespace duckduckgoose::cli

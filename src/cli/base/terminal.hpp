@@ -35,18 +35,18 @@ class Colorizer {
 [[nodiscard]] bool has_terminal();
 
 /// Pass this as `columns` to turn off line wrapping.
-inline constexpr std::size_t no_columns = std::numeric_limits<std::size_t>::max();
+inline constexpr std::size_t no_wrap = std::numeric_limits<std::size_t>::max();
 
 /// The terminal's width in columns, at least 40. Returns 80 for a file or a pipe.
-[[nodiscard]] std::size_t columns_of(int file_descriptor);
+[[nodiscard]] std::size_t terminal_width(int file_descriptor);
 
 /// The display width of `text`. Each character takes one column, and colour codes take none.
-[[nodiscard]] std::size_t width_of(std::string_view text);
+[[nodiscard]] std::size_t display_width(std::string_view text);
 
 /// Wraps a line at word boundaries to fit in `columns`. Continuation lines are indented by `indent`
 /// spaces. A word that is too long for a line is not split.
-[[nodiscard]] std::vector<std::string> folded(std::string_view line, std::size_t columns,
-                                              std::size_t indent);
+[[nodiscard]] std::vector<std::string> wrap_line(std::string_view line, std::size_t columns,
+                                                 std::size_t indent);
 
 /// Aligns cells in columns, two spaces apart. The last cell of a row is not padded and can be wider
 /// than its column.
@@ -65,7 +65,7 @@ class Table {
 
   /// Renders the rows, without newlines. If a row is wider than `columns`, its last cell wraps.
   [[nodiscard]] std::vector<std::string> lines(const Colorizer& paint,
-                                               std::size_t columns = no_columns) const;
+                                               std::size_t columns = no_wrap) const;
 
  private:
   std::vector<Row> rows_;
@@ -83,9 +83,9 @@ void print_body(std::string_view body);
 
 /// Prompts for the cluster's name before an irreversible action. --confirm supplies the name
 /// instead, or a script can write it to standard input within 5 s. There is no prompt with --quiet
-/// or --json. A wrong name fails with exit code 2 and a message that starts with `not_done`, such
-/// as "recovery cancelled".
+/// or --json. A wrong name fails with exit code 2 and a message that starts with `error_prefix`,
+/// such as "recovery cancelled".
 [[nodiscard]] Expected<void> confirm(const Values& values, const std::string& cluster,
-                                     std::string_view not_done);
+                                     std::string_view error_prefix);
 
 }  // namespace duckduckgoose::cli

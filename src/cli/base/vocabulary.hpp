@@ -14,17 +14,17 @@ using config::CommandError;
 using config::count_text;
 using config::Environment;
 using config::Expected;
-using config::few_of;
 using config::HelpStyle;
 using config::Opt;
 using config::OptionSpec;
 using config::ParsedCommand;
 using config::print_error;
-using config::put;
 using config::refuse;
 using config::Scope;
-using config::shell_word;
+using config::shell_quote;
+using config::short_list;
 using config::spec_of;
+using config::try_assign;
 using config::Values;
 
 }  // namespace duckduckgoose::cli

@@ -45,7 +45,7 @@ int exit_code_for(Kind kind) {
       return exit_code::usage;
     case Kind::refused:
     case Kind::not_resolved:
-    case Kind::name_unanswered:
+    case Kind::lookup_timed_out:
     case Kind::unreachable:
     case Kind::no_answer:
       return exit_code::nobody;
@@ -74,7 +74,7 @@ std::string names_of(const std::vector<wire::MemberStatus>& members) {
   for (const wire::MemberStatus& it : members) {
     names.push_back(fmt::format("{} ({})", it.address, wire::short_text(it.id)));
   }
-  return few_of(names, 8);
+  return short_list(names, 8);
 }
 
 /// The members whose address matches what `word` resolves to on this machine. The cluster might
@@ -86,22 +86,22 @@ std::vector<NodeId> nodes_at(const std::string& word,
   if (!place) return {};
   const auto end = std::chrono::steady_clock::now() + dns_timeout;
   std::map<std::string, std::vector<std::string>> known;
-  const auto numbers_of = [&](const std::string& host) -> const std::vector<std::string>& {
+  const auto resolve_host = [&](const std::string& host) -> const std::vector<std::string>& {
     const auto [it, is_new] = known.try_emplace(host);
     const auto left = end - std::chrono::steady_clock::now();
     if (is_new && left > Duration{0}) {
-      it->second = net::numbers_of(host, std::chrono::duration_cast<Duration>(left));
+      it->second = net::resolve_host(host, std::chrono::duration_cast<Duration>(left));
     }
     return it->second;
   };
-  const std::vector<std::string>& meant = numbers_of(place->host);
+  const std::vector<std::string>& meant = resolve_host(place->host);
   if (meant.empty()) return {};
   const auto members_with = [&](const auto& is_meant) {
     std::vector<NodeId> found;
     for (const wire::MemberStatus& it : members) {
       const auto at = wire::parse_address(it.address);
       if (!at || (whole && whole->port != at->port)) continue;
-      if (std::ranges::any_of(numbers_of(at->host), is_meant)) found.push_back(it.id);
+      if (std::ranges::any_of(resolve_host(at->host), is_meant)) found.push_back(it.id);
     }
     return found;
   };
@@ -109,15 +109,15 @@ std::vector<NodeId> nodes_at(const std::string& word,
       [&](const std::string& number) { return std::ranges::find(meant, number) != meant.end(); });
   // Debian resolves the local host name to 127.0.1.1, which other machines cannot reach.
   if (!found.empty() || !std::ranges::any_of(meant, net::is_loopback)) return found;
-  return members_with([](const std::string& number) { return !net::is_elsewhere(number); });
+  return members_with([](const std::string& number) { return !net::is_remote_host(number); });
 }
 
-Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
-  MembersAnswer all;
+Expected<MembersResponse> ask_all_pages(const TargetNode& node) {
+  MembersResponse all;
   std::string target = "/members";
   NodeId last{};
   for (int page_number = 0; page_number < pages_max; ++page_number) {
-    auto response = ask_for(asked, target, wire::parse_members);
+    auto response = fetch(node, target, wire::parse_members);
     if (!response) return std::unexpected(response.error());
     auto& [body, page] = *response;
     all.bodies.push_back(std::move(body));
@@ -127,7 +127,7 @@ Expected<MembersAnswer> ask_all_pages(const TargetNode& asked) {
     target = "/members?after=" + wire::to_text(*page.next);
   }
   return std::unexpected(
-      not_understood(asked, "its member list has too many pages or repeats itself"));
+      malformed_response(node, "its member list has too many pages or repeats itself"));
 }
 
 /// Finds the address of the node that the user calls `name`, which has no port.
@@ -137,17 +137,17 @@ Expected<std::string> address_called(const Values& values, const std::string& na
   const std::uint16_t usual = *port == 0 ? wire::port_default : *port;
   std::string address_there = name + ":" + std::to_string(usual);
   const auto own = target_at(values, "localhost:" + std::to_string(usual), local_query_timeout);
-  const auto known = own ? ask_members(values, *own) : std::unexpected(own.error());
+  const auto known = own ? fetch_members(values, *own) : std::unexpected(own.error());
   if (known) {
-    const auto meant = node_meant(name, known->members, known->incomplete);
+    const auto meant = resolve_node(name, known->members, known->incomplete);
     if (!meant && meant.error().exit_code == exit_code::usage) {
       return std::unexpected(meant.error());
     }
     if (!meant) {
-      const auto service = no_node_but_name(*own, name, meant.error());
+      const auto service = suggest_name_option(*own, name, meant.error());
       // A name that is not a member's but does resolve might be a host in another cluster.
-      const bool is_host = !net::numbers_of(name, dns_timeout).empty();
-      if (!is_host || (service && !ask_status_at(values, address_there, local_query_timeout))) {
+      const bool is_host = !net::resolve_host(name, dns_timeout).empty();
+      if (!is_host || (service && !fetch_status_at(values, address_there, local_query_timeout))) {
         return std::unexpected(service.value_or(meant.error()));
       }
     }
@@ -156,7 +156,7 @@ Expected<std::string> address_called(const Values& values, const std::string& na
     if (it != known->members.end()) return it->address;
   }
   // Catches mistakes such as `wait 10s`.
-  if (!known && wire::parse_duration(name) && net::numbers_of(name, dns_timeout).empty()) {
+  if (!known && wire::parse_duration(name) && net::resolve_host(name, dns_timeout).empty()) {
     return std::unexpected(known.error());
   }
   // A bare port number is not a host, even though it parses as an IPv4 address.
@@ -172,7 +172,7 @@ constexpr std::size_t named_nodes_max = wire::addresses_max;
 
 }  // namespace
 
-std::string in_brackets(const std::string& host) {
+std::string bracket_ipv6(const std::string& host) {
   const std::string with_them = "[" + host + "]";
   return wire::parse_address(with_them + ":1") ? with_them : host;
 }
@@ -180,9 +180,9 @@ std::string in_brackets(const std::string& host) {
 Expected<TargetNode> target_at(const Values& values, std::string address, Duration timeout) {
   const auto is_insecure = values.is_on(Opt::insecure);
   if (!is_insecure) return std::unexpected(is_insecure.error());
-  TargetNode asked{.address = std::move(address), .timeout = timeout};
-  if (*is_insecure || is_on_this_machine(asked)) return asked;
-  return inside_tls(values, std::move(asked));
+  TargetNode node{.address = std::move(address), .timeout = timeout};
+  if (*is_insecure || is_on_this_machine(node)) return node;
+  return with_tls(values, std::move(node));
 }
 
 Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
@@ -194,10 +194,10 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
   const auto timeout = values.duration(Opt::timeout);
   if (!timeout) return std::unexpected(timeout.error());
   auto named = word.empty() ? values.find(Opt::node) : config::SettingValue{word, "NODE"};
-  if (named) named->text = in_brackets(named->text);
+  if (named) named->text = bracket_ipv6(named->text);
   const bool is_name =
       named && !wire::parse_address(named->text) && wire::parse_address(named->text + ":1");
-  auto address = is_name ? address_called(values, named->text) : values.node_to_ask();
+  auto address = is_name ? address_called(values, named->text) : values.node_address();
   if (!is_name && !word.empty()) {
     const auto read = wire::parse_address(word);
     if (!read) return config::bad_value(*named, read.error().reason);
@@ -212,79 +212,79 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
   return target_at(values, *std::move(address), timeout->value_or(timeout_default));
 }
 
-Expected<TargetNode> inside_tls(const Values& values, TargetNode asked) {
-  if (asked.credentials) return asked;
+Expected<TargetNode> with_tls(const Values& values, TargetNode node) {
+  if (node.credentials) return node;
   const auto file = config::find_secret_file(values, false);
   const bool may_be_closed = file && file->source == "default";  // not explicitly configured
-  if (!file || (may_be_closed && access(file->text.c_str(), R_OK) != 0)) return asked;
+  if (!file || (may_be_closed && access(file->text.c_str(), R_OK) != 0)) return node;
   const auto read = trust::read_secret_file(file->text);
   if (!read) return refuse(exit_code::configuration, read.error());
-  asked.credentials = trust::Credentials::of_operator(read->secrets);
-  return asked;
+  node.credentials = trust::Credentials::for_operator(read->secrets);
+  return node;
 }
 
-Expected<TargetNode> as_operator(const Values& values, TargetNode asked) {
-  if (asked.credentials) return asked;
-  const auto known = ask_status(asked);
+Expected<TargetNode> as_operator(const Values& values, TargetNode node) {
+  if (node.credentials) return node;
+  const auto known = fetch_status(node);
   if (!known) return std::unexpected(known.error());
-  if (!known->status.secure.value_or(false)) return asked;
-  return inside_tls(values, std::move(asked));
+  if (!known->status.secure.value_or(false)) return node;
+  return with_tls(values, std::move(node));
 }
 
-bool is_on_this_machine(const TargetNode& asked) {
-  const auto address = wire::parse_address(asked.address);
+bool is_on_this_machine(const TargetNode& node) {
+  const auto address = wire::parse_address(node.address);
   return address && net::is_loopback(address->host);
 }
 
-std::string only_for(const TargetNode& asked, std::string target) {
-  if (!asked.credentials || is_on_this_machine(asked)) return target;
-  return target + (target.contains('?') ? "&node=" : "?node=") + asked.address;
+std::string with_node_check(const TargetNode& node, std::string target) {
+  if (!node.credentials || is_on_this_machine(node)) return target;
+  return target + (target.contains('?') ? "&node=" : "?node=") + node.address;
 }
 
-Expected<net::ClientResponse> ask(const TargetNode& asked, std::string_view method,
-                                  std::string_view target, std::string_view body) {
-  auto answer = net::exchange({.address = asked.address,
-                               .method = method,
-                               .target = target,
-                               .body = body,
-                               .credentials = asked.credentials ? &*asked.credentials : nullptr},
-                              asked.timeout);
-  if (answer) return *std::move(answer);
-  std::string message = answer.error().text();
-  if (answer.error().has_other_secret) message += trust::advice_about_secret;
-  const Kind kind = answer.error().kind;
-  if (kind == Kind::not_resolved || kind == Kind::name_unanswered) {
+Expected<net::ClientResponse> send_request(const TargetNode& node, std::string_view method,
+                                           std::string_view target, std::string_view body) {
+  auto response = net::exchange({.address = node.address,
+                                 .method = method,
+                                 .target = target,
+                                 .body = body,
+                                 .credentials = node.credentials ? &*node.credentials : nullptr},
+                                node.timeout);
+  if (response) return *std::move(response);
+  std::string message = response.error().text();
+  if (response.error().has_other_secret) message += trust::secret_advice;
+  const Kind kind = response.error().kind;
+  if (kind == Kind::not_resolved || kind == Kind::lookup_timed_out) {
     message += "; check the hostname, or use the IP address instead";
   } else if (exit_code_for(kind) == exit_code::nobody) {
     message += "; start that node, or query a different one with --node";
   }
-  if (kind == Kind::not_a_peer && asked.credentials) {
+  if (kind == Kind::not_a_peer && node.credentials) {
     message +=
         "; this command used TLS because a shared secret is configured; to connect without TLS, "
         "use --insecure (on isolated test networks only)";
   }
   return std::unexpected(CommandError{.exit_code = exit_code_for(kind),
                                       .message = std::move(message),
-                                      .no_answer = answer.error().text()});
+                                      .network_error = response.error().text()});
 }
 
-CommandError not_understood(const TargetNode& asked, std::string_view why) {
+CommandError malformed_response(const TargetNode& node, std::string_view why) {
   return {.exit_code = exit_code::protocol,
-          .message = asked.address +
+          .message = node.address +
                      " sent a response that this version does not understand: " + std::string{why}};
 }
 
-CommandError error_in(const TargetNode& asked, const net::ClientResponse& answer) {
-  const auto problem = wire::parse_problem(answer.body);
+CommandError response_error(const TargetNode& node, const net::ClientResponse& response) {
+  const auto problem = wire::parse_problem(response.body);
   if (!problem) {
-    return not_understood(asked, "HTTP status " + std::to_string(answer.status) +
-                                     " without a readable error message");
+    return malformed_response(node, "HTTP status " + std::to_string(response.status) +
+                                        " without a readable error message");
   }
   // This release serves every path that the commands request.
   if (problem->type == "not_found") {
     return {
         .exit_code = exit_code::protocol,
-        .message = asked.address +
+        .message = node.address +
                    " runs an older version that does not support this request; try another node"};
   }
   // A retry would get the same response, so the exit code means "no" rather than "try again".
@@ -292,51 +292,51 @@ CommandError error_in(const TargetNode& asked, const net::ClientResponse& answer
       std::to_array<std::string_view>({"last_leader", "no_successor", "other_cluster", "witness",
                                        "disabled", "enabled", "older_node", "too_many_disabled"});
   const bool is_final = std::ranges::find(final_types, problem->type) != final_types.end();
-  const int exit_code = is_final ? exit_code::no : exit_code_for_status(answer.status);
+  const int exit_code = is_final ? exit_code::no : exit_code_for_status(response.status);
   return {.exit_code = exit_code, .message = Colorizer{false}(Style::plain, problem->detail)};
 }
 
-Expected<StatusAnswer> ask_status(const TargetNode& asked, const std::string& name) {
-  auto response = ask_for(asked, wire::target_of(name, "/status"),
-                          [&](std::string_view body) { return wire::parse_status_of(name, body); });
+Expected<StatusResponse> fetch_status(const TargetNode& node, const std::string& name) {
+  auto response = fetch(node, wire::target_of(name, "/status"),
+                        [&](std::string_view body) { return wire::parse_status_of(name, body); });
   if (!response && !name.empty() && response.error().exit_code == exit_code::no) {
-    return std::unexpected(with_other_spelling(asked, name, response.error()));
+    return std::unexpected(with_spelling_hint(node, name, response.error()));
   }
   if (!response) return std::unexpected(response.error());
-  return StatusAnswer{std::move(response->first), std::move(response->second)};
+  return StatusResponse{std::move(response->first), std::move(response->second)};
 }
 
-Expected<StatusAnswer> ask_status_at(const Values& values, const std::string& address,
-                                     Duration timeout, const std::string& name) {
-  const auto asked = target_at(values, address, timeout);
-  return asked ? ask_status(*asked, name) : std::unexpected(asked.error());
+Expected<StatusResponse> fetch_status_at(const Values& values, const std::string& address,
+                                         Duration timeout, const std::string& name) {
+  const auto node = target_at(values, address, timeout);
+  return node ? fetch_status(*node, name) : std::unexpected(node.error());
 }
 
-Expected<GooseAnswer> ask_goose(const Values& values, const TargetNode& asked,
-                                wire::NameStatus own) {
+Expected<GooseResponse> fetch_goose_status(const Values& values, const TargetNode& node,
+                                           wire::NameStatus own) {
   const auto goose = own.goose;
-  if (own.mode == wire::Mode::goose || !goose || !goose->address) return GooseAnswer{asked, own};
-  auto there = target_at(values, *goose->address, std::min(asked.timeout, goose_query_timeout));
+  if (own.mode == wire::Mode::goose || !goose || !goose->address) return GooseResponse{node, own};
+  auto there = target_at(values, *goose->address, std::min(node.timeout, goose_query_timeout));
   if (!there) return std::unexpected(there.error());
-  auto response = ask_status(*there);
+  auto response = fetch_status(*there);
   const bool is_goose = response && response->status.id == goose->id;
-  if (!is_goose) return GooseAnswer{asked, std::move(own)};
-  return GooseAnswer{*std::move(there), std::move(response->status)};
+  if (!is_goose) return GooseResponse{node, std::move(own)};
+  return GooseResponse{*std::move(there), std::move(response->status)};
 }
 
-Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& asked) {
-  auto all = ask_all_pages(asked);
+Expected<MembersResponse> fetch_members(const Values& values, const TargetNode& node) {
+  auto all = ask_all_pages(node);
   if (!all) return all;
-  auto own = ask_status(asked);
+  auto own = fetch_status(node);
   if (!own) return std::unexpected(own.error());
-  all->asked = own->status.id;
-  if (own->status.role != wire::ShownRole::observer) return all;
+  all->responder = own->status.id;
+  if (own->status.role != wire::NodeRole::observer) return all;
   const std::string name = own->status.address;
-  const auto goose = ask_goose(values, asked, std::move(own->status));
+  const auto goose = fetch_goose_status(values, node, std::move(own->status));
   if (goose && goose->status.mode == wire::Mode::goose) {
-    auto known_to_goose = ask_all_pages(goose->asked);
+    auto known_to_goose = ask_all_pages(goose->node);
     if (known_to_goose) {
-      known_to_goose->asked = all->asked;
+      known_to_goose->responder = all->responder;
       return known_to_goose;
     }
   }
@@ -345,13 +345,14 @@ Expected<MembersAnswer> ask_members(const Values& values, const TargetNode& aske
   return all;
 }
 
-Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::MemberStatus>& members,
-                            const std::string& incomplete) {
+Expected<NodeId> resolve_node(const std::string& word,
+                              const std::vector<wire::MemberStatus>& members,
+                              const std::string& incomplete) {
   if (const auto id = wire::parse_node_id(word)) return *id;
   std::vector<wire::NodeName> names;
   names.reserve(members.size());
   for (const wire::MemberStatus& it : members) names.push_back({it.id, it.address});
-  std::vector<NodeId> meant = wire::nodes_meant(word, names);
+  std::vector<NodeId> meant = wire::match_nodes(word, names);
   if (meant.empty()) meant = nodes_at(word, members);
   if (meant.size() == 1) return meant.front();
   if (meant.empty() && !incomplete.empty()) {
@@ -369,12 +370,12 @@ Expected<NodeId> node_meant(const std::string& word, const std::vector<wire::Mem
                 wire::quoted(word), names_of(several));
 }
 
-void ask_in_parallel(const std::vector<std::string>& addresses,
-                     const std::function<void(std::size_t)>& ask_one) {
-  os::allow_open_files(files_max);
+void query_in_parallel(const std::vector<std::string>& addresses,
+                       const std::function<void(std::size_t)>& query_one) {
+  os::raise_open_files_max(files_max);
   std::atomic<std::size_t> next{0};
   const auto work = [&](const std::stop_token&) {
-    for (std::size_t i = next++; i < addresses.size(); i = next++) ask_one(i);
+    for (std::size_t i = next++; i < addresses.size(); i = next++) query_one(i);
   };
   const bool have_names = std::ranges::any_of(addresses, membership::has_name);
   const auto most = std::min(addresses.size(), have_names ? named_nodes_max : parallel_nodes_max);

@@ -28,7 +28,7 @@ std::optional<std::string> setting_in(const std::filesystem::path& path,
                                       std::string_view variable) {
   const std::string text = os::text_of_file(path, os::settings_bytes_max);
   std::optional<std::string> value;
-  for (const std::string_view line : config::lines_in(text)) {
+  for (const std::string_view line : config::split_lines(text)) {
     const auto parts = config::key_and_value(line);
     if (parts && wire::normalize(parts->first) == variable) value = wire::normalize(parts->second);
   }
@@ -40,11 +40,11 @@ std::optional<std::uint16_t> port_in(const std::filesystem::path& path) {
   return port ? std::optional{*port} : std::nullopt;
 }
 
-std::vector<std::filesystem::path> files_in(const char* folder) {
+std::vector<std::filesystem::path> files_in(const char* directory) {
   std::vector<std::filesystem::path> files;
   std::error_code error;
   const std::filesystem::directory_iterator end;
-  for (std::filesystem::directory_iterator it{folder, error}; !error && it != end;
+  for (std::filesystem::directory_iterator it{directory, error}; !error && it != end;
        it.increment(error)) {
     files.push_back(it->path());
   }
@@ -68,20 +68,20 @@ std::string local(std::uint16_t port) { return "localhost:" + std::to_string(por
 /// Gives the command the installed node's port, if that is not the default.
 void find_port(ParsedCommand& call) {
   if (!needs_port(call)) return;
-  const std::uint16_t port = port_of_service();
+  const std::uint16_t port = installed_port();
   if (port == wire::port_default) return;
   // If the installed node is down, a job must not run just because another cluster's node responds.
   const bool is_job = call.command.takes_program;
   const TargetNode usual{.address = local(wire::port_default), .timeout = localhost_timeout};
-  if (!is_job && ask_status(usual)) return;
+  if (!is_job && fetch_status(usual)) return;
   Environment::Variables settings{{"DUCK_PORT", std::to_string(port)}};
   if (!is_job) {
     // `status --all` and `history` use these variables to find other nodes if the local one is
     // down.
     settings.emplace("STATE_DIRECTORY", "/var/lib/duckduckgoose");
-    settings.emplace("DUCK_JOIN", setting_of_service("DUCK_JOIN").value_or(""));
+    settings.emplace("DUCK_JOIN", installed_setting("DUCK_JOIN").value_or(""));
   }
-  call.values = call.values.in(call.values.environment().changed({}, settings));
+  call.values = call.values.with_environment(call.values.environment().modified({}, settings));
   if (is_read_only(call.command) || call.values.has_flag(Opt::quiet)) return;
   print_error("using " + local(port) + " because " + std::string{config::settings_file} +
               " sets DUCK_PORT=" + std::to_string(port));
@@ -94,30 +94,31 @@ void find_host(ParsedCommand& call) {
   const auto port = call.values.port();
   if (!call.command.takes(Opt::node) || call.values.find(Opt::node) || !port) return;
   auto host = call.values.environment().find("DUCK_LISTEN");
-  if (!host && *port == port_of_service()) host = setting_of_service("DUCK_LISTEN");
+  if (!host && *port == installed_port()) host = installed_setting("DUCK_LISTEN");
   const std::string address =
-      in_brackets(wire::normalize(host.value_or(""))) + ":" + std::to_string(*port);
+      bracket_ipv6(wire::normalize(host.value_or(""))) + ":" + std::to_string(*port);
   const auto place = wire::parse_address(address);
-  if (!place || place->host == "localhost" || net::is_everywhere(place->host)) return;
-  if (ask_status({.address = local(*port), .timeout = localhost_timeout})) return;
+  if (!place || place->host == "localhost" || net::is_wildcard(place->host)) return;
+  if (fetch_status({.address = local(*port), .timeout = localhost_timeout})) return;
   // If the node is down, `status --all` and `history` look for other nodes, but only if DUCK_NODE
   // is not set.
   const bool may_search = call.command.name == "status" || call.command.name == "history";
-  if (may_search && !ask_status_at(call.values, address, localhost_timeout)) return;
-  call.values = call.values.in(call.values.environment().changed({}, {{"DUCK_NODE", address}}));
+  if (may_search && !fetch_status_at(call.values, address, localhost_timeout)) return;
+  call.values = call.values.with_environment(
+      call.values.environment().modified({}, {{"DUCK_NODE", address}}));
 }
 
 }  // namespace
 
-std::optional<std::string> setting_of_service(std::string_view variable) {
+std::optional<std::string> installed_setting(std::string_view variable) {
   return setting_in(config::settings_file, variable);
 }
 
-std::uint16_t port_of_service() {
+std::uint16_t installed_port() {
   return port_in(config::settings_file).value_or(wire::port_default);
 }
 
-std::string unit_of_node(std::uint16_t port) {
+std::string node_unit_name(std::uint16_t port) {
   if (port == wire::port_default) return "duckduckgoose";
   constexpr std::size_t bytes_max = 65536;  // larger files are skipped
   const std::string wanted = "DUCK_PORT=" + std::to_string(port);
@@ -125,9 +126,9 @@ std::string unit_of_node(std::uint16_t port) {
     std::error_code error;
     if (!std::filesystem::exists("/var/lib" / it.filename(), error)) continue;
     auto file = os::read_text_file(it, bytes_max);
-    if (!file || file->is_cut) continue;
+    if (!file || file->is_truncated) continue;
     std::erase_if(file->text, [](char c) { return std::string_view{" \t\r\"'"}.contains(c); });
-    if (std::ranges::count(config::lines_in(file->text), wanted) > 0) return it.filename();
+    if (std::ranges::count(config::split_lines(file->text), wanted) > 0) return it.filename();
   }
   return "duckduckgoose";
 }
@@ -137,7 +138,7 @@ void find_installed_node(ParsedCommand& call) {
   find_host(call);
 }
 
-std::string other_ports(const ParsedCommand& call) {
+std::string other_ports_hint(const ParsedCommand& call) {
   if (!needs_port(call) || (!call.arguments.empty() && !call.arguments.front().empty())) return {};
   std::set<std::uint16_t> ports;
   // The node of a second cluster has its own file in /etc/default (docs/operating.md).

@@ -20,19 +20,19 @@ void find_installed_node(ParsedCommand& call);
 
 /// The value of a variable, such as DUCK_JOIN, in /etc/default/duckduckgoose. None: the file does
 /// not set the variable.
-[[nodiscard]] std::optional<std::string> setting_of_service(std::string_view variable);
+[[nodiscard]] std::optional<std::string> installed_setting(std::string_view variable);
 
 /// The installed node's port: DUCK_PORT in /etc/default/duckduckgoose, or else the default port.
-[[nodiscard]] std::uint16_t port_of_service();
+[[nodiscard]] std::uint16_t installed_port();
 
 /// The name of the systemd unit that runs the node on this port. The node of a second cluster has
 /// its own unit (docs/operating.md). For example, the unit `report` keeps its settings in
 /// /etc/default/report and its data in /var/lib/report. Returns "duckduckgoose" if no such file
 /// sets this port.
-[[nodiscard]] std::string unit_of_node(std::uint16_t port);
+[[nodiscard]] std::string node_unit_name(std::uint16_t port);
 
 /// A hint listing other ports on which local nodes might be listening, to append to the error when
 /// no node responds. Empty: there are none, or the user specified a node or a port.
-[[nodiscard]] std::string other_ports(const ParsedCommand& call);
+[[nodiscard]] std::string other_ports_hint(const ParsedCommand& call);
 
 }  // namespace duckduckgoose::cli

@@ -6,10 +6,10 @@
 
 namespace duckduckgoose::cli {
 
-Expected<std::vector<wire::JobStatus>> ask_jobs(const TargetNode& asked) {
-  auto answer = ask_for(asked, std::string{wire::jobs_path}, wire::parse_job_json<wire::JobList>);
-  if (!answer) return std::unexpected(answer.error());
-  return std::move(answer->second.jobs);
+Expected<std::vector<wire::JobStatus>> fetch_jobs(const TargetNode& node) {
+  auto response = fetch(node, std::string{wire::jobs_path}, wire::parse_job_json<wire::JobList>);
+  if (!response) return std::unexpected(response.error());
+  return std::move(response->second.jobs);
 }
 
 std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
@@ -17,15 +17,15 @@ std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
   if (jobs.empty()) return {};
   Table table{{"  JOB", "EVERY", "LAST RUN", "ON", "TOOK", "RESULT"}};
   for (const wire::JobStatus& it : jobs) {
-    std::string result{wire::word_of(it.state)};
+    std::string result{wire::enum_name(it.state)};
     if (it.exit_code > 0) result += fmt::format(" (exit code {})", *it.exit_code);
     if (it.attempts > 1) result += fmt::format(", attempt {}", it.attempts);
     table.add({{"  " + it.name},
-               {time_text(it.period_ms)},
-               {time_text(it.invoked_ms) + " ago"},
+               {duration_text(it.period_ms)},
+               {duration_text(it.invoked_ms) + " ago"},
                {it.address.value_or("-")},
-               {it.lasted_ms ? time_text(*it.lasted_ms) : "-"},
-               {result, trouble_with(it).empty() ? Style::plain : Style::red}});
+               {it.lasted_ms ? duration_text(*it.lasted_ms) : "-"},
+               {result, describe_trouble(it).empty() ? Style::plain : Style::red}});
   }
   return table.lines(paint);
 }
@@ -35,9 +35,9 @@ std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs) 
          wire::job_json(wire::JobList{std::move(jobs)}).substr(1);
 }
 
-std::string trouble_with(const wire::JobStatus& job) {
+std::string describe_trouble(const wire::JobStatus& job) {
   using enum jobs::RunState;
-  const auto run = fmt::format("job {}, invoked {} ago, ", job.name, time_text(job.invoked_ms));
+  const auto run = fmt::format("job {}, invoked {} ago, ", job.name, duration_text(job.invoked_ms));
   const std::string on = " on " + job.address.value_or("another machine");
   if (job.exit_code > 0) return fmt::format("{}failed{} (exit code {})", run, on, *job.exit_code);
   if (job.state == missed) return run + "was missed because no machine could start it in time";

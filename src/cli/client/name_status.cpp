@@ -15,14 +15,15 @@ namespace {
 /// How long the machine has held the service, as far as the goose knows.
 std::string length_text(std::optional<std::uint64_t> since_ms, std::optional<bool> longer) {
   if (!since_ms) return "-";
-  return (longer.value_or(false) ? "over " : "") + wire::format_duration(span_of(*since_ms));
+  return (longer.value_or(false) ? "over " : "") +
+         wire::format_duration(capped_duration(*since_ms));
 }
 
 /// "spares: a:4001, b:4001 and 3 more"
 std::string waiting_text(const wire::ServiceStatus& name) {
   if (name.waiting.empty()) return "no spare is available";
   std::string text = joined(name.waiting, [](const wire::WaitingNode& it) {
-    return place_of(it) + (it.link_down ? " (link down)" : "");
+    return address_or_id(it) + (it.link_down ? " (link down)" : "");
   });
   const bool has_machine = name.goose && !name.free_in_ms;
   const std::uint64_t waiting = name.runners - std::min<std::uint64_t>(name.runners, has_machine);
@@ -35,7 +36,7 @@ std::string waiting_text(const wire::ServiceStatus& name) {
 /// "b:4001: its runner was killed", for a machine that is not waiting for the service.
 std::string text_of_absent(const wire::MachineState& machine) {
   const bool is_aside = machine.state == names::ServiceState::aside;
-  return place_of(machine) + (is_aside ? " is not available as a spare" : "") +
+  return address_or_id(machine) + (is_aside ? " is not available as a spare" : "") +
          (machine.why ? ": " + *machine.why : "");
 }
 
@@ -50,13 +51,13 @@ constexpr const char* differs_text =
 constexpr const char* link_down_text = "unreachable: the link for its virtual IP is down";
 
 std::string leaves_text(const wire::ServiceStatus& name) {
-  return "will move to another machine as soon as it has stopped on " + place_of(*name.goose);
+  return "will move to another machine as soon as it has stopped on " + address_or_id(*name.goose);
 }
 
 /// Describes the service's most serious problem for an operator. Empty: there is none.
 std::string remark_on(const wire::ServiceStatus& name) {
   if (name.disabled && !name.stopping) return disabled_text(*name.disabled);
-  if (std::string trouble = wire::trouble_with(name); !trouble.empty()) return trouble;
+  if (std::string trouble = wire::describe_trouble(name); !trouble.empty()) return trouble;
   if (name.goose && name.leaves.value_or(false)) return leaves_text(name);
   if (name.why) return *name.why;
   if (name.link_down) return link_down_text;
@@ -82,10 +83,10 @@ Table::Row row_of(const wire::ServiceStatus& name, bool shows_addresses) {
   const bool is_bad = (!is_sure && !is_off) || state == names::ServiceState::failing;
   const std::string_view without_holder = is_off ? "disabled" : "nowhere";
   Table::Row row{{.text = "  " + name.name},
-                 {.text = is_sure ? place_of(*name.goose) : "-"},
-                 {.text = std::string{name.goose ? wire::word_of(state) : without_holder},
+                 {.text = is_sure ? address_or_id(*name.goose) : "-"},
+                 {.text = std::string{name.goose ? wire::enum_name(state) : without_holder},
                   .style = is_bad ? Style::red : Style::plain}};
-  if (shows_addresses) row.push_back({.text = name.vips.empty() ? "-" : few_of(name.vips, 2)});
+  if (shows_addresses) row.push_back({.text = name.vips.empty() ? "-" : short_list(name.vips, 2)});
   row.push_back({.text = is_sure && name.token ? std::to_string(name.token->value) : "-"});
   row.push_back(
       {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)});
@@ -100,21 +101,21 @@ std::string state_text(const wire::NameStatus& status) {
   if (state == names::ServiceState::unknown) {
     return "its state is unknown because a runner or node is running an older version";
   }
-  return "it is " + std::string{wire::word_of(state)} +
+  return "it is " + std::string{wire::enum_name(state)} +
          (status.vips.empty() ? "" : " (virtual IP " + joined(status.vips) + ")") +
          (status.why ? ": " + *status.why : "");
 }
 
 /// The service named `word`, or else one whose name differs only in case. None: there is no such
 /// service, or the request failed.
-std::optional<wire::ServiceStatus> name_like(TargetNode asked, const std::string& word) {
+std::optional<wire::ServiceStatus> name_like(TargetNode node, const std::string& word) {
   if (!names::is_name(word)) return std::nullopt;
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
   auto found = std::ranges::find(names, word, &wire::ServiceStatus::name);
   if (found == names.end()) {
-    found = std::ranges::find_if(
-        names, [&word](const auto& it) { return wire::is_same_name(it.name, word); });
+    found = std::ranges::find_if(names,
+                                 [&word](const auto& it) { return wire::iequals(it.name, word); });
   }
   return found == names.end() ? std::nullopt : std::optional{*found};
 }
@@ -122,46 +123,46 @@ std::optional<wire::ServiceStatus> name_like(TargetNode asked, const std::string
 }  // namespace
 
 std::string disabled_text(const wire::Disabled& disabled) {
-  return "disabled since " + local_text(disabled.since) +
+  return "disabled since " + local_time_text(disabled.since) +
          (disabled.because ? ": " + *disabled.because : "");
 }
 
-Expected<std::vector<wire::ServiceStatus>> ask_names(const TargetNode& asked) {
-  auto response = ask_for(asked, std::string{wire::names_path}, wire::parse_names);
+Expected<std::vector<wire::ServiceStatus>> fetch_services(const TargetNode& node) {
+  auto response = fetch(node, std::string{wire::names_path}, wire::parse_names);
   if (!response) return std::unexpected(response.error());
   return std::move(response->second.names);
 }
 
-std::optional<std::string> why_no_names(const std::vector<wire::ServiceStatus>& names) {
+std::optional<std::string> why_no_grants(const std::vector<wire::ServiceStatus>& names) {
   const auto stuck = std::ranges::find_if(
       names, [](const auto& it) { return it.cause && it.runners > 0 && !it.disabled; });
   if (stuck == names.end()) return std::nullopt;
   return "no machine can take over " + stuck->name + " right now: " + *stuck->cause;
 }
 
-std::optional<CommandError> no_node_but_name(TargetNode asked, const std::string& word,
-                                             CommandError why) {
-  const auto found = name_like(std::move(asked), word);
+std::optional<CommandError> suggest_name_option(TargetNode node, const std::string& word,
+                                                CommandError why) {
+  const auto found = name_like(std::move(node), word);
   if (!found) return std::nullopt;
   why.message = found->name + " is a service" +
-                (found->goose ? " (currently on " + place_of(*found->goose) + ")" : "") +
+                (found->goose ? " (currently on " + address_or_id(*found->goose) + ")" : "") +
                 ", not a node; specify it with --name, as in `duckduckgoose status --name " +
                 found->name + "`";
   return why;
 }
 
-CommandError with_other_spelling(TargetNode asked, const std::string& name, CommandError why) {
+CommandError with_spelling_hint(TargetNode node, const std::string& name, CommandError why) {
   // The node might not know that the name is a job's, because only voters keep the records.
-  why.message = why_not_a_service(asked, name).value_or(why.message);
-  const auto found = name_like(std::move(asked), name);
+  why.message = why_not_a_service(node, name).value_or(why.message);
+  const auto found = name_like(std::move(node), name);
   if (!found || found->name == name) return why;
   if (name != wire::to_lower(name)) why.exit_code = exit_code::usage;
   why.message += " Service names are case-sensitive: did you mean " + found->name + "?";
   return why;
 }
 
-std::vector<std::string> names_lines(const std::vector<wire::ServiceStatus>& names,
-                                     const Colorizer& paint) {
+std::vector<std::string> service_table_lines(const std::vector<wire::ServiceStatus>& names,
+                                             const Colorizer& paint) {
   if (names.empty()) return {};
   std::vector<std::string> titles{"  SERVICE", "ON", "STATE", "TOKEN", "FOR", "RUNNERS"};
   const bool has_addresses =
@@ -175,12 +176,12 @@ std::vector<std::string> names_lines(const std::vector<wire::ServiceStatus>& nam
   return table.lines(paint);
 }
 
-std::vector<std::string> name_lines(const wire::NameStatus& status,
-                                    const wire::ServiceStatus* known, const Colorizer& paint) {
+std::vector<std::string> service_lines(const wire::NameStatus& status,
+                                       const wire::ServiceStatus* known, const Colorizer& paint) {
   std::string first = status.name;
   const bool is_unhealthy = status.goose && !status.cause.empty();
   if (status.goose) {
-    first += " is on " + place_of(*status.goose);
+    first += " is on " + address_or_id(*status.goose);
     if (status.since_ms) first += " (for " + length_text(status.since_ms, status.longer) + ")";
     if (status.token) first += ", token " + std::to_string(status.token->value);
   } else if (known != nullptr && is_switched_off(*known)) {
@@ -216,25 +217,25 @@ std::vector<std::string> name_lines(const wire::NameStatus& status,
   return lines;
 }
 
-std::vector<std::string> staying_lines(const std::vector<wire::ServiceStatus>& names,
-                                       NodeId cordoned) {
+std::vector<std::string> stranded_lines(const std::vector<wire::ServiceStatus>& names,
+                                        NodeId cordoned) {
   std::vector<std::string> lines;
   for (const wire::ServiceStatus& it : names) {
     const bool is_there = it.goose && it.goose->id == cordoned;
     if (!is_there || !it.waiting.empty() || it.cause) continue;
     const bool has_unready = std::ranges::any_of(it.machines, &wire::MachineState::unready);
-    lines.push_back(it.name + " stays on " + place_of(*it.goose) + " because " +
+    lines.push_back(it.name + " stays on " + address_or_id(*it.goose) + " because " +
                     (has_unready ? "no spare is ready (DUCK_READY)" : "it has no spare"));
   }
   return lines;
 }
 
-std::optional<std::string> why_not_a_service(TargetNode asked, const std::string& name) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto jobs = ask_jobs(asked);
+std::optional<std::string> why_not_a_service(TargetNode node, const std::string& name) {
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto jobs = fetch_jobs(node);
   if (!jobs || std::ranges::count(*jobs, name, &wire::JobStatus::name) == 0) return std::nullopt;
   // A service can take over the name of a job that still has a record.
-  if (const auto service = name_like(asked, name); service && service->name == name) return {};
+  if (const auto service = name_like(node, name); service && service->name == name) return {};
   return name + " is a scheduled job, not a service. To see its latest run, use `duckduckgoose " +
          "status`.";
 }

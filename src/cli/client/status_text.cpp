@@ -18,17 +18,17 @@ std::string about_the_goose(const wire::Status& status) {
   if (status.term) text += "  term " + std::to_string(status.term->value);
   if (status.mode == wire::Mode::goose) {
     if (status.token) text += "  token " + std::to_string(status.token->value);
-    if (status.since_ms) text += "  for " + time_text(*status.since_ms);
-    if (status.lease_ms) text += "  lease " + time_text(*status.lease_ms);
+    if (status.since_ms) text += "  for " + duration_text(*status.since_ms);
+    if (status.lease_ms) text += "  lease " + duration_text(*status.lease_ms);
     if (status.lease_slack_ms) {
-      text += " (lowest in the last hour: " + time_text(*status.lease_slack_ms) + ")";
+      text += " (lowest in the last hour: " + duration_text(*status.lease_slack_ms) + ")";
     }
     return text;
   }
-  text += status.goose ? "  goose " + place_of(*status.goose) : "  no goose";
-  if (status.since_ms) text += "  for " + time_text(*status.since_ms);
+  text += status.goose ? "  goose " + address_or_id(*status.goose) : "  no goose";
+  if (status.since_ms) text += "  for " + duration_text(*status.since_ms);
   if (status.goose && status.goose->heard_ms) {
-    text += "  heard " + time_text(*status.goose->heard_ms) + " ago";
+    text += "  heard " + duration_text(*status.goose->heard_ms) + " ago";
   }
   return text;
 }
@@ -71,7 +71,7 @@ std::vector<std::string> warnings(const wire::Status& status) {
                     "that machine's kernel cannot release the IP when the lease expires");
   }
   if (status.undone && status.goose) {
-    lines.push_back("the workload is not running: the goose, " + place_of(*status.goose) +
+    lines.push_back("the workload is not running: the goose, " + address_or_id(*status.goose) +
                     ", was started without " + wire::options_text(*status.undone) +
                     ", which other nodes are configured with");
   }
@@ -88,7 +88,7 @@ std::vector<std::string> warnings(const wire::Status& status) {
 }
 
 bool lacks_current_key(const wire::MemberStatus& member) {
-  return member.key && member.key != wire::KeyStanding::current;
+  return member.key && member.key != wire::KeyStatus::current;
 }
 
 Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
@@ -96,8 +96,8 @@ Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
   const bool is_goose = member.mode == wire::Mode::goose;
   const bool is_away = !is_self && !member.connected;
   const Style style = is_away ? Style::red : is_goose ? Style::green : Style::plain;
-  const std::string mode = member.mode ? std::string{wire::word_of(*member.mode)} : "-";
-  const std::string heard = is_self || !member.heard_ms ? "-" : time_text(*member.heard_ms);
+  const std::string mode = member.mode ? std::string{wire::enum_name(*member.mode)} : "-";
+  const std::string heard = is_self || !member.heard_ms ? "-" : duration_text(*member.heard_ms);
   return {{.text = (is_self ? "* " : "  ") + member.address, .style = style},
           {.text = wire::short_text(member.id), .style = Style::dim},
           {.text = mode, .style = style},
@@ -110,18 +110,18 @@ Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
 }  // namespace
 
 std::string_view special_role(const wire::Status& status) {
-  using enum wire::ShownRole;
+  using enum wire::NodeRole;
   constexpr std::array special{observer, witness, waiting, joining, restarting, removed};
   const bool is_special = std::ranges::find(special, status.role) != special.end();
-  return is_special ? wire::word_of(*status.role) : "";
+  return is_special ? wire::enum_name(*status.role) : "";
 }
 
-std::chrono::milliseconds span_of(std::uint64_t ms) {
+std::chrono::milliseconds capped_duration(std::uint64_t ms) {
   constexpr std::uint64_t shown_max = 1000ULL * 3600 * 24 * 36500;
   return std::chrono::milliseconds{static_cast<std::int64_t>(std::min(ms, shown_max))};
 }
 
-std::string time_text(std::uint64_t ms) { return wire::format_duration(span_of(ms)); }
+std::string duration_text(std::uint64_t ms) { return wire::format_duration(capped_duration(ms)); }
 
 std::string failures_text(std::uint64_t number) {
   return number == 0 ? "no failure" : count_text(number, "failure");
@@ -151,7 +151,7 @@ std::vector<std::string> member_lines(const std::vector<wire::MemberStatus>& mem
   for (const wire::MemberStatus& member : members) {
     Table::Row row = row_of(member, self);
     if (shows_keys) {
-      row.push_back({.text = member.key ? std::string{wire::word_of(*member.key)} : "-",
+      row.push_back({.text = member.key ? std::string{wire::enum_name(*member.key)} : "-",
                      .style = lacks_current_key(member) ? Style::red : Style::plain});
     }
     if (shows_lacks)
@@ -183,7 +183,7 @@ std::vector<std::string> status_lines(const wire::Status& status, const Colorize
                    about_the_goose(status) + conditions(status) + "   cluster " + status.cluster);
   if (const std::string voters = voters_text(status); !voters.empty()) heading += "  " + voters;
   // An observer is connected only to the voters, so it cannot count the other observers.
-  const bool knows_all = status.role != wire::ShownRole::observer;
+  const bool knows_all = status.role != wire::NodeRole::observer;
   if (knows_all && status.observers.value_or(0) > 0) {
     heading += "  " + count_text(*status.observers, "observer");
   }
@@ -206,7 +206,7 @@ std::vector<std::string> status_lines(const wire::Status& status, const Colorize
   return lines;
 }
 
-std::string local_text(wire::WallTime time) {
+std::string local_time_text(wire::WallTime time) {
   const std::time_t seconds =
       std::chrono::floor<std::chrono::seconds>(time).time_since_epoch() / std::chrono::seconds{1};
   std::tm parts{};

@@ -23,7 +23,7 @@ namespace duckduckgoose::cli {
 
 /// A node's address, or its short ID if the address is unknown.
 template <class Node>
-[[nodiscard]] std::string place_of(const Node& node) {
+[[nodiscard]] std::string address_or_id(const Node& node) {
   return node.address.value_or(wire::short_text(node.id));
 }
 
@@ -33,10 +33,10 @@ template <class Node>
 
 /// Converts milliseconds received from a node. The result is capped at 100 years, because a faulty
 /// node might send a number that would overflow.
-[[nodiscard]] std::chrono::milliseconds span_of(std::uint64_t ms);
+[[nodiscard]] std::chrono::milliseconds capped_duration(std::uint64_t ms);
 
 /// Formats milliseconds received from a node, using wire::format_duration().
-[[nodiscard]] std::string time_text(std::uint64_t ms);
+[[nodiscard]] std::string duration_text(std::uint64_t ms);
 
 /// "2 failures", or "no failure".
 [[nodiscard]] std::string failures_text(std::uint64_t number);
@@ -45,6 +45,6 @@ template <class Node>
 [[nodiscard]] std::string voters_text(const wire::Status& status);
 
 /// Formats a time in the local time zone, because users compare it with their own clocks.
-[[nodiscard]] std::string local_text(wire::WallTime time);
+[[nodiscard]] std::string local_time_text(wire::WallTime time);
 
 }  // namespace duckduckgoose::cli

@@ -26,14 +26,14 @@ using namespace std::chrono_literals;
 
 /// The error for a change that might still be in progress when this command exits. `text` describes
 /// the current state.
-CommandError unfinished(const ParsedCommand& call, const TargetNode& asked,
+CommandError unfinished(const ParsedCommand& call, const TargetNode& node,
                         const std::string& text) {
   const std::string_view command = call.command.name;
   const auto name = call.values.find(Opt::name);
   std::string check = command == "remove" || command == "leave" ? "members" : "status";
   if (command == "set") check += " --json";
   if (name) check += " --name " + name->text;
-  if (call.values.find(Opt::node)) check += " --node " + shell_word(asked.address);
+  if (call.values.find(Opt::node)) check += " --node " + shell_quote(node.address);
   return {.exit_code = exit_code::try_again,
           .message = text + " The change might still be in progress; run `duckduckgoose " + check +
                      "` to check the result before you retry."};
@@ -41,50 +41,51 @@ CommandError unfinished(const ParsedCommand& call, const TargetNode& asked,
 
 /// Explains a timeout. If the node responds to other requests, it is still working on the change: a
 /// workload can take longer to stop than this command waits.
-CommandError why_no_answer(const ParsedCommand& call, TargetNode asked, CommandError error) {
+CommandError why_no_answer(const ParsedCommand& call, TargetNode node, CommandError error) {
   if (error.exit_code != exit_code::try_again) return error;
   const auto name = call.values.find(Opt::name);
-  asked.timeout = goose_query_timeout;
-  const auto now = ask_status(asked, name ? name->text : "");
+  node.timeout = goose_query_timeout;
+  const auto now = fetch_status(node, name ? name->text : "");
   if (!now) return error;
   const auto& goose = now->status.goose;
   if (call.command.name != "handover" || !goose) {
-    return unfinished(call, asked, asked.address + " has not answered the request yet.");
+    return unfinished(call, node, node.address + " has not answered the request yet.");
   }
-  return unfinished(
-      call, asked,
-      name
-          ? name->text + " is on " + place_of(*goose) + " and must stop there before it can move."
-          : "The goose, " + place_of(*goose) + ", must stop its workload before it can hand over.");
+  return unfinished(call, node,
+                    name ? name->text + " is on " + address_or_id(*goose) +
+                               " and must stop there before it can move."
+                         : "The goose, " + address_or_id(*goose) +
+                               ", must stop its workload before it can hand over.");
 }
 
 /// Requests a change as an operator, and prints the result with show_change().
-Expected<int> ask_change(const ParsedCommand& call, const TargetNode& asked,
-                         std::string_view method, const std::string& target, std::string_view body,
+Expected<int> ask_change(const ParsedCommand& call, const TargetNode& node, std::string_view method,
+                         const std::string& target, std::string_view body,
                          const std::string& consequence = {}) {
-  const auto by_operator = as_operator(call.values, asked);
+  const auto by_operator = as_operator(call.values, node);
   if (!by_operator) return std::unexpected(by_operator.error());
-  return show_change(call, *by_operator,
-                     ask(*by_operator, method, only_for(*by_operator, target), body), consequence);
+  return show_change(
+      call, *by_operator,
+      send_request(*by_operator, method, with_node_check(*by_operator, target), body), consequence);
 }
 
 /// Removes a node, and prints how many failures the cluster can then survive. A removal is
 /// irreversible, so the user must confirm it if the remaining voters could not survive any failure.
-Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& asked, NodeId gone) {
-  auto own = ask_status(asked);
+Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, NodeId gone) {
+  auto own = fetch_status(node);
   if (!own) return std::unexpected(own.error());
-  const auto goose = ask_goose(call.values, asked, std::move(own->status));
+  const auto goose = fetch_goose_status(call.values, node, std::move(own->status));
   if (!goose) return std::unexpected(goose.error());
   const wire::Status& status = goose->status;
   const FaultTolerance tolerance = tolerance_without(status, gone);
   if (is_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
-    if (!is_silent) print_line(warning_of(status, gone));
+    if (!is_silent) print_line(removal_warning(status, gone));
     if (const auto sure = confirm(call.values, status.cluster, "removal cancelled"); !sure) {
       return std::unexpected(sure.error());
     }
   }
-  return ask_change(call, asked, "DELETE", "/members/" + wire::to_text(gone), {},
+  return ask_change(call, node, "DELETE", "/members/" + wire::to_text(gone), {},
                     to_text(tolerance));
 }
 
@@ -113,7 +114,7 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
     }
     request.*time->second = static_cast<std::uint64_t>(*length / 1ms);
   } else if (setting == "voters") {
-    const auto number = config::whole_number(value, 1, Configuration::members_max);
+    const auto number = config::parse_integer(value, 1, Configuration::members_max);
     if (!number) {
       return refused("invalid value " + wire::quoted(value) + ": expected a number from 1 to 63");
     }
@@ -124,15 +125,15 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
         "set: unknown setting {}: expected promise, voters, replace-after or shrink-after",
         wire::quoted(setting));
   }
-  if (const auto flaw = wire::flaw_in(request)) return refused(*flaw);
+  if (const auto flaw = wire::validate(request)) return refused(*flaw);
   return request;
 }
 
 /// The goose refuses a timeout that is too long for jobs only if one has been invoked during its
 /// tenure, so the records of earlier runs have to be checked separately.
-void warn_of_stopped_jobs(TargetNode asked) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto jobs = ask_jobs(asked);
+void warn_of_stopped_jobs(TargetNode node) {
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto jobs = fetch_jobs(node);
   if (!jobs || jobs->empty()) return;
   print_error("warning: these jobs cannot run with an election timeout (promise) above " +
               wire::to_text(names::promise_max_with_names) + ": " +
@@ -141,60 +142,61 @@ void warn_of_stopped_jobs(TargetNode asked) {
 
 }  // namespace
 
-Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
-                          const Expected<net::ClientResponse>& answer,
+Expected<int> show_change(const ParsedCommand& call, const TargetNode& node,
+                          const Expected<net::ClientResponse>& response,
                           const std::string& consequence) {
   const bool quiet = call.values.has_flag(Opt::quiet);
   const bool json = call.values.has_flag(Opt::json);
-  if (!answer) return std::unexpected(why_no_answer(call, asked, answer.error()));
-  if (json && !quiet) print_body(answer->body);
-  if (answer->status != 200 && answer->status != http_accepted) {
-    return std::unexpected(error_in(asked, *answer));
+  if (!response) return std::unexpected(why_no_answer(call, node, response.error()));
+  if (json && !quiet) print_body(response->body);
+  if (response->status != 200 && response->status != http_accepted) {
+    return std::unexpected(response_error(node, *response));
   }
-  const auto done = wire::parse_done(answer->body);
+  const auto done = wire::parse_done(response->body);
   const std::string detail = done ? done->detail : std::string{"done"};
-  if (answer->status == http_accepted) return std::unexpected(unfinished(call, asked, detail));
+  if (response->status == http_accepted) return std::unexpected(unfinished(call, node, detail));
   if (json || quiet) return exit_code::success;
   print_line(Colorizer{false}(Style::plain, detail));
   if (!consequence.empty()) print_line(consequence);
   return exit_code::success;
 }
 
-Expected<NodeId> find_node(const Values& values, const TargetNode& asked, const std::string& text) {
-  const std::string word = in_brackets(wire::to_lower(wire::normalize(text)));
+Expected<NodeId> find_node(const Values& values, const TargetNode& node, const std::string& text) {
+  const std::string word = bracket_ipv6(wire::to_lower(wire::normalize(text)));
   if (const auto id = wire::parse_node_id(word)) return *id;
-  const auto known = ask_members(values, asked);
+  const auto known = fetch_members(values, node);
   if (!known) return std::unexpected(known.error());
-  auto meant = node_meant(word, known->members, known->incomplete);
+  auto meant = resolve_node(word, known->members, known->incomplete);
   if (meant || meant.error().exit_code == exit_code::usage) return meant;
-  return std::unexpected(no_node_but_name(asked, word, meant.error()).value_or(meant.error()));
+  return std::unexpected(suggest_name_option(node, word, meant.error()).value_or(meant.error()));
 }
 
-Expected<NodeId> node_in_argument(const ParsedCommand& call, const TargetNode& asked) {
+Expected<NodeId> subject_node(const ParsedCommand& call, const TargetNode& node) {
   if (!call.arguments.empty() && !call.arguments.front().empty()) {
-    return find_node(call.values, asked, call.arguments.front());
+    return find_node(call.values, node, call.arguments.front());
   }
-  const auto own = ask_status(asked);
+  const auto own = fetch_status(node);
   if (!own) return std::unexpected(own.error());
   return own->status.id;
 }
 
 Expected<int> run_remove(const ParsedCommand& call) {
-  const auto asked = target_node(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
-  const auto id = node_in_argument(call, *asked);
+  const auto node = target_node(call.values, call.command.timeout);
+  if (!node) return std::unexpected(node.error());
+  const auto id = subject_node(call, *node);
   if (!id) return std::unexpected(id.error());
-  return ask_removal(call, *asked, *id);
+  return ask_removal(call, *node, *id);
 }
 
 Expected<int> run_set(const ParsedCommand& call) {
-  const auto asked = target_node(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
+  const auto node = target_node(call.values, call.command.timeout);
+  if (!node) return std::unexpected(node.error());
   const auto request = settings_asked_for(call.arguments.front(), call.arguments.back());
   if (!request) return std::unexpected(request.error());
-  auto result = ask_change(call, *asked, "POST", "/settings", wire::to_json(*request));
-  const bool stops_jobs = span_of(request->promise_ms.value_or(0)) > names::promise_max_with_names;
-  if (stops_jobs && !call.values.has_flag(Opt::quiet)) warn_of_stopped_jobs(*asked);
+  auto result = ask_change(call, *node, "POST", "/settings", wire::to_json(*request));
+  const bool stops_jobs =
+      capped_duration(request->promise_ms.value_or(0)) > names::promise_max_with_names;
+  if (stops_jobs && !call.values.has_flag(Opt::quiet)) warn_of_stopped_jobs(*node);
   return result;
 }
 

@@ -15,26 +15,26 @@ namespace duckduckgoose::cli {
 
 /// Prints the node's response to a change request, and returns the exit code. `consequence` is an
 /// extra line to print if the change has taken effect.
-[[nodiscard]] Expected<int> show_change(const ParsedCommand& call, const TargetNode& asked,
-                                        const Expected<net::ClientResponse>& answer,
+[[nodiscard]] Expected<int> show_change(const ParsedCommand& call, const TargetNode& node,
+                                        const Expected<net::ClientResponse>& response,
                                         const std::string& consequence = {});
 
 /// The HTTP status for a change that was accepted but has not taken effect yet.
 inline constexpr unsigned http_accepted = 202;
 
 /// Turns the node's response to a handover request into an error or a successful exit code.
-using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResponse>&)>;
+using HandoverJudge = std::function<Expected<int>(const Expected<net::ClientResponse>&)>;
 
 /// Moves the leadership or a service to another machine. `before` is the status from before the
 /// handover. A node responds within 5 s, but the workload on the old machine might take longer to
-/// stop, so this function waits for up to the full timeout of `asked`.
+/// stop, so this function waits for up to the full timeout of `node`.
 ///
 /// `judge` receives the response, whose status is `http_accepted` if the workload did not stop in
 /// time. On success, check_on_duck_hook() checks the old machine.
-[[nodiscard]] Expected<int> hand_over(const Values& values, const TargetNode& asked,
+[[nodiscard]] Expected<int> hand_over(const Values& values, const TargetNode& node,
                                       const wire::NameStatus& before,
                                       const wire::HandoverRequest& request,
-                                      const JudgeHandover& judge);
+                                      const HandoverJudge& judge);
 
 /// The extra time to wait for these services. It is their longest takeover delay, because a stop
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
@@ -54,12 +54,12 @@ using JudgeHandover = std::function<Expected<int>(const Expected<net::ClientResp
 [[nodiscard]] Expected<void> check_blocks(const Values& values,
                                           std::span<const wire::ServiceStatus> names);
 
-/// Finds the node that `text` refers to, like node_meant(). Fetches the member list only if `text`
-/// is not a full ID.
-[[nodiscard]] Expected<NodeId> find_node(const Values& values, const TargetNode& asked,
+/// Finds the node that `text` refers to, like resolve_node(). Fetches the member list only if
+/// `text` is not a full ID.
+[[nodiscard]] Expected<NodeId> find_node(const Values& values, const TargetNode& node,
                                          const std::string& text);
 
 /// The node that the command applies to: its NODE argument, or else the contacted node.
-[[nodiscard]] Expected<NodeId> node_in_argument(const ParsedCommand& call, const TargetNode& asked);
+[[nodiscard]] Expected<NodeId> subject_node(const ParsedCommand& call, const TargetNode& node);
 
 }  // namespace duckduckgoose::cli

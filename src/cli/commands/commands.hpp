@@ -11,7 +11,7 @@
 #include "wire/history.hpp"
 
 /// The CLI commands. Their help texts are in dispatch/*_commands.cpp. Each prints its result and
-/// returns the exit code. Those that contact a node can also fail like ask().
+/// returns the exit code. Those that contact a node can also fail like send_request().
 namespace duckduckgoose::cli {
 
 // These commands need no running node.
@@ -22,7 +22,7 @@ namespace duckduckgoose::cli {
 ///
 /// Fails with exit code 2 for an invalid name or a node-only option, and 78 if there is no command.
 /// Errors from read_work() are propagated.
-[[nodiscard]] Expected<int> run_name(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_service(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_validate(const ParsedCommand& call);
 /// Runs a hidden command, which is called only by other programs:
 /// - `unit follow UNIT GROUP` and `unit end UNIT GROUP`, for a service with UNIT=. Each additional
@@ -31,8 +31,8 @@ namespace duckduckgoose::cli {
 /// - `probe URL`, for a built-in health or readiness check;
 /// - an invocation as a systemd generator, with three directories;
 /// - the ExecCondition= that the generator writes.
-/// Returns the exit code. None: `words` is not a hidden command.
-[[nodiscard]] std::optional<int> run_hidden_command(const std::vector<std::string>& words);
+/// Returns the exit code. None: `args` is not a hidden command.
+[[nodiscard]] std::optional<int> run_hidden_command(const std::vector<std::string>& args);
 [[nodiscard]] Expected<int> run_init(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_reset(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_recover(const ParsedCommand& call);
@@ -78,11 +78,11 @@ namespace duckduckgoose::cli {
 
 /// Runs `status --elector`. With --quiet, the exit code is 0 if this machine holds the service and
 /// 1 if another does. It is 75 if no machine holds it, and 69 if the store is not responding.
-[[nodiscard]] Expected<int> run_status_of_record(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_store_status(const ParsedCommand& call);
 
 /// Runs `handover --elector`. The exit code is 1 if no other machine took over or the wrong one
 /// did, and 75 if the workload did not stop in time.
-[[nodiscard]] Expected<int> run_handover_of_record(const ParsedCommand& call);
+[[nodiscard]] Expected<int> run_store_handover(const ParsedCommand& call);
 
 // Used by `validate`.
 
@@ -98,6 +98,6 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
                                                      std::optional<wire::WallTime> now,
                                                      const Colorizer& paint,
-                                                     std::size_t columns = no_columns);
+                                                     std::size_t columns = no_wrap);
 
 }  // namespace duckduckgoose::cli

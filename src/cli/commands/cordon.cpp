@@ -50,12 +50,12 @@ NameList leaving(NameList names, NodeId node) {
 std::string still_there_text(const NameList& left) {
   std::vector<std::string> names(left.size());
   std::ranges::transform(left, names.begin(), &wire::ServiceStatus::name);
-  return few_of(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
+  return short_list(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
 }
 
-std::string why_still_there(const TargetNode& asked, const NameList& names, NodeId node) {
-  if (const auto why = why_no_names(names)) return *why;
-  const auto status = ask_status(asked);
+std::string why_still_there(const TargetNode& target, const NameList& names, NodeId node) {
+  if (const auto why = why_no_grants(names)) return *why;
+  const auto status = fetch_status(target);
   const bool is_cordoned =
       !status || std::ranges::any_of(status->status.members, [&](const auto& it) {
         return it.id == node && it.cordoned.value_or(false);
@@ -69,15 +69,15 @@ std::string why_still_there(const TargetNode& asked, const NameList& names, Node
 }
 
 /// Waits until the machine holds no service that has a spare, and then returns all services.
-Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, NodeId node,
+Expected<NameList> await_names(const ParsedCommand& call, TargetNode target, NodeId node,
                                Clock::time_point end) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  target.timeout = std::min(target.timeout, goose_query_timeout);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const bool is_json = call.values.has_flag(Opt::json);
   Clock::time_point silent_until = Clock::now() + silence_max;
   Duration extra{0};
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
-    const auto names = ask_names(asked);
+    const auto names = fetch_services(target);
     if (names) extra = std::max(extra, extra_wait(call.values, leaving(*names, node)));
     const bool is_over = Clock::now() >= end + extra;
     if (!names) {
@@ -94,7 +94,7 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, Node
     const std::string what = still_there_text(left);
     if (is_over) {
       return refuse(exit_code::try_again, "{} because {}", what,
-                    why_still_there(asked, *names, node));
+                    why_still_there(target, *names, node));
     }
     if (!is_quiet && !is_json && Clock::now() >= silent_until) {
       const bool has_delay =
@@ -107,12 +107,12 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode asked, Node
 }
 
 /// Waits until no scheduled job is running on the machine of `node`.
-Expected<void> await_jobs(const ParsedCommand& call, TargetNode asked, NodeId node,
+Expected<void> await_jobs(const ParsedCommand& call, TargetNode target, NodeId node,
                           Clock::time_point end) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+  target.timeout = std::min(target.timeout, goose_query_timeout);
   bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
-    const auto jobs = ask_jobs(asked);
+    const auto jobs = fetch_jobs(target);
     if (!jobs && jobs.error().exit_code == exit_code::protocol) return {};  // an older node
     std::vector<std::string> running;
     for (const wire::JobStatus& it : jobs.value_or(std::vector<wire::JobStatus>{})) {
@@ -120,7 +120,7 @@ Expected<void> await_jobs(const ParsedCommand& call, TargetNode asked, NodeId no
     }
     if (jobs && running.empty()) return {};
     const std::string what =
-        jobs ? few_of(running) + (running.size() == 1 ? " is" : " are") + " still running"
+        jobs ? short_list(running) + (running.size() == 1 ? " is" : " are") + " still running"
              : "cannot check whether a job is running: " + jobs.error().message;
     if (Clock::now() >= end)
       return refuse(exit_code::try_again,
@@ -133,16 +133,16 @@ Expected<void> await_jobs(const ParsedCommand& call, TargetNode asked, NodeId no
 
 /// Repeats the idempotent cordon request. A goose hands over before it is cordoned, and its
 /// workload might still be stopping when the node has to respond.
-Expected<net::ClientResponse> ask_until_cordoned(TargetNode asked, std::string_view target,
+Expected<net::ClientResponse> ask_until_cordoned(TargetNode target, std::string_view path,
                                                  const std::string& body, Clock::time_point end) {
-  auto answer = ask(asked, "POST", only_for(asked, std::string{target}), body);
-  while (answer && answer->status == http_accepted && Clock::now() < end) {
-    asked.timeout = std::chrono::duration_cast<Duration>(end - Clock::now());
-    auto next = ask(asked, "POST", only_for(asked, std::string{target}), body);
+  auto response = send_request(target, "POST", with_node_check(target, std::string{path}), body);
+  while (response && response->status == http_accepted && Clock::now() < end) {
+    target.timeout = std::chrono::duration_cast<Duration>(end - Clock::now());
+    auto next = send_request(target, "POST", with_node_check(target, std::string{path}), body);
     if (!next && next.error().exit_code == exit_code::try_again) break;
-    answer = std::move(next);
+    response = std::move(next);
   }
-  return answer;
+  return response;
 }
 
 /// The leadership or a service, and the address of the node that holds it.
@@ -150,16 +150,16 @@ struct Held {
   std::string name;  ///< Empty: the leadership.
   std::string address;
 };
-std::vector<Held> held_by(TargetNode asked, NodeId node) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
+std::vector<Held> held_by(TargetNode target, NodeId node) {
+  target.timeout = std::min(target.timeout, goose_query_timeout);
   std::vector<Held> held;
   const auto add = [&](const std::string& name, const std::optional<wire::GooseStatus>& holder) {
-    if (holder && holder->id == node) held.push_back({name, place_of(*holder)});
+    if (holder && holder->id == node) held.push_back({name, address_or_id(*holder)});
   };
-  const auto own = ask_status(asked);
+  const auto own = fetch_status(target);
   if (!own || !own->status.goose) return held;
   add({}, own->status.goose);
-  for (const wire::ServiceStatus& it : ask_names(asked).value_or(NameList{}))
+  for (const wire::ServiceStatus& it : fetch_services(target).value_or(NameList{}))
     add(it.name, it.goose);
   return held;
 }
@@ -201,11 +201,11 @@ std::vector<OtherMember> ask_other_members(const Values& values,
     others.push_back({.listed = it});
     addresses.push_back(it.address);
   }
-  ask_in_parallel(addresses, [&](std::size_t i) {
+  query_in_parallel(addresses, [&](std::size_t i) {
     const auto there = target_at(values, addresses[i], goose_query_timeout);
     if (!there || !others[i].listed.connected) return;
-    const auto answer = ask_for(*there, "/status?figures", wire::parse_status);
-    if (answer && answer->second.id == others[i].listed.id) others[i].status = answer->second;
+    const auto response = fetch(*there, "/status?figures", wire::parse_status);
+    if (response && response->second.id == others[i].listed.id) others[i].status = response->second;
   });
   return others;
 }
@@ -224,7 +224,7 @@ std::optional<Obstacle> obstacle_to_service(const OtherMember& member, const std
   using enum names::ServiceState;
   const std::string& address = member.listed.address;
   if (!member.status) return Obstacle{name, address + " is unreachable"};
-  const wire::Figures figures = member.status->figures.value_or(wire::Figures{});
+  const wire::Diagnostics figures = member.status->figures.value_or(wire::Diagnostics{});
   const auto runner = std::ranges::find(figures.runners, name, &wire::RunnerStatus::name);
   const bool has_state = runner != figures.runners.end();
   if (!has_state && std::ranges::count(figures.names, name) == 0) return std::nullopt;
@@ -248,7 +248,7 @@ std::optional<Obstacle> obstacle_to_goose_work(const OtherMember& member,
   const std::string what = "the goose's workload (" + wire::options_text(undone) + ")";
   const std::string& address = member.listed.address;
   if (!member.status) return Obstacle{what, address + " is unreachable"};
-  const bool is_witness = member.status->role == wire::ShownRole::witness;
+  const bool is_witness = member.status->role == wire::NodeRole::witness;
   if (is_witness || !is_set_up_for(member.listed, undone)) return std::nullopt;
   if (member.listed.cordoned.value_or(false)) return Obstacle{what, address + " is cordoned"};
   if (!member.status->healthy) return Obstacle{what, address + " is unhealthy"};
@@ -257,17 +257,17 @@ std::optional<Obstacle> obstacle_to_goose_work(const OtherMember& member,
 
 /// Determines why `services`, or the goose's command, hooks and VIPs, have not left the node.
 /// Empty: they have left, or all other members are reachable and none is set up for them.
-Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode asked, NodeId node,
+Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode target, NodeId node,
                                                const std::vector<std::string>& services) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto own = ask_status(asked);
+  target.timeout = std::min(target.timeout, goose_query_timeout);
+  const auto own = fetch_status(target);
   if (!own) return std::unexpected(own.error());
   std::vector<std::string> undone = own->status.undone.value_or(std::vector<std::string>{});
   const wire::MemberStatus* const cordoned = own->status.find(node);
   if (cordoned == nullptr || !cordoned->voter || !is_set_up_for(*cordoned, undone)) undone.clear();
   std::vector<Obstacle> obstacles;
   if (services.empty() && undone.empty()) return obstacles;
-  const auto known = ask_members(values, asked);
+  const auto known = fetch_members(values, target);
   if (!known) return std::unexpected(known.error());
   for (const OtherMember& member : ask_other_members(values, known->members, node)) {
     for (const std::string& name : services) {
@@ -281,20 +281,20 @@ Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode 
 
 /// Waits until everything that can move has left the machine, and returns why the rest cannot.
 /// Empty: the machine is safe to shut down.
-Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const TargetNode& asked,
+Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const TargetNode& target,
                                             NodeId node, const std::vector<Held>& held,
                                             Clock::time_point end) {
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
-    const auto names = await_names(call, asked, node, end);
+    const auto names = await_names(call, target, node, end);
     if (!names) return std::unexpected(names.error());
-    auto obstacles = find_obstacles(call.values, asked, node, stranded(*names, held, node));
+    auto obstacles = find_obstacles(call.values, target, node, stranded(*names, held, node));
     const bool might_pass = !obstacles || std::ranges::any_of(*obstacles, [&](const Obstacle& it) {
       const auto service = std::ranges::find(*names, it.what, &wire::ServiceStatus::name);
       return it.is_transient && (service == names->end() || !lacks_spare_with_link(*service));
     });
     if (might_pass && Clock::now() < end) continue;
     if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
-    for (const std::string& line : staying_lines(*names, node)) {
+    for (const std::string& line : stranded_lines(*names, node)) {
       call.values.has_flag(Opt::json) ? print_error(line) : print_line(line);
     }
     return obstacles;
@@ -313,35 +313,35 @@ std::unexpected<CommandError> refuse_drain(const std::vector<Obstacle>& obstacle
   return refuse(exit_code::no,
                 "cannot move {} to another machine: {}{}; the cordon remains in effect; fix the "
                 "problems that `duckduckgoose status --all` reports, then run this command again",
-                few_of(stuck), subject, few_of(causes));
+                short_list(stuck), subject, short_list(causes));
 }
 
 }  // namespace
 
 Expected<int> run_cordon(const ParsedCommand& call) {
-  const auto asked = target_node(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
-  const Clock::time_point end = Clock::now() + asked->timeout;
-  const auto id = node_in_argument(call, *asked);
+  const auto target = target_node(call.values, call.command.timeout);
+  if (!target) return std::unexpected(target.error());
+  const Clock::time_point end = Clock::now() + target->timeout;
+  const auto id = subject_node(call, *target);
   if (!id) return std::unexpected(id.error());
   const NodeId node = *id;
-  const auto by_operator = as_operator(call.values, *asked);
+  const auto by_operator = as_operator(call.values, *target);
   if (!by_operator) return std::unexpected(by_operator.error());
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});
   const bool is_cordon = call.command.name == "cordon";
-  const std::vector<Held> held = is_cordon ? held_by(*asked, node) : std::vector<Held>{};
+  const std::vector<Held> held = is_cordon ? held_by(*target, node) : std::vector<Held>{};
   auto done = show_change(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));
   if (!done || !is_cordon) return done;
-  const auto obstacles = await_drain(call, *asked, node, held, end);
+  const auto obstacles = await_drain(call, *target, node, held, end);
   if (!obstacles) return std::unexpected(obstacles.error());
   for (const Held& it : held) {
     const auto undone = check_on_duck_hook(call.values, it.address, it.name);
     if (!undone) return std::unexpected(undone.error());
   }
   if (!obstacles->empty()) return refuse_drain(*obstacles);
-  if (auto can = await_jobs(call, *asked, node, end); !can) return std::unexpected(can.error());
+  if (auto can = await_jobs(call, *target, node, end); !can) return std::unexpected(can.error());
   return done;
 }
 

@@ -22,7 +22,7 @@ constexpr Duration stop_poll_interval = std::chrono::milliseconds{100};
 /// The service to disable or enable, and the node that receives the request.
 struct Switch {
   std::string name;
-  TargetNode asked;
+  TargetNode target;
   /// The node's configuration version before the request. If this process gives up and a frozen
   /// node reads the request later, the version tells the node that the request is stale.
   std::optional<ConfigVersion> config;
@@ -30,11 +30,11 @@ struct Switch {
 
 Expected<Switch> switch_in(const ParsedCommand& call) {
   const std::string& name = call.arguments.front();
-  if (auto valid = config::check_name(name, config::Capitals::taken); !valid)
+  if (auto valid = config::check_name(name, config::Uppercase::allowed); !valid)
     return std::unexpected(valid.error());
   const bool names_node = call.values.has_flag(Opt::node);
   if (const auto store = config::read_trusted_store(name);
-      !names_node && store && !store->place.empty()) {
+      !names_node && store && !store->location.empty()) {
     return refuse(exit_code::no,
                   "cannot {} {}: it uses an external store (DUCK_ELECTOR); stop or start its "
                   "runner on each machine instead",
@@ -42,21 +42,22 @@ Expected<Switch> switch_in(const ParsedCommand& call) {
   }
   const auto node = target_node(call.values, call.command.timeout);
   if (!node) return std::unexpected(node.error());
-  auto asked = as_operator(call.values, *node);
-  if (!asked) return std::unexpected(asked.error());
-  const auto before = ask_status(*asked);
+  auto target = as_operator(call.values, *node);
+  if (!target) return std::unexpected(target.error());
+  const auto before = fetch_status(*target);
   if (!before) return std::unexpected(before.error());
-  return Switch{name, *std::move(asked), before->status.config};
+  return Switch{name, *std::move(target), before->status.config};
 }
 
 Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std::string_view body) {
-  return ask(it.asked, "POST", only_for(it.asked, wire::target_of(it.name, path)), body);
+  return send_request(it.target, "POST", with_node_check(it.target, wire::target_of(it.name, path)),
+                      body);
 }
 
 /// The goose's view of the service. None: there is no goose, or it does not list the service.
 std::optional<wire::ServiceStatus> look_up(Switch it) {
-  it.asked.timeout = std::min(it.asked.timeout, goose_query_timeout);
-  const auto names = ask_names(it.asked).value_or(std::vector<wire::ServiceStatus>{});
+  it.target.timeout = std::min(it.target.timeout, goose_query_timeout);
+  const auto names = fetch_services(it.target).value_or(std::vector<wire::ServiceStatus>{});
   const auto found = std::ranges::find(names, it.name, &wire::ServiceStatus::name);
   return found == names.end() ? std::nullopt : std::optional{*found};
 }
@@ -65,17 +66,17 @@ std::optional<wire::ServiceStatus> look_up(Switch it) {
 void add_suspects(const std::optional<wire::ServiceStatus>& service,
                   std::set<std::string>& machines) {
   if (!service) return;
-  if (service->goose && !service->free_in_ms) machines.insert(place_of(*service->goose));
-  if (service->stopping && !service->free_in_ms) machines.insert(place_of(*service->stopping));
+  if (service->goose && !service->free_in_ms) machines.insert(address_or_id(*service->goose));
+  if (service->stopping && !service->free_in_ms) machines.insert(address_or_id(*service->stopping));
   for (const wire::MachineState& it : service->machines) {
-    if (it.state == names::ServiceState::aside) machines.insert(place_of(it));
+    if (it.state == names::ServiceState::aside) machines.insert(address_or_id(it));
   }
 }
 
 Expected<void> check_stops(const Values& values, const std::string& name,
                            const std::set<std::string>& machines) {
   for (const std::string& address : machines) {
-    const auto there = ask_status_at(values, address, goose_query_timeout, name);
+    const auto there = fetch_status_at(values, address, goose_query_timeout, name);
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
                   "{0} is disabled, but did not stop cleanly on {1} (the on-duck hook "
@@ -100,7 +101,7 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
     if (!service || !service->disabled) continue;
     if (service->disabled->stopped) return {};
     if (service->stopping && !service->free_in_ms) {
-      auto clean = check_stops(values, it.name, {place_of(*service->stopping)});
+      auto clean = check_stops(values, it.name, {address_or_id(*service->stopping)});
       if (!clean) return clean;
     }
     extra = std::max(extra, extra_wait(values, std::span{&*service, 1}));
@@ -121,9 +122,9 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
 std::string where_it_ran(const std::optional<wire::ServiceStatus>& before,
                          const std::optional<wire::ServiceStatus>& after) {
   std::string machine;
-  if (before && before->goose) machine = place_of(*before->goose);
+  if (before && before->goose) machine = address_or_id(*before->goose);
   if (after && after->disabled && after->disabled->ran_on)
-    machine = place_of(*after->disabled->ran_on);
+    machine = address_or_id(*after->disabled->ran_on);
   return machine.empty() ? "" : " It was running on " + machine + ".";
 }
 
@@ -132,36 +133,36 @@ std::string where_it_ran(const std::optional<wire::ServiceStatus>& before,
 Expected<int> run_disable(const ParsedCommand& call) {
   wire::DisableRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;
-  if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--{}", *flaw);
+  if (const auto flaw = wire::validate(request)) return refuse(exit_code::usage, "--{}", *flaw);
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
   request.config = it->config;
-  const Clock::time_point end = Clock::now() + it->asked.timeout;
+  const Clock::time_point end = Clock::now() + it->target.timeout;
   std::set<std::string> suspects;
   const auto before = look_up(*it);
   add_suspects(before, suspects);
-  auto answer = post(*it, "/disable", wire::to_json(request));
-  if (answer && answer->status == http_accepted) {
+  auto response = post(*it, "/disable", wire::to_json(request));
+  if (response && response->status == http_accepted) {
     const auto stopped = await_stop(call.values, *it, end, suspects);
     if (!stopped) return std::unexpected(stopped.error());
-    answer->status = 200;
+    response->status = 200;
   }
-  if (answer && answer->status == 200) {
+  if (response && response->status == 200) {
     const auto after = look_up(*it);
     add_suspects(after, suspects);
     const auto clean = check_stops(call.values, it->name, suspects);
     if (!clean) return std::unexpected(clean.error());
-    answer->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped." +
-                                                      where_it_ran(before, after)});
+    response->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped." +
+                                                        where_it_ran(before, after)});
   }
-  return show_change(call, it->asked, answer);
+  return show_change(call, it->target, response);
 }
 
 Expected<int> run_enable(const ParsedCommand& call) {
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
   const wire::EnableRequest request{it->config};
-  return show_change(call, it->asked, post(*it, "/enable", wire::to_json(request)));
+  return show_change(call, it->target, post(*it, "/enable", wire::to_json(request)));
 }
 
 }  // namespace duckduckgoose::cli

@@ -31,7 +31,7 @@ class StoreClient {
  public:
   /// Fails like Elector. Must be called before any thread is started.
   [[nodiscard]] static Expected<std::unique_ptr<StoreClient>> open(const ParsedCommand& call) {
-    auto elector = config::Elector::in(call);
+    auto elector = config::Elector::from_command(call);
     if (!elector) return std::unexpected(elector.error());
     std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
     if (const auto named = config::read_trusted_store(client->name())) {
@@ -39,11 +39,11 @@ class StoreClient {
     }
     auto settings = client->elector_.start();
     if (!settings) return std::unexpected(settings.error());
-    client->machine_ = elector::word_of(settings->machine);
-    client->place_ = settings->place;
+    client->machine_ = elector::sanitised(settings->machine);
+    client->place_ = settings->location;
     client->store_ = settings->open(
         client->loop_,
-        {.say = [it = client.get()](const std::string& message) { it->trouble_ = message; },
+        {.on_error = [it = client.get()](const std::string& message) { it->trouble_ = message; },
          .on_dead = [] {}});  // requests still time out in that case
     return client;
   }
@@ -140,14 +140,14 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
           "immediately: if its on-duck hook failed, resources might be active on both machines",
           name, machine, from);
     }
-    has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->heir.empty());
+    has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->successor.empty());
     if (is_over && (to == elector::anybody || machine == to)) {
       return fmt::format("{} is on {}", name, machine);
     }
     if (is_over) {
       return refuse(exit_code::no, "{} did not take over; {} is on {} instead", to, name, machine);
     }
-    if (machine.empty() || !now->record->asks.empty() || !now->record->heir.empty()) {
+    if (machine.empty() || !now->record->asks.empty() || !now->record->successor.empty()) {
       is_asked = true;
       std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder found no successor
@@ -264,10 +264,10 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
   const std::string because = cause.empty() ? "" : " because " + cause;
   if (!record.holder.empty()) {
     return name + " is on " + machine_in(read_result) + " (since " +
-           local_text(acquired_at(record)) + ")" + because;
+           local_time_text(acquired_at(record)) + ")" + because;
   }
-  if (!record.heir.empty()) {
-    return name + " is moving to " + std::string{elector::machine_of(record.heir)} + because;
+  if (!record.successor.empty()) {
+    return name + " is moving to " + std::string{elector::machine_of(record.successor)} + because;
   }
   if (record.wait == Duration{0}) return name + " is down" + because;
   return "the lease record for " + name + " is new, so all machines wait " +
@@ -275,7 +275,7 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
          " before starting the service, in case it is still running somewhere";
 }
 
-Expected<int> run_status_of_record(const ParsedCommand& call) {
+Expected<int> run_store_status(const ParsedCommand& call) {
   const auto store = open_store(call, std::array{Opt::elector, Opt::name, Opt::quiet});
   if (!store) return std::unexpected(store.error());
   const auto read_result = (*store)->read();
@@ -289,7 +289,7 @@ Expected<int> run_status_of_record(const ParsedCommand& call) {
   return is_quiet && machine != (*store)->machine() ? exit_code::no : exit_code::success;
 }
 
-Expected<int> run_handover_of_record(const ParsedCommand& call) {
+Expected<int> run_store_handover(const ParsedCommand& call) {
   const auto store =
       open_store(call, std::array{Opt::elector, Opt::name, Opt::to, Opt::timeout, Opt::quiet});
   if (!store) return std::unexpected(store.error());
@@ -298,7 +298,7 @@ Expected<int> run_handover_of_record(const ParsedCommand& call) {
   const auto to = call.values.find(Opt::to);
   const std::string machine = to ? to->text : call.arguments.front();
   const auto done = hand_over(
-      **store, machine.empty() ? std::string{elector::anybody} : elector::word_of(machine),
+      **store, machine.empty() ? std::string{elector::anybody} : elector::sanitised(machine),
       timeout->value_or(call.command.timeout));
   if (!done) return std::unexpected(done.error());
   if (!call.values.has_flag(Opt::quiet)) print_line(*done);
@@ -313,7 +313,7 @@ Expected<int> run_try_elector(const ParsedCommand& call) {
   const ParsedCommand tried{
       .command = call.command,
       .values = Values{{{Opt::elector, place}, {Opt::name, "try"}}, call.values.environment()},
-      .main_words = call.main_words};
+      .main_args = call.main_args};
   const auto a = StoreClient::open(tried);
   if (!a) return std::unexpected(a.error());
   const auto b = StoreClient::open(tried);
@@ -325,7 +325,7 @@ Expected<int> run_try_elector(const ParsedCommand& call) {
 }
 
 Expected<int> run_store(const ParsedCommand& call) {
-  const auto lease = config::lease_in(call.arguments.front());
+  const auto lease = config::read_lease_name(call.arguments.front());
   if (!lease) return std::unexpected(lease.error());
   if (!*lease) {
     return refuse(exit_code::usage,
@@ -333,7 +333,7 @@ Expected<int> run_store(const ParsedCommand& call) {
                   "as kubernetes:mail",
                   wire::quoted(call.arguments.front()));
   }
-  const kubernetes::ApiAccess access = config::api_access_in(call.values.environment());
+  const kubernetes::ApiAccess access = config::read_api_access(call.values.environment());
   const std::string& what = call.arguments.at(1);
   std::expected<void, kubernetes::ApiError> done;
   if (what == "read") {

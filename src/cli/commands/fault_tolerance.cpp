@@ -32,7 +32,7 @@ bool is_risky(const wire::Status& status, NodeId gone) {
   return is_voter && !is_last && tolerance_without(status, gone).after == 0;
 }
 
-std::string warning_of(const wire::Status& status, NodeId gone) {
+std::string removal_warning(const wire::Status& status, NodeId gone) {
   const wire::MemberStatus* const member = status.find(gone);
   const std::string name = member == nullptr ? "this node" : member->address;
   const std::uint64_t before = tolerance_without(status, gone).before;

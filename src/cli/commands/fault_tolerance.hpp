@@ -26,7 +26,7 @@ struct FaultTolerance {
 [[nodiscard]] bool is_risky(const wire::Status& status, NodeId gone);
 
 /// The warning to show before a removal for which is_risky() is true.
-[[nodiscard]] std::string warning_of(const wire::Status& status, NodeId gone);
+[[nodiscard]] std::string removal_warning(const wire::Status& status, NodeId gone);
 
 /// For example, "The cluster now survives 1 failure (previously it could survive 2)."
 [[nodiscard]] std::string to_text(const FaultTolerance& tolerance);

@@ -23,7 +23,7 @@ constexpr Duration handover_poll_interval = std::chrono::milliseconds{100};
 /// Builds the response that the node would have sent had it waited for the handover to finish.
 Expected<net::ClientResponse> outcome(const std::string& name, const wire::HandoverRequest& request,
                                       const wire::Status& before, const wire::Status& now) {
-  const std::string where = place_of(*now.goose);
+  const std::string where = address_or_id(*now.goose);
   const std::string is_there = name.empty() ? where + " is the goose" : name + " is on " + where;
   if (before.goose && before.goose->id == now.goose->id) {
     return refuse(exit_code::no, "no other machine took over, so {} again", is_there);
@@ -36,18 +36,18 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
 }
 
 /// The service `name`, if it has a takeover delay. Otherwise the list is empty.
-std::vector<wire::ServiceStatus> with_delay(const TargetNode& asked, const std::string& name) {
+std::vector<wire::ServiceStatus> with_delay(const TargetNode& node, const std::string& name) {
   if (name.empty()) return {};
-  auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
+  auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
   std::erase_if(names, [&name](const auto& it) { return it.name != name || !it.delay_ms; });
   return names;
 }
 
 /// Only warns and lets the move proceed, because the service's on-goose hook might bring the link
 /// up.
-void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::string& to) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto names = ask_names(asked).value_or(std::vector<wire::ServiceStatus>{});
+void warn_if_link_is_down(TargetNode node, const std::string& name, const std::string& to) {
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
   const auto service = std::ranges::find(names, name, &wire::ServiceStatus::name);
   if (service == names.end()) return;
   const auto target = std::ranges::find_if(
@@ -55,45 +55,46 @@ void warn_if_link_is_down(TargetNode asked, const std::string& name, const std::
   if (target == service->waiting.end() || !target->link_down) return;
   print_error(
       "warning: the network interface that " + name + " needs for its virtual IP is down on " +
-      place_of(*target) + "; unless the interface comes up within " +
+      address_or_id(*target) + "; unless the interface comes up within " +
       wire::format_duration(names::link_settle_time) + ", " + name + " will move to another spare");
 }
 
 /// Sends the request. If it is accepted but not yet complete, polls until the token increases.
-Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode asked,
+Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode node,
                                                const wire::NameStatus& before,
                                                const wire::HandoverRequest& request) {
-  Clock::time_point end = Clock::now() + asked.timeout;
+  Clock::time_point end = Clock::now() + node.timeout;
   const std::string& name = before.name;
-  auto answer = ask(asked, "POST", only_for(asked, wire::target_of(name, "/handover")),
-                    wire::to_json(request));
-  if (!answer || answer->status != http_accepted) return answer;
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto delayed = with_delay(asked, name);
+  auto response =
+      send_request(node, "POST", with_node_check(node, wire::target_of(name, "/handover")),
+                   wire::to_json(request));
+  if (!response || response->status != http_accepted) return response;
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto delayed = with_delay(node, name);
   end += extra_wait(values, delayed);
   if (!delayed.empty() && !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json)) {
     print_line(name + " is still stopping; waiting up to " + time_until(end));
   }
   for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
     if (!delayed.empty()) {
-      const auto can = check_blocks(values, with_delay(asked, name));
+      const auto can = check_blocks(values, with_delay(node, name));
       if (!can) return std::unexpected(can.error());
     }
-    const auto now = ask_status(asked, name);
+    const auto now = fetch_status(node, name);
     const bool is_over = now && now->status.goose && now->status.token > before.token;
     if (is_over) return outcome(name, request, before, now->status);
   }
-  return answer;
+  return response;
 }
 
 }  // namespace
 
-Expected<int> hand_over(const Values& values, const TargetNode& asked,
+Expected<int> hand_over(const Values& values, const TargetNode& node,
                         const wire::NameStatus& before, const wire::HandoverRequest& request,
-                        const JudgeHandover& judge) {
-  auto done = judge(request_and_wait(values, asked, before, request));
+                        const HandoverJudge& judge) {
+  auto done = judge(request_and_wait(values, node, before, request));
   if (!done || !before.goose) return done;
-  const auto undone = check_on_duck_hook(values, place_of(*before.goose), before.name);
+  const auto undone = check_on_duck_hook(values, address_or_id(*before.goose), before.name);
   return undone ? done : std::unexpected(undone.error());
 }
 
@@ -101,7 +102,7 @@ Duration extra_wait(const Values& values, std::span<const wire::ServiceStatus> n
   Duration longest{0};
   if (values.has_flag(Opt::timeout)) return longest;
   for (const auto& it : names)
-    longest = std::max<Duration>(longest, span_of(it.delay_ms.value_or(0)));
+    longest = std::max<Duration>(longest, capped_duration(it.delay_ms.value_or(0)));
   return std::min(longest, names::delay_max);
 }
 
@@ -111,7 +112,7 @@ std::string time_until(Clock::time_point end) {
 
 Expected<void> check_on_duck_hook(const Values& values, const std::string& address,
                                   const std::string& name) {
-  const auto there = ask_status_at(values, address, goose_query_timeout, name);
+  const auto there = fetch_status_at(values, address, goose_query_timeout, name);
   if (!there || !there->status.on_duck_failure) return {};
   return refuse(exit_code::no,
                 "the on-duck hook {0}failed on {1} ({2}), but another machine took over anyway; "
@@ -122,8 +123,8 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
 Expected<void> check_blocks(const Values& values, std::span<const wire::ServiceStatus> names) {
   for (const wire::ServiceStatus& it : names) {
     if (!it.stopping || it.free_in_ms) continue;
-    const std::string address = place_of(*it.stopping);
-    const auto there = ask_status_at(values, address, goose_query_timeout, it.name);
+    const std::string address = address_or_id(*it.stopping);
+    const auto there = fetch_status_at(values, address, goose_query_timeout, it.name);
     if (!there || !there->status.on_duck_failure) continue;
     return refuse(exit_code::no,
                   "{0} did not stop cleanly on {1} ({2}), so no other machine can take it over; "
@@ -134,7 +135,7 @@ Expected<void> check_blocks(const Values& values, std::span<const wire::ServiceS
 }
 
 Expected<int> run_handover(const ParsedCommand& call) {
-  if (call.values.find(Opt::elector)) return run_handover_of_record(call);
+  if (call.values.find(Opt::elector)) return run_store_handover(call);
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
   auto to = call.values.find(Opt::to);
@@ -147,19 +148,19 @@ Expected<int> run_handover(const ParsedCommand& call) {
   }
   wire::HandoverRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;
-  if (const auto flaw = wire::flaw_in(request)) return refuse(exit_code::usage, "--{}", *flaw);
-  const auto asked = target_node(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
+  if (const auto flaw = wire::validate(request)) return refuse(exit_code::usage, "--{}", *flaw);
+  const auto node = target_node(call.values, call.command.timeout);
+  if (!node) return std::unexpected(node.error());
   if (to) {
-    const auto id = find_node(call.values, *asked, to->text);
+    const auto id = find_node(call.values, *node, to->text);
     if (!id) return std::unexpected(id.error());
     request.to = wire::to_text(*id);
   }
-  const auto by_operator = as_operator(call.values, *asked);
+  const auto by_operator = as_operator(call.values, *node);
   if (!by_operator) return std::unexpected(by_operator.error());
-  const auto before = ask_status(*by_operator, name->value_or(""));
-  const auto show = [&](const Expected<net::ClientResponse>& answer) {
-    return show_change(call, *by_operator, answer);
+  const auto before = fetch_status(*by_operator, name->value_or(""));
+  const auto show = [&](const Expected<net::ClientResponse>& response) {
+    return show_change(call, *by_operator, response);
   };
   if (!before) return show(std::unexpected(before.error()));
   if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);

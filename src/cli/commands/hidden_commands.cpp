@@ -40,38 +40,38 @@ int run_probe(const std::string& text) {
 
 }  // namespace
 
-std::optional<int> run_hidden_command(const std::vector<std::string>& words) {
-  if (words.size() == 2 && words[0] == "probe" && os::is_url_check(words[1])) {
-    return run_probe(words[1]);
+std::optional<int> run_hidden_command(const std::vector<std::string>& args) {
+  if (args.size() == 2 && args[0] == "probe" && os::is_url_check(args[1])) {
+    return run_probe(args[1]);
   }
-  if (words.size() == 3 && words[1].ends_with("/generator.early")) {
-    return systemd::generate_drop_ins(words[0]);
+  if (args.size() == 3 && args[1].ends_with("/generator.early")) {
+    return systemd::generate_drop_ins(args[0]);
   }
-  if (words.size() == 2 && words[0] == "turn") {
-    const Environment environment = Environment::of_process();
+  if (args.size() == 2 && args[0] == "turn") {
+    const Environment environment = Environment::from_process();
     const std::string token = environment.find("DUCK_TOKEN").value_or("");
     return runner::run_hook(environment.find("DUCK_LINE").value_or(""),
-                            words[1] == "begin" ? "begin " + token : words[1]);
+                            args[1] == "begin" ? "begin " + token : args[1]);
   }
-  if (words.size() == 3 && words[0] == "turn") return runner::run_hook(words[1], words[2]);
-  if (words.size() > 4 && words == systemd::guard_of(words[4]))
-    return systemd::check_start(words[4]);
-  if (words == systemd::recorder_words()) return systemd::record_stop();
-  if (words.size() == 3 && words[0] == "unit" && words[1] == "ended") {
-    if (names::is_name(words[2])) systemd::record_end_of_unit(Environment::of_process(), words[2]);
+  if (args.size() == 3 && args[0] == "turn") return runner::run_hook(args[1], args[2]);
+  if (args.size() > 4 && args == systemd::guard_arguments(args[4]))
+    return systemd::check_start(args[4]);
+  if (args == systemd::recorder_arguments()) return systemd::record_stop();
+  if (args.size() == 3 && args[0] == "unit" && args[1] == "ended") {
+    if (names::is_name(args[2])) systemd::record_runner_exit(Environment::from_process(), args[2]);
     return exit_code::success;
   }
-  if (words.size() == 3 && words[0] == "unit" && words[1] == "enter") {
-    return chdir(words[2].c_str()) == 0 ? 0 : errno;
+  if (args.size() == 3 && args[0] == "unit" && args[1] == "enter") {
+    return chdir(args[2].c_str()) == 0 ? 0 : errno;
   }
-  if (words.size() < 4 || words.size() % 2 != 0 || words[0] != "unit") return std::nullopt;
+  if (args.size() < 4 || args.size() % 2 != 0 || args[0] != "unit") return std::nullopt;
   std::vector<systemd::Unit> units;
-  for (std::size_t i = 2; i < words.size(); i += 2) {
-    units.push_back(systemd::Unit::of_words(words[i], words[i + 1]));
+  for (std::size_t i = 2; i < args.size(); i += 2) {
+    units.push_back(systemd::Unit::from_arguments(args[i], args[i + 1]));
   }
-  const std::string name = Environment::of_process().find("DUCK_NAME").value_or("");
-  if (words[1] == "follow") return systemd::follow_units(name, units);
-  if (words[1] == "end") return systemd::end_units(name, units);
+  const std::string name = Environment::from_process().find("DUCK_NAME").value_or("");
+  if (args[1] == "follow") return systemd::follow_units(name, units);
+  if (args[1] == "end") return systemd::terminate_units(name, units);
   return std::nullopt;
 }
 

@@ -31,7 +31,7 @@ constexpr int tenures_default = 20;
 constexpr std::size_t columns_beside = 110;
 
 std::string from_text(const wire::PastTenure& tenure) {
-  return (tenure.is_guess("from") ? "before " : "") + local_text(tenure.from);
+  return (tenure.is_estimate("from") ? "before " : "") + local_time_text(tenure.from);
 }
 
 std::string length_text(const wire::PastTenure& tenure, std::optional<wire::WallTime> now) {
@@ -39,12 +39,12 @@ std::string length_text(const wire::PastTenure& tenure, std::optional<wire::Wall
   if (!tenure.lasted_ms && !end) return "-";
   const milliseconds length =
       tenure.lasted_ms ? milliseconds{*tenure.lasted_ms} : std::max(*end - tenure.from, 0ms);
-  return (tenure.is_guess("lasted_ms") ? "over " : "") + wire::format_duration(length);
+  return (tenure.is_estimate("lasted_ms") ? "over " : "") + wire::format_duration(length);
 }
 
 std::string gap_text(const wire::PastTenure& tenure) {
   if (!tenure.gap_ms) return "-";
-  return (tenure.is_guess("gap_ms") ? "up to " : "") +
+  return (tenure.is_estimate("gap_ms") ? "up to " : "") +
          wire::format_duration(milliseconds{*tenure.gap_ms});
 }
 
@@ -52,31 +52,31 @@ std::string gap_text(const wire::PastTenure& tenure) {
 /// the reasons that operators gave.
 Expected<wire::History> ask_history(const Values& values, const std::string& address,
                                     Duration timeout, const std::string& name) {
-  const auto asked = target_at(values, address, timeout);
-  if (!asked) return std::unexpected(asked.error());
-  const auto by_operator = as_operator(values, *asked);
+  const auto node = target_at(values, address, timeout);
+  if (!node) return std::unexpected(node.error());
+  const auto by_operator = as_operator(values, *node);
   if (!by_operator) return std::unexpected(by_operator.error());
-  auto response = ask_for(*by_operator, wire::target_of(name, "/history"), wire::parse_history);
+  auto response = fetch(*by_operator, wire::target_of(name, "/history"), wire::parse_history);
   if (!response) return std::unexpected(response.error());
-  return by_clock_of_reader(std::move(response->second), wall_now());
+  return to_local_clock(std::move(response->second), wall_now());
 }
 
 /// Queries all nodes, and reports those that did not respond. `name` is empty for the cluster's own
 /// history.
-std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
-                            const wire::Status& status, const std::string& name) {
+std::vector<NodeHistory> ask_all(const ParsedCommand& call, const TargetNode& node,
+                                 const wire::Status& status, const std::string& name) {
   std::vector<std::string> addresses;
   addresses.reserve(status.members.size());
   for (const wire::MemberStatus& it : status.members) {
-    addresses.push_back(it.id == status.id ? asked.address : it.address);
+    addresses.push_back(it.id == status.id ? node.address : it.address);
   }
   std::vector<std::optional<wire::History>> answers(addresses.size());
-  ask_in_parallel(addresses, [&](std::size_t i) {
-    if (auto history = ask_history(call.values, addresses[i], asked.timeout, name)) {
+  query_in_parallel(addresses, [&](std::size_t i) {
+    if (auto history = ask_history(call.values, addresses[i], node.timeout, name)) {
       answers[i] = *std::move(history);
     }
   });
-  std::vector<SeenBy> seen;
+  std::vector<NodeHistory> seen;
   std::vector<std::string> silent;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (answers[i] && answers[i]->cluster_id == status.cluster_id) {
@@ -93,22 +93,22 @@ std::vector<SeenBy> ask_all(const ParsedCommand& call, const TargetNode& asked,
 
 /// Queries the requested node. If that is the local node and it does not respond, falls back to
 /// another member, because an operator investigating a crash is often on the machine that crashed.
-Expected<StatusAnswer> ask_any_status(const ParsedCommand& call, TargetNode& asked) {
-  auto answer = ask_status(asked);
+Expected<StatusResponse> ask_any_status(const ParsedCommand& call, TargetNode& node) {
+  auto answer = fetch_status(node);
   const bool is_silent = !answer && (answer.error().exit_code == exit_code::nobody ||
                                      answer.error().exit_code == exit_code::try_again);
-  const auto seed = is_silent ? other_seed(call) : std::nullopt;
+  const auto seed = is_silent ? fallback_seed(call) : std::nullopt;
   if (!seed) return answer;
-  auto other = target_at(call.values, *seed, asked.timeout);
+  auto other = target_at(call.values, *seed, node.timeout);
   if (!other) return answer;
-  print_error(asked.address + " is not responding; querying " + *seed + " instead");
-  asked = *std::move(other);
-  return ask_status(asked);
+  print_error(node.address + " is not responding; querying " + *seed + " instead");
+  node = *std::move(other);
+  return fetch_status(node);
 }
 
 /// The token of the service's current holder. None: there is no holder.
-Expected<std::optional<Token>> token_of(const TargetNode& asked, const std::string& name) {
-  const auto answer = ask_status(asked, name);
+Expected<std::optional<Token>> token_of(const TargetNode& node, const std::string& name) {
+  const auto answer = fetch_status(node, name);
   const bool is_misspelt = !answer && answer.error().exit_code == exit_code::usage;
   if (is_misspelt) return std::unexpected(answer.error());
   return answer && answer->status.goose ? answer->status.token : std::nullopt;
@@ -116,9 +116,9 @@ Expected<std::optional<Token>> token_of(const TargetNode& asked, const std::stri
 
 /// Describes a name that no machine holds as a service. Without a goose, a name that has no history
 /// might be a job's.
-std::string no_holder_text(const TargetNode& asked, const std::string& name, bool is_unknown) {
+std::string no_holder_text(const TargetNode& node, const std::string& name, bool is_unknown) {
   if (is_unknown) return "there is no goose, and no history of a service named " + name;
-  return why_not_a_service(asked, name).value_or(name + " is down");
+  return why_not_a_service(node, name).value_or(name + " is down");
 }
 
 /// Describes the time since the last tenure, which has no row of its own. `why` is empty if
@@ -129,7 +129,7 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
   if (tenures.empty()) text += " yet";
   if (!tenures.empty() && tenures.front().until) {
     const wire::WallTime since = *tenures.front().until;
-    text += " since " + local_text(since) + " (" +
+    text += " since " + local_time_text(since) + " (" +
             wire::format_duration(std::max(now - since, 0ms)) + " ago)";
   }
   return why.empty() ? text : text + ": " + why;
@@ -137,16 +137,18 @@ std::string no_goose_text(const std::vector<wire::PastTenure>& tenures, const st
 
 /// The history saved on this machine, for use when no node responds.
 std::optional<wire::History> kept_history(const ParsedCommand& call) {
-  const auto data = is_named(call) ? Expected<std::string>{""} : config::data_of_node(call);
+  const auto data =
+      has_explicit_node(call) ? Expected<std::string>{""} : config::node_data_directory(call);
   if (!data || data->empty()) return std::nullopt;
-  auto history = wire::parse_history(os::text_of_file(*data + "/history", wire::answer_bytes_max));
+  auto history =
+      wire::parse_history(os::text_of_file(*data + "/history", wire::response_bytes_max));
   if (!history) return std::nullopt;
   if (!history->tenures.empty() && !history->tenures.front().until) {
     // The node died during this tenure, so only the last length that it saved is known.
     wire::PastTenure& last = history->tenures.front();
     last.until = last.from + milliseconds{last.lasted_ms.value_or(0)};
-    last.mark_guess("until");
-    last.mark_guess("lasted_ms");
+    last.mark_estimate("until");
+    last.mark_estimate("lasted_ms");
   }
   return *std::move(history);
 }
@@ -156,8 +158,8 @@ void print_disabled(const std::vector<wire::DisabledPeriod>& periods, const Colo
   Table table{{"SERVICE", "DISABLED", "ENABLED", "BECAUSE"}};
   for (const wire::DisabledPeriod& it : periods) {
     table.add({{.text = it.name},
-               {.text = local_text(it.from)},
-               {.text = it.until ? local_text(*it.until) : "-"},
+               {.text = local_time_text(it.from)},
+               {.text = it.until ? local_time_text(*it.until) : "-"},
                {.text = it.because.value_or("")}});
   }
   print_line("");
@@ -175,7 +177,7 @@ std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenu
   for (const wire::PastTenure& it : tenures) {
     const bool is_present = now && !it.until;
     const std::string why = it.cause + (it.because ? ": " + *it.because : "");
-    table.add({{.text = place_of(it.goose), .style = is_present ? Style::green : Style::plain},
+    table.add({{.text = address_or_id(it.goose), .style = is_present ? Style::green : Style::plain},
                {.text = std::to_string(it.token.value)},
                {.text = from_text(it)},
                {.text = length_text(it, now)},
@@ -193,9 +195,9 @@ Expected<int> run_history(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   const auto since = call.values.duration(Opt::since);
   if (!since) return std::unexpected(since.error());
-  auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
-  if (!asked) return std::unexpected(asked.error());
-  const auto answer = ask_any_status(call, *asked);
+  auto node = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!node) return std::unexpected(node.error());
+  const auto answer = ask_any_status(call, *node);
   const auto kept = answer || *name ? std::nullopt : kept_history(call);
   if (!answer && !kept) return std::unexpected(answer.error());
   const int code = answer ? exit_code::success : answer.error().exit_code;
@@ -203,14 +205,14 @@ Expected<int> run_history(const ParsedCommand& call) {
   wire::NameStatus status = answer ? answer->status : wire::NameStatus{};
   if (kept) status.cluster_id = kept->cluster_id;
 
-  std::vector<SeenBy> seen =
-      kept ? std::vector{SeenBy{{}, *kept}} : ask_all(call, *asked, status, name->value_or(""));
-  auto disabled = merged_disabled(seen);
-  if (*name) seen = {whole_turns(seen)};
-  const auto token = *name ? token_of(*asked, **name) : status.goose ? status.token : std::nullopt;
+  std::vector<NodeHistory> seen =
+      kept ? std::vector{NodeHistory{{}, *kept}} : ask_all(call, *node, status, name->value_or(""));
+  auto disabled = merge_disabled_periods(seen);
+  if (*name) seen = {merge_turns(seen)};
+  const auto token = *name ? token_of(*node, **name) : status.goose ? status.token : std::nullopt;
   if (!token) return std::unexpected(token.error());
   const std::optional<Token> present = *token;
-  auto tenures = merged(seen, present);
+  auto tenures = merge_tenures(seen, present);
   const wire::WallTime now = wall_now();
   const std::string no_goose = no_goose_text(tenures, status.cause, now, answer.has_value());
   const bool is_unknown = !status.goose && tenures.empty();
@@ -230,11 +232,11 @@ Expected<int> run_history(const ParsedCommand& call) {
   const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   // Programs that parse the table expect one line per tenure.
   const std::size_t columns =
-      config::is_terminal(STDOUT_FILENO) ? columns_of(STDOUT_FILENO) : no_columns;
+      config::is_terminal(STDOUT_FILENO) ? terminal_width(STDOUT_FILENO) : no_wrap;
   if (!present) {
     const std::string text =
-        *name ? no_holder_text(*asked, **name, is_unknown) : paint(Style::red, no_goose);
-    for (const std::string& line : folded(text, columns, 2)) print_line(line);
+        *name ? no_holder_text(*node, **name, is_unknown) : paint(Style::red, no_goose);
+    for (const std::string& line : wrap_line(text, columns, 2)) print_line(line);
   }
   if (present || !tenures.empty()) {
     print_lines(

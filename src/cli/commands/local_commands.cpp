@@ -46,9 +46,9 @@ void warn_if_others_can_read_output() {
       "FILE`");
 }
 
-Expected<int> print_certificate(const ParsedCommand& call) {
-  const auto word = call.values.word(Opt::role);
-  if (!word) return std::unexpected(word.error());
+Expected<int> issue_pem(const ParsedCommand& call) {
+  const auto choice = call.values.choice(Opt::role);
+  if (!choice) return std::unexpected(choice.error());
   const auto file = config::find_secret_file(call.values, false);
   if (!file) {
     return refuse(exit_code::configuration,
@@ -58,10 +58,10 @@ Expected<int> print_certificate(const ParsedCommand& call) {
   }
   const auto read = trust::read_secret_file(file->text);
   if (!read) return refuse(exit_code::configuration, read.error());
-  const bool is_node = *word == "node";
+  const bool is_node = *choice == "node";
   const std::string text =
-      trust::print_certificate(read->secrets, is_node ? trust::Role::node : trust::Role::operator_,
-                               is_node ? trust::own_names() : std::vector<std::string>{});
+      trust::issue_pem(read->secrets, is_node ? trust::Role::node : trust::Role::operator_,
+                       is_node ? trust::own_names() : std::vector<std::string>{});
   std::fputs(text.c_str(), stdout);
   warn_if_others_can_read_output();
   return exit_code::success;
@@ -75,7 +75,7 @@ Expected<int> run_init(const ParsedCommand& call) {
   if (!settings) return std::unexpected(settings.error());
   // If the systemd unit uses different data and settings from this shell, the unit's node would
   // keep waiting for a cluster.
-  const auto data = config::data_of_node(call);
+  const auto data = config::node_data_directory(call);
   if (data && *data != settings->data) {
     return refuse(
         exit_code::usage,
@@ -92,7 +92,7 @@ Expected<int> run_init(const ParsedCommand& call) {
 }
 
 Expected<int> run_reset(const ParsedCommand& call) {
-  const auto data = config::data_of_node(call);
+  const auto data = config::node_data_directory(call);
   if (!data) return std::unexpected(data.error());
   if (!config::may_exist(*data)) {
     print_line("nothing to reset: " + *data + " does not exist");
@@ -115,7 +115,7 @@ Expected<int> run_reset(const ParsedCommand& call) {
 }
 
 Expected<int> run_record(const ParsedCommand& call) {
-  const auto data = config::data_of_node(call);
+  const auto data = config::node_data_directory(call);
   if (!data) return std::unexpected(data.error());
   datadir::SystemFiles files;
   const auto found = datadir::read_record(files, *data);
@@ -138,9 +138,9 @@ Expected<int> run_record(const ParsedCommand& call) {
 /// process started from an earlier copy keeps running.
 Expected<int> run_copy_to(const ParsedCommand& call) {
   namespace fs = std::filesystem;
-  const fs::path folder = call.arguments.front();
-  const fs::path copy = folder / "duckduckgoose";
-  const fs::path unfinished = folder / ".duckduckgoose.new";
+  const fs::path directory = call.arguments.front();
+  const fs::path copy = directory / "duckduckgoose";
+  const fs::path unfinished = directory / ".duckduckgoose.new";
   constexpr auto for_all_users = static_cast<fs::perms>(0755);
   std::error_code error;
   std::error_code ignored;
@@ -151,14 +151,14 @@ Expected<int> run_copy_to(const ParsedCommand& call) {
   if (error) {
     fs::remove(unfinished, ignored);
     return refuse(exit_code::disk, "cannot copy the binary to directory {}: {}",
-                  wire::quoted(folder.string()), error.message());
+                  wire::quoted(directory.string()), error.message());
   }
   print_line("copied the binary to " + copy.string());
   return exit_code::success;
 }
 
 Expected<int> run_version(const ParsedCommand& /*call*/) {
-  const wire::ProtocolRange spoken = wire::protocol_spoken();
+  const wire::ProtocolRange spoken = wire::supported_protocol();
   print_line("duckduckgoose " + std::string{datadir::program_version} + " (protocol " +
              std::to_string(spoken.min) + " to " + std::to_string(spoken.max) + ", record format " +
              std::to_string(datadir::record_format) + ")");
@@ -173,7 +173,7 @@ Expected<int> run_secret(const ParsedCommand& call) {
                   "`duckduckgoose secret` requires either a FILE (to generate a secret) or --for "
                   "operator|node (to issue a certificate)");
   }
-  return has_role ? print_certificate(call) : make_file(path);
+  return has_role ? issue_pem(call) : make_file(path);
 }
 
 }  // namespace duckduckgoose::cli

@@ -50,7 +50,7 @@ bool is_final(unsigned http_status) { return http_status == 403 || http_status =
 /// With a name, the hold applies to that service instead: no other machine can get it.
 class Hold {
  public:
-  Hold(TargetNode asked, std::string name) : asked_{std::move(asked)}, name_{std::move(name)} {}
+  Hold(TargetNode node, std::string name) : node_{std::move(node)}, name_{std::move(name)} {}
 
   /// Requests the first hold, which is timed from before the request was sent. Returns false if the
   /// node is a duck. Fails if the node does not respond, has no contact with a goose, or is the
@@ -60,9 +60,9 @@ class Hold {
     const auto not_run = [&](const std::string& why) {
       return refuse(exit_code::try_again, "did not run the command: {}", why);
     };
-    const auto first = ask_status(asked_, name_);
+    const auto first = fetch_status(node_, name_);
     if (!first && !name_.empty() && first.error().exit_code == exit_code::no) {
-      return not_run(why_not_a_service(asked_, name_)
+      return not_run(why_not_a_service(node_, name_)
                          .value_or("no machine is running " + name_ + " or waiting to run it"));
     }
     if (!first) return std::unexpected(first.error());
@@ -82,9 +82,9 @@ class Hold {
       return false;
     }
     if (status_.promise_ms.value_or(0) == 0) {
-      return std::unexpected(not_understood(asked_, "the status has no promise_ms field"));
+      return std::unexpected(malformed_response(node_, "the status has no promise_ms field"));
     }
-    const bool is_held = renew(asked_.timeout);
+    const bool is_held = renew(node_.timeout);
     if (final_error_) return std::unexpected(*final_error_);
     if (!is_held) {
       return not_run(status_.address + (name_.empty()
@@ -99,12 +99,12 @@ class Hold {
   bool renew(Duration timeout) {
     const Instant sent = net::Loop::now();
     const std::uint64_t wanted = *status_.promise_ms;
-    const auto answer = ask({asked_.address, timeout, asked_.credentials}, "POST",
-                            only_for(asked_, wire::target_of(name_, "/hold")),
-                            wire::to_json(wire::HoldRequest{wanted}));
-    if (answer && is_final(answer->status)) final_error_ = error_in(asked_, *answer);
-    const auto held =
-        answer ? wire::parse_status_of(name_, answer->body) : std::unexpected(wire::WireError{});
+    const auto response = send_request({node_.address, timeout, node_.credentials}, "POST",
+                                       with_node_check(node_, wire::target_of(name_, "/hold")),
+                                       wire::to_json(wire::HoldRequest{wanted}));
+    if (response && is_final(response->status)) final_error_ = response_error(node_, *response);
+    const auto held = response ? wire::parse_status_of(name_, response->body)
+                               : std::unexpected(wire::WireError{});
     const bool had_full_hold = std::exchange(has_full_hold_, false);
     if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) {
       is_leaving_ = is_leaving_ || (held && is_planned(*held, had_full_hold));
@@ -166,7 +166,7 @@ class Hold {
         status_.address, what, *ago, status_.goose->address.value_or("the next goose")));
   }
 
-  TargetNode asked_;
+  TargetNode node_;
   std::string name_;  ///< Empty: the hold is on the cluster's leadership.
   wire::NameStatus status_;
   Duration promise_{0};
@@ -181,10 +181,10 @@ class Hold {
 class Run {
  public:
   Run(os::Containment containment, Descriptor signals, const Hold& hold,
-      std::span<char* const> main_words)
+      std::span<char* const> main_args)
       : containment_{std::move(containment)},
         signals_{std::move(signals)},
-        watchdog_{containment_, watchdog_deadline(hold), main_words} {}
+        watchdog_{containment_, watchdog_deadline(hold), main_args} {}
   ~Run() { containment_.end(); }
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
@@ -196,7 +196,7 @@ class Run {
   }
 
   /// Call this after each renewal of the hold.
-  void extend_watchdog(const Hold& hold) const { watchdog_.put_off(watchdog_deadline(hold)); }
+  void extend_watchdog(const Hold& hold) const { watchdog_.postpone(watchdog_deadline(hold)); }
 
   /// True if the watchdog killed the program because this process was late.
   [[nodiscard]] bool was_late(const Hold& hold) const {
@@ -226,7 +226,7 @@ class Run {
   /// True if the program exited on its own but left processes running.
   [[nodiscard]] bool has_left_others() const {
     return !is_terminating_ &&
-           (containment_.has_others({watchdog_.id()}) || containment_.left_others(process_));
+           (containment_.has_orphans({watchdog_.id()}) || containment_.left_orphans(process_));
   }
   /// Kills all of the program's processes and waits for them to die, if the kernel can kill them.
   void kill_all() {
@@ -311,39 +311,39 @@ End run_while_held(Run& run, Hold& hold) {
 /// A node that listens only locally ignores the machine's secret, so it cannot be contacted over
 /// TLS. Without TLS, any process could impersonate it while it is down, and the job would run on a
 /// machine that is not the goose. The port must therefore belong to root or to this user.
-bool ignores_secret(const Values& values, TargetNode asked) {
+bool ignores_secret(const Values& values, TargetNode node) {
   const auto file = config::find_secret_file(values, false);
-  const auto address = wire::parse_address(asked.address);
+  const auto address = wire::parse_address(node.address);
   const bool is_default = file && file->source == "default";
-  if (!is_default || !is_on_this_machine(asked) || !os::is_port_of_ours(address->port))
-    return false;
-  asked.credentials.reset();
-  const auto known = ask_status(asked);
+  if (!is_default || !is_on_this_machine(node) || !os::is_trusted_port(address->port)) return false;
+  node.credentials.reset();
+  const auto known = fetch_status(node);
   return known && !known->status.secure.value_or(false);
 }
 
 /// The node to contact. Fails if it could be impersonated.
 Expected<TargetNode> trusted_node(const Values& values) {
-  auto asked = target_node(values, first_query_timeout);
-  if (!asked) return std::unexpected(asked.error());
+  auto node = target_node(values, first_query_timeout);
+  if (!node) return std::unexpected(node.error());
   const auto is_insecure = values.is_on(Opt::insecure);
   if (!is_insecure) return std::unexpected(is_insecure.error());
-  if (!*is_insecure && !ignores_secret(values, *asked)) {
-    asked = inside_tls(values, *std::move(asked));
+  if (!*is_insecure && !ignores_secret(values, *node)) {
+    node = with_tls(values, *std::move(node));
   }
-  if (!asked) return std::unexpected(asked.error());
-  if (!*is_insecure && !asked->credentials && !is_on_this_machine(*asked)) {
-    const bool is_here = net::is_here(wire::parse_address(asked->address)->host);
-    return refuse(exit_code::unauthorised,
-                  "cannot verify responses from {} without the shared secret, because {}; "
-                  "run this command as a user who can read the secret file, or {}; --insecure "
-                  "skips verification, but is safe only on an isolated test network",
-                  asked->address,
-                  is_here ? "that is not a loopback address" : "that node is on another machine",
-                  is_here ? "make the node listen on all addresses (DUCK_LISTEN=::)"
-                          : "query the local node instead");
+  if (!node) return std::unexpected(node.error());
+  if (!*is_insecure && !node->credentials && !is_on_this_machine(*node)) {
+    const bool is_local_ip = net::is_local_ip(wire::parse_address(node->address)->host);
+    return refuse(
+        exit_code::unauthorised,
+        "cannot verify responses from {} without the shared secret, because {}; "
+        "run this command as a user who can read the secret file, or {}; --insecure "
+        "skips verification, but is safe only on an isolated test network",
+        node->address,
+        is_local_ip ? "that is not a loopback address" : "that node is on another machine",
+        is_local_ip ? "make the node listen on all addresses (DUCK_LISTEN=::)"
+                    : "query the local node instead");
   }
-  return asked;
+  return node;
 }
 
 }  // namespace
@@ -359,14 +359,14 @@ Expected<int> run_only(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   if (auto can = config::check_program(call.program.front()); !can)
     return std::unexpected(can.error());
-  auto asked = trusted_node(call.values);
-  if (!asked) return std::unexpected(asked.error());
-  Hold hold{*std::move(asked), name->value_or("")};
+  auto node = trusted_node(call.values);
+  if (!node) return std::unexpected(node.error());
+  Hold hold{*std::move(node), name->value_or("")};
   const auto is_held = hold.acquire();
   if (!is_held) return std::unexpected(is_held.error());
   if (!*is_held) return refuse(*on_duck, {});
 
-  const auto level = call.values.word(Opt::contain);
+  const auto level = call.values.choice(Opt::contain);
   if (!level) return std::unexpected(level.error());
   auto containment = config::choose_containment(os::parse_level(level->value_or("")));
   if (!containment) return std::unexpected(containment.error());
@@ -378,17 +378,17 @@ Expected<int> run_only(const ParsedCommand& call) {
   sigset_t set;
   sigemptyset(&set);
   for (const int it : {SIGCHLD, SIGTERM}) sigaddset(&set, it);
-  for (const int it : os::passed_on) os::add_unless_ignored(it, set);
+  for (const int it : os::forwarded_signals) os::add_unless_ignored(it, set);
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
-          call.main_words};
+          call.main_args};
   if (net::Loop::now() >= keeper::KillDeadlines{hold.until(), hold.promise()}.keeper) {
     return refuse(exit_code::try_again,
                   "this machine's lease expired before {} could be started; try again",
                   call.program.front());
   }
   // The program runs as a background job, so its first read from a terminal would suspend it.
-  if (!run.start({.words = call.program,
+  if (!run.start({.argv = call.program,
                   .environment = os::environment_with(hold.variables()),
                   .keeps_input = isatty(STDIN_FILENO) == 0})) {
     return refuse(exit_code::try_again, os::last_error("starting " + call.program.front()));

@@ -37,8 +37,8 @@ Duration since(Clock::time_point begin) {
 bool is_waited_for(const wire::NameStatus& status, bool must_be_goose, bool must_run) {
   if (must_run && (status.state != names::ServiceState::running || status.disabled)) return false;
   if (must_be_goose) return status.mode == wire::Mode::goose;
-  return status.goose && status.role != wire::ShownRole::restarting &&
-         status.role != wire::ShownRole::joining;
+  return status.goose && status.role != wire::NodeRole::restarting &&
+         status.role != wire::NodeRole::joining;
 }
 
 /// Explains what `wait` is still waiting for. `name` is empty if it is waiting for the cluster's
@@ -48,12 +48,12 @@ std::string why_not_yet(const wire::NameStatus& status, bool must_be_goose,
   if (name && !status.goose) return *name + " is still down";
   if (name && (!must_be_goose || status.mode == wire::Mode::goose)) {
     const auto state = status.state.value_or(names::ServiceState::unknown);
-    return fmt::format("{} is still not running (state: {}{})", *name, wire::word_of(state),
+    return fmt::format("{} is still not running (state: {}{})", *name, wire::enum_name(state),
                        status.why ? "; " + *status.why : "");
   }
   if (name) return *name + " is still not on " + status.address;
   if (!status.goose) return "there is still no goose";
-  if (status.role == wire::ShownRole::joining) return status.address + " still has not joined";
+  if (status.role == wire::NodeRole::joining) return status.address + " still has not joined";
   return status.address + (must_be_goose ? " is still not the goose" : " is still unable to vote");
 }
 
@@ -81,25 +81,24 @@ bool has_cluster_vip(const wire::Status& status) {
 
 /// Prints the cluster's services and jobs below its status. Prints nothing if there are none, or if
 /// the node runs an older release without them.
-void print_names(TargetNode asked, const Colorizer& paint) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  if (const auto names = ask_names(asked)) print_lines(names_lines(*names, paint));
-  if (const auto jobs = ask_jobs(asked)) print_lines(jobs_lines(*jobs, paint));
+void print_names(TargetNode node, const Colorizer& paint) {
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  if (const auto names = fetch_services(node)) print_lines(service_table_lines(*names, paint));
+  if (const auto jobs = fetch_jobs(node)) print_lines(jobs_lines(*jobs, paint));
 }
 
 /// The node's status with the cluster's jobs added, unless the goose cannot list them.
-std::string json_with_jobs(TargetNode asked, const std::string& status) {
-  asked.timeout = std::min(asked.timeout, goose_query_timeout);
-  const auto jobs = ask_jobs(asked);
+std::string json_with_jobs(TargetNode node, const std::string& status) {
+  node.timeout = std::min(node.timeout, goose_query_timeout);
+  const auto jobs = fetch_jobs(node);
   return jobs ? with_jobs(status, *jobs) : status;
 }
 
 /// Only the goose detects that another machine also has a --vip address, so a duck's status alone
 /// is not enough.
-void note_trouble_of_goose(const Values& values, const TargetNode& asked,
-                           wire::NameStatus& status) {
+void note_trouble_of_goose(const Values& values, const TargetNode& node, wire::NameStatus& status) {
   if (!has_cluster_vip(status) || status.vip_trouble || status.mode == wire::Mode::goose) return;
-  const auto goose = ask_goose(values, asked, status);
+  const auto goose = fetch_goose_status(values, node, status);
   if (!goose || !goose->status.vip_trouble) return;
   status.vip_trouble = goose->status.address + ": " + *goose->status.vip_trouble;
 }
@@ -107,18 +106,18 @@ void note_trouble_of_goose(const Values& values, const TargetNode& asked,
 }  // namespace
 
 Expected<int> run_status(const ParsedCommand& call) {
-  if (call.values.find(Opt::elector)) return run_status_of_record(call);
+  if (call.values.find(Opt::elector)) return run_store_status(call);
   const auto name = call.values.name();
   if (!name) return std::unexpected(name.error());
   if (call.values.has_flag(Opt::all)) {
-    if (!*name) return run_status_of_all(call);
+    if (!*name) return run_status_all(call);
     return refuse(exit_code::usage, "--all and --name cannot be used together");
   }
-  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
-  if (!asked) return std::unexpected(asked.error());
-  auto answer = ask_status(*asked, name->value_or(""));
-  if (!answer) {
-    CommandError& why = answer.error();
+  const auto node = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!node) return std::unexpected(node.error());
+  auto response = fetch_status(*node, name->value_or(""));
+  if (!response) {
+    CommandError& why = response.error();
     // If the service has neither a holder nor a spare, avoid exit code 1, which would mean that
     // another machine holds it.
     if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
@@ -127,19 +126,19 @@ Expected<int> run_status(const ParsedCommand& call) {
     }
     return std::unexpected(why);
   }
-  wire::NameStatus& status = answer->status;
+  wire::NameStatus& status = response->status;
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   const Colorizer paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment());
   if (!is_quiet && call.values.has_flag(Opt::json)) {
-    print_body(status.goose && !*name ? json_with_jobs(*asked, answer->body) : answer->body);
+    print_body(status.goose && !*name ? json_with_jobs(*node, response->body) : response->body);
   } else if (!is_quiet && *name) {
-    const auto all = ask_names(*asked).value_or(std::vector<wire::ServiceStatus>{});
+    const auto all = fetch_services(*node).value_or(std::vector<wire::ServiceStatus>{});
     const auto known = std::ranges::find(all, **name, &wire::ServiceStatus::name);
-    print_lines(name_lines(status, known == all.end() ? nullptr : &*known, paint));
+    print_lines(service_lines(status, known == all.end() ? nullptr : &*known, paint));
   } else if (!is_quiet) {
-    note_trouble_of_goose(call.values, *asked, status);
+    note_trouble_of_goose(call.values, *node, status);
     print_lines(status_lines(status, paint));
-    if (status.goose) print_names(*asked, paint);
+    if (status.goose) print_names(*node, paint);
   }
   if (!status.goose) return exit_code::try_again;
   return is_quiet && status.mode == wire::Mode::duck ? exit_code::no : exit_code::success;
@@ -153,65 +152,65 @@ Expected<int> run_wait(const ParsedCommand& call) {
   if (!name) return std::unexpected(name.error());
   const bool must_run = call.values.has_flag(Opt::running);
   if (must_run && !*name) return refuse(exit_code::usage, "--running requires --name");
-  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
-  if (!asked) return std::unexpected(asked.error());
-  const Duration interval = asked->credentials ? wait_interval_in_tls : wait_interval;
+  const auto node = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!node) return std::unexpected(node.error());
+  const Duration interval = node->credentials ? wait_interval_in_tls : wait_interval;
   const Clock::time_point begin = Clock::now();
   const bool must_be_goose = call.values.has_flag(Opt::goose);
   std::optional<wire::NameStatus> last;
   std::optional<CommandError> error;
-  while (since(begin) < asked->timeout) {
-    const Duration left = asked->timeout - since(begin);
-    const auto answer =
-        ask_status({asked->address, std::min(left, goose_query_timeout), asked->credentials},
-                   name->value_or(""));
-    const bool is_cut_short = !answer && since(begin) >= asked->timeout;
+  while (since(begin) < node->timeout) {
+    const Duration left = node->timeout - since(begin);
+    const auto response =
+        fetch_status({node->address, std::min(left, goose_query_timeout), node->credentials},
+                     name->value_or(""));
+    const bool is_cut_short = !response && since(begin) >= node->timeout;
     if (is_cut_short && error) break;  // an earlier error is more useful than this timeout
-    if (!answer) {
+    if (!response) {
       // Retry, because a node that is still starting does not respond. Fail immediately only if the
       // request itself is invalid.
-      error = answer.error();
+      error = response.error();
       const bool is_too_old = *name && error->exit_code == exit_code::protocol;
       if (error->exit_code == exit_code::usage || is_too_old) return std::unexpected(*error);
-    } else if (answer->status.role == wire::ShownRole::removed) {
-      return refuse(exit_code::no, "{}: {}", answer->status.address, answer->status.cause);
-    } else if (is_waited_for(answer->status, must_be_goose, must_run)) {
+    } else if (response->status.role == wire::NodeRole::removed) {
+      return refuse(exit_code::no, "{}: {}", response->status.address, response->status.cause);
+    } else if (is_waited_for(response->status, must_be_goose, must_run)) {
       if (call.values.has_flag(Opt::quiet)) return exit_code::success;
       if (call.values.has_flag(Opt::json)) {
-        print_body(answer->body);
+        print_body(response->body);
       } else {
-        print_line(Colorizer{false}(Style::plain, goose_text(answer->status, *name)));
+        print_line(Colorizer{false}(Style::plain, goose_text(response->status, *name)));
       }
       return exit_code::success;
     } else {
-      last = answer->status;
+      last = response->status;
     }
-    std::this_thread::sleep_for(std::clamp(asked->timeout - since(begin), Duration{0}, interval));
+    std::this_thread::sleep_for(std::clamp(node->timeout - since(begin), Duration{0}, interval));
   }
   if (!last && error && *name && error->exit_code == exit_code::no) {
     return refuse(exit_code::try_again, "{} Gave up waiting after {}.", error->message,
-                  wire::to_text(asked->timeout));
+                  wire::to_text(node->timeout));
   }
   if (!last && error) return std::unexpected(*error);
   if (!last)
     return refuse(exit_code::try_again, "cannot query {} with --timeout 0s; use a longer timeout",
-                  asked->address);
+                  node->address);
   const bool has_cause = !last->cause.empty() && (!last->goose || must_be_goose);
   const std::string why = has_cause ? ": " + last->cause : "";
   return refuse(exit_code::try_again, "{} after {}{}", why_not_yet(*last, must_be_goose, *name),
-                wire::to_text(asked->timeout), why);
+                wire::to_text(node->timeout), why);
 }
 
 Expected<int> run_members(const ParsedCommand& call) {
-  const auto asked = target_node(call.values, call.command.timeout, call.arguments.front());
-  if (!asked) return std::unexpected(asked.error());
-  const auto all = ask_members(call.values, *asked);
+  const auto node = target_node(call.values, call.command.timeout, call.arguments.front());
+  if (!node) return std::unexpected(node.error());
+  const auto all = fetch_members(call.values, *node);
   if (!all) return std::unexpected(all.error());
   if (call.values.has_flag(Opt::quiet)) return exit_code::success;
   if (call.values.has_flag(Opt::json)) {
     for (const std::string& body : all->bodies) print_body(body);
   } else {
-    print_lines(member_lines(all->members, all->asked,
+    print_lines(member_lines(all->members, all->responder,
                              Colorizer::for_output(STDOUT_FILENO, call.values.environment())));
   }
   if (!all->incomplete.empty()) print_error(all->incomplete);

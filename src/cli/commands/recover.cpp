@@ -44,11 +44,11 @@ std::optional<std::string> why_no_vote(const wire::Status& there, const Record& 
                                        NodeId voter) {
   if (there.cluster_id != mine.cluster.id) return "not in this cluster";
   if (there.id != voter) return "replaced by a new node, which cannot vote";
-  if (there.role == wire::ShownRole::removed) return "removed";
+  if (there.role == wire::NodeRole::removed) return "removed";
   return std::nullopt;
 }
 
-using StatusAnswers = std::map<std::string, Expected<StatusAnswer>>;
+using StatusAnswers = std::map<std::string, Expected<StatusResponse>>;
 
 /// Queries the voters' addresses and those at which this node last saw other nodes, because host
 /// names might no longer resolve and a voter might have moved.
@@ -59,9 +59,9 @@ StatusAnswers ask_at_all(const Record& record) {
   }
   std::ranges::sort(addresses);
   addresses.erase(std::ranges::unique(addresses).begin(), addresses.end());
-  std::vector<std::optional<Expected<StatusAnswer>>> answers(addresses.size());
-  ask_in_parallel(addresses, [&](std::size_t i) {
-    answers[i] = ask_status({addresses[i], voter_query_timeout});
+  std::vector<std::optional<Expected<StatusResponse>>> answers(addresses.size());
+  query_in_parallel(addresses, [&](std::size_t i) {
+    answers[i] = fetch_status({addresses[i], voter_query_timeout});
   });
   StatusAnswers found;
   for (std::size_t i = 0; i < addresses.size(); ++i) {
@@ -72,7 +72,7 @@ StatusAnswers ask_at_all(const Record& record) {
 
 /// Why a node did not respond, without the advice that assumes it should be running.
 std::string reason_in(const CommandError& error) {
-  return error.no_answer.empty() ? error.message : error.no_answer;
+  return error.network_error.empty() ? error.message : error.network_error;
 }
 
 Poll ask_others(const Record& record) {
@@ -144,7 +144,7 @@ std::optional<std::string> why_not_lost(const Poll& poll, const Record& record) 
 /// without saving its record. This node's downtime proves nothing either, because the other voters
 /// could have had a goose while this node was down.
 void wait_for_grants(Instant asked) {
-  const Instant end = asked + names::grant_of(names::promise_max_with_names);
+  const Instant end = asked + names::grant_length(names::promise_max_with_names);
   const Duration left = end - net::Loop::now();
   if (left <= Duration{0}) return;
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left).count();
@@ -164,7 +164,7 @@ std::unexpected<CommandError> no_record(const std::string& path) {
 }  // namespace
 
 Expected<int> run_recover(const ParsedCommand& call) {
-  const auto data = config::data_of_node(call);
+  const auto data = config::node_data_directory(call);
   if (!data) return std::unexpected(data.error());
   if (!config::may_exist(*data)) return no_record(*data);
   datadir::SystemFiles files;

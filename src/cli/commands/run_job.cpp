@@ -25,7 +25,7 @@ Expected<std::uint16_t> port_for_job(const Values& values) {
   const auto node = values.address(Opt::node);
   if (!node) return std::unexpected(node.error());
   if (!*node) return values.port();
-  if (!net::is_elsewhere((*node)->host)) return (*node)->port;
+  if (!net::is_remote_host((*node)->host)) return (*node)->port;
   return config::bad_value(*values.find(Opt::node),
                            "a job requires a node on this machine, such as localhost:4001");
 }
@@ -40,8 +40,9 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   config.name = values.find(Opt::job).value_or(config::SettingValue{}).text;
   std::optional<std::string> level;
   for (const auto& done :
-       {config::check_name(config.name, config::Capitals::refused, "--job: invalid job name"),
-        put(port_for_job(values), config.port), put(values.word(Opt::contain), level),
+       {config::check_name(config.name, config::Uppercase::refused, "--job: invalid job name"),
+        try_assign(port_for_job(values), config.port),
+        try_assign(values.choice(Opt::contain), level),
         config::check_program(call.program.front())}) {
     if (!done) return done;
   }
@@ -50,7 +51,7 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   config.work.on_exit = supervise::OnExit::stop;
   config.work.programs.command = call.program;
   config.work.programs.is_foreground = true;
-  const bool debugs = values.word(Opt::log_level) == "debug";
+  const bool debugs = values.choice(Opt::log_level) == "debug";
   config.log.level = debugs ? LogLevel::debug : LogLevel::error;
   return {};
 }
@@ -68,7 +69,7 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
   const auto is_usable = [](const std::string& path) {
     datadir::SystemFiles files;
     const auto opened = datadir::Directory::open(files, path);
-    return opened || opened.error().kind == datadir::StoreErrorKind::in_use;
+    return opened || opened.error().kind == datadir::ErrorKind::in_use;
   };
   if (geteuid() != 0 && std::ranges::none_of(settings->marker_directories, is_usable)) {
     return refuse(exit_code::unauthorised,
@@ -79,9 +80,9 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
   settings->schedule = *std::move(schedule);
   // `pkill -9 -f` on the job's command line kills both the keeper and the runner. No unit cleans up
   // after a job, and the node might be unable to see its processes.
-  os::Containment& containment = settings->job->programs.containment;
+  os::Containment& containment = settings->workload->programs.containment;
   std::optional<os::WatchdogProcess> watchdog{std::in_place, containment, Instant::max(),
-                                              call.main_words};
+                                              call.main_args};
   const pid_t watchdog_id = watchdog->id();
   containment.spare(watchdog_id);
   const int exit_code = run_runner(*settings, call, config, {});

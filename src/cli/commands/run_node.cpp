@@ -33,8 +33,8 @@
 namespace duckduckgoose::cli {
 namespace {
 
-/// A node without a terminal ignores os::for_services. logrotate might send SIGHUP to the nodes on
-/// all machines within the same minute. If they exited, systemd would not restart them, because
+/// A node without a terminal ignores os::reopen_signals. logrotate might send SIGHUP to the nodes
+/// on all machines within the same minute. If they exited, systemd would not restart them, because
 /// their exit code would be 0. On a terminal, SIGHUP means that the session has ended.
 std::function<void(int)> log_ignored_signals(Log& log) {
   return [&log](int signal) {
@@ -48,7 +48,7 @@ std::function<void(int)> log_ignored_signals(Log& log) {
 /// Rejects options that apply only to services. If they were ignored, the user would rely on a
 /// delay or a check that does not apply to the goose's own command.
 Expected<void> check_no_service_options(const ParsedCommand& call) {
-  for (const Opt opt : config::settings_in({Scope::service})) {
+  for (const Opt opt : config::settings_in_scopes({Scope::service})) {
     const auto given = call.values.find(opt);
     if (!given) continue;
     const bool is_flag = call.values.has_flag(opt);
@@ -63,13 +63,13 @@ Expected<void> check_no_service_options(const ParsedCommand& call) {
   return {};
 }
 
-/// Reads the settings of a node, except for its job.
-Expected<node::Settings> settings_without_job(const ParsedCommand& call) {
+/// Reads the settings of a node, except for its workload.
+Expected<node::Settings> settings_without_workload(const ParsedCommand& call) {
   if (auto can = check_no_service_options(call); !can) return std::unexpected(can.error());
   auto settings = config::node_settings(call.values);
   if (!settings) return std::unexpected(settings.error());
   if (call.command.takes_program) {
-    const auto can = put(config::publisher_in(call.values), settings->make_publisher);
+    const auto can = try_assign(config::read_publisher(call.values), settings->make_publisher);
     if (!can) return std::unexpected(can.error());
   }
   const auto has_no_keeper = call.values.is_on(Opt::no_keeper);
@@ -94,7 +94,7 @@ Expected<void> check_systemd_has_credentials(const Values& values) {
   }
   // The output begins like "systemd 239 (239-78.el8)".
   const std::string output = systemd::systemctl("--version 2>/dev/null").output;
-  const auto version = systemd::number_in(output.substr(output.find(' ') + 1));
+  const auto version = systemd::leading_number(output.substr(output.find(' ') + 1));
   if (version == 0 || version >= version_min) return {};
   return refuse(exit_code::configuration,
                 "cannot read the secret file {}: systemd {} does not support LoadCredential=; "
@@ -121,12 +121,12 @@ Expected<void> check_membership(const node::Settings& settings) {
 
 Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
                                               const config::Machine& machine) {
-  auto settings = settings_without_job(call);
+  auto settings = settings_without_workload(call);
   if (!settings) return std::unexpected(settings.error());
   const auto work = config::read_work(call, machine);
   if (!work) return std::unexpected(work.error());
   if (config::wants_workload(call))
-    settings->job = static_cast<const supervise::WorkloadSettings&>(*work);
+    settings->workload = static_cast<const supervise::WorkloadSettings&>(*work);
   if (auto can = node::check(*settings); !can) return config::refused(can.error());
   if (auto can = node::read_secret(*settings); !can) return config::refused(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
@@ -136,8 +136,8 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
 Expected<int> run_node(const ParsedCommand& call) {
   config::warn_of_ignored_settings(call);
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
-  if (has_elector || call.values.has_flag(Opt::name)) return run_name(call);
-  auto settings = settings_without_job(call);
+  if (has_elector || call.values.has_flag(Opt::name)) return run_service(call);
+  auto settings = settings_without_workload(call);
   // Before version 240, systemd does not set STATE_DIRECTORY either, so the settings can fail too.
   if (!settings || settings->secret_file) {
     const auto can = check_systemd_has_credentials(call.values);
@@ -151,15 +151,15 @@ Expected<int> run_node(const ParsedCommand& call) {
   if (!on_change) return std::unexpected(on_change.error());
   settings->on_change = *on_change;
   if (config::wants_workload(call)) {
-    if (auto can = put(config::prepare_workload(*work), settings->job); !can)
+    if (auto can = try_assign(config::prepare_workload(*work), settings->workload); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
     for (const std::string& it : work->warnings)
       config::report(&call.command, call.values, LogLevel::warn, it);
   }
-  settings->port_of_runner = [usual = port_of_service()](const std::string& name) {
+  settings->port_of_runner = [usual = installed_port()](const std::string& name) {
     const bool is_readable =
-        access((std::string{config::names_folder} + "/" + name).c_str(), R_OK) == 0;
+        access((std::string{config::names_directory} + "/" + name).c_str(), R_OK) == 0;
     return is_readable ? systemd::port_in_file(name, usual) : std::nullopt;
   };
   settings->delay_of_runner = systemd::delay_in_file;
@@ -169,7 +169,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   std::signal(SIGXFSZ, SIG_IGN);
   const auto node_main = [&](std::optional<int> channel, os::SharedLiveness liveness) {
     // The keeper retains the program's name.
-    if (channel) os::show_as("ddg-node", call.main_words);
+    if (channel) os::set_title("ddg-node", call.main_args);
     settings->keeper = channel;
     settings->liveness = std::move(liveness);
     return config::log_exit(settings->log, node::run(*settings));
@@ -177,7 +177,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   Log log = config::exit_log(settings->log);
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Workload> kept;
-  if (settings->job) kept = settings->job->programs;
+  if (settings->workload) kept = settings->workload->programs;
   const int exit_code = has_no_keeper
                             ? node_main({}, {})
                             : keeper::keep(std::move(kept), log, node_main, settings->ignore);

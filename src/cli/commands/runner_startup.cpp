@@ -45,12 +45,12 @@ std::vector<std::string> marker_directories_for(const Values& values, const std:
                                                 const std::string& elector,
                                                 const std::string& data) {
   if (values.find(Opt::elector) && values.find(Opt::data)) return {data + "/names/" + name};
-  std::vector folders{os::RunDirectory{name}.path(elector)};
+  std::vector directories{os::RunDirectory{name}.path(elector)};
   if (const auto runtime = values.environment().find("XDG_RUNTIME_DIR")) {
-    folders.push_back(*runtime + "/duckduckgoose-names/" + name + "/" + elector);
+    directories.push_back(*runtime + "/duckduckgoose-names/" + name + "/" + elector);
   }
-  if (!data.empty()) folders.push_back(data + "/names/" + name);
-  return folders;
+  if (!data.empty()) directories.push_back(data + "/names/" + name);
+  return directories;
 }
 
 /// The sockets on which the node with this port might be listening. Only the packaged unit can
@@ -66,9 +66,9 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 }
 
 /// The work settings in effect. A service that only holds its name ignores the settings for
-/// programs, so its marks must omit them too.
+/// programs, so its fingerprints must omit them too.
 config::WorkSettings workload_of(const ServiceConfig& config) {
-  if (config.has_job) return config.work;
+  if (config.has_workload) return config.work;
   config::WorkSettings work;
   work.ready = config.work.ready;
   work.health_interval = config.work.health_interval;
@@ -78,9 +78,10 @@ config::WorkSettings workload_of(const ServiceConfig& config) {
   return work;
 }
 
-/// The marks of the settings as the user wrote them.
-std::vector<std::string> marks_of_service(const ParsedCommand& call, const ServiceConfig& config,
-                                          const std::vector<systemd::Unit>& units) {
+/// The fingerprints of the settings as the user wrote them.
+std::vector<std::string> service_fingerprints(const ParsedCommand& call,
+                                              const ServiceConfig& config,
+                                              const std::vector<systemd::Unit>& units) {
   std::string program = config.file.command;
   for (const std::string& word : call.program) program += " " + word;
   std::set<std::string> sharing;
@@ -106,41 +107,41 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
   if (!ready) return std::unexpected(ready.error());
   std::optional<runner::StoreSettings> external_store;
   if (config.elector) {
-    if (auto can = put(config.elector->start(), external_store); !can)
+    if (auto can = try_assign(config.elector->start(), external_store); !can)
       return std::unexpected(can.error());
   }
-  auto job = config::prepare_workload(workload_of(config));
-  if (!job) return std::unexpected(job.error());
+  auto workload = config::prepare_workload(workload_of(config));
+  if (!workload) return std::unexpected(workload.error());
   const auto data = config.values.data_directory();
-  const std::string folder = data ? data->text : std::string{};
+  const std::string directory = data ? data->text : std::string{};
   const std::string number = std::to_string(config.port);
   const bool is_service = config.values.environment().has("INVOCATION_ID");
   const bool is_usual = config.port == wire::port_default;
-  const std::string key = external_store ? elector::word_of(external_store->place) : number;
-  const std::string node_unit = unit_of_node(config.port);
+  const std::string key = external_store ? elector::sanitised(external_store->location) : number;
+  const std::string node_unit = node_unit_name(config.port);
   runner::Settings settings{
       .name = config.name,
       .external_store = std::move(external_store),
       .priority = config.priority,
-      .node_paths = places_of_node(config.port, folder, node_unit),
+      .node_paths = places_of_node(config.port, directory, node_unit),
       .node = "port " + number,
       // A node that predates services might be running, in which case `start` would do nothing.
       .how_to_start_node = is_service
-                               ? "`systemctl restart " + shell_word(node_unit) + "`"
+                               ? "`systemctl restart " + shell_quote(node_unit) + "`"
                                : "`duckduckgoose" + (is_usual ? "" : " --port " + number) + "`",
-      .marker_directories = marker_directories_for(config.values, config.name, key, folder),
+      .marker_directories = marker_directories_for(config.values, config.name, key, directory),
       .take_lock = {},
       .ready = *ready,
       .expects_spare = config.work.expects_spare,
-      .marks = marks_of_service(call, config, units),
+      .fingerprints = service_fingerprints(call, config, units),
       .uses_library = config.work.uses_library(),
-      .job = *std::move(job),
+      .workload = *std::move(workload),
       .make_publisher = config.make_publisher,
       .keeper = {},
       .ignore = {},
       .log = config.log};
   std::ranges::transform(units, std::back_inserter(settings.units), &systemd::Unit::id);
-  if (config.elector) settings.take_lock = config.elector->lock_in(settings.marker_directories);
+  if (config.elector) settings.take_lock = config.elector->open_lock(settings.marker_directories);
   return settings;
 }
 
@@ -156,7 +157,7 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
   std::error_code ignored;  // the runner reports the failure or uses another directory
   std::filesystem::create_directories(shared, ignored);
   Log log = config::exit_log(settings.log);
-  if (!has_terminal() && !settings.job->has_command()) {
+  if (!has_terminal() && !settings.workload->has_command()) {
     settings.ignore = [&log](int signal) {
       log.info("signal", fmt::format("ignoring {}: this runner has no command to forward it to; "
                                      "use SIGTERM to stop the runner",
@@ -164,7 +165,7 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
     };
   }
   const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
-    os::show_as(names::runner_process, call.main_words);
+    os::set_title(names::runner_process, call.main_args);
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<systemd::UnitWatcher> watcher;  // Its thread must start after the fork.
@@ -186,19 +187,19 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
   }
   if (!settings.schedule) {
     settings.record_units = [&] {
-      return systemd::record_units(settings.name, units, *settings.job);
+      return systemd::record_units(settings.name, units, *settings.workload);
     };
   }
   systemd::record_runner(environment, settings.name, port, std::nullopt);
   const int exit_code = keeper::keep(
-      settings.job->programs, log, runner_main, settings.ignore,
+      settings.workload->programs, log, runner_main, settings.ignore,
       {.child = "the runner",
        .owner = settings.name,
-       .told = elector ? "a lease release was requested" : "its node was notified",
-       .not_told = elector ? "its lease was not released" : "its node could not be reached"});
+       .notified = elector ? "a lease release was requested" : "its node was notified",
+       .not_notified = elector ? "its lease was not released" : "its node could not be reached"});
   if (elector) {
-    elector->free_record(*settings.external_store, settings.job->programs.containment.run_id(),
-                         log_error);
+    elector->release_lease(*settings.external_store,
+                           settings.workload->programs.containment.run_id(), log_error);
   }
   systemd::record_runner(environment, settings.name, port, exit_code);
   return exit_code;

@@ -39,7 +39,7 @@ Expected<Duration> period_of_job(const Values& values) {
   const std::string unit = value->text.substr(number.size());
   const bool is_weeks =
       std::ranges::any_of(std::array{"w", "week", "weeks"},
-                          [&unit](const char* it) { return wire::is_same_name(unit, it); });
+                          [&unit](const char* it) { return wire::iequals(unit, it); });
   const auto parsed =
       wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
   if (!parsed)

@@ -58,12 +58,12 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
 /// inherits the on-change hook, which means something different for a node.
 Environment environment_for(const ParsedCommand& call, const Environment::Variables& own) {
   std::vector<std::string_view> without{spec_of(Opt::on_change).variable};
-  if (call.values.find(Opt::elector)) return call.values.environment().changed(without, own);
+  if (call.values.find(Opt::elector)) return call.values.environment().modified(without, own);
   without.push_back(spec_of(Opt::priority).variable);
-  for (const Opt opt : config::settings_in({Scope::work, Scope::run, Scope::service})) {
+  for (const Opt opt : config::settings_in_scopes({Scope::work, Scope::run, Scope::service})) {
     without.push_back(spec_of(opt).variable);
   }
-  return call.values.environment().changed(without, own);
+  return call.values.environment().modified(without, own);
 }
 
 /// Prefixes the error with the file's path if it concerns one of the file's settings. Otherwise
@@ -74,14 +74,14 @@ CommandError with_place(CommandError why, const config::ServiceFile& file) {
 }
 
 /// A --warm command might pass its name to the library, which accepts uppercase letters.
-config::Capitals capitals_for(const ParsedCommand& call, const std::string& name,
-                              const config::Machine& machine) {
-  if (call.values.is_on(Opt::warm).value_or(false)) return config::Capitals::taken;
-  if (!call.program.empty() || !config::check_name(name, config::Capitals::taken))
-    return config::Capitals::refused;
+config::Uppercase capitals_for(const ParsedCommand& call, const std::string& name,
+                               const config::Machine& machine) {
+  if (call.values.is_on(Opt::warm).value_or(false)) return config::Uppercase::allowed;
+  if (!call.program.empty() || !config::check_name(name, config::Uppercase::allowed))
+    return config::Uppercase::refused;
   const auto file = machine.read_file(name);
-  return file && file->settings.contains("DUCK_WARM") ? config::Capitals::taken
-                                                      : config::Capitals::refused;
+  return file && file->settings.contains("DUCK_WARM") ? config::Uppercase::allowed
+                                                      : config::Uppercase::refused;
 }
 
 bool is_local_url(const std::string& check) {
@@ -94,7 +94,8 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::Machine& mach
   if (config.work.programs.addresses.empty()) return;
   for (const auto& [other, text] : machine.service_files()) {
     if (other == config.name) continue;
-    for (const std::string& word : wire::items_in(config::value_in_name_file(text, "DUCK_VIP"))) {
+    for (const std::string& word :
+         wire::split_list(config::value_in_service_file(text, "DUCK_VIP"))) {
       const auto address = os::parse_virtual_address(word);
       if (!address || std::ranges::count(config.work.programs.addresses, address->bytes,
                                          &os::VirtualAddress::bytes) == 0)
@@ -102,7 +103,7 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::Machine& mach
       config.work.warnings.push_back(fmt::format(
           "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
           "if that file is a backup copy, move it to another directory",
-          address->text, config::names_folder, other));
+          address->text, config::names_directory, other));
     }
   }
 }
@@ -120,7 +121,7 @@ void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
         "DUCK_READY probes the same local URL as DUCK_HEALTH, but the service does not run on a "
         "spare; if that is the service's own URL, no machine will ever be ready");
   }
-  if (const std::string flaw = config::flaw_in_command(config.file.command, false, machine);
+  if (const std::string flaw = config::validate_command(config.file.command, false, machine);
       !flaw.empty()) {
     work.warnings.push_back("CMD: " + flaw);
   }
@@ -131,25 +132,28 @@ void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
 Expected<void> read_settings(const ParsedCommand& call, const config::Machine& machine,
                              ServiceConfig& config) {
   const config::ServiceFile& file = config.file;
-  const Values& values = config.values = call.values.in(environment_for(call, file.settings));
-  if (auto can = put(systemd::read_units(call, values, file, config.name, machine), config.units);
+  const Values& values = config.values =
+      call.values.with_environment(environment_for(call, file.settings));
+  if (auto can =
+          try_assign(systemd::read_units(call, values, file, config.name, machine), config.units);
       !can)
     return can;
   ParsedCommand whole = call;
   whole.values = values;
-  if (!file.command.empty()) whole.program = os::by_shell(file.command);
+  if (!file.command.empty()) whole.program = os::shell_argv(file.command);
   if (!config.units.units.empty()) whole.program = systemd::unit_command("follow", {});
   if (!config.elector) {  // The elector might be set in the service file.
-    if (auto can = put(config::Elector::in(whole), config.elector); !can) return can;
+    if (auto can = try_assign(config::Elector::from_command(whole), config.elector); !can)
+      return can;
   }
   if (config.elector)
     config.elector->add_variables_of(file.external_store, call.values.environment());
   int priority = 0;
   for (const auto& done :
-       {put(config::publisher_in(values), config.make_publisher), put(values.port(), config.port),
-        put(config::priority_in(values), priority),
-        put(config::log_settings_in(values), config.log),
-        put(config::read_work(whole, machine), config.work)}) {
+       {try_assign(config::read_publisher(values), config.make_publisher),
+        try_assign(values.port(), config.port), try_assign(config::read_priority(values), priority),
+        try_assign(config::read_log_settings(values), config.log),
+        try_assign(config::read_work(whole, machine), config.work)}) {
     if (!done) return done;
   }
   config.priority = static_cast<std::uint8_t>(priority);
@@ -157,7 +161,7 @@ Expected<void> read_settings(const ParsedCommand& call, const config::Machine& m
     return refuse(exit_code::usage,
                   "--port 0 cannot be used for a service; specify the port of the local node");
   }
-  config.has_job = config::wants_workload(whole);
+  config.has_workload = config::wants_workload(whole);
   warn_of_risks(config, machine);
   return {};
 }
@@ -166,7 +170,7 @@ Expected<void> read_settings(const ParsedCommand& call, const config::Machine& m
 
 Expected<void> read_service(const ParsedCommand& call, const config::Machine& machine,
                             ServiceConfig& config) {
-  if (auto can = put(config::Elector::in(call), config.elector); !can) return can;
+  if (auto can = try_assign(config::Elector::from_command(call), config.elector); !can) return can;
   const auto given = call.values.find(Opt::name);
   config.name =
       config.elector ? config.elector->name() : given.value_or(config::SettingValue{}).text;
@@ -176,7 +180,7 @@ Expected<void> read_service(const ParsedCommand& call, const config::Machine& ma
     return can;
   if (auto can = check_options(call, config.elector.has_value()); !can) return can;
   if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
-    if (auto can = put(machine.read_file(config.name), config.file); !can) return can;
+    if (auto can = try_assign(machine.read_file(config.name), config.file); !can) return can;
   }
   const auto can = read_settings(call, machine, config);
   return can ? can : std::unexpected(with_place(can.error(), config.file));
@@ -187,13 +191,13 @@ config::Machine local_machine() {
           .check_address = os::check_virtual_address,
           .has_interface = os::has_interface,
           .check_program = config::check_program,
-          .read_file = [](const std::string& name) { return config::read_name_file(name); },
-          .service_files = config::texts_of_service_files,
+          .read_file = [](const std::string& name) { return config::read_service_file_for(name); },
+          .service_files = config::service_file_texts,
           .has_runner =
               [](const std::string& name) {
                 return systemd::has_runner(name, systemd::startup_seconds_max);
               },
-          .units = systemd::ask_systemd_at_startup};
+          .units = systemd::query_units_at_startup};
 }
 
 }  // namespace duckduckgoose::cli

@@ -19,7 +19,7 @@ struct ServiceConfig {
   config::ServiceFile file{};          ///< Empty if the command line says what to run.
   Values values{{}, Environment{{}}};  ///< The options, with the variables that apply.
   config::WorkSettings work{};
-  bool has_job = true;  ///< False: the machine only holds the name, and runs at most --ready.
+  bool has_workload = true;  ///< False: the machine only holds the name, and runs at most --ready.
   systemd::UnitRequest units{};
   std::optional<config::Elector> elector{};
   std::uint16_t port = 0;  ///< The port of the local node.

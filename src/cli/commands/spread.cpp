@@ -33,7 +33,7 @@ std::map<NodeId, Share> shares_of(const NameList& names) {
   std::map<NodeId, Share> shares;
   const auto add = [&](const wire::WaitingNode& node, int more) {
     Share& share = shares[node.id];
-    share.machine = place_of(node);
+    share.machine = address_or_id(node);
     share.names += more;
   };
   for (const wire::ServiceStatus& it : names) {
@@ -47,45 +47,45 @@ std::map<NodeId, Share> shares_of(const NameList& names) {
 /// knows its priority, so the default is assumed if that node is unreachable from here.
 std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
                           const std::string& name) {
-  const auto answer = ask_status_at(values, place_of(node), goose_query_timeout, name);
-  const bool is_it = answer && answer->status.id == node.id;
-  return is_it ? answer->status.priority.value_or(names::priority_default)
+  const auto response = fetch_status_at(values, address_or_id(node), goose_query_timeout, name);
+  const bool is_it = response && response->status.id == node.id;
+  return is_it ? response->status.priority.value_or(names::priority_default)
                : names::priority_default;
 }
 
 /// Moves the service, and returns all services once another machine holds it.
-Expected<NameList> carry_out(const Values& values, const TargetNode& asked, const Move& move) {
-  const auto before = ask_status(asked, move.name);
+Expected<NameList> carry_out(const Values& values, const TargetNode& target, const Move& move) {
+  const auto before = fetch_status(target, move.name);
   if (!before) return std::unexpected(before.error());
-  const auto judge = [&](const Expected<net::ClientResponse>& answer) -> Expected<int> {
-    if (answer ? answer->status == http_accepted
-               : answer.error().exit_code == exit_code::try_again) {
+  const auto judge = [&](const Expected<net::ClientResponse>& response) -> Expected<int> {
+    if (response ? response->status == http_accepted
+                 : response.error().exit_code == exit_code::try_again) {
       return refuse(exit_code::try_again,
                     "{0} is still stopping on {1}; wait until `duckduckgoose status --name {0}` "
                     "shows that it has moved, then run this command again",
-                    move.name, place_of(move.from));
+                    move.name, address_or_id(move.from));
     }
-    if (!answer) return std::unexpected(answer.error());
-    if (answer->status != 200) return std::unexpected(error_in(asked, *answer));
+    if (!response) return std::unexpected(response.error());
+    if (response->status != 200) return std::unexpected(response_error(target, *response));
     return exit_code::success;
   };
   const auto done =
-      hand_over(values, asked, before->status, {.to = wire::to_text(move.to.id)}, judge);
-  return done ? ask_names(asked) : std::unexpected(done.error());
+      hand_over(values, target, before->status, {.to = wire::to_text(move.to.id)}, judge);
+  return done ? fetch_services(target) : std::unexpected(done.error());
 }
 
 }  // namespace
 
-std::optional<Move> next_move(const NameList& names, const BarredMoves& barred) {
+std::optional<Move> next_move(const NameList& names, const ForbiddenMoves& forbidden) {
   const auto shares = shares_of(names);
   std::optional<Move> best;
   int most = 1;  // a difference of one is already balanced
   for (const wire::ServiceStatus& it : names) {
     const auto from = machine_of(it);
-    if (!from || barred.moved.contains(it.name)) continue;
+    if (!from || forbidden.moved.contains(it.name)) continue;
     for (const wire::WaitingNode& to : it.waiting) {
       const int difference = shares.at(from->id).names - shares.at(to.id).names;
-      if (difference <= most || barred.preferred.contains({it.name, to.id})) continue;
+      if (difference <= most || forbidden.excluded.contains({it.name, to.id})) continue;
       if (wire::would_lose_link(it, to)) continue;
       most = difference;
       best = Move{it.name, *from, to};
@@ -94,7 +94,7 @@ std::optional<Move> next_move(const NameList& names, const BarredMoves& barred) 
   return best;
 }
 
-std::string shares_text(const NameList& names) {
+std::string distribution_text(const NameList& names) {
   std::vector<Share> shares;
   for (const auto& [id, share] : shares_of(names)) shares.push_back(share);
   std::ranges::sort(shares, {}, &Share::machine);
@@ -104,33 +104,33 @@ std::string shares_text(const NameList& names) {
 }
 
 Expected<int> run_spread(const ParsedCommand& call) {
-  const auto asked = target_node(call.values, call.command.timeout);
-  if (!asked) return std::unexpected(asked.error());
-  const auto by_operator = as_operator(call.values, *asked);
+  const auto target = target_node(call.values, call.command.timeout);
+  if (!target) return std::unexpected(target.error());
+  const auto by_operator = as_operator(call.values, *target);
   if (!by_operator) return std::unexpected(by_operator.error());
-  auto names = ask_names(*by_operator);
+  auto names = fetch_services(*by_operator);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
-  BarredMoves barred;
+  ForbiddenMoves forbidden;
   while (names) {
-    if (const auto why = why_no_names(*names)) return refuse(exit_code::try_again, *why);
-    const auto move = next_move(*names, barred);
+    if (const auto why = why_no_grants(*names)) return refuse(exit_code::try_again, *why);
+    const auto move = next_move(*names, forbidden);
     if (!move) break;
     const auto priority = [&](const wire::WaitingNode& node) {
       return priority_of(call.values, node, move->name);
     };
     if (priority(move->from) != priority(move->to)) {
-      barred.preferred.insert({move->name, move->to.id});
+      forbidden.excluded.insert({move->name, move->to.id});
       continue;
     }
     if (!is_quiet) {
-      print_line("moving " + move->name + " from " + place_of(move->from) + " to " +
-                 place_of(move->to));
+      print_line("moving " + move->name + " from " + address_or_id(move->from) + " to " +
+                 address_or_id(move->to));
     }
-    barred.moved.insert(move->name);
+    forbidden.moved.insert(move->name);
     names = carry_out(call.values, *by_operator, *move);
   }
   if (!names) return std::unexpected(names.error());
-  if (!is_quiet) print_line(names->empty() ? "there are no services" : shares_text(*names));
+  if (!is_quiet) print_line(names->empty() ? "there are no services" : distribution_text(*names));
   return exit_code::success;
 }
 

@@ -19,20 +19,20 @@ struct Move {
   bool operator==(const Move&) const = default;
 };
 /// The moves that `spread` must not make.
-struct BarredMoves {
+struct ForbiddenMoves {
   /// The services that have already been moved. Each moves at most once.
   std::set<std::string> moved{};
   /// Pairs of a service and a node that must not get it. That node's runner has a different
   /// --priority from the active runner, and `spread` respects that choice.
-  std::set<std::pair<std::string, NodeId>> preferred{};
+  std::set<std::pair<std::string, NodeId>> excluded{};
 };
 /// Chooses the next move, aiming for service counts that differ by at most one between machines.
 /// None: no allowed move improves the balance.
 [[nodiscard]] std::optional<Move> next_move(const std::vector<wire::ServiceStatus>& names,
-                                            const BarredMoves& barred);
+                                            const ForbiddenMoves& forbidden);
 
 /// A summary such as "a:4001 has 3 services, b:4001 has 2 services", covering every machine that
 /// holds or is waiting for a service.
-[[nodiscard]] std::string shares_text(const std::vector<wire::ServiceStatus>& names);
+[[nodiscard]] std::string distribution_text(const std::vector<wire::ServiceStatus>& names);
 
 }  // namespace duckduckgoose::cli

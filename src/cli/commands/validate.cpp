@@ -42,7 +42,7 @@ class Validator {
                                      : std::generic_category().message(defaults_.error())));
     }
     const Environment environment =
-        Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.changed(
+        Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.modified(
             {}, variables_);
     const ParsedCommand call{.command = node_, .values = {{}, environment}};
     warn(path, config::ignored_settings(call.values, path));
@@ -68,7 +68,7 @@ class Validator {
     std::error_code ignored;
     const std::filesystem::path whole = std::filesystem::absolute(path, ignored);
     if (name.empty() &&
-        std::filesystem::equivalent(whole.parent_path(), config::names_folder, ignored)) {
+        std::filesystem::equivalent(whole.parent_path(), config::names_directory, ignored)) {
       name = whole.filename();
     }
     auto checked = check_service(*file, name);
@@ -82,12 +82,12 @@ class Validator {
   void check_installed_services() {
     std::vector<std::string> paths;
     std::error_code error;
-    for (std::filesystem::directory_iterator it{config::names_folder, error};
+    for (std::filesystem::directory_iterator it{config::names_directory, error};
          !error && it != end(it); it.increment(error)) {
       paths.push_back(it->path());
     }
     if (error && error != std::errc::no_such_file_or_directory) {
-      report(std::string{config::names_folder},
+      report(std::string{config::names_directory},
              refuse(exit_code::configuration, "cannot read the directory: {}", error.message()));
     }
     std::ranges::sort(paths);
@@ -113,7 +113,7 @@ class Validator {
       machine.service_files = [] { return std::map<std::string, std::string>{}; };
       machine.has_runner = [](const std::string& /*service*/) { return false; };
       // The service's name must match the Lease's name, so the placeholder would be rejected.
-      if (file.external_store.place.starts_with("kubernetes:")) flags.clear();
+      if (file.external_store.location.starts_with("kubernetes:")) flags.clear();
     }
     ServiceConfig config;
     const ParsedCommand call{.command = runner_, .values = {flags, Environment{variables_}}};
@@ -135,8 +135,8 @@ class Validator {
       return config::check_program((std::filesystem::path{"/"} / program).lexically_normal());
     std::istringstream path{Environment{variables_}.find("PATH").value_or(
         "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")};
-    for (std::string folder; std::getline(path, folder, ':');) {
-      if (config::check_program(std::filesystem::path{folder} / program)) return {};
+    for (std::string directory; std::getline(path, directory, ':');) {
+      if (config::check_program(std::filesystem::path{directory} / program)) return {};
     }
     return refuse(exit_code::not_found, "cannot find program {} in PATH", wire::quoted(program));
   }
@@ -203,7 +203,7 @@ Expected<int> run_validate(const ParsedCommand& call) {
     return refuse(exit_code::usage, "cannot use --name with {} files: a service has only one file",
                   paths.size());
   }
-  if (*name && paths.empty()) paths.push_back(std::string{config::names_folder} + "/" + **name);
+  if (*name && paths.empty()) paths.push_back(std::string{config::names_directory} + "/" + **name);
   const auto copy = call.values.find(Opt::node_file);
   const std::string node_file = copy ? copy->text : std::string{config::settings_file};
   Validator validator{node_file, call.values.has_flag(Opt::strict)};

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view enter = "\x1b[?1049h\x1b[?25l";  // alternate screen, hidden cursor
 constexpr std::string_view leave = "\x1b[?25h\x1b[?1049l";
 
-void put(std::string_view text) {
+void write_terminal(std::string_view text) {
   std::fwrite(text.data(), 1, text.size(), stdout);
   std::fflush(stdout);
 }
@@ -33,28 +33,29 @@ Descriptor block_signals() {
 
 }  // namespace
 
-Console::Console(bool draws, const Colorizer& paint) : paint_{paint}, signals_{block_signals()} {
+Console::Console(bool wants_full_screen, const Colorizer& paint)
+    : paint_{paint}, signals_{block_signals()} {
   termios now{};
-  if (!draws || !config::is_terminal(STDIN_FILENO) || !config::is_terminal(STDOUT_FILENO) ||
-      tcgetattr(STDIN_FILENO, &now) != 0) {
+  if (!wants_full_screen || !config::is_terminal(STDIN_FILENO) ||
+      !config::is_terminal(STDOUT_FILENO) || tcgetattr(STDIN_FILENO, &now) != 0) {
     return;
   }
   saved_ = now;
   now.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   tcsetattr(STDIN_FILENO, TCSANOW, &now);
-  put(enter);
+  write_terminal(enter);
 }
 
 Console::~Console() {
   if (!saved_) return;
-  put(leave);
+  write_terminal(leave);
   tcsetattr(STDIN_FILENO, TCSANOW, &*saved_);
 }
 
 Size Console::size() {
   winsize window{};
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) != 0 || window.ws_col == 0) return {};
-  return {.columns = columns_of(STDOUT_FILENO), .rows = window.ws_row};
+  return {.columns = terminal_width(STDOUT_FILENO), .rows = window.ws_row};
 }
 
 void Console::draw(const std::vector<std::string>& lines) {
@@ -63,7 +64,7 @@ void Console::draw(const std::vector<std::string>& lines) {
     text += lines[i] + "\x1b[K";
     if (i + 1 < lines.size()) text += "\r\n";
   }
-  put(text + "\x1b[J");
+  write_terminal(text + "\x1b[J");
 }
 
 Console::Input Console::wait(Duration limit) {

@@ -18,13 +18,13 @@ class Console {
  public:
   /// Blocks SIGINT, SIGTERM, SIGHUP and SIGQUIT, so that wait() reports them and they do not
   /// terminate the process. Create this object before starting any thread. Uses the full-screen
-  /// view if `draws` is true and there is a terminal.
-  Console(bool draws, const Colorizer& paint);
+  /// view if `wants_full_screen` is true and there is a terminal.
+  Console(bool wants_full_screen, const Colorizer& paint);
   ~Console();
   Console(const Console&) = delete;
   Console& operator=(const Console&) = delete;
 
-  [[nodiscard]] bool draws() const { return saved_.has_value(); }
+  [[nodiscard]] bool is_full_screen() const { return saved_.has_value(); }
   [[nodiscard]] const Colorizer& paint() const { return paint_; }
   [[nodiscard]] static Size size();
 

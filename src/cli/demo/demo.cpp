@@ -60,13 +60,13 @@ constexpr int nodes_for_once_min = 3;
 /// Runs the demo: handles keystrokes and shows what happens to the nodes.
 class DemoUi {
  public:
-  DemoUi(TemporaryFolder folder, Console& console)
-      : cluster_{std::move(folder)}, console_{console} {}
+  DemoUi(TemporaryDirectory directory, Console& console)
+      : cluster_{std::move(directory)}, console_{console} {}
 
   /// Starts `count` nodes, and handles keys until `q` or a signal.
   [[nodiscard]] Expected<int> live(int count) {
     if (auto started = start(count); !started) return std::unexpected(started.error());
-    if (!console_.draws()) log_event("reading keys from stdin; " + std::string{keys_text});
+    if (!console_.is_full_screen()) log_event("reading keys from stdin; " + std::string{keys_text});
     while (!is_over_) {
       poll();
       const Console::Input input =
@@ -183,25 +183,26 @@ class DemoUi {
 
   void poll() {
     log_exits();
-    cluster_.ask_all(status_timeout);
+    cluster_.poll_all(status_timeout);
     for (const std::string& news : narrator_.narrate(cluster_.nodes(), now())) log_event(news);
-    if (console_.draws()) {
-      console_.draw(picture(cluster_.nodes(), chosen_, events_, Console::size(), console_.paint()));
+    if (console_.is_full_screen()) {
+      console_.draw(
+          render_screen(cluster_.nodes(), chosen_, events_, Console::size(), console_.paint()));
     }
   }
 
   void log_event(const std::string& event) {
     const auto passed = now() / 1ms;
     const std::string line = fmt::format("{:3}.{:03} s  {}", passed / 1000, passed % 1000, event);
-    if (!console_.draws()) print_line(line);
+    if (!console_.is_full_screen()) print_line(line);
     events_.push_back(line);
     if (events_.size() > events_max) events_.erase(events_.begin());
   }
 
   void log_exits() {
-    for (const Ended& ended : cluster_.reap()) {
+    for (const NodeExit& ended : cluster_.reap()) {
       std::string text = "node " + std::to_string(ended.number) + " " + ended.how;
-      if (!ended.was_wanted) {
+      if (!ended.was_expected) {
         died_ = ended.number;
         const std::string last = last_log_line(ended.number);
         if (!last.empty()) text += "; last log line: " + last;
@@ -220,7 +221,7 @@ class DemoUi {
   }
 
   [[nodiscard]] std::string last_log_line(int number) const {
-    std::ifstream log{cluster_.log_of(number)};
+    std::ifstream log{cluster_.log_path(number)};
     std::string last;
     for (std::string line; std::getline(log, line);) {
       if (!line.empty()) last = line;
@@ -262,10 +263,10 @@ class DemoUi {
 
 Expected<int> number_of_nodes(const Values& values) {
   const int min = values.has_flag(Opt::show_once) ? nodes_for_once_min : 1;
-  const std::string flaw =
+  const std::string problem =
       fmt::format("expected a number from {} to {}{}", min, DemoCluster::nodes_max,
                   min > 1 ? " with --once, which kills one node to show a failover" : "");
-  return values.number(Opt::nodes, min, DemoCluster::nodes_max, 3, flaw);
+  return values.number(Opt::nodes, min, DemoCluster::nodes_max, 3, problem);
 }
 
 }  // namespace
@@ -276,10 +277,10 @@ Expected<int> run_demo(const ParsedCommand& call) {
   if (!count) return std::unexpected(count.error());
   const bool once = call.values.has_flag(Opt::show_once);
   demo::Console console{!once, Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
-  auto folder = demo::TemporaryFolder::make();
-  if (!folder)
-    return refuse(exit_code::disk, "cannot create a temporary directory: {}", folder.error());
-  demo::DemoUi ui{*std::move(folder), console};
+  auto directory = demo::TemporaryDirectory::make();
+  if (!directory)
+    return refuse(exit_code::disk, "cannot create a temporary directory: {}", directory.error());
+  demo::DemoUi ui{*std::move(directory), console};
   return once ? ui.once(*count) : ui.live(*count);
 }
 

@@ -22,7 +22,7 @@
 namespace duckduckgoose::cli::demo {
 namespace {
 
-constexpr const char* own_program = "/proc/self/exe";
+constexpr const char* executable_path = "/proc/self/exe";
 
 /// Our environment without the DUCK_* settings and without STATE_DIRECTORY, which would select
 /// another data directory.
@@ -34,15 +34,15 @@ std::vector<std::string> environment_for_node() {
   return variables;
 }
 
-/// Runs this binary with the arguments `words` in a new process group, with no stdin and no DUCK_*
+/// Runs this binary with the arguments `args` in a new process group, with no stdin and no DUCK_*
 /// variables. Its stderr goes to the file `log`. The kernel kills it when the calling thread exits.
-std::expected<pid_t, std::string> start_own_program(const std::vector<std::string>& words,
+std::expected<pid_t, std::string> start_own_program(const std::vector<std::string>& args,
                                                     const std::string& log) {
   std::vector<std::string> all{"duckduckgoose"};
-  all.insert(all.end(), words.begin(), words.end());
+  all.insert(all.end(), args.begin(), args.end());
   std::vector<std::string> variables = environment_for_node();
-  const std::vector<char*> argv = os::pointers_to(all);
-  const std::vector<char*> envp = os::pointers_to(variables);
+  const std::vector<char*> argv = os::to_exec_array(all);
+  const std::vector<char*> envp = os::to_exec_array(variables);
   const Descriptor nothing{open("/dev/null", O_RDWR | O_CLOEXEC)};
   const Descriptor file{open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
   if (!nothing.is_open()) return std::unexpected(os::last_error("open /dev/null"));
@@ -64,7 +64,7 @@ std::expected<pid_t, std::string> start_own_program(const std::vector<std::strin
   dup2(nothing.get(), STDIN_FILENO);
   dup2(nothing.get(), STDOUT_FILENO);
   dup2(file.get(), STDERR_FILENO);
-  execve(own_program, argv.data(), envp.data());
+  execve(executable_path, argv.data(), envp.data());
   _exit(exit_code::not_found);
 }
 
@@ -85,7 +85,8 @@ pid_t child_of(pid_t parent) {
 /// killed the node.
 std::string how_it_ended(int wait_status) {
   const int code = os::exit_code_of(wait_status);
-  return (code > exit_code::signalled ? "was killed (" : "exited (") + os::how_ended(code) + ")";
+  return (code > exit_code::signalled ? "was killed (" : "exited (") + os::describe_exit(code) +
+         ")";
 }
 
 }  // namespace
@@ -94,8 +95,8 @@ std::string relay_address(const DemoNode& node) {
   return fmt::format("127.0.0.1:{}", node.relay_port);
 }
 
-std::string DemoCluster::log_of(int number) const {
-  return fmt::format("{}/node-{}.log", folder_.path(), number);
+std::string DemoCluster::log_path(int number) const {
+  return fmt::format("{}/node-{}.log", directory_.path(), number);
 }
 
 DemoCluster::~DemoCluster() {
@@ -110,21 +111,21 @@ DemoCluster::~DemoCluster() {
   }
 }
 
-std::vector<std::string> DemoCluster::words_for(const DemoNode& node) const {
+std::vector<std::string> DemoCluster::arguments_for(const DemoNode& node) const {
   const std::string name = "node-" + std::to_string(node.number);
-  std::vector<std::string> words{"--port",       std::to_string(node.port),
-                                 "--advertise",  relay_address(node),
-                                 "--data",       folder_.path() + "/" + name,
-                                 "--cluster",    "demo",
-                                 "--log-format", "terminal"};
+  std::vector<std::string> args{"--port",       std::to_string(node.port),
+                                "--advertise",  relay_address(node),
+                                "--data",       directory_.path() + "/" + name,
+                                "--cluster",    "demo",
+                                "--log-format", "terminal"};
   std::string others;
   for (const DemoNode& other : nodes_) {
     if (other.number == node.number) continue;
     others += (others.empty() ? "" : ",") + relay_address(other);
   }
   // The first node bootstraps the cluster. A node with existing data ignores --join.
-  if (node.number > 1) words.insert(words.end(), {"--join", others});
-  return words;
+  if (node.number > 1) args.insert(args.end(), {"--join", others});
+  return args;
 }
 
 std::expected<int, std::string> DemoCluster::add() {
@@ -142,13 +143,13 @@ std::expected<int, std::string> DemoCluster::add() {
 
 std::expected<void, std::string> DemoCluster::restart(int number) {
   DemoNode& node = at(number);
-  const auto keeper = start_own_program(words_for(node), log_of(number));
+  const auto keeper = start_own_program(arguments_for(node), log_path(number));
   if (!keeper) return std::unexpected(keeper.error());
   node.keeper = *keeper;
   node.process = child_of(*keeper);
   node.state = NodeState::running;
-  node.is_exit_wanted = false;
-  relay_.runs_as(number, node.process);
+  node.is_exit_expected = false;
+  relay_.set_pid(number, node.process);
   return {};
 }
 
@@ -158,7 +159,7 @@ void DemoCluster::signal(int number, int signal) {
   const bool to_node = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT;
   if (to_node && node.process != 0) kill(node.process, signal);
   if (signal != SIGKILL || node.process == 0) kill(node.keeper, signal);
-  node.is_exit_wanted = node.is_exit_wanted || signal == SIGKILL || signal == SIGTERM;
+  node.is_exit_expected = node.is_exit_expected || signal == SIGKILL || signal == SIGTERM;
   if (signal == SIGSTOP) node.state = NodeState::stopped;
   if (signal == SIGCONT) node.state = NodeState::running;
   if (signal == SIGSTOP || signal == SIGKILL) node.status.reset();
@@ -169,8 +170,8 @@ void DemoCluster::cut(int number, bool is_cut) {
   relay_.cut(number, is_cut);
 }
 
-std::vector<Ended> DemoCluster::reap() {
-  std::vector<Ended> ended;
+std::vector<NodeExit> DemoCluster::reap() {
+  std::vector<NodeExit> ended;
   for (DemoNode& node : nodes_) {
     int wait_status = 0;
     if (node.state == NodeState::dead ||
@@ -179,15 +180,15 @@ std::vector<Ended> DemoCluster::reap() {
     }
     node.state = NodeState::dead;
     node.status.reset();
-    relay_.runs_as(node.number, 0);
+    relay_.set_pid(node.number, 0);
     ended.push_back({.number = node.number,
                      .how = how_it_ended(wait_status),
-                     .was_wanted = node.is_exit_wanted});
+                     .was_expected = node.is_exit_expected});
   }
   return ended;
 }
 
-void DemoCluster::ask_all(Duration limit) {
+void DemoCluster::poll_all(Duration limit) {
   for (DemoNode& node : nodes_) {
     node.status.reset();
     if (node.state != NodeState::running) continue;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cli/demo/relay.hpp"
-#include "cli/demo/temporary_folder.hpp"
+#include "cli/demo/temporary_directory.hpp"
 #include "wire/status.hpp"
 
 namespace duckduckgoose::cli::demo {
@@ -30,8 +30,8 @@ struct DemoNode {
   pid_t keeper = 0;
   pid_t process = 0;  ///< The node's PID (the keeper's child). 0: unknown.
   NodeState state = NodeState::dead;
-  bool is_cut = false;          ///< True while the relay is blocking the node's traffic.
-  bool is_exit_wanted = false;  ///< True if the user has sent the node SIGKILL or SIGTERM.
+  bool is_cut = false;            ///< True while the relay is blocking the node's traffic.
+  bool is_exit_expected = false;  ///< True if the user has sent the node SIGKILL or SIGTERM.
   /// The response to the last poll. None: the node did not respond.
   std::optional<wire::Status> status{};
 };
@@ -40,10 +40,10 @@ struct DemoNode {
 [[nodiscard]] std::string relay_address(const DemoNode& node);
 
 /// Describes a node's exit.
-struct Ended {
+struct NodeExit {
   int number = 0;
-  std::string how;          ///< For example "was killed (signal 9)" or "exited (exit code 0)".
-  bool was_wanted = false;  ///< True if the user stopped or killed the node.
+  std::string how;            ///< For example "was killed (signal 9)" or "exited (exit code 0)".
+  bool was_expected = false;  ///< True if the user stopped or killed the node.
 };
 
 /// The demo's processes, network and directory. The destructor cleans up all of them. If this
@@ -52,14 +52,14 @@ class DemoCluster {
  public:
   static constexpr int nodes_max = 9;
 
-  /// Creates an empty cluster that keeps its files in `folder`.
-  explicit DemoCluster(TemporaryFolder folder) : folder_{std::move(folder)} {}
+  /// Creates an empty cluster that keeps its files in `directory`.
+  explicit DemoCluster(TemporaryDirectory directory) : directory_{std::move(directory)} {}
   ~DemoCluster();  ///< Kills all nodes and waits until they are dead.
 
   [[nodiscard]] const std::vector<DemoNode>& nodes() const { return nodes_; }
 
   /// The file that receives the node's stderr.
-  [[nodiscard]] std::string log_of(int number) const;
+  [[nodiscard]] std::string log_path(int number) const;
 
   // `number` ranges from 1 to nodes().size(). Errors give the failed system call and the cause.
 
@@ -74,17 +74,17 @@ class DemoCluster {
   void cut(int number, bool is_cut);
 
   /// The nodes that have exited since the last call.
-  [[nodiscard]] std::vector<Ended> reap();
+  [[nodiscard]] std::vector<NodeExit> reap();
 
   /// Asks each running node for its status.
-  void ask_all(Duration limit);
+  void poll_all(Duration limit);
 
  private:
   [[nodiscard]] DemoNode& at(int number) { return nodes_[static_cast<std::size_t>(number) - 1]; }
-  [[nodiscard]] std::vector<std::string> words_for(const DemoNode& node) const;
+  [[nodiscard]] std::vector<std::string> arguments_for(const DemoNode& node) const;
 
   /// Holds the data and logs of all nodes. Declared first so that it is destroyed last.
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Relay relay_;
   /// Bound sockets that keep other processes from taking a node's port while the node is dead.
   std::vector<Descriptor> ports_;

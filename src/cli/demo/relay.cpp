@@ -50,7 +50,7 @@ Relay::~Relay() {
 }
 
 std::expected<std::uint16_t, std::string> Relay::add(int number, std::uint16_t port) {
-  auto listener = listen_anywhere();
+  auto listener = listen_on_free_port();
   if (!listener) return std::unexpected(std::move(listener.error()));
   const std::uint16_t mine = port_of(*listener);
   {
@@ -64,7 +64,7 @@ std::expected<std::uint16_t, std::string> Relay::add(int number, std::uint16_t p
   return mine;
 }
 
-void Relay::runs_as(int number, pid_t process) {
+void Relay::set_pid(int number, pid_t process) {
   const std::scoped_lock lock{mutex_};
   nodes_[number].process = process;
 }
@@ -79,7 +79,7 @@ void Relay::cut(int number, bool is_cut) {
 
 void Relay::wake() { eventfd_write(wake_up_.get(), 1); }
 
-bool Relay::passes(const Connection& connection) const {
+bool Relay::is_passable(const Connection& connection) const {
   const auto from = nodes_.find(connection.from);
   return !nodes_.at(connection.to).is_cut && (from == nodes_.end() || !from->second.is_cut);
 }
@@ -94,11 +94,11 @@ void Relay::work(const std::stop_token& stop) {
       if (events[i] == 0) continue;
       if (watched[i].node != nullptr) {
         accept_from(*watched[i].node);
-      } else if (passes(*watched[i].connection)) {
+      } else if (is_passable(*watched[i].connection)) {
         move_bytes(*watched[i].connection, watched[i].is_dialler, events[i]);
       }
     }
-    drop_ended();
+    drop_closed();
   }
 }
 
@@ -114,19 +114,19 @@ void Relay::wait_for_events(std::vector<Watched>& watched, std::vector<short>& e
     const std::scoped_lock lock{mutex_};
     for (auto& [number, node] : nodes_) watch(node.listener, POLLIN, {.node = &node});
     for (Connection& connection : connections_) {
-      if (!passes(connection)) continue;
-      if (!connection.target.is_open() && !connection.back.has_ended) {
+      if (!is_passable(connection)) continue;
+      if (!connection.target.is_open() && !connection.inbound.has_ended) {
         connection.target = begin_connect(nodes_.at(connection.to).port);
-        connection.back.has_ended = !connection.target.is_open();
+        connection.inbound.has_ended = !connection.target.is_open();
       }
-      Flow& there = connection.there;
-      Flow& back = connection.back;
+      Flow& outbound = connection.outbound;
+      Flow& inbound = connection.inbound;
       const auto has_room = [](const Flow& flow) {
         return !flow.has_ended && flow.waiting.size() < waiting_bytes_max;
       };
-      watch(connection.dialler, interest(has_room(there), !back.waiting.empty()),
+      watch(connection.dialler, interest(has_room(outbound), !inbound.waiting.empty()),
             {.connection = &connection, .is_dialler = true});
-      watch(connection.target, interest(has_room(back), !there.waiting.empty()),
+      watch(connection.target, interest(has_room(inbound), !outbound.waiting.empty()),
             {.connection = &connection, .is_dialler = false});
     }
   }
@@ -150,7 +150,7 @@ void Relay::accept_from(Node& node) {
 int Relay::number_of_dialler(const Node& target, std::uint16_t port) const {
   const std::string socket = socket_between(port, port_of(target.listener));
   for (const auto& [number, node] : nodes_) {
-    if (!socket.empty() && node.process != 0 && has_open(node.process, socket)) return number;
+    if (!socket.empty() && node.process != 0 && has_open_file(node.process, socket)) return number;
   }
   return 0;
 }
@@ -158,8 +158,8 @@ int Relay::number_of_dialler(const Node& target, std::uint16_t port) const {
 void Relay::move_bytes(Connection& connection, bool from_dialler, short events) {
   const Descriptor& here = from_dialler ? connection.dialler : connection.target;
   const Descriptor& there = from_dialler ? connection.target : connection.dialler;
-  Flow& out = from_dialler ? connection.there : connection.back;
-  Flow& in = from_dialler ? connection.back : connection.there;
+  Flow& out = from_dialler ? connection.outbound : connection.inbound;
+  Flow& in = from_dialler ? connection.inbound : connection.outbound;
   if ((events & POLLOUT) != 0 && !write_some(here, in.waiting)) {
     in = {.waiting = {}, .has_ended = true};
   }
@@ -169,10 +169,10 @@ void Relay::move_bytes(Connection& connection, bool from_dialler, short events) 
   if (!write_some(there, out.waiting)) out = {.waiting = {}, .has_ended = true};
 }
 
-void Relay::drop_ended() {
+void Relay::drop_closed() {
   std::erase_if(connections_, [](const Connection& connection) {
     const auto is_over = [](const Flow& flow) { return flow.has_ended && flow.waiting.empty(); };
-    return is_over(connection.there) || is_over(connection.back);
+    return is_over(connection.outbound) || is_over(connection.inbound);
   });
 }
 

@@ -33,7 +33,7 @@ class Relay {
 
   /// Sets the PID of node `number`, or 0 if the node is dead. The relay uses it to find out which
   /// node opened a connection.
-  void runs_as(int number, pid_t process);
+  void set_pid(int number, pid_t process);
 
   void cut(int number, bool is_cut);
 
@@ -57,8 +57,8 @@ class Relay {
     int to = 0;    ///< The destination node.
     Descriptor dialler;
     Descriptor target;
-    Flow there;  ///< From the dialler to the target.
-    Flow back;   ///< From the target to the dialler.
+    Flow outbound;  ///< From the dialler to the target.
+    Flow inbound;   ///< From the target to the dialler.
   };
   /// The socket behind one entry in the poll() array: either the listener for `node` or one end of
   /// `connection`.
@@ -72,10 +72,10 @@ class Relay {
   void wait_for_events(std::vector<Watched>& watched, std::vector<short>& events);
   void accept_from(Node& node);
   void move_bytes(Connection& connection, bool from_dialler, short events);
-  void drop_ended();
+  void drop_closed();
   void wake();
   [[nodiscard]] int number_of_dialler(const Node& target, std::uint16_t port) const;
-  [[nodiscard]] bool passes(const Connection& connection) const;
+  [[nodiscard]] bool is_passable(const Connection& connection) const;
 
   /// Protects `nodes_` and `connections_`. The thread holds it except while waiting for events.
   std::mutex mutex_;

@@ -85,7 +85,7 @@ std::uint64_t asked_of_kernel(std::uint16_t local, std::uint16_t remote) {
   ends.idiag_cookie[0] = INET_DIAG_NOCOOKIE;
   ends.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   const auto answer =
-      os::ask(NETLINK_SOCK_DIAG, os::NetlinkRequest{SOCK_DIAG_BY_FAMILY, 0, wanted});
+      os::query(NETLINK_SOCK_DIAG, os::NetlinkRequest{SOCK_DIAG_BY_FAMILY, 0, wanted});
   inet_diag_msg found{};
   if (!answer || answer->empty() || answer->front().size() < sizeof found) return 0;
   std::memcpy(&found, answer->front().data(), sizeof found);
@@ -113,7 +113,7 @@ std::uint64_t found_in_table(std::uint16_t local, std::uint16_t remote) {
 
 }  // namespace
 
-std::expected<Descriptor, std::string> listen_anywhere() {
+std::expected<Descriptor, std::string> listen_on_free_port() {
   Descriptor socket = bound();
   if (!socket.is_open()) return std::unexpected(os::last_error("bind to 127.0.0.1"));
   if (listen(socket.get(), SOMAXCONN) != 0) return std::unexpected(os::last_error("listen"));
@@ -151,10 +151,10 @@ std::string socket_between(std::uint16_t local, std::uint16_t remote) {
   return inode == 0 ? "" : fmt::format("socket:[{}]", inode);
 }
 
-bool has_open(pid_t process, const std::string& wanted) {
+bool has_open_file(pid_t process, const std::string& wanted) {
   std::error_code error;
-  const std::filesystem::path folder = os::proc_path(process, "fd");
-  std::filesystem::directory_iterator entry{folder, error};
+  const std::filesystem::path directory = os::proc_path(process, "fd");
+  std::filesystem::directory_iterator entry{directory, error};
   for (; !error && entry != std::filesystem::directory_iterator{}; entry.increment(error)) {
     std::error_code gone;
     if (std::filesystem::read_symlink(entry->path(), gone) == wanted) return true;

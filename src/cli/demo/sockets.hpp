@@ -13,7 +13,7 @@ namespace duckduckgoose::cli::demo {
 
 /// Opens a non-blocking listener on a free port on 127.0.0.1. The error gives the failed system
 /// call and the cause.
-[[nodiscard]] std::expected<Descriptor, std::string> listen_anywhere();
+[[nodiscard]] std::expected<Descriptor, std::string> listen_on_free_port();
 
 /// The local port of a socket; peer_port_of() gives the remote port. 0: there is no such port.
 [[nodiscard]] std::uint16_t port_of(const Descriptor& socket);
@@ -34,6 +34,6 @@ namespace duckduckgoose::cli::demo {
 [[nodiscard]] std::string socket_between(std::uint16_t local, std::uint16_t remote);
 
 /// True if the process has the file `wanted` open. Source: proc(5), /proc/PID/fd.
-[[nodiscard]] bool has_open(pid_t process, const std::string& wanted);
+[[nodiscard]] bool has_open_file(pid_t process, const std::string& wanted);
 
 }  // namespace duckduckgoose::cli::demo

@@ -65,8 +65,8 @@ std::string role_of(const DemoNode& node) {
   if (!node.status) return "-";
   if (node.status->mode == wire::Mode::goose) return "GOOSE";
   std::string text = "duck";
-  if (node.status->role && *node.status->role != wire::ShownRole::follower) {
-    std::string role{wire::word_of(*node.status->role)};
+  if (node.status->role && *node.status->role != wire::NodeRole::follower) {
+    std::string role{wire::enum_name(*node.status->role)};
     std::ranges::replace(role, '_', '-');
     text += " (" + role + ")";
   }
@@ -84,7 +84,7 @@ std::string heading(std::span<const DemoNode> nodes) {
   if (goose == nullptr) return "no goose";
   std::string text = "the goose is " + name_of(*goose);
   if (goose->status->term) text += ", term " + std::to_string(goose->status->term->value);
-  if (goose->status->since_ms) text += ", for " + time_text(*goose->status->since_ms);
+  if (goose->status->since_ms) text += ", for " + duration_text(*goose->status->since_ms);
   if (goose->status->voters && goose->status->voters_connected) {
     text += "; " + std::to_string(*goose->status->voters_connected) + " of " +
             std::to_string(*goose->status->voters) + " voters";
@@ -100,12 +100,12 @@ std::string because(std::span<const DemoNode> nodes) {
     if (source == nullptr && node.status && !node.status->goose && !node.is_cut) source = &node;
   }
   if (source == nullptr) return {};
-  return with_names(source->status->cause, nodes);
+  return with_node_names(source->status->cause, nodes);
 }
 
 }  // namespace
 
-std::string with_names(std::string text, std::span<const DemoNode> nodes) {
+std::string with_node_names(std::string text, std::span<const DemoNode> nodes) {
   for (const DemoNode& node : nodes) {
     const std::string address = relay_address(node);
     std::size_t at = 0;
@@ -148,9 +148,9 @@ std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
   return table.lines(paint);
 }
 
-std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
-                                 std::span<const std::string> events, Size size,
-                                 const Colorizer& paint) {
+std::vector<std::string> render_screen(std::span<const DemoNode> nodes, int chosen,
+                                       std::span<const std::string> events, Size size,
+                                       const Colorizer& paint) {
   const bool has_goose = goose_among(nodes) != nullptr;
   std::vector<std::string> lines;
   lines.push_back(
@@ -172,13 +172,14 @@ std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
   return lines;
 }
 
-std::string ChangeNarrator::arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const {
+std::string ChangeNarrator::describe_election(const DemoNode& goose,
+                                              std::span<const DemoNode> nodes) const {
   std::string text = name_of(goose) + " is the goose";
   if (goose.status->term) text += ", term " + std::to_string(goose.status->term->value);
   if (gap_) {
     text += fmt::format(", after {} ms without a goose", *gap_ / std::chrono::milliseconds{1});
   }
-  return text + ": " + with_names(goose.status->cause, nodes);
+  return text + ": " + with_node_names(goose.status->cause, nodes);
 }
 
 std::vector<std::string> ChangeNarrator::narrate(std::span<const DemoNode> nodes, Duration now) {
@@ -203,7 +204,7 @@ std::vector<std::string> ChangeNarrator::narrate(std::span<const DemoNode> nodes
     lost_at_.reset();
     goose_ = goose->number;
     term_ = term;
-    news.push_back(arrival(*goose, nodes));
+    news.push_back(describe_election(*goose, nodes));
   }
   std::string votes = votes_text(*goose->status);
   if (votes != votes_) {

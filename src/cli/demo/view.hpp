@@ -15,7 +15,7 @@
 namespace duckduckgoose::cli::demo {
 
 /// Replaces each relay address in `text` with the node's name in the demo, "node N".
-[[nodiscard]] std::string with_names(std::string text, std::span<const DemoNode> nodes);
+[[nodiscard]] std::string with_node_names(std::string text, std::span<const DemoNode> nodes);
 
 /// The node that claims to be the goose, or null. Responses arrive at different times, so if
 /// several nodes claim it, the one with the highest term wins.
@@ -36,9 +36,9 @@ struct Size {
 
 /// The whole screen: the heading, the nodes, the last `events` and the keys. No line is wider than
 /// the screen.
-[[nodiscard]] std::vector<std::string> picture(std::span<const DemoNode> nodes, int chosen,
-                                               std::span<const std::string> events, Size size,
-                                               const Colorizer& paint);
+[[nodiscard]] std::vector<std::string> render_screen(std::span<const DemoNode> nodes, int chosen,
+                                                     std::span<const std::string> events, Size size,
+                                                     const Colorizer& paint);
 
 /// Describes what has changed between two polls of the nodes, for the demo's list of events.
 class ChangeNarrator {
@@ -52,7 +52,8 @@ class ChangeNarrator {
   [[nodiscard]] bool has_goose() const { return goose_ != 0; }
 
  private:
-  [[nodiscard]] std::string arrival(const DemoNode& goose, std::span<const DemoNode> nodes) const;
+  [[nodiscard]] std::string describe_election(const DemoNode& goose,
+                                              std::span<const DemoNode> nodes) const;
 
   int goose_ = 0;  ///< The number of the goose. 0: there is none.
   Term term_;      ///< The term of the last goose that was reported.

@@ -6,7 +6,7 @@
 
 namespace duckduckgoose::cli {
 
-std::vector<Opt> options_in(std::initializer_list<std::span<const Opt>> lists) {
+std::vector<Opt> concat_options(std::initializer_list<std::span<const Opt>> lists) {
   std::vector<Opt> all;
   for (const auto& list : lists) all.insert(all.end(), list.begin(), list.end());
   return all;
@@ -33,7 +33,7 @@ std::vector<Opt> options_of(const Command& command) {
   return options;
 }
 
-std::string words_of(const Command& command) {
+std::string full_name(const Command& command) {
   return command.name.empty() ? "duckduckgoose" : "duckduckgoose " + std::string{command.name};
 }
 

@@ -25,7 +25,7 @@ inline constexpr std::array client_options{Opt::node,    Opt::secret_file, Opt::
 /// The node to query or, for a command that makes a change, the target of the change.
 inline constexpr Argument optional_node{.name = "NODE", .is_optional = true};
 
-[[nodiscard]] std::vector<Opt> options_in(std::initializer_list<std::span<const Opt>> lists);
+[[nodiscard]] std::vector<Opt> concat_options(std::initializer_list<std::span<const Opt>> lists);
 
 /// The command that runs a node, and the commands for status, workloads and maintenance.
 [[nodiscard]] std::span<const Command> everyday_commands();

@@ -17,7 +17,7 @@ std::string flags_of(const Command& command) {
 
 /// The values to offer for an argument, separated by spaces.
 std::string choices_for(const Argument& argument) {
-  if (argument.name != "COMMAND") return std::string{argument.words};
+  if (argument.name != "COMMAND") return std::string{argument.choices};
   std::vector<std::string_view> names;
   for (const Command& it : all_commands().subspan(1)) names.push_back(it.name);
   return fmt::format("{}", fmt::join(names, " "));
@@ -39,8 +39,8 @@ std::string bash_script() {
     if (!spec.short_flag.empty()) pattern += "|" + std::string{spec.short_flag};
     const std::string how = spec.opt == Opt::data          ? "-d"
                             : spec.opt == Opt::secret_file ? "-f"
-                            : spec.words.empty()           ? ""
-                                                           : fmt::format("-W '{}'", spec.words);
+                            : spec.choices.empty()         ? ""
+                                                           : fmt::format("-W '{}'", spec.choices);
     if (how.empty()) {
       without_words += (without_words.empty() ? "" : "|") + pattern;
     } else {
@@ -92,7 +92,7 @@ std::string zsh_option(const OptionSpec& spec) {
     text += ":" + without_apostrophes(spec.flag.substr(2)) + ":";
     if (spec.opt == Opt::data) text += "_files -/";
     if (spec.opt == Opt::secret_file) text += "_files";
-    if (!spec.words.empty()) text += "(" + std::string{spec.words} + ")";
+    if (!spec.choices.empty()) text += "(" + std::string{spec.choices} + ")";
   }
   return text + "'";
 }
@@ -149,7 +149,7 @@ std::string fish_script() {
       text += begin + when + " -l " + std::string{spec.flag.substr(2)};
       if (!spec.short_flag.empty()) text += " -s " + std::string{spec.short_flag.substr(1)};
       if (spec.has_value()) text += " -r";
-      if (!spec.words.empty()) text += " -a '" + std::string{spec.words} + "'";
+      if (!spec.choices.empty()) text += " -a '" + std::string{spec.choices} + "'";
       if (spec.opt == Opt::data) text += " -a '(__fish_complete_directories)'";
       if (spec.opt == Opt::secret_file) text += " -F";
       text += " -d '" + without_apostrophes(spec.summary) + "'\n";

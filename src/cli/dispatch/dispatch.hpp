@@ -21,7 +21,7 @@ namespace duckduckgoose::cli {
 /// A hint for when the first word is not a command. It suggests a command with a similar name, or
 /// our equivalent of another tool's command. Empty: there is no match, or a wrong guess would be
 /// dangerous.
-[[nodiscard]] std::string advice_for(const std::vector<std::string>& words);
+[[nodiscard]] std::string suggest_command(const std::vector<std::string>& args);
 
 /// All options of the command, including --help.
 [[nodiscard]] std::vector<Opt> options_of(const Command& command);
@@ -36,11 +36,11 @@ struct OptionGroup {
 [[nodiscard]] std::vector<OptionGroup> option_groups_of(const Command& command);
 
 /// How a user types the command: "duckduckgoose remove".
-[[nodiscard]] std::string words_of(const Command& command);
+[[nodiscard]] std::string full_name(const Command& command);
 
 /// Parses a command line, excluding the program name. An error has exit code 2 and says what is
 /// wrong, what the user might have meant, and where to read more.
-[[nodiscard]] Expected<ParsedCommand> parse(const std::vector<std::string>& words,
+[[nodiscard]] Expected<ParsedCommand> parse(const std::vector<std::string>& args,
                                             const Environment& environment);
 
 /// The help for a command, at most 80 columns wide. The help for the unnamed command also lists all

@@ -15,7 +15,7 @@ const std::vector<Command> everyday_table{
                 "already has data stays in its existing cluster and ignores --join. On SIGTERM or "
                 "SIGINT, the node hands over if it is the goose, and then exits.\n\n"
                 "Run `duckduckgoose help COMMAND` for details of a command.",
-     .options = config::settings_in({Scope::node, Scope::process, Scope::work}),
+     .options = config::settings_in_scopes({Scope::node, Scope::process, Scope::work}),
      .examples = {{"duckduckgoose --port 4001", "Create a cluster, with this node as the goose"},
                   {"DUCK_PORT=4002 DUCK_JOIN=localhost:4001 duckduckgoose",
                    "Join that cluster with a second node"},
@@ -43,7 +43,7 @@ const std::vector<Command> everyday_table{
          "  1   There is a goose, but a problem was found\n"
          "  69  No node responded\n"
          "  75  There is no goose",
-     .options = options_in({std::array{Opt::all, Opt::name, Opt::elector}, client_options}),
+     .options = concat_options({std::array{Opt::all, Opt::name, Opt::elector}, client_options}),
      .examples = {{"duckduckgoose status", "Show the cluster as the local node sees it"},
                   {"duckduckgoose status --all", "Check all nodes for problems"},
                   {"duckduckgoose status b", "Query the node on host b"},
@@ -71,8 +71,8 @@ const std::vector<Command> everyday_table{
          "has started and passed its health check.\n\n"
          "The exit code is 75 if the wait timed out, 69 if the node never responded, and 1 if "
          "the node has been removed from the cluster.",
-     .options =
-         options_in({std::array{Opt::goose, Opt::any, Opt::name, Opt::running}, client_options}),
+     .options = concat_options(
+         {std::array{Opt::goose, Opt::any, Opt::name, Opt::running}, client_options}),
      .examples = {{"duckduckgoose wait --timeout 10s", "Wait up to 10 seconds for a goose"},
                   {"duckduckgoose wait --goose --node localhost:4002",
                    "Wait until the node on port 4002 is the goose"},
@@ -89,7 +89,7 @@ const std::vector<Command> everyday_table{
                 "--node. A non-voting node knows only the voters, so in that case the command "
                 "queries the goose (the leader) instead. With --json, it prints one line per 500 "
                 "nodes.",
-     .options = options_in({client_options}),
+     .options = concat_options({client_options}),
      .examples = {{"duckduckgoose members", "List the nodes of the local node's cluster"}},
      .timeout = query_timeout,
      .run = run_members},
@@ -131,9 +131,10 @@ const std::vector<Command> everyday_table{
          "CMD, /etc/duckduckgoose/names.d/NAME defines what to run.\n\n"
          "With --elector, no node is needed: a lease record in an external store determines "
          "which machine runs CMD. Two machines are enough.",
-     .options = options_in(
-         {std::array{Opt::name}, config::settings_in({Scope::node, Scope::process, Scope::work,
-                                                      Scope::run, Scope::service})}),
+     .options =
+         concat_options({std::array{Opt::name},
+                         config::settings_in_scopes({Scope::node, Scope::process, Scope::work,
+                                                     Scope::run, Scope::service})}),
      .examples = {{"duckduckgoose run --port 4001 -- worker --queue mail",
                    "Run one worker for the whole cluster"},
                   {"duckduckgoose run --once --port 4002 --join localhost:4001 \\\n"
@@ -199,8 +200,8 @@ const std::vector<Command> everyday_table{
          "for it).\n\n"
          "With --elector, send the request to the external store of `run --elector` instead "
          "of a node. NODE is then the name of a machine, as shown by `status --elector`.",
-     .options =
-         options_in({std::array{Opt::to, Opt::because, Opt::name, Opt::elector}, client_options}),
+     .options = concat_options(
+         {std::array{Opt::to, Opt::because, Opt::name, Opt::elector}, client_options}),
      .examples = {{"duckduckgoose handover", "Let the goose choose its successor"},
                   {"duckduckgoose handover --to localhost:4003 --because upgrade",
                    "Hand over to a specific node, and record the reason"},
@@ -225,7 +226,7 @@ const std::vector<Command> everyday_table{
          "The exit code is 1 if a service cannot move, for example because its spare is not "
          "ready or a member is unreachable. The node then stays cordoned. The exit code is 75 "
          "if a service has not stopped within --timeout.",
-     .options = options_in({client_options}),
+     .options = concat_options({client_options}),
      .examples = {{"duckduckgoose cordon", "Cordon the local node"},
                   {"duckduckgoose cordon b", "Cordon the node on host b, from any machine"}},
      .timeout = change_timeout,
@@ -237,7 +238,7 @@ const std::vector<Command> everyday_table{
      .details = "Undo `duckduckgoose cordon`, so that the node can become the goose (the leader) "
                 "again. The current goose does not change; to replace it, run `duckduckgoose "
                 "handover NODE`.",
-     .options = options_in({client_options}),
+     .options = concat_options({client_options}),
      .examples = {{"duckduckgoose uncordon b", "Uncordon the node on host b"}},
      .timeout = change_timeout,
      .run = run_cordon},
@@ -252,7 +253,7 @@ const std::vector<Command> everyday_table{
          "The exit code is 0 once a quorum has saved the decision and the service has stopped. "
          "It is 1 if the request was refused or the stop failed, and 75 if the wait timed out. "
          "If the stop fails, the service remains disabled.",
-     .options = options_in({std::array{Opt::because}, client_options}),
+     .options = concat_options({std::array{Opt::because}, client_options}),
      .examples = {{"duckduckgoose disable db --because migration",
                    "Stop the service db, and record the reason"}},
      .timeout = change_timeout,
@@ -264,7 +265,7 @@ const std::vector<Command> everyday_table{
      .details = "Undo `duckduckgoose disable`. The command returns once a quorum has saved the "
                 "decision. To wait for the service to start, run `duckduckgoose wait --name NAME "
                 "--running`.",
-     .options = options_in({client_options}),
+     .options = concat_options({client_options}),
      .examples = {{"duckduckgoose enable db", "Start the service db again"}},
      .timeout = change_timeout,
      .run = run_enable},

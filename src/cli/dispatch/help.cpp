@@ -22,7 +22,7 @@ constexpr std::size_t term_width_max = 24;
 
 std::string wrapped(std::string_view line, std::size_t indent) {
   std::string text;
-  for (const std::string& part : folded(line, help_columns, indent)) text += part + "\n";
+  for (const std::string& part : wrap_line(line, help_columns, indent)) text += part + "\n";
   return text;
 }
 
@@ -49,7 +49,7 @@ std::string arguments_of(const Command& command) {
 }
 
 std::string usage_section(const Command& command) {
-  std::string text = "Usage: " + words_of(command) + arguments_of(command);
+  std::string text = "Usage: " + full_name(command) + arguments_of(command);
   if (!command.options.empty()) text += " [OPTIONS]";
   if (command.takes_program) text += " -- CMD [ARGS]";
   if (command.name.empty()) text += "\n       duckduckgoose COMMAND [OPTIONS]";
@@ -165,7 +165,7 @@ std::string help_text(const Command& command, HelpStyle style) {
       (is_top_level ? command_sections() : "") + option_sections(command, style);
   if (style == HelpStyle::summary) {
     return fmt::format("{}{}.\n{}\nRun `{} --help` for details and examples.\n",
-                       usage_section(command), command.summary, lists, words_of(command));
+                       usage_section(command), command.summary, lists, full_name(command));
   }
   return usage_section(command) + description_section(command) + lists + example_section(command) +
          (is_top_level ? exit_code_section() : "");
@@ -173,9 +173,9 @@ std::string help_text(const Command& command, HelpStyle style) {
 
 Expected<int> run_help(const ParsedCommand& call) {
   // The parser accepts the same spellings, and gives the same hints, as for `COMMAND --help`.
-  std::vector<std::string> words{"--help"};
-  if (!call.arguments.front().empty()) words.insert(words.begin(), call.arguments.front());
-  const auto topic = parse(words, call.values.environment());
+  std::vector<std::string> args{"--help"};
+  if (!call.arguments.front().empty()) args.insert(args.begin(), call.arguments.front());
+  const auto topic = parse(args, call.values.environment());
   if (!topic) return std::unexpected(topic.error());
   std::fputs(help_text(topic->command, HelpStyle::details).c_str(), stdout);
   return exit_code::success;

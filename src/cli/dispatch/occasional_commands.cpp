@@ -76,7 +76,7 @@ const std::vector<Command> occasional_table{
          "from 1s to 720h\n"
          "  shrink-after   Time after which an unreachable voter is dropped if no other node "
          "can replace it, from 1s to 720h",
-     .options = options_in({client_options}),
+     .options = concat_options({client_options}),
      .examples = {{"duckduckgoose set promise 500ms", "Shorten the election timeout"},
                   {"duckduckgoose set voters 3 --node localhost:4002",
                    "Allow at most three voters, using the node on port 4002"}},
@@ -93,7 +93,7 @@ const std::vector<Command> occasional_table{
                 "If the remaining voters could not survive any failure, you are prompted for the "
                 "name of the cluster. In scripts, use --confirm. The exit code is 2 if you do not "
                 "confirm, in which case the node is not removed.",
-     .options = options_in({std::array{Opt::confirm}, client_options}),
+     .options = concat_options({std::array{Opt::confirm}, client_options}),
      .examples = {{"duckduckgoose remove localhost:4003", "Remove the node on port 4003"},
                   {"duckduckgoose remove 9f3c --node localhost:4002 --confirm default",
                    "Remove a node by ID prefix, without a prompt"}},
@@ -104,7 +104,7 @@ const std::vector<Command> occasional_table{
      .summary = "Remove the contacted node from the cluster permanently",
      .details = "Remove the contacted node from its cluster, as `duckduckgoose remove` does. The "
                 "node keeps running and responding to requests, so stop it afterwards.",
-     .options = options_in({std::array{Opt::confirm}, client_options}),
+     .options = concat_options({std::array{Opt::confirm}, client_options}),
      .examples = {{"duckduckgoose leave --node localhost:4003",
                    "Make the node on port 4003 leave its cluster"}},
      .timeout = change_timeout,

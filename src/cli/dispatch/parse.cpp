@@ -20,7 +20,7 @@
 namespace duckduckgoose::cli {
 namespace {
 
-std::string see_help(const Command& command) { return "; see `" + words_of(command) + " --help`"; }
+std::string see_help(const Command& command) { return "; see `" + full_name(command) + " --help`"; }
 
 CommandError usage(std::string message) {
   return {.exit_code = exit_code::usage, .message = std::move(message)};
@@ -54,16 +54,16 @@ std::string flag_meant(const Command& command, std::string_view typed) {
     const bool is_short = !spec.short_flag.empty() && name.starts_with(spec.short_flag.substr(1));
     if (is_short) typed_flag = spec.short_flag;
   }
-  const std::string_view meant = config::closest("--" + name, flags);
+  const std::string_view meant = config::closest_match("--" + name, flags);
   return meant.empty() ? typed_flag : std::string{meant};
 }
 
 /// Chat tools, wikis and word processors mangle the dashes and quotes of a pasted command. An
 /// option then arrives as an argument, and quoted text as several words.
 std::optional<CommandError> word_processor_error(const Command& command,
-                                                 const std::vector<std::string>& words) {
+                                                 const std::vector<std::string>& args) {
   bool is_text = false;  // Whether the word is the value of a free-text option.
-  for (const std::string& word : words) {
+  for (const std::string& word : args) {
     const std::size_t dashes = dashes_of(word);
     if (!is_text && word.find_first_not_of('-') < dashes) {
       return usage(wire::quoted(word) + " starts with a typographic dash; use " +
@@ -93,15 +93,15 @@ CommandError is_one_word(std::string_view word) {
                "might be non-breaking spaces");
 }
 
-CommandError no_such_command(const std::vector<std::string>& words) {
-  const std::string& word = words.front();
+CommandError no_such_command(const std::vector<std::string>& args) {
+  const std::string& word = args.front();
   if (word.starts_with("DUCK_") && word.contains('=')) {
     const std::size_t value = word.find('=') + 1;
     return usage("environment variables must come before the program name: " +
-                 word.substr(0, value) + shell_word(word.substr(value)) + " duckduckgoose");
+                 word.substr(0, value) + shell_quote(word.substr(value)) + " duckduckgoose");
   }
   if (wire::normalize(word).contains(' ')) return is_one_word(word);
-  const std::string advice = advice_for(words);
+  const std::string advice = suggest_command(args);
   return usage("unknown command " + wire::quoted(word) + "; " +
                (advice.empty() ? "see `duckduckgoose --help`" : advice));
 }
@@ -113,7 +113,7 @@ CommandError unknown_option(const Command& command, const std::string& word,
       all, [](const std::string& it) { return !it.empty() && find_command(it) != nullptr; });
   if (command.name.empty() && later != all.end()) {
     return usage(fmt::format("the command must come first: duckduckgoose {} {} ...", *later,
-                             shell_word(word)));
+                             shell_quote(word)));
   }
   const std::string flag = wire::normalize(word.substr(0, word.find('=')));
   if (flag.contains(' ')) return is_one_word(word);
@@ -127,9 +127,9 @@ CommandError unknown_option(const Command& command, const std::string& word,
   // Another command's option is not a typo: `leave --name b` does not mean --node.
   const bool is_known = std::ranges::find(config::all_options(), flag, &OptionSpec::flag) !=
                         config::all_options().end();
-  const std::string_view meant = is_known ? "" : config::closest(flag, flags);
+  const std::string_view meant = is_known ? "" : config::closest_match(flag, flags);
   return usage(
-      fmt::format("`{}` has no option {}{}", words_of(command), wire::quoted(flag),
+      fmt::format("`{}` has no option {}{}", full_name(command), wire::quoted(flag),
                   meant.empty() ? see_help(command) : fmt::format("; did you mean {}?", meant)));
 }
 
@@ -149,7 +149,7 @@ CommandError not_expected(const Command& command, const std::string& word,
   if (joins && wire::parse_address(word)) {
     return usage("separate the --join addresses with commas, not spaces: --join a:4001," + word);
   }
-  const std::string words = words_of(command);
+  const std::string words = full_name(command);
   const std::string surplus = fmt::format("`{}` does not take {}", words, wire::quoted(word));
   if (command.takes_program) {
     return usage(
@@ -165,7 +165,7 @@ CommandError not_expected(const Command& command, const std::string& word,
                         : see_help(command)));
   }
   if (!command.takes(Opt::node)) return usage(surplus + " as an argument" + see_help(command));
-  const std::string option = "--node " + shell_word(word);
+  const std::string option = "--node " + shell_quote(word);
   const std::string advice = command.name == "leave"
                                  ? "it takes --node instead, but be aware that " + option +
                                        " would remove that node from the cluster permanently"
@@ -200,11 +200,11 @@ class OptionReader {
     }
   }
 
-  Expected<void> read(const std::vector<std::string>& words) {
+  Expected<void> read(const std::vector<std::string>& args) {
     try {
-      app_.parse(std::vector<std::string>{words.rbegin(), words.rend()});
+      app_.parse(std::vector<std::string>{args.rbegin(), args.rend()});
     } catch (const CLI::ExtrasError&) {
-      return std::unexpected(not_expected(command_, app_.remaining().front(), words));
+      return std::unexpected(not_expected(command_, app_.remaining().front(), args));
     } catch (const CLI::ParseError& error) {
       return std::unexpected(error_for(error));
     }
@@ -260,27 +260,27 @@ class OptionReader {
 
 /// Normalises the arguments of `set`, such as "promise=2s", "promise = 2 s" or "promise: 2s", to
 /// two words: the setting and its value. Any options follow them.
-std::vector<std::string> with_one_value(std::vector<std::string> words) {
+std::vector<std::string> with_one_value(std::vector<std::string> args) {
   const auto options =
-      std::ranges::find_if(words, [](const std::string& it) { return dashes_of(it) > 0; });
+      std::ranges::find_if(args, [](const std::string& it) { return dashes_of(it) > 0; });
   std::string text;
-  for (auto it = words.begin(); it != options; ++it) text += (text.empty() ? "" : " ") + *it;
+  for (auto it = args.begin(); it != options; ++it) text += (text.empty() ? "" : " ") + *it;
   const std::size_t end = text.find_first_of(" =:");
-  if (end == std::string::npos) return words;
+  if (end == std::string::npos) return args;
   const std::size_t value = std::min(text.find_first_not_of(" =:", end), text.size());
   std::vector<std::string> read{text.substr(0, end)};
   if (value < text.size()) read.push_back(text.substr(value));
-  read.insert(read.end(), options, words.end());
+  read.insert(read.end(), options, args.end());
   return read;
 }
 
 }  // namespace
 
-Expected<ParsedCommand> parse(const std::vector<std::string>& words,
+Expected<ParsedCommand> parse(const std::vector<std::string>& args,
                               const Environment& environment) {
   // The words after `--` are kept from CLI11, which would alter some of them ("[a,b]", "").
-  const auto dashes = std::ranges::find(words, "--");
-  std::vector<std::string> mine{words.begin(), dashes};
+  const auto dashes = std::ranges::find(args, "--");
+  std::vector<std::string> mine{args.begin(), dashes};
 
   const Command* command = find_command("");
   if (!mine.empty() && mine.front() == "--version") mine.front() = "version";
@@ -304,15 +304,15 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
     return call;
   }
   if (command->takes_program) {
-    if (dashes != words.end()) call.program.assign(std::next(dashes), words.end());
+    if (dashes != args.end()) call.program.assign(std::next(dashes), args.end());
     const bool may_be_in_file = command->name == "run" &&
                                 (call.values.has_flag(Opt::name) || call.values.find(Opt::elector));
     if (call.program.empty() && !may_be_in_file) {
       return refuse(exit_code::usage, "`{0}` requires a command after `--`: {0} -- CMD{1}",
-                    words_of(*command), see_help(*command));
+                    full_name(*command), see_help(*command));
     }
-  } else if (dashes != words.end()) {
-    return refuse(exit_code::usage, "`{}` takes no arguments after `--`{}", words_of(*command),
+  } else if (dashes != args.end()) {
+    return refuse(exit_code::usage, "`{}` takes no arguments after `--`{}", full_name(*command),
                   see_help(*command));
   }
   call.arguments = reader.arguments();
@@ -325,8 +325,8 @@ Expected<ParsedCommand> parse(const std::vector<std::string>& words,
       return std::unexpected(not_expected(*command, call.arguments[place], mine));
     }
     if (!call.arguments[place].empty() || it.is_optional) continue;
-    return std::unexpected(usage("`" + words_of(*command) + "` requires a " + std::string{it.name} +
-                                 " argument" + see_help(*command)));
+    return std::unexpected(usage("`" + full_name(*command) + "` requires a " +
+                                 std::string{it.name} + " argument" + see_help(*command)));
   }
   return call;
 }

@@ -66,7 +66,7 @@ constexpr std::string_view groups =
     "cluster endpoint member name node operator property raft resource service standby witness";
 
 bool has_word(std::string_view words, const std::string& word) {
-  const std::vector<std::string> items = wire::items_in(words);
+  const std::vector<std::string> items = wire::split_list(words);
   return std::ranges::find(items, word) != items.end();
 }
 
@@ -76,17 +76,17 @@ std::string advice_for_word(const std::string& word) {
   if (found != foreign_commands.end()) return std::string{found->message};
   std::vector<std::string_view> names;
   for (const Command& it : all_commands()) names.push_back(it.name);
-  const std::string_view meant = config::closest(word, names);
+  const std::string_view meant = config::closest_match(word, names);
   return meant.empty() ? "" : "did you mean " + wire::quoted(meant) + "?";
 }
 
 }  // namespace
 
-std::string advice_for(const std::vector<std::string>& words) {
-  const std::string first = wire::to_lower(words.front());
+std::string suggest_command(const std::vector<std::string>& args) {
+  const std::string first = wire::to_lower(args.front());
   std::string advice;
-  if (words.size() > 1 && has_word(groups, first)) {
-    advice = advice_for_word(wire::to_lower(words[1]));
+  if (args.size() > 1 && has_word(groups, first)) {
+    advice = advice_for_word(wire::to_lower(args[1]));
   }
   return advice.empty() ? advice_for_word(first) : advice;
 }

@@ -18,27 +18,27 @@ namespace rules {
 void Findings::add(std::string_view code, const std::string& node, const std::string& clause,
                    const Remedy& remedy) {
   const std::tuple key{std::string{code}, clause, remedy.command};
-  const auto [at, is_new] = places_.try_emplace(key, all_.size());
+  const auto [at, is_new] = indices_.try_emplace(key, all_.size());
   if (is_new) all_.push_back({.code = std::string{code}, .command = remedy.command});
   wire::Finding& finding = all_[at->second];
   finding.nodes.push_back(node);
   finding.what = finding.nodes.front() + " " + clause;
   const std::vector<std::string> others(finding.nodes.begin() + 1, finding.nodes.end());
-  if (!others.empty()) finding.what += "; the same applies to " + few_of(others);
+  if (!others.empty()) finding.what += "; the same applies to " + short_list(others);
   const auto host = remedy.is_on_node ? remote_host(node) : std::nullopt;
   if (host && std::ranges::count(finding.on, *host) == 0) finding.on.push_back(*host);
 }
 
-void Findings::blame(const NodeAnswer& node, std::string_view code, const std::string& clause,
+void Findings::blame(const ProbedNode& node, std::string_view code, const std::string& clause,
                      const Remedy& remedy) {
   add(code, node.address, clause, remedy);
   blamed_.insert(node.id);
 }
 
-std::optional<std::string> port_by_hand(const Evidence& it, const std::string& address) {
+std::optional<std::string> manual_node_port(const Evidence& it, const std::string& address) {
   const auto place = wire::parse_address(address);
   if (!place || !net::is_loopback(place->host)) return std::nullopt;
-  if (place->port == it.answers.service_port) return std::nullopt;
+  if (place->port == it.results.service_port) return std::nullopt;
   return std::to_string(place->port);
 }
 
@@ -47,13 +47,13 @@ std::optional<std::string> remote_host(const std::string& address) {
   return place && !net::is_loopback(place->host) ? std::optional{place->host} : std::nullopt;
 }
 
-bool is_asked_here(const NodeAnswer& node) {
+bool is_queried_locally(const ProbedNode& node) {
   const auto place = wire::parse_address(dial_address_of(node));
   return place && net::is_loopback(place->host);
 }
 
 bool may_lead(const wire::Status& status) {
-  return status.role != wire::ShownRole::witness && status.role != wire::ShownRole::observer;
+  return status.role != wire::NodeRole::witness && status.role != wire::NodeRole::observer;
 }
 
 bool is_cordoned(const wire::Status& status) {
@@ -68,11 +68,11 @@ namespace {
 /// another port gets no command, because the name of its unit is unknown.
 Remedy on_its_machine(const Evidence& it, const std::string& address, std::string_view by_hand,
                       std::string_view of_service) {
-  if (const auto port = port_by_hand(it, address)) {
+  if (const auto port = manual_node_port(it, address)) {
     return {fmt::format(fmt::runtime(by_hand), *port), true};
   }
   const auto place = wire::parse_address(address);
-  if (place && place->port != it.answers.service_port.value_or(wire::port_default)) return {};
+  if (place && place->port != it.results.service_port.value_or(wire::port_default)) return {};
   return {std::string{of_service}, true};
 }
 
@@ -95,7 +95,7 @@ Remedy reset_of(const Evidence& it, const std::string& address) {
 /// Nodes that respond at one of the cluster's addresses, but are not members.
 Members outsiders_in(const Evidence& it) {
   Members outsiders;
-  for (const NodeAnswer& node : it.answers.nodes) {
+  for (const ProbedNode& node : it.results.nodes) {
     const bool is_member = std::ranges::find(it.members, &node) != it.members.end();
     if (node.status && !is_member) outsiders.push_back(&node);
   }
@@ -105,10 +105,10 @@ Members outsiders_in(const Evidence& it) {
 /// Finds outsiders that belong to another cluster. If one of them is that cluster's goose, it is
 /// running the same workload as ours.
 void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
-  for (const NodeAnswer* const node : outsiders_in(it)) {
+  for (const ProbedNode* const node : outsiders_in(it)) {
     const wire::Status& status = *node->status;
     const bool is_goose = it.goose && status.mode == wire::Mode::goose;
-    const bool is_removed = status.role == wire::ShownRole::removed;
+    const bool is_removed = status.role == wire::NodeRole::removed;
     if (!status.cluster_id || is_removed || is_goose != are_geese) continue;
     const std::string cluster =
         "(" + status.cluster + ", ID " + wire::to_text(*status.cluster_id) + ")";
@@ -126,7 +126,7 @@ void find_other_clusters(const Evidence& it, Findings& found, bool are_geese) {
 /// Finds two nodes that both claim to be the goose, which can happen after a machine is cloned.
 void find_two_geese(const Evidence& it, Findings& found) {
   find_other_clusters(it, found, true);
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     const wire::Status& status = *member->status;
     if (status.mode != wire::Mode::goose || !it.goose || &status == it.goose->status) continue;
     found.blame(
@@ -144,10 +144,10 @@ void find_no_goose(const Evidence& it, Findings& found) {
       "undying",     "disk_failed", "hook_failed", "cleaning_up", "standing_aside",
       "no_majority", "promised",    "electing",    "removed",     "waiting_to_found"};
   if (it.goose || it.members.empty()) return;
-  const auto rank = [&](const NodeAnswer* member) {
+  const auto rank = [&](const ProbedNode* member) {
     return std::ranges::find(codes, member->status->cause_code) - codes.begin();
   };
-  const NodeAnswer* const source = *std::ranges::min_element(it.members, {}, rank);
+  const ProbedNode* const source = *std::ranges::min_element(it.members, {}, rank);
   const std::string& code = source->status->cause_code;
   Remedy remedy = log_of(it, source->address);
   if (code == "promised" || code == "electing") remedy = {"duckduckgoose wait"};
@@ -160,8 +160,8 @@ void find_no_goose(const Evidence& it, Findings& found) {
 /// How many of the items in `undone` the node would run if it were the goose.
 std::size_t does(const wire::Status& status, const std::vector<std::string>& undone) {
   const auto does_it = [&](const std::string& work) {
-    return status.job && std::ranges::any_of(*status.job, [&](const std::string& mark) {
-             return mark == work || mark.starts_with(work + "=");
+    return status.job && std::ranges::any_of(*status.job, [&](const std::string& fingerprint) {
+             return fingerprint == work || fingerprint.starts_with(work + "=");
            });
   };
   return static_cast<std::size_t>(std::ranges::count_if(undone, does_it));
@@ -170,8 +170,8 @@ std::size_t does(const wire::Status& status, const std::vector<std::string>& und
 void find_undone_work(const Evidence& it, Findings& found) {
   if (!it.goose || !it.goose->best_status->undone) return;
   const std::vector<std::string>& undone = *it.goose->best_status->undone;
-  const NodeAnswer* best = nullptr;
-  for (const NodeAnswer* const member : it.members) {
+  const ProbedNode* best = nullptr;
+  for (const ProbedNode* const member : it.members) {
     const std::size_t done = does(*member->status, undone);
     if (done > (best == nullptr ? 0 : does(*best->status, undone))) best = member;
   }
@@ -190,7 +190,7 @@ void find_undone_work(const Evidence& it, Findings& found) {
 
 /// Finds nodes that have a problem with a virtual IP. The node's own message includes the fix.
 void find_address_trouble(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     if (const auto& trouble = member->status->vip_trouble) {
       found.blame(*member, "vip_trouble", "reports: " + *trouble, {});
     }
@@ -199,12 +199,12 @@ void find_address_trouble(const Evidence& it, Findings& found) {
 
 void find_outsiders(const Evidence& it, Findings& found) {
   find_other_clusters(it, found, false);
-  for (const NodeAnswer* const node : outsiders_in(it)) {
+  for (const ProbedNode* const node : outsiders_in(it)) {
     const wire::Status& status = *node->status;
-    const bool is_removed = status.role == wire::ShownRole::removed;
+    const bool is_removed = status.role == wire::NodeRole::removed;
     if (status.cluster_id && !is_removed) continue;
     // An operator removed this node on purpose. A reset would bring it back as a new node.
-    const bool must_stop = is_removed && !port_by_hand(it, node->address);
+    const bool must_stop = is_removed && !manual_node_port(it, node->address);
     found.blame(*node, "not_a_member", "is not a member of any cluster: " + status.cause,
                 must_stop ? on_its_machine(it, node->address, "", "systemctl stop duckduckgoose")
                           : Remedy{});
@@ -214,8 +214,8 @@ void find_outsiders(const Evidence& it, Findings& found) {
 /// A node that runs from an old copy of its data only sees that it has no goose, so the evidence
 /// comes from the nodes that reject it.
 void find_old_copies(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
-    const auto rejects_it = [member](const NodeAnswer* other) {
+  for (const ProbedNode* const member : it.members) {
+    const auto rejects_it = [member](const ProbedNode* other) {
       const wire::MemberStatus* const listed = other->status->find(member->id);
       return listed != nullptr && listed->trouble_code == wire::old_copy_code;
     };
@@ -230,7 +230,7 @@ void find_old_copies(const Evidence& it, Findings& found) {
 /// True if `by` is currently hearing from the other node. A connection to a machine that has just
 /// died still looks healthy. However, the goose hears from its voters ten times per election
 /// timeout, and voters probe any voter that goes quiet.
-bool hears(const NodeAnswer* by, NodeId other) {
+bool hears(const ProbedNode* by, NodeId other) {
   const wire::Status& status = *by->status;
   const wire::MemberStatus* const it = status.find(other);
   const wire::MemberStatus* const self = status.find(status.id);
@@ -242,8 +242,8 @@ bool hears(const NodeAnswer* by, NodeId other) {
 }
 
 bool hears_here(const Evidence& it, NodeId other) {
-  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
-    return is_asked_here(*member) && member->id != other && hears(member, other);
+  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
+    return is_queried_locally(*member) && member->id != other && hears(member, other);
   });
 }
 
@@ -251,10 +251,11 @@ bool hears_here(const Evidence& it, NodeId other) {
 /// that all the others are.
 bool is_cut_off(const Evidence& all) {
   std::size_t others = 0;
-  for (const NodeAnswer& it : all.answers.nodes) {
+  for (const ProbedNode& it : all.results.nodes) {
     if (hears_here(all, it.id)) return false;
-    if (is_asked_here(it)) continue;
-    if (it.silence != NoAnswer::silent && it.silence != NoAnswer::unresolved) return false;
+    if (is_queried_locally(it)) continue;
+    if (it.error_kind != QueryError::silent && it.error_kind != QueryError::unresolved)
+      return false;
     ++others;
   }
   return others > 1;
@@ -267,14 +268,14 @@ struct Trouble {
 
 /// Diagnoses a node that does not accept new connections, although it must be up because the local
 /// node is hearing from it.
-Trouble inbound_trouble(const Evidence& it, const NodeAnswer& node, const wire::Address& place) {
-  if (node.silence == NoAnswer::stuck) {
+Trouble inbound_trouble(const Evidence& it, const ProbedNode& node, const wire::Address& place) {
+  if (node.error_kind == QueryError::stuck) {
     return {node.error +
                 ", although the local node is connected to it: the network is slow or is dropping "
                 "large packets",
             {"ping -s 1400 " + place.host}};
   }
-  const auto is_elsewhere = [](const NodeAnswer* member) { return !is_asked_here(*member); };
+  const auto is_elsewhere = [](const ProbedNode* member) { return !is_queried_locally(*member); };
   if (std::ranges::any_of(it.members, is_elsewhere)) {
     return {fmt::format("is not accepting new connections on TCP port {}, although the local node "
                         "is connected to it; check its firewall, DUCK_LISTEN and DUCK_PORT",
@@ -292,17 +293,17 @@ Trouble inbound_trouble(const Evidence& it, const NodeAnswer& node, const wire::
 /// True if the node was the goose and was replaced after being unresponsive for an election
 /// timeout. A hung process cannot stop its command.
 bool may_still_work(const Evidence& it, NodeId id) {
-  const auto& tenures = it.answers.tenures;
+  const auto& tenures = it.results.tenures;
   return it.goose && it.goose->best_status->job && tenures.size() > 1 &&
          tenures[0].cause_code == "promise_ran_out" && tenures[1].goose.id == id;
 }
 
-Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_alone) {
+Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
-  if (node.silence == NoAnswer::bad_response) return {node.error, log_of(it, node.address)};
-  const auto hears_it = [&](const NodeAnswer* member) { return hears(member, node.id); };
+  if (node.error_kind == QueryError::bad_response) return {node.error, log_of(it, node.address)};
+  const auto hears_it = [&](const ProbedNode* member) { return hears(member, node.id); };
   const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
-  if (place && node.silence == NoAnswer::unresolved) {
+  if (place && node.error_kind == QueryError::unresolved) {
     // The name of a pod, or of a machine that uses DHCP, might exist only while it is running.
     return {fmt::format("{}; on this machine, check {}the name server and /etc/hosts{}", node.error,
                         is_alone ? "the network, " : "",
@@ -311,9 +312,9 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
              place->host}};
   }
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
-  if (node.silence == NoAnswer::refused) {
+  if (node.error_kind == QueryError::refused) {
     // A stopped node cannot say where its data is, so there is no command that is safe to paste.
-    if (port_by_hand(it, node.address) && !node.has_default_data) {
+    if (manual_node_port(it, node.address) && !node.has_default_data) {
       return {node.error +
               "; if it has run before, restart it with the same --data option, or it might create "
               "a new cluster"};
@@ -321,7 +322,7 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
     return {node.error, on_its_machine(it, node.address, "DUCK_PORT={} duckduckgoose",
                                        "systemctl start duckduckgoose")};
   }
-  if (node.silence == NoAnswer::stuck) {
+  if (node.error_kind == QueryError::stuck) {
     const bool works = may_still_work(it, node.id);
     return {node.error + (works ? "; it was the goose, so its command might still be running" : ""),
             on_its_machine(it, node.address, kill_by_hand, "systemctl restart duckduckgoose")};
@@ -340,8 +341,8 @@ Trouble trouble_of_silent(const Evidence& it, const NodeAnswer& node, bool is_al
 
 void find_silent(const Evidence& it, Findings& found) {
   const bool is_alone = is_cut_off(it);
-  for (const NodeAnswer& node : it.answers.nodes) {
-    if (!node.silence || node.silence == NoAnswer::other_secret) continue;
+  for (const ProbedNode& node : it.results.nodes) {
+    if (!node.error_kind || node.error_kind == QueryError::secret_mismatch) continue;
     const Trouble trouble = trouble_of_silent(it, node, is_alone);
     found.blame(node, "unreachable", trouble.what, trouble.remedy);
   }
@@ -350,10 +351,10 @@ void find_silent(const Evidence& it, Findings& found) {
 /// Finds nodes that see a different goose from the rest, or none.
 void find_disagreements(const Evidence& it, Findings& found) {
   if (!it.goose) return;
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     const auto& known = member->status->goose;
     if ((known && known->id == it.goose->id) || found.blames(member->id)) continue;
-    const std::string clause = known ? "sees a different goose: " + place_of(*known)
+    const std::string clause = known ? "sees a different goose: " + address_or_id(*known)
                                      : "sees no goose: " + member->status->cause;
     const auto host = remote_host(it.goose->name);
     found.blame(*member, "disagrees", clause,
@@ -365,11 +366,11 @@ void find_disagreements(const Evidence& it, Findings& found) {
 /// the most connections.
 void find_cut_links(const Evidence& it, Findings& found) {
   std::map<NodeId, std::map<NodeId, std::string>> cuts;
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     for (const wire::MemberStatus& other : member->status->members) {
-      const bool answers =
-          std::ranges::find(it.members, other.id, &NodeAnswer::id) != it.members.end();
-      if (other.connected || !answers || other.id == member->id) continue;
+      const bool results =
+          std::ranges::find(it.members, other.id, &ProbedNode::id) != it.members.end();
+      if (other.connected || !results || other.id == member->id) continue;
       if (found.blames(member->id) || found.blames(other.id)) continue;
       const std::string why = other.trouble.value_or("no response");
       cuts[member->id].try_emplace(other.id, why);
@@ -377,7 +378,7 @@ void find_cut_links(const Evidence& it, Findings& found) {
     }
   }
   const auto address_of = [&](NodeId id) {
-    return (*std::ranges::find(it.members, id, &NodeAnswer::id))->address;
+    return (*std::ranges::find(it.members, id, &ProbedNode::id))->address;
   };
   while (!cuts.empty()) {
     const auto worst =
@@ -391,13 +392,13 @@ void find_cut_links(const Evidence& it, Findings& found) {
     }
     cuts.erase(node);
     found.add("cut_off", address_of(node),
-              "is not connected to " + few_of(names) + ": " + others.begin()->second,
+              "is not connected to " + short_list(names) + ": " + others.begin()->second,
               {"duckduckgoose status " + names.front(), true});
   }
 }
 
 void find_unhealthy(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     if (member->status->healthy || found.blames(member->id)) continue;
     const std::string why = wire::cause_parts_of(*member->status).own;
     found.blame(*member, "unhealthy", "is unhealthy" + (why.empty() ? "" : ": " + why),
@@ -408,7 +409,7 @@ void find_unhealthy(const Evidence& it, Findings& found) {
 /// Finds forgotten cordons that leave no node able to take over from the goose.
 void find_no_successor(const Evidence& it, Findings& found) {
   Members cordoned;
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     if (!may_lead(*member->status) || (it.goose && member->id == it.goose->id)) continue;
     if (!is_cordoned(*member->status)) return;
     cordoned.push_back(member);
@@ -416,7 +417,7 @@ void find_no_successor(const Evidence& it, Findings& found) {
   const char* const clause = it.goose ? "is cordoned, so no node can take over if the goose fails"
                                       : "is cordoned and cannot be uncordoned while there is no "
                                         "goose; start the missing voters";
-  for (const NodeAnswer* const member : cordoned) {
+  for (const ProbedNode* const member : cordoned) {
     const Remedy uncordon{"duckduckgoose uncordon " + member->address};
     found.add("no_successor", member->address, clause, it.goose ? uncordon : Remedy{});
   }
@@ -425,48 +426,48 @@ void find_no_successor(const Evidence& it, Findings& found) {
 }  // namespace
 }  // namespace rules
 
-std::vector<wire::Finding> findings_in(const Answers& answers) {
+std::vector<wire::Finding> diagnose(const ProbeResults& results) {
   const rules::Evidence it{
-      .answers = answers, .members = members_in(answers), .goose = goose_in(answers)};
+      .results = results, .members = responding_members(results), .goose = find_goose(results)};
   rules::Findings found;
   // Findings are printed in this order: first outages, then problems that another failure would
   // make worse, then minor issues.
-  for (const auto rule : {rules::find_double_use,
+  for (const auto rule : {rules::find_resource_conflicts,
                           rules::find_two_geese,
                           rules::find_no_goose,
                           rules::find_undone_work,
-                          rules::find_lost_names,
+                          rules::find_unheld_services,
                           rules::find_broken_services,
                           rules::find_unreachable_services,
-                          rules::find_other_services,
+                          rules::find_service_mismatches,
                           rules::find_address_trouble,
                           rules::find_outsiders,
                           rules::find_old_copies,
                           rules::find_silent,
-                          rules::find_other_secrets,
+                          rules::find_secret_mismatches,
                           rules::find_disagreements,
                           rules::find_cut_links,
                           rules::find_unhealthy,
-                          rules::find_unhealthy_names,
+                          rules::find_unhealthy_services,
                           rules::find_no_successor,
-                          rules::find_names_without_failover,
+                          rules::find_services_without_spare,
                           rules::find_risks}) {
     rule(it, found);
   }
   return std::move(found).all();
 }
 
-std::vector<wire::Finding> notes_in(const Answers& answers) {
+std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   rules::Findings found;
-  for (const NodeAnswer* const member : members_in(answers)) {
+  for (const ProbedNode* const member : responding_members(results)) {
     for (const wire::Note& it : member->figures.notes) {
       found.add("settings", member->address,
                 "reports" + (it.name ? " for service " + *it.name : "") + ": " + it.what, {});
     }
   }
-  rules::note_services(members_in(answers), found);
-  rules::note_disabled_services(answers, found);
-  rules::note_jobs(answers, found);
+  rules::note_services(responding_members(results), found);
+  rules::note_disabled_services(results, found);
+  rules::note_jobs(results, found);
   return std::move(found).all();
 }
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/doctor/answers.hpp"
+#include "cli/doctor/probe_results.hpp"
 #include "wire/survey.hpp"
 
 namespace duckduckgoose::cli {
@@ -18,18 +18,18 @@ namespace duckduckgoose::cli {
 /// includes the command that fixes it. Nodes with the same problem share a finding. Only root
 /// causes are listed: a partitioned node is reported once, not once per connection. The finding
 /// codes are listed in docs/monitoring.md.
-[[nodiscard]] std::vector<wire::Finding> findings_in(const Answers& answers);
+[[nodiscard]] std::vector<wire::Finding> diagnose(const ProbeResults& results);
 
 /// Lists the risks that the nodes and their runners see in their own settings. These notes do not
 /// change the exit code of `status --all`, because nothing has failed yet.
-[[nodiscard]] std::vector<wire::Finding> notes_in(const Answers& answers);
+[[nodiscard]] std::vector<wire::Finding> collect_notes(const ProbeResults& results);
 
 /// The rules that turn the nodes' responses into findings, and their shared helpers. Each rule is a
 /// find_*() function in findings*.cpp.
 namespace rules {
 
 /// A subset of Answers::nodes.
-using Members = std::vector<const NodeAnswer*>;
+using Members = std::vector<const ProbedNode*>;
 
 /// The shell command that fixes a finding, and where to run it.
 struct Remedy {
@@ -49,7 +49,7 @@ class Findings {
 
   /// Like add(), but also marks the finding as the root cause for this node. Later rules check
   /// blames() and skip any of the node's problems that might be mere symptoms.
-  void blame(const NodeAnswer& node, std::string_view code, const std::string& clause,
+  void blame(const ProbedNode& node, std::string_view code, const std::string& clause,
              const Remedy& remedy);
   [[nodiscard]] bool blames(NodeId id) const { return blamed_.contains(id); }
 
@@ -60,13 +60,13 @@ class Findings {
   using Key = std::tuple<std::string, std::string, std::optional<std::string>>;
 
   std::vector<wire::Finding> all_;
-  std::map<Key, std::size_t> places_;  ///< The index of each finding in `all_`.
+  std::map<Key, std::size_t> indices_;  ///< The index of each finding in `all_`.
   std::set<NodeId> blamed_;
 };
 
 /// The input to each rule: the nodes' responses, and two derived values that many rules need.
 struct Evidence {
-  const Answers& answers;
+  const ProbeResults& results;
   /// The nodes that responded and are in the same cluster as the seed node.
   Members members;
   /// The goose with the highest token that any node reports. None: no node sees a goose.
@@ -75,44 +75,44 @@ struct Evidence {
 
 /// The port in `address`, if that node was started manually on this machine. None: the node is on
 /// another machine, or is managed by systemd.
-[[nodiscard]] std::optional<std::string> port_by_hand(const Evidence& it,
-                                                      const std::string& address);
+[[nodiscard]] std::optional<std::string> manual_node_port(const Evidence& it,
+                                                          const std::string& address);
 
 /// The host in `address`. None: it is a loopback address, or `address` is invalid.
 [[nodiscard]] std::optional<std::string> remote_host(const std::string& address);
 
 /// True if the node was queried on a loopback address.
-[[nodiscard]] bool is_asked_here(const NodeAnswer& node);
+[[nodiscard]] bool is_queried_locally(const ProbedNode& node);
 
 /// False for a witness or an observer, which is never the goose.
 [[nodiscard]] bool may_lead(const wire::Status& status);
 [[nodiscard]] bool is_cordoned(const wire::Status& status);
 
 /// Finds nodes whose shared secret differs from the others'.
-void find_other_secrets(const Evidence& it, Findings& found);
+void find_secret_mismatches(const Evidence& it, Findings& found);
 
 /// Finds a systemd unit or a virtual IP that two active services are using.
-void find_double_use(const Evidence& it, Findings& found);
+void find_resource_conflicts(const Evidence& it, Findings& found);
 /// Finds services that have no active machine.
-void find_lost_names(const Evidence& it, Findings& found);
+void find_unheld_services(const Evidence& it, Findings& found);
 /// Finds services that are not running on their active machine, and runners that have failed.
 void find_broken_services(const Evidence& it, Findings& found);
 /// Finds services whose active machine has lost the link for a virtual IP.
 void find_unreachable_services(const Evidence& it, Findings& found);
 /// Finds machines on which a service's virtual IPs, kind or elector differ from those on the other
 /// machines.
-void find_other_services(const Evidence& it, Findings& found);
+void find_service_mismatches(const Evidence& it, Findings& found);
 /// Adds notes about services: minor differences in their settings, and failures that might have
 /// been resolved.
 void note_services(const Members& members, Findings& found);
 /// Adds a note for each disabled service.
-void note_disabled_services(const Answers& answers, Findings& found);
+void note_disabled_services(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run failed or was missed.
-void note_jobs(const Answers& answers, Findings& found);
+void note_jobs(const ProbeResults& results, Findings& found);
 /// Finds machines that cannot run a service because its health check is failing there.
-void find_unhealthy_names(const Evidence& it, Findings& found);
+void find_unhealthy_services(const Evidence& it, Findings& found);
 /// Finds services that no other machine could take over.
-void find_names_without_failover(const Evidence& it, Findings& found);
+void find_services_without_spare(const Evidence& it, Findings& found);
 
 /// Finds risks that have not caused harm yet: slow machines, a host with too many voters, old
 /// versions, mismatched workloads and clock skew.

@@ -20,7 +20,7 @@ namespace {
 std::vector<std::string> cordoned_runners(const Evidence& it, const wire::ServiceStatus& name) {
   std::vector<std::string> cordoned;
   for (const wire::WaitingNode& node : name.waiting) {
-    const auto member = std::ranges::find(it.members, node.id, &NodeAnswer::id);
+    const auto member = std::ranges::find(it.members, node.id, &ProbedNode::id);
     if (member == it.members.end() || !is_cordoned(*(*member)->status)) return {};
     cordoned.push_back((*member)->address);
   }
@@ -28,25 +28,25 @@ std::vector<std::string> cordoned_runners(const Evidence& it, const wire::Servic
 }
 
 std::string cordon_text(const std::vector<std::string>& cordoned) {
-  return few_of(cordoned) + (cordoned.size() == 1 ? " is cordoned" : " are cordoned");
+  return short_list(cordoned) + (cordoned.size() == 1 ? " is cordoned" : " are cordoned");
 }
 
 /// True if some machine has a runner for the service but is temporarily refusing to take it.
 bool is_refused_somewhere(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
     const auto& ill = member->figures.ill_names;
     return std::ranges::find(ill, name) != ill.end();
   });
 }
 
 /// The service's state on a machine. Null: the node does not report it.
-const wire::RunnerStatus* runner_on(const NodeAnswer& node, const std::string& name) {
+const wire::RunnerStatus* runner_on(const ProbedNode& node, const std::string& name) {
   const auto runner = std::ranges::find(node.figures.runners, name, &wire::RunnerStatus::name);
   return runner == node.figures.runners.end() ? nullptr : &*runner;
 }
 
 bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
     const auto* const runner = runner_on(*member, name);
     return runner != nullptr && runner->state == names::ServiceState::stopped;
   });
@@ -54,7 +54,7 @@ bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
 
 /// True if any machine has DUCK_EXPECT_SPARE=no. The goose might be too old to report that setting.
 bool is_spare_optional(const Evidence& it, const std::string& name) {
-  return std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+  return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
     const auto* const runner = runner_on(*member, name);
     return runner != nullptr && !wire::expects_spare(*runner);
   });
@@ -64,7 +64,7 @@ bool is_spare_optional(const Evidence& it, const std::string& name) {
 /// failing. False: there is no such machine.
 bool find_unready_spares(const Evidence& it, const std::string& name, Findings& found) {
   bool has_found = false;
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     const auto* const runner = runner_on(*member, name);
     if (runner == nullptr || !runner->unready) continue;
     found.add("name_unready", member->address,
@@ -80,7 +80,7 @@ bool find_unready_spares(const Evidence& it, const std::string& name, Findings& 
 Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
   std::string units;
   for (const std::string& name : services) {
-    const bool is_library = std::ranges::any_of(it.members, [&](const NodeAnswer* member) {
+    const bool is_library = std::ranges::any_of(it.members, [&](const ProbedNode* member) {
       const auto* const runner = runner_on(*member, name);
       return runner != nullptr && runner->job == std::vector<std::string>{"kind=library"};
     });
@@ -91,12 +91,12 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
 
 }  // namespace
 
-void find_lost_names(const Evidence& it, Findings& found) {
+void find_unheld_services(const Evidence& it, Findings& found) {
   if (!it.goose) return;
-  for (const wire::ServiceStatus& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.results.names) {
     if (name.goose && !name.free_in_ms) continue;
     if (name.disabled && !name.goose && !name.stopping) continue;
-    std::string why = wire::trouble_with(name);
+    std::string why = wire::describe_trouble(name);
     Remedy remedy;  // without a command, `why` includes the fix
     if (!name.cause) remedy.command = "duckduckgoose wait --name " + name.name;
     const bool is_open = why.empty() || name.runners == 0;
@@ -115,9 +115,9 @@ void find_lost_names(const Evidence& it, Findings& found) {
   }
 }
 
-void note_disabled_services(const Answers& answers, Findings& found) {
-  const auto goose = goose_in(answers);
-  for (const wire::ServiceStatus& it : answers.names) {
+void note_disabled_services(const ProbeResults& results, Findings& found) {
+  const auto goose = find_goose(results);
+  for (const wire::ServiceStatus& it : results.names) {
     if (!goose || !it.disabled) continue;
     const std::string_view hint =
         is_without_runners(it)
@@ -130,24 +130,24 @@ void note_disabled_services(const Answers& answers, Findings& found) {
   }
 }
 
-void note_jobs(const Answers& answers, Findings& found) {
-  const auto goose = goose_in(answers);
-  if (!goose || !answers.jobs) return;
-  for (const wire::JobStatus& it : *answers.jobs) {
-    const std::string trouble = trouble_with(it);
+void note_jobs(const ProbeResults& results, Findings& found) {
+  const auto goose = find_goose(results);
+  if (!goose || !results.jobs) return;
+  for (const wire::JobStatus& it : *results.jobs) {
+    const std::string trouble = describe_trouble(it);
     if (trouble.empty()) continue;
     found.add(it.state == jobs::RunState::failed ? "job_failed" : "job_missed", goose->name,
               "reports that " + trouble, {});
   }
 }
 
-void find_unhealthy_names(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+void find_unhealthy_services(const Evidence& it, Findings& found) {
+  for (const ProbedNode* const member : it.members) {
     const std::string& address = member->status->address;
     for (const std::string& name : member->figures.ill_names) {
-      const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
+      const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
       // Already reported as down, with the reason.
-      const bool is_listed = shared != it.answers.names.end() && !shared->disabled;
+      const bool is_listed = shared != it.results.names.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
       // Already reported by find_unreachable_services().
       if (is_listed && shared->link_down && shared->goose && shared->goose->id == member->id)
@@ -164,20 +164,20 @@ void find_unhealthy_names(const Evidence& it, Findings& found) {
 }
 
 /// Skips single-node clusters, which have no machine to fail over to.
-void find_names_without_failover(const Evidence& it, Findings& found) {
+void find_services_without_spare(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
-  for (const wire::ServiceStatus& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.results.names) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
     if (name.disabled || is_spare_optional(it, name.name)) continue;
     if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
-    const std::string machine = place_of(*name.goose);
+    const std::string machine = address_or_id(*name.goose);
     names[{machine, cordoned}].push_back(name.name);
   }
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
-    const std::string clause = "is the only machine that can run " + few_of(alone);
+    const std::string clause = "is the only machine that can run " + short_list(alone);
     if (cordoned.empty()) {
       found.add("name_alone", machine, clause + "; start a spare on another machine",
                 start_of(it, alone));

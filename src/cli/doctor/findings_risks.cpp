@@ -15,7 +15,7 @@ namespace {
 constexpr Duration clock_difference_min = std::chrono::seconds{2};
 
 /// "since the node started, 3 of 9 writes took more than 100 ms"
-std::string share_text(const wire::Slowness& slowness, const std::string& noun,
+std::string share_text(const wire::SlowCount& slowness, const std::string& noun,
                        const std::string& verb, Duration promise) {
   return "since the node started, " + std::to_string(slowness.slow) + " of " +
          std::to_string(slowness.all) + " " + noun + " " + verb + " more than " +
@@ -28,10 +28,10 @@ std::string share_text(const wire::Slowness& slowness, const std::string& noun,
 void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t saves_part = 4;
   constexpr std::uint64_t timers_part = 10;
-  for (const NodeAnswer* const member : it.members) {
-    const Duration promise = span_of(member->status->promise_ms.value_or(0));
-    const wire::Slowness& saves = member->figures.saves;
-    const wire::Slowness& timers = member->figures.timers;
+  for (const ProbedNode* const member : it.members) {
+    const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
+    const wire::SlowCount& saves = member->figures.saves;
+    const wire::SlowCount& timers = member->figures.timers;
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
     const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
@@ -46,8 +46,8 @@ void find_slow(const Evidence& it, Findings& found) {
                 cordon);
     }
     for (const auto& [voter, took] : member->figures.round_trips) {
-      const auto at = std::ranges::find(it.answers.nodes, voter, &NodeAnswer::id);
-      if (at == it.answers.nodes.end() || at->silence || took < promise / 10) continue;
+      const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
+      if (at == it.results.nodes.end() || at->error_kind || took < promise / 10) continue;
       const auto host = remote_host(at->address);
       found.add("slow_answers", at->address,
                 "took " + wire::format_duration(took) +
@@ -60,7 +60,7 @@ void find_slow(const Evidence& it, Findings& found) {
 /// On a full disk, the node's next save might fail, and most services cannot start because they
 /// cannot write their logs.
 void find_full_disks(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     if (!member->figures.disk_full) continue;
     found.add("disk_full", member->address,
               "has no space left on the disk that holds its data directory",
@@ -78,9 +78,9 @@ void find_short_lease(const Evidence& it, Findings& found) {
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
   found.add("short_lease", it.goose->name,
             "nearly lost its lease in the last hour: it renewed the lease only " +
-                time_text(*status.lease_slack_ms) +
+                duration_text(*status.lease_slack_ms) +
                 " before expiry; increase the election timeout (currently " +
-                time_text(*status.promise_ms) + ")",
+                duration_text(*status.promise_ms) + ")",
             {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
 }
 
@@ -111,18 +111,18 @@ std::vector<int> numbers_in(std::string_view version) {
 
 void find_old_versions(const Evidence& it, Findings& found) {
   if (it.members.empty()) return;
-  const auto numbers_of = [](const NodeAnswer* member) {
+  const auto resolve_host = [](const ProbedNode* member) {
     return numbers_in(member->status->version);
   };
-  const NodeAnswer* const newest = *std::ranges::max_element(it.members, {}, numbers_of);
-  for (const NodeAnswer* const member : it.members) {
+  const ProbedNode* const newest = *std::ranges::max_element(it.members, {}, resolve_host);
+  for (const ProbedNode* const member : it.members) {
     if (member->status->version == newest->status->version) continue;
     found.add(
         "other_version", member->address,
         "runs version " + member->status->version + ", but " + newest->address + " runs " +
             newest->status->version,
         // The static binary comes from the RPM, the archive or an image, so apt would be wrong.
-        port_by_hand(it, member->address) || os::is_static_binary()
+        manual_node_port(it, member->address) || os::is_static_binary()
             ? Remedy{}
             : Remedy{"apt install ./duckduckgoose_*.deb && systemctl restart duckduckgoose", true});
   }
@@ -131,35 +131,37 @@ void find_old_versions(const Evidence& it, Findings& found) {
 /// Detects that an operator changed the command on only some machines, or did not restart every
 /// node. Older versions do not report their workload.
 void find_other_jobs(const Evidence& it, Findings& found) {
-  std::map<std::vector<std::string>, Members> jobs;
-  for (const NodeAnswer* const member : it.members) {
+  std::map<std::vector<std::string>, Members> workloads;
+  for (const ProbedNode* const member : it.members) {
     const wire::Status& status = *member->status;
     const bool is_silent = !status.job && status.containment.value_or("none") != "none";
     if (!may_lead(status) || is_silent) continue;
-    jobs[status.job.value_or(std::vector<std::string>{})].push_back(member);
+    workloads[status.job.value_or(std::vector<std::string>{})].push_back(member);
   }
-  if (jobs.size() < 2) return;
-  const auto usual = std::ranges::max_element(jobs, {}, [&](const auto& job) {
-    const bool is_of_goose = it.goose && std::ranges::find(job.second, it.goose->id,
-                                                           &NodeAnswer::id) != job.second.end();
-    return std::pair{job.second.size(), is_of_goose};
+  if (workloads.size() < 2) return;
+  const auto usual = std::ranges::max_element(workloads, {}, [&](const auto& workload) {
+    const bool is_of_goose =
+        it.goose &&
+        std::ranges::find(workload.second, it.goose->id, &ProbedNode::id) != workload.second.end();
+    return std::pair{workload.second.size(), is_of_goose};
   });
-  for (const auto& [job, members] : jobs) {
-    if (job == usual->first) continue;
+  for (const auto& [workload, members] : workloads) {
+    if (workload == usual->first) continue;
     std::vector<std::string> differences;
-    std::ranges::set_symmetric_difference(job, usual->first, std::back_inserter(differences));
+    std::ranges::set_symmetric_difference(workload, usual->first, std::back_inserter(differences));
     std::set<std::string> names;
-    for (const std::string& mark : differences) {
-      const bool is_address = mark.starts_with("vip=");
-      const std::string name = is_address ? mark : mark.substr(0, mark.find('='));
+    for (const std::string& fingerprint : differences) {
+      const bool is_address = fingerprint.starts_with("vip=");
+      const std::string name =
+          is_address ? fingerprint : fingerprint.substr(0, fingerprint.find('='));
       names.insert(name == "command" ? "the command" : name);
     }
     const std::string options = wire::options_text({names.begin(), names.end()});
-    for (const NodeAnswer* const member : members) {
+    for (const ProbedNode* const member : members) {
       found.add("other_job", member->address,
                 "is configured differently from " + usual->second.front()->address +
                     "; compare these settings: " + options,
-                port_by_hand(it, member->address)
+                manual_node_port(it, member->address)
                     ? Remedy{}
                     : Remedy{"systemctl cat duckduckgoose; cat /etc/default/duckduckgoose", true});
     }
@@ -170,12 +172,12 @@ void find_other_jobs(const Evidence& it, Findings& found) {
 /// clocks, the median is the reference, because the local clock might be the wrong one.
 void find_wrong_clocks(const Evidence& it, Findings& found) {
   std::vector<Duration> all;
-  for (const NodeAnswer& node : it.answers.nodes) {
+  for (const ProbedNode& node : it.results.nodes) {
     if (node.clock_ahead) all.push_back(*node.clock_ahead);
   }
   std::ranges::sort(all);
   const Duration right = all.size() < 3 ? Duration{0} : all[all.size() / 2];
-  for (const NodeAnswer& node : it.answers.nodes) {
+  for (const ProbedNode& node : it.results.nodes) {
     const Duration ahead = node.clock_ahead.value_or(right) - right;
     if (std::chrono::abs(ahead) < clock_difference_min) continue;
     found.add("wrong_clock", node.address,
@@ -190,7 +192,7 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
 void find_wiped_voters(const Evidence& it, Findings& found) {
   if (!it.goose) return;
   for (const wire::MemberStatus& voter : it.goose->best_status->members) {
-    const auto is_successor = [&](const NodeAnswer* member) {
+    const auto is_successor = [&](const ProbedNode* member) {
       return member->address == voter.address && member->status->id != voter.id;
     };
     if (!voter.voter || voter.connected || std::ranges::none_of(it.members, is_successor)) continue;

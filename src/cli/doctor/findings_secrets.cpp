@@ -12,27 +12,27 @@ namespace {
 bool sees_other_secret(const wire::Status& by, NodeId seen) {
   const wire::MemberStatus* const at = by.find(seen);
   if (at == nullptr || by.id == seen) return false;
-  return wire::has_other_secret(*at) || (at->key && *at->key != wire::KeyStanding::current);
+  return wire::has_other_secret(*at) || (at->key && *at->key != wire::KeyStatus::current);
 }
 
 }  // namespace
 
 /// Two nodes with different secrets each see the other as the odd one out, so a node is blamed if
 /// more than half of the others disagree with it. With only two nodes, both are blamed.
-void find_other_secrets(const Evidence& it, Findings& found) {
-  const auto has_secret = [](const NodeAnswer* member) {
+void find_secret_mismatches(const Evidence& it, Findings& found) {
+  const auto has_secret = [](const ProbedNode* member) {
     return member->status->secure.value_or(false);
   };
   const auto secure = static_cast<std::size_t>(std::ranges::count_if(it.members, has_secret));
-  const auto copy_to = [&](const NodeAnswer& node) -> Remedy {
-    if (const auto port = port_by_hand(it, node.address)) {
+  const auto copy_to = [&](const ProbedNode& node) -> Remedy {
+    if (const auto port = manual_node_port(it, node.address)) {
       const char* const data = node.has_default_data ? "" : " --data DIR";
       return {"DUCK_SECRET_FILE=FILE DUCK_PORT=" + *port + " duckduckgoose" + data, true};
     }
     const auto other = std::ranges::find_if_not(
-        it.members, [](const NodeAnswer* member) { return is_asked_here(*member); });
+        it.members, [](const ProbedNode* member) { return is_queried_locally(*member); });
     // Copying a file onto itself with scp would truncate it.
-    const bool comes_here = is_asked_here(node) && other != it.members.end();
+    const bool comes_here = is_queried_locally(node) && other != it.members.end();
     const std::string& address = comes_here ? (*other)->address : node.address;
     const auto place = wire::parse_address(address);
     const std::string there = (place ? place->host : address) +
@@ -43,12 +43,12 @@ void find_other_secrets(const Evidence& it, Findings& found) {
   // Assume that the majority is right. A local node is not counted, as it needs no secret.
   Members mismatched;
   std::ptrdiff_t matching = 0;
-  for (const NodeAnswer& node : it.answers.nodes) {
-    if (node.silence == NoAnswer::other_secret) mismatched.push_back(&node);
-    if (node.status && !is_asked_here(node)) ++matching;
+  for (const ProbedNode& node : it.results.nodes) {
+    if (node.error_kind == QueryError::secret_mismatch) mismatched.push_back(&node);
+    if (node.status && !is_queried_locally(node)) ++matching;
   }
   const bool is_mine_wrong = std::ssize(mismatched) > std::max<std::ptrdiff_t>(matching, 1);
-  for (const NodeAnswer* const node : mismatched) {
+  for (const ProbedNode* const node : mismatched) {
     const auto place = wire::parse_address(mismatched.front()->address);
     if (is_mine_wrong && place) {
       found.blame(*node, "other_secret",
@@ -62,9 +62,9 @@ void find_other_secrets(const Evidence& it, Findings& found) {
                   copy_to(*node));
     }
   }
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     const auto objectors =
-        static_cast<std::size_t>(std::ranges::count_if(it.members, [&](const NodeAnswer* other) {
+        static_cast<std::size_t>(std::ranges::count_if(it.members, [&](const ProbedNode* other) {
           return sees_other_secret(*other->status, member->id);
         }));
     if (2 * objectors > it.members.size() - 1) {

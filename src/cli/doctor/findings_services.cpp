@@ -18,14 +18,14 @@ namespace duckduckgoose::cli::rules {
 
 namespace {
 
-using Marks = std::vector<std::string>;
+using Fingerprints = std::vector<std::string>;
 /// A runner and the node that reported it.
-using Reported = std::pair<const NodeAnswer*, const wire::RunnerStatus*>;
+using Reported = std::pair<const ProbedNode*, const wire::RunnerStatus*>;
 
 /// The runners that reported their settings, by service name.
 std::map<std::string, std::vector<Reported>> with_settings(const Members& members) {
   std::map<std::string, std::vector<Reported>> services;
-  for (const NodeAnswer* const member : members) {
+  for (const ProbedNode* const member : members) {
     for (const wire::RunnerStatus& it : member->figures.runners) {
       if (!it.job.empty()) services[it.name].emplace_back(member, &it);
     }
@@ -33,8 +33,8 @@ std::map<std::string, std::vector<Reported>> with_settings(const Members& member
   return services;
 }
 
-/// The reference runner that the others are compared with: one with the most common marks,
-/// preferring the active one in a tie. `part` selects the marks to compare.
+/// The reference runner that the others are compared with: one with the most common values,
+/// preferring the active one in a tie. `part` selects the fingerprints to compare.
 Reported usual_of(const std::vector<Reported>& runners, auto part) {
   return *std::ranges::max_element(runners, {}, [&](const Reported& it) {
     const auto is_alike = [&](const Reported& other) {
@@ -45,37 +45,37 @@ Reported usual_of(const std::vector<Reported>& runners, auto part) {
 }
 
 /// "UNIT, virtual IP 10.0.0.7", optionally followed by ", DUCK_TAKEOVER_DELAY=20s"
-std::string identity_text(const Marks& job) {
+std::string identity_text(const Fingerprints& fingerprints) {
   const std::map<std::string, std::string> kinds{{"unit", "UNIT"},
                                                  {"command", "CMD"},
                                                  {"warm", "DUCK_WARM=yes"},
                                                  {"hold", "HOLD=yes"},
                                                  {"library", "the library"}};
-  const std::string kind = joined(wire::values_in(job, "kind"));
-  const Marks addresses = wire::values_in(job, "vip");
-  const Marks delay = wire::values_in(job, "delay");
+  const std::string kind = joined(wire::fingerprint_values(fingerprints, "kind"));
+  const Fingerprints addresses = wire::fingerprint_values(fingerprints, "vip");
+  const Fingerprints delay = wire::fingerprint_values(fingerprints, "delay");
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
-         (addresses.empty() ? ", no virtual IP" : ", virtual IP " + few_of(addresses)) +
+         (addresses.empty() ? ", no virtual IP" : ", virtual IP " + short_list(addresses)) +
          (delay.empty() ? "" : ", DUCK_TAKEOVER_DELAY=" + delay.front());
 }
 
-/// The service file settings whose marks differ, such as "CMD, DUCK_HEALTH".
-std::string differences_of(const Marks& one, const Marks& other) {
-  Marks marks;
+/// The service file settings whose fingerprints differ, such as "CMD, DUCK_HEALTH".
+std::string differences_of(const Fingerprints& one, const Fingerprints& other) {
+  Fingerprints fingerprints;
   std::ranges::set_symmetric_difference(std::set(one.begin(), one.end()),
                                         std::set(other.begin(), other.end()),
-                                        std::back_inserter(marks));
+                                        std::back_inserter(fingerprints));
   std::set<std::string> lines;
-  for (const std::string& mark : marks) {
-    const std::string key = mark.substr(0, mark.find('='));
+  for (const std::string& fingerprint : fingerprints) {
+    const std::string key = fingerprint.substr(0, fingerprint.find('='));
     if (key == "shares") continue;  // The runner has a note about the other file.
     lines.insert(key == "command" ? "CMD" : key == "unit" ? "UNIT" : "DUCK_" + wire::to_upper(key));
   }
-  return joined(Marks{lines.begin(), lines.end()});
+  return joined(Fingerprints{lines.begin(), lines.end()});
 }
 
-Remedy file_of(const Evidence& it, const NodeAnswer& node, const std::string& name) {
-  if (port_by_hand(it, node.address)) return {};
+Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& name) {
+  if (manual_node_port(it, node.address)) return {};
   return {fmt::format("editor /etc/duckduckgoose/names.d/{0}; systemctl restart duckduckgoose@{0}",
                       name),
           true};
@@ -84,12 +84,12 @@ Remedy file_of(const Evidence& it, const NodeAnswer& node, const std::string& na
 /// An older goose would reassign the service without waiting for the delay, and an older runner
 /// would not report the delay. A witness is never the goose.
 void find_ignored_delay(const Evidence& it, const std::string& name, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+  for (const ProbedNode* const member : it.members) {
     const auto& runners = member->figures.runners;
     const auto runner = std::ranges::find(runners, name, &wire::RunnerStatus::name);
     const bool has_runner = std::ranges::count(member->figures.names, name) > 0;
     if (!member->figures.delays &&
-        (has_runner || member->status->role != wire::ShownRole::witness)) {
+        (has_runner || member->status->role != wire::NodeRole::witness)) {
       found.add("name_differs", member->address,
                 "runs an older version that ignores DUCK_TAKEOVER_DELAY, so " + name +
                     " might run on two machines at the same time; upgrade the node",
@@ -116,17 +116,17 @@ struct Overlap {
 
 /// What the two runners have in common. An older runner reports only a hash of its units, and the
 /// other service files on its machine that name them.
-Marks in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& other) {
-  Marks common = wire::resources_of(one);
-  const Marks theirs = wire::resources_of(other);
+Fingerprints in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& other) {
+  Fingerprints common = wire::resources_of(one);
+  const Fingerprints theirs = wire::resources_of(other);
   std::erase_if(common, [&](const auto& it) { return std::ranges::count(theirs, it) == 0; });
   if (!one.units.empty() && !other.units.empty()) return common;
   const auto shares = [](const auto& a, const auto& b) {
     return std::ranges::count(a.job, "shares=" + b.name) > 0;
   };
-  const Marks hash = wire::values_in(one.job, "unit");
+  const Fingerprints hash = wire::fingerprint_values(one.job, "unit");
   if (shares(one, other) || shares(other, one) ||
-      (!hash.empty() && hash == wire::values_in(other.job, "unit"))) {
+      (!hash.empty() && hash == wire::fingerprint_values(other.job, "unit"))) {
     common.emplace_back("same systemd unit");
   }
   return common;
@@ -139,12 +139,12 @@ std::vector<Overlap> overlaps_in(const Members& members) {
   std::vector<Reported> all;
   for (auto& [name, runners] : with_settings(members)) {
     std::ranges::partition(runners, [](const auto& it) { return is_active(it.second->state); });
-    std::set<Marks> known;
+    std::set<Fingerprints> known;
     std::ranges::copy_if(runners, std::back_inserter(all),
                          [&](const auto& it) { return known.insert(it.second->job).second; });
   }
   std::vector<Overlap> overlaps;
-  std::set<Marks> known;
+  std::set<Fingerprints> known;
   for (auto first = all.begin(); first != all.end(); ++first) {
     for (const Reported& second : std::span{std::next(first), all.end()}) {
       const std::string &name = first->second->name, &other = second.second->name;
@@ -159,7 +159,7 @@ std::vector<Overlap> overlaps_in(const Members& members) {
 
 }  // namespace
 
-void find_double_use(const Evidence& it, Findings& found) {
+void find_resource_conflicts(const Evidence& it, Findings& found) {
   for (const Overlap& overlap : overlaps_in(it.members)) {
     if (!overlap.is_in_use_twice()) continue;
     found.add(
@@ -174,24 +174,25 @@ void find_double_use(const Evidence& it, Findings& found) {
 
 void find_broken_services(const Evidence& it, Findings& found) {
   using enum names::ServiceState;
-  std::set<std::string> unexplained = services_not_running(it.answers);
-  for (const NodeAnswer* const member : it.members) {
+  std::set<std::string> unexplained = services_not_running(it.results);
+  for (const ProbedNode* const member : it.members) {
     for (const wire::RunnerStatus& runner : member->figures.runners) {
       const std::string why = runner.why.empty() ? "" : ": " + runner.why;
       Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
-      if (runner.state == failed && !runner.stop_failed && is_disabled(it.answers, runner.name))
+      if (runner.state == failed && !runner.stop_failed && is_disabled(it.results, runner.name))
         continue;
       if (runner.state == failed) {
         found.add("runner_failed", member->address, "has a failed runner for " + runner.name + why,
                   log);
       } else if (is_down(runner.state)) {
         unexplained.erase(runner.name);
-        if (port_by_hand(it, member->address)) log = {"duckduckgoose status --name " + runner.name};
-        found.add(
-            "name_down", member->address,
-            fmt::format("is the active machine for {}, but the service is {}{}{}", runner.name,
-                        runner.state == failing ? "" : "still ", wire::word_of(runner.state), why),
-            log);
+        if (manual_node_port(it, member->address))
+          log = {"duckduckgoose status --name " + runner.name};
+        found.add("name_down", member->address,
+                  fmt::format("is the active machine for {}, but the service is {}{}{}",
+                              runner.name, runner.state == failing ? "" : "still ",
+                              wire::enum_name(runner.state), why),
+                  log);
       }
     }
   }
@@ -199,11 +200,11 @@ void find_broken_services(const Evidence& it, Findings& found) {
   // The goose was queried just after the runners, so it might already report an active machine, or
   // no runner at all.
   for (const std::string& name : unexplained) {
-    const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
-    const bool is_lost = shared != it.answers.names.end() && (!shared->goose || shared->free_in_ms);
-    if (is_lost) continue;  // Already reported by find_lost_names().
+    const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
+    const bool is_lost = shared != it.results.names.end() && (!shared->goose || shared->free_in_ms);
+    if (is_lost) continue;  // Already reported by find_unheld_services().
     // The goose said nothing, and the service might be running on its machine.
-    if (shared == it.answers.names.end() && it.goose->status == nullptr) continue;
+    if (shared == it.results.names.end() && it.goose->status == nullptr) continue;
     found.add("name_down", it.goose->name,
               "reports that " + name + " is not running on any machine",
               {"duckduckgoose status --name " + name});
@@ -211,25 +212,25 @@ void find_broken_services(const Evidence& it, Findings& found) {
 }
 
 void find_unreachable_services(const Evidence& it, Findings& found) {
-  for (const wire::ServiceStatus& name : it.answers.names) {
+  for (const wire::ServiceStatus& name : it.results.names) {
     if (!name.link_down || !name.goose || name.free_in_ms || name.disabled) continue;
-    found.add("vip_trouble", place_of(*name.goose),
+    found.add("vip_trouble", address_or_id(*name.goose),
               "is the active machine for " + name.name +
                   ", but clients cannot reach the service: the link for its virtual IP is down",
               {"ip -br link", true});
   }
 }
 
-void find_other_services(const Evidence& it, Findings& found) {
-  for (const NodeAnswer* const member : it.members) {
+void find_service_mismatches(const Evidence& it, Findings& found) {
+  for (const ProbedNode* const member : it.members) {
     for (const std::string& name : member->figures.foreign_names) {
-      const auto shared = std::ranges::find(it.answers.names, name, &wire::ServiceStatus::name);
+      const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
       // Nodes on the same machine see the same units.
-      const bool is_ours = std::ranges::any_of(it.members, [&](const NodeAnswer* other) {
+      const bool is_ours = std::ranges::any_of(it.members, [&](const ProbedNode* other) {
         return remote_host(other->address) == remote_host(member->address) &&
                std::ranges::count(other->figures.names, name) > 0;
       });
-      if (shared == it.answers.names.end() || is_ours) continue;
+      if (shared == it.results.names.end() || is_ours) continue;
       found.add("name_differs", member->address,
                 "runs " + name +
                     " outside this cluster (with a different DUCK_PORT, or with DUCK_ELECTOR), so "
@@ -247,10 +248,10 @@ void find_other_services(const Evidence& it, Findings& found) {
         file_of(it, *node, runner->name));
   }
   for (const auto& [name, runners] : with_settings(it.members)) {
-    const auto [usual_node, usual] = usual_of(runners, wire::identity_in);
-    if (!wire::values_in(usual->job, "delay").empty()) find_ignored_delay(it, name, found);
+    const auto [usual_node, usual] = usual_of(runners, wire::shared_fingerprints);
+    if (!wire::fingerprint_values(usual->job, "delay").empty()) find_ignored_delay(it, name, found);
     for (const auto& [node, runner] : runners) {
-      if (wire::identity_in(runner->job) == wire::identity_in(usual->job)) continue;
+      if (wire::shared_fingerprints(runner->job) == wire::shared_fingerprints(usual->job)) continue;
       found.add(
           "name_differs", node->address,
           fmt::format("has settings for service {} ({}) that differ from those on {} ({})", name,
@@ -275,7 +276,8 @@ void note_services(const Members& members, Findings& found) {
         found.add("settings", node->address,
                   fmt::format("reports for service {}: {}", name, runner->why), {});
       }
-      const bool is_fault = wire::identity_in(runner->job) != wire::identity_in(usual->job);
+      const bool is_fault =
+          wire::shared_fingerprints(runner->job) != wire::shared_fingerprints(usual->job);
       // A program that uses the library reports only its kind.
       const bool is_told = runner->job.size() > 1 && usual->job.size() > 1;
       const std::string differences = differences_of(runner->job, usual->job);

@@ -28,7 +28,7 @@ struct Value {
 };
 
 Value::Doubt doubt_in(const wire::PastTenure& tenure, std::string_view key) {
-  if (tenure.is_guess(key)) return Value::Doubt::guess;
+  if (tenure.is_estimate(key)) return Value::Doubt::guess;
   // Older versions did not mark their estimates.
   return tenure.lasted_ms ? Value::Doubt::none : Value::Doubt::old_program;
 }
@@ -69,7 +69,7 @@ std::optional<Value> gap_in(const Views& views) {
 /// then the nodes that saw the tenure begin.
 void sort_by_knowledge(Views& views) {
   std::ranges::sort(views, {}, [](const View& it) {
-    return std::tuple{!it.is_of_goose(), it.tenure.is_guess("from"), it.tenure.from, it.node};
+    return std::tuple{!it.is_of_goose(), it.tenure.is_estimate("from"), it.tenure.from, it.node};
   });
 }
 
@@ -82,22 +82,22 @@ wire::PastTenure merged_tenure(Views views) {
     if (!tenure.goose.address) tenure.goose.address = it.tenure.goose.address;
     if (!tenure.because) tenure.because = it.tenure.because;
   }
-  const bool is_late = tenure.is_guess("from");
+  const bool is_late = tenure.is_estimate("from");
   tenure.about.reset();
-  tenure.mark_guess("from", is_late);
+  tenure.mark_estimate("from", is_late);
   tenure.until.reset();
   if (const auto length = length_in(views)) {
-    const bool is_guess = length->doubt == Value::Doubt::guess;
+    const bool is_estimate = length->doubt == Value::Doubt::guess;
     tenure.lasted_ms = length->ms;
-    tenure.mark_guess("lasted_ms", is_guess);
+    tenure.mark_estimate("lasted_ms", is_estimate);
     if (has_ended) {
       tenure.until = tenure.from + milliseconds{length->ms};
-      tenure.mark_guess("until", is_guess);
+      tenure.mark_estimate("until", is_estimate);
     }
   }
   if (const auto gap = gap_in(views)) {
     tenure.gap_ms = gap->ms;
-    tenure.mark_guess("gap_ms", gap->doubt == Value::Doubt::guess);
+    tenure.mark_estimate("gap_ms", gap->doubt == Value::Doubt::guess);
   }
   return tenure;
 }
@@ -106,7 +106,7 @@ wire::PastTenure merged_tenure(Views views) {
 void fill_gap(const wire::PastTenure& tenure, wire::PastTenure& next) {
   if (next.gap_ms || !tenure.until || *tenure.until > next.from) return;
   next.gap_ms = static_cast<std::uint64_t>((next.from - *tenure.until) / milliseconds{1});
-  next.mark_guess("gap_ms");
+  next.mark_estimate("gap_ms");
 }
 
 /// Estimates the end of a tenure if no node saw it, because the goose was killed and no other node
@@ -115,43 +115,44 @@ void end_before(wire::PastTenure& tenure, const wire::PastTenure& next) {
   const milliseconds gap{static_cast<std::int64_t>(next.gap_ms.value_or(0))};
   tenure.until = std::max(tenure.from, next.from - gap);
   tenure.lasted_ms = static_cast<std::uint64_t>((*tenure.until - tenure.from) / milliseconds{1});
-  tenure.mark_guess("until");
-  tenure.mark_guess("lasted_ms");
+  tenure.mark_estimate("until");
+  tenure.mark_estimate("lasted_ms");
 }
 
 }  // namespace
 
-SeenBy whole_turns(const std::vector<SeenBy>& seen) {
+NodeHistory merge_turns(const std::vector<NodeHistory>& seen) {
   std::map<Token, wire::PastTenure> turns;
-  for (const SeenBy& by : seen) {
+  for (const NodeHistory& by : seen) {
     for (const wire::PastTenure& it : by.history.tenures) {
       const auto [at, is_new] = turns.try_emplace(it.token, it);
       if (is_new) continue;
       wire::PastTenure& turn = at->second;
       const auto until = std::max(turn.until, it.until);  // none compares less than any time
-      const bool knows_begin = turn.is_guess("from") && !it.is_guess("from");
-      if (knows_begin || (turn.is_guess("from") == it.is_guess("from") && it.from < turn.from)) {
+      const bool knows_begin = turn.is_estimate("from") && !it.is_estimate("from");
+      if (knows_begin ||
+          (turn.is_estimate("from") == it.is_estimate("from") && it.from < turn.from)) {
         turn = it;
       }
       turn.until = until;
     }
   }
-  SeenBy whole;
+  NodeHistory whole;
   for (auto& [token, turn] : turns) {
     turn.lasted_ms.reset();
     if (turn.until) {
       const auto length = std::max(*turn.until - turn.from, milliseconds{0});
       turn.lasted_ms = static_cast<std::uint64_t>(length / milliseconds{1});
     }
-    turn.mark_guess("lasted_ms", turn.until && turn.is_guess("from"));
+    turn.mark_estimate("lasted_ms", turn.until && turn.is_estimate("from"));
     whole.history.tenures.push_back(std::move(turn));
   }
   return whole;
 }
 
-std::vector<wire::DisabledPeriod> merged_disabled(const std::vector<SeenBy>& seen) {
+std::vector<wire::DisabledPeriod> merge_disabled_periods(const std::vector<NodeHistory>& seen) {
   std::map<std::pair<wire::WallTime, std::string>, wire::DisabledPeriod, std::greater<>> periods;
-  for (const SeenBy& by : seen) {
+  for (const NodeHistory& by : seen) {
     for (const wire::DisabledPeriod& it : by.history.disabled) {
       wire::DisabledPeriod& known = periods.try_emplace({it.from, it.name}, it).first->second;
       // A node that was down learns of `enable` late, so the earliest time is the most accurate.
@@ -165,10 +166,10 @@ std::vector<wire::DisabledPeriod> merged_disabled(const std::vector<SeenBy>& see
   return all;
 }
 
-std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
-                                     std::optional<Token> present) {
+std::vector<wire::PastTenure> merge_tenures(const std::vector<NodeHistory>& seen,
+                                            std::optional<Token> present) {
   std::map<Token, Views, std::greater<>> all;
-  for (const SeenBy& it : seen) {
+  for (const NodeHistory& it : seen) {
     for (const wire::PastTenure& tenure : it.history.tenures) {
       all[tenure.token].push_back({it.node, tenure});
     }
@@ -179,7 +180,7 @@ std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
     if (tenures.empty()) {
       const bool continues = present && token >= *present;
       if (continues) tenure.until.reset();
-      if (continues) tenure.mark_guess("until", false);
+      if (continues) tenure.mark_estimate("until", false);
     } else if (!tenure.until) {
       end_before(tenure, tenures.back());
     } else {

@@ -10,7 +10,7 @@
 namespace duckduckgoose::cli {
 
 /// The history that one node sent.
-struct SeenBy {
+struct NodeHistory {
   NodeId node;
   wire::History history;
 };
@@ -18,10 +18,11 @@ struct SeenBy {
 /// Combines the partial histories of one service into complete turns. A turn is the period during
 /// which one machine holds the name. A node records only what happened while it was the goose. For
 /// example, n1 saw the service move to machine b, and n2, the next goose, saw it leave b.
-[[nodiscard]] SeenBy whole_turns(const std::vector<SeenBy>& seen);
+[[nodiscard]] NodeHistory merge_turns(const std::vector<NodeHistory>& seen);
 
 /// Merges the periods during which services were disabled, newest first.
-[[nodiscard]] std::vector<wire::DisabledPeriod> merged_disabled(const std::vector<SeenBy>& seen);
+[[nodiscard]] std::vector<wire::DisabledPeriod> merge_disabled_periods(
+    const std::vector<NodeHistory>& seen);
 
 /// Merges the tenures from all nodes, newest first. `present` is the current goose's token, or none
 /// if there is no goose.
@@ -29,7 +30,7 @@ struct SeenBy {
 /// Each value comes from a node that measured it: the length of a tenure from its goose, and the
 /// time without a goose from the nodes that elected the next one. If none of those nodes responded,
 /// the result is the other nodes' best estimate, and is marked as such.
-[[nodiscard]] std::vector<wire::PastTenure> merged(const std::vector<SeenBy>& seen,
-                                                   std::optional<Token> present);
+[[nodiscard]] std::vector<wire::PastTenure> merge_tenures(const std::vector<NodeHistory>& seen,
+                                                          std::optional<Token> present);
 
 }  // namespace duckduckgoose::cli

@@ -13,9 +13,9 @@
 #include "cli/client/installed_node.hpp"
 #include "cli/client/job_status.hpp"
 #include "cli/client/name_status.hpp"
-#include "cli/doctor/answers.hpp"
 #include "cli/doctor/findings.hpp"
 #include "cli/doctor/merged_history.hpp"
+#include "cli/doctor/probe_results.hpp"
 #include "config/node_files.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
@@ -41,7 +41,7 @@ std::vector<std::string> addresses_to_join(const ParsedCommand& call) {
   std::string list = call.values.environment().find("DUCK_JOIN").value_or("");
   const auto port = call.values.port();
   if (list.empty() && port && *port == wire::port_default) {
-    list = setting_of_service("DUCK_JOIN").value_or("");
+    list = installed_setting("DUCK_JOIN").value_or("");
   }
   std::vector<std::string> addresses;
   const auto read = wire::parse_addresses(list);
@@ -52,38 +52,38 @@ std::vector<std::string> addresses_to_join(const ParsedCommand& call) {
 
 /// The members in the local node's state file, including the node itself.
 std::vector<std::string> addresses_in_record(const ParsedCommand& call) {
-  const auto data = config::data_of_node(call);
-  return data ? config::voters_in(*data) : std::vector<std::string>{};
+  const auto data = config::node_data_directory(call);
+  return data ? config::saved_voters(*data) : std::vector<std::string>{};
 }
 
-void add_new(std::vector<NodeAnswer>& nodes, NodeAnswer node) {
-  const bool is_new = std::ranges::find(nodes, node.address, &NodeAnswer::address) == nodes.end();
+void add_new(std::vector<ProbedNode>& nodes, ProbedNode node) {
+  const bool is_new = std::ranges::find(nodes, node.address, &ProbedNode::address) == nodes.end();
   if (is_new) nodes.push_back(std::move(node));
 }
 
 /// The members as `seed` lists them. Two can share an address if a host has lost its data: the new
 /// node then responds there, and the goose soon replaces the old one.
-std::vector<NodeAnswer> listed_by(const NodeAnswer& seed, const MembersAnswer& list) {
+std::vector<ProbedNode> listed_by(const ProbedNode& seed, const MembersResponse& list) {
   // A new node's member list is empty.
-  std::vector<NodeAnswer> nodes{
+  std::vector<ProbedNode> nodes{
       {.id = seed.id, .address = seed.status->address, .dial_address = dial_address_of(seed)}};
   for (const bool connected : {true, false}) {
     for (const wire::MemberStatus& it : list.members) {
       if (it.connected == connected) add_new(nodes, {.id = it.id, .address = it.address});
     }
   }
-  std::ranges::sort(nodes, {}, &NodeAnswer::address);
+  std::ranges::sort(nodes, {}, &ProbedNode::address);
   return nodes;
 }
 
 /// Chooses the seed, the node that supplies the member list. A node that has lost its settings
 /// might have bootstrapped its own cluster, so the largest cluster wins, and `preferred` breaks
 /// ties.
-const NodeAnswer* best_seed(const std::vector<NodeAnswer>& nodes, NodeId preferred = {}) {
-  const auto rank = [&](const NodeAnswer& it) {
+const ProbedNode* best_seed(const std::vector<ProbedNode>& nodes, NodeId preferred = {}) {
+  const auto rank = [&](const ProbedNode& it) {
     if (!it.status) return std::tuple{-1, std::size_t{0}, false};
     // A removed node still lists its former peers.
-    const bool is_member = it.status->role != wire::ShownRole::removed;
+    const bool is_member = it.status->role != wire::NodeRole::removed;
     const int voters = is_member ? static_cast<int>(it.status->voters.value_or(0)) : 0;
     return std::tuple{voters, is_member ? it.status->members.size() : 0, it.id == preferred};
   };
@@ -92,38 +92,39 @@ const NodeAnswer* best_seed(const std::vector<NodeAnswer>& nodes, NodeId preferr
 }
 
 /// Replaces `answers.nodes` with the members of the seed's cluster, plus any other expected nodes.
-void list_nodes(const ParsedCommand& call, const NodeAnswer& seed, Answers& answers) {
-  answers.asked = seed.id;
-  const auto asked = target_at(call.values, dial_address_of(seed), discovery_timeout);
-  const auto list = asked ? ask_members(call.values, *asked) : std::unexpected(asked.error());
-  std::vector<NodeAnswer> nodes = listed_by(seed, list.value_or(MembersAnswer{}));
-  for (NodeAnswer& it : answers.nodes) {
+void list_nodes(const ParsedCommand& call, const ProbedNode& seed, ProbeResults& results) {
+  results.seed = seed.id;
+  const auto target = target_at(call.values, dial_address_of(seed), discovery_timeout);
+  const auto list = target ? fetch_members(call.values, *target) : std::unexpected(target.error());
+  std::vector<ProbedNode> nodes = listed_by(seed, list.value_or(MembersResponse{}));
+  for (ProbedNode& it : results.nodes) {
     const bool is_known =
-        it.status && std::ranges::find(nodes, it.id, &NodeAnswer::id) != nodes.end();
+        it.status && std::ranges::find(nodes, it.id, &ProbedNode::id) != nodes.end();
     if (is_known) continue;
-    it.is_only_expected = true;
+    it.is_unlisted = true;
     if (it.status) it.dial_address = std::exchange(it.address, it.status->address);
     add_new(nodes, std::move(it));
   }
-  answers.nodes = std::move(nodes);
+  results.nodes = std::move(nodes);
 }
 
 /// A configured address might be an alias for a node that is already listed, or belong to a
 /// decommissioned machine. An unresponsive address is kept only while the cluster is waiting to
 /// bootstrap.
-void drop_stale_addresses(Answers& answers) {
-  const bool is_founded = std::ranges::any_of(
-      members_in(answers), [](const NodeAnswer* it) { return it->status->cluster_id.has_value(); });
+void drop_stale_addresses(ProbeResults& results) {
+  const bool is_founded =
+      std::ranges::any_of(responding_members(results),
+                          [](const ProbedNode* it) { return it->status->cluster_id.has_value(); });
   std::set<NodeId> known;
-  std::vector<NodeAnswer> nodes;
-  for (const bool is_only_expected : {false, true}) {
-    for (NodeAnswer& it : answers.nodes) {
-      if (it.is_only_expected != is_only_expected) continue;
+  std::vector<ProbedNode> nodes;
+  for (const bool is_unlisted : {false, true}) {
+    for (ProbedNode& it : results.nodes) {
+      if (it.is_unlisted != is_unlisted) continue;
       const bool is_new = !it.status || known.insert(it.id).second;
-      if (!is_only_expected || (is_new && (it.status || !is_founded))) nodes.push_back(it);
+      if (!is_unlisted || (is_new && (it.status || !is_founded))) nodes.push_back(it);
     }
   }
-  answers.nodes = std::move(nodes);
+  results.nodes = std::move(nodes);
 }
 
 /// True if the address refers to this machine. A host name requires a lookup.
@@ -131,37 +132,38 @@ bool is_here(const std::string& address, std::chrono::steady_clock::time_point e
   const auto place = wire::parse_address(address);
   if (!place) return false;
   const auto left = std::chrono::duration_cast<Duration>(end - std::chrono::steady_clock::now());
-  const auto numbers = net::numbers_of(place->host, std::max(left, Duration{0}));
-  return std::ranges::any_of(numbers, [](const auto& it) { return !net::is_elsewhere(it); });
+  const auto numbers = net::resolve_host(place->host, std::max(left, Duration{0}));
+  return std::ranges::any_of(numbers, [](const auto& it) { return !net::is_remote_host(it); });
 }
 
 /// Fills `answers.nodes` with candidates for the seed, and queries them.
-void find_seeds(const ParsedCommand& call, const TargetNode& own, Answers& answers) {
-  answers.nodes = {{.address = own.address}};
-  if (is_named(call)) {
-    probe_all(call.values, own.timeout, Depth::status, answers.nodes);
+void find_seeds(const ParsedCommand& call, const TargetNode& own, ProbeResults& results) {
+  results.nodes = {{.address = own.address}};
+  if (has_explicit_node(call)) {
+    probe_all(call.values, own.timeout, ProbeDepth::status, results.nodes);
     return;
   }
-  probe_all(call.values, std::min(own.timeout, local_timeout), Depth::status, answers.nodes);
-  const bool is_there = answers.nodes.front().status.has_value();
+  probe_all(call.values, std::min(own.timeout, local_timeout), ProbeDepth::status, results.nodes);
+  const bool is_there = results.nodes.front().status.has_value();
   for (std::string& it : addresses_to_join(call)) {
-    add_new(answers.nodes, {.address = std::move(it), .is_only_expected = is_there});
+    add_new(results.nodes, {.address = std::move(it), .is_unlisted = is_there});
   }
   if (is_there) return;
   for (std::string& it : addresses_in_record(call)) {
-    add_new(answers.nodes, {.address = std::move(it)});
+    add_new(results.nodes, {.address = std::move(it)});
   }
   const auto end = std::chrono::steady_clock::now() + local_timeout;  // shared by all lookups
   const bool is_there_twice =
-      std::any_of(answers.nodes.begin() + 1, answers.nodes.end(),
-                  [end](const NodeAnswer& it) { return is_here(it.address, end); });
-  if (is_there_twice) answers.nodes.erase(answers.nodes.begin());
-  std::ranges::sort(answers.nodes, {}, &NodeAnswer::address);
-  probe_all(call.values, std::min(own.timeout, discovery_timeout), Depth::status, answers.nodes);
+      std::any_of(results.nodes.begin() + 1, results.nodes.end(),
+                  [end](const ProbedNode& it) { return is_here(it.address, end); });
+  if (is_there_twice) results.nodes.erase(results.nodes.begin());
+  std::ranges::sort(results.nodes, {}, &ProbedNode::address);
+  probe_all(call.values, std::min(own.timeout, discovery_timeout), ProbeDepth::status,
+            results.nodes);
   // Even a partitioned machine gets "connection refused" from its own address.
   const auto later = std::chrono::steady_clock::now() + local_timeout;
-  for (NodeAnswer& it : answers.nodes) {
-    if (it.silence != NoAnswer::refused || !is_here(it.address, later)) continue;
+  for (ProbedNode& it : results.nodes) {
+    if (it.error_kind != QueryError::refused || !is_here(it.address, later)) continue;
     it.dial_address =
         wire::to_text(wire::Address{"localhost", wire::parse_address(it.address)->port});
   }
@@ -169,12 +171,12 @@ void find_seeds(const ParsedCommand& call, const TargetNode& own, Answers& answe
 
 /// A cordoned machine does not request services, so the goose is unaware of its runners. Adds such
 /// machines to the waiting lists, because a forgotten cordon would otherwise go unreported.
-void add_cordoned_runners(Answers& answers) {
-  for (const NodeAnswer* const member : members_in(answers)) {
+void add_cordoned_runners(ProbeResults& results) {
+  for (const ProbedNode* const member : responding_members(results)) {
     if (!rules::is_cordoned(*member->status)) continue;
     for (const std::string& name : member->figures.names) {
-      auto it = std::ranges::find(answers.names, name, &wire::ServiceStatus::name);
-      if (it == answers.names.end()) it = answers.names.insert(it, {.name = name});
+      auto it = std::ranges::find(results.names, name, &wire::ServiceStatus::name);
+      if (it == results.names.end()) it = results.names.insert(it, {.name = name});
       const bool has_it = it->goose && it->goose->id == member->id;
       if (!has_it) it->waiting.push_back({.id = member->id, .address = member->address});
     }
@@ -183,22 +185,22 @@ void add_cordoned_runners(Answers& answers) {
 
 /// Adds the services that no machine accepts. The goose is unaware of them, because only the
 /// runners' own nodes know about them.
-void add_names_not_taken(const ParsedCommand& call, Answers& answers) {
+void add_names_not_taken(const ParsedCommand& call, ProbeResults& results) {
   const auto is_new = [&](const std::string& name) {
-    return std::ranges::find(answers.names, name, &wire::ServiceStatus::name) ==
-           answers.names.end();
+    return std::ranges::find(results.names, name, &wire::ServiceStatus::name) ==
+           results.names.end();
   };
-  for (const NodeAnswer* const member : members_in(answers)) {
+  for (const ProbedNode* const member : responding_members(results)) {
     if (std::ranges::none_of(member->figures.ill_names, is_new)) continue;
-    for (wire::ServiceStatus& it : probe_names(call.values, discovery_timeout, *member)) {
-      if (is_new(it.name)) answers.names.push_back(std::move(it));
+    for (wire::ServiceStatus& it : probe_services(call.values, discovery_timeout, *member)) {
+      if (is_new(it.name)) results.names.push_back(std::move(it));
     }
   }
 }
 
-/// Computes NodeAnswer::has_default_data. The directory might be left over from an earlier node on
+/// Computes ProbedNode::has_default_data. The directory might be left over from an earlier node on
 /// the same port, so the ids must match if the node's id is known.
-bool finds_default_data(const Environment& environment, const NodeAnswer& node) {
+bool finds_default_data(const Environment& environment, const ProbedNode& node) {
   const auto place = wire::parse_address(node.address);
   if (!place || !net::is_loopback(place->host)) return false;
   const Values::Flags flags{{Opt::port, std::to_string(place->port)}};
@@ -213,18 +215,18 @@ bool finds_default_data(const Environment& environment, const NodeAnswer& node) 
 }
 
 /// Discovers the cluster's nodes and fetches their status and history.
-void ask_all(const ParsedCommand& call, const TargetNode& own, Answers& answers) {
-  find_seeds(call, own, answers);
-  const NodeAnswer* seed = best_seed(answers.nodes);
-  if (seed == nullptr && is_named(call)) return;
-  if (seed != nullptr) list_nodes(call, NodeAnswer{*seed}, answers);
-  probe_all(call.values, own.timeout, Depth::all, answers.nodes);
+void ask_all(const ParsedCommand& call, const TargetNode& own, ProbeResults& results) {
+  find_seeds(call, own, results);
+  const ProbedNode* seed = best_seed(results.nodes);
+  if (seed == nullptr && has_explicit_node(call)) return;
+  if (seed != nullptr) list_nodes(call, ProbedNode{*seed}, results);
+  probe_all(call.values, own.timeout, ProbeDepth::all, results.nodes);
   // A node from a larger cluster might have responded, or no node might have responded until now.
-  seed = best_seed(answers.nodes, answers.asked);
-  if (seed == nullptr || seed->id == answers.asked || is_named(call)) return;
-  if (answers.asked != NodeId{} && !seed->is_only_expected) return;
-  list_nodes(call, NodeAnswer{*seed}, answers);
-  probe_all(call.values, own.timeout, Depth::all, answers.nodes);
+  seed = best_seed(results.nodes, results.seed);
+  if (seed == nullptr || seed->id == results.seed || has_explicit_node(call)) return;
+  if (results.seed != NodeId{} && !seed->is_unlisted) return;
+  list_nodes(call, ProbedNode{*seed}, results);
+  probe_all(call.values, own.timeout, ProbeDepth::all, results.nodes);
 }
 
 /// Queries all nodes in parallel, each within --timeout. If they disagree or a service is not
@@ -233,80 +235,80 @@ void ask_all(const ParsedCommand& call, const TargetNode& own, Answers& answers)
 /// Unless the user specified a node, the local state file and DUCK_JOIN are also used to find the
 /// others, because the local node might be down or in the wrong cluster. Fails only if the command
 /// line is invalid, not if no node responds.
-Expected<Answers> collect_answers(const ParsedCommand& call) {
+Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   const auto own = target_node(call.values, probe_timeout, call.arguments.front());
   if (!own) return std::unexpected(own.error());
-  Answers answers;
+  ProbeResults results;
   if (config::may_exist("/var/lib/duckduckgoose") ||
       config::may_exist("/lib/systemd/system/duckduckgoose.service")) {
-    answers.service_port = port_of_service();
+    results.service_port = installed_port();
   }
-  ask_all(call, *own, answers);
-  drop_stale_addresses(answers);
+  ask_all(call, *own, results);
+  drop_stale_addresses(results);
   // If a request timed out, the other nodes' responses arrived much earlier. They are stale if the
   // unresponsive machine died only recently.
   bool is_outdated = std::ranges::any_of(
-      answers.nodes, [](const NodeAnswer& it) { return it.silence.has_value(); });
-  probe_through_relays(call.values, discovery_timeout, answers);
-  for (int round = 1; round < rounds_max && !members_in(answers).empty(); ++round) {
-    if (!is_outdated && is_settled(answers) && services_not_running(answers).empty()) break;
+      results.nodes, [](const ProbedNode& it) { return it.error_kind.has_value(); });
+  probe_through_relays(call.values, discovery_timeout, results);
+  for (int round = 1; round < rounds_max && !responding_members(results).empty(); ++round) {
+    if (!is_outdated && is_settled(results) && services_not_running(results).empty()) break;
     if (!is_outdated) std::this_thread::sleep_for(round_interval);
-    probe_all(call.values, discovery_timeout, Depth::status, answers.nodes);
+    probe_all(call.values, discovery_timeout, ProbeDepth::status, results.nodes);
     is_outdated = false;
   }
-  for (NodeAnswer& it : answers.nodes) {
+  for (ProbedNode& it : results.nodes) {
     it.has_default_data = finds_default_data(call.values.environment(), it);
   }
-  std::vector<SeenBy> seen;
-  for (const NodeAnswer* const it : members_in(answers)) {
+  std::vector<NodeHistory> seen;
+  for (const ProbedNode* const it : responding_members(results)) {
     if (it->history) seen.push_back({it->id, *it->history});
   }
-  const auto goose = goose_in(answers);
-  answers.tenures = merged(seen, goose ? goose->best_status->token : std::nullopt);
+  const auto goose = find_goose(results);
+  results.tenures = merge_tenures(seen, goose ? goose->best_status->token : std::nullopt);
   if (goose) {
-    const auto seed = std::ranges::find(answers.nodes, answers.asked, &NodeAnswer::id);
-    if (seed != answers.nodes.end()) {
-      answers.names = probe_names(call.values, discovery_timeout, *seed);
-      if (const auto asked = target_at(call.values, dial_address_of(*seed), discovery_timeout)) {
-        if (auto jobs = ask_jobs(*asked)) answers.jobs = *std::move(jobs);
+    const auto seed = std::ranges::find(results.nodes, results.seed, &ProbedNode::id);
+    if (seed != results.nodes.end()) {
+      results.names = probe_services(call.values, discovery_timeout, *seed);
+      if (const auto target = target_at(call.values, dial_address_of(*seed), discovery_timeout)) {
+        if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
       }
     }
-    add_cordoned_runners(answers);
-    add_names_not_taken(call, answers);
+    add_cordoned_runners(results);
+    add_names_not_taken(call, results);
   }
-  return answers;
+  return results;
 }
 
 }  // namespace
 
-bool is_named(const ParsedCommand& call) {
+bool has_explicit_node(const ParsedCommand& call) {
   return call.values.find(Opt::node) || !call.arguments.front().empty();
 }
 
-std::optional<std::string> other_seed(const ParsedCommand& call) {
-  if (is_named(call)) return std::nullopt;
-  std::vector<NodeAnswer> nodes;
+std::optional<std::string> fallback_seed(const ParsedCommand& call) {
+  if (has_explicit_node(call)) return std::nullopt;
+  std::vector<ProbedNode> nodes;
   for (std::string& it : addresses_in_record(call)) add_new(nodes, {.address = std::move(it)});
   for (std::string& it : addresses_to_join(call)) add_new(nodes, {.address = std::move(it)});
-  probe_all(call.values, discovery_timeout, Depth::status, nodes);
-  const NodeAnswer* const seed = best_seed(nodes);
+  probe_all(call.values, discovery_timeout, ProbeDepth::status, nodes);
+  const ProbedNode* const seed = best_seed(nodes);
   return seed != nullptr ? std::optional{seed->address} : std::nullopt;
 }
 
-Expected<int> run_status_of_all(const ParsedCommand& call) {
-  const auto answers = collect_answers(call);
-  if (!answers) return std::unexpected(answers.error());
-  const std::vector<wire::Finding> findings = findings_in(*answers);
-  const int exit_code = exit_code_of(*answers, findings);
+Expected<int> run_status_all(const ParsedCommand& call) {
+  const auto results = collect_answers(call);
+  if (!results) return std::unexpected(results.error());
+  const std::vector<wire::Finding> findings = diagnose(*results);
+  const int exit_code = exit_code_of(*results, findings);
   if (call.values.has_flag(Opt::quiet)) return exit_code;
   if (call.values.has_flag(Opt::json)) {
-    print_line(status_all_json(*answers, findings));
+    print_line(status_all_json(*results, findings));
     return exit_code;
   }
-  const Page page{.unix_ms = net::Loop::unix_ms(),
-                  .columns = columns_of(STDOUT_FILENO),
-                  .paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
-  for (const std::string& line : status_all_lines(*answers, findings, page)) print_line(line);
+  const PageFormat page{.unix_ms = net::Loop::unix_ms(),
+                        .columns = terminal_width(STDOUT_FILENO),
+                        .paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
+  for (const std::string& line : status_all_lines(*results, findings, page)) print_line(line);
   return exit_code;
 }
 

@@ -24,8 +24,8 @@ void add(Lines& lines, Lines more) { std::ranges::move(more, std::back_inserter(
 /// "since 2026-12-22 03:12:44 (3 h ago)", by the local clock.
 std::string since_text(const wire::Status& status, std::uint64_t unix_ms) {
   if (!status.since_ms) return {};
-  const milliseconds ago = std::min(span_of(*status.since_ms), span_of(unix_ms));
-  return "since " + local_text(wire::WallTime{span_of(unix_ms) - ago}) + " (" +
+  const milliseconds ago = std::min(capped_duration(*status.since_ms), capped_duration(unix_ms));
+  return "since " + local_time_text(wire::WallTime{capped_duration(unix_ms) - ago}) + " (" +
          wire::format_duration(ago) + " ago)";
 }
 
@@ -36,63 +36,63 @@ std::string more_text(std::size_t count) {
 }
 
 /// Summarises the last 24 hours, so that overnight failovers are noticed.
-std::string day_text(const Answers& answers, std::uint64_t unix_ms) {
+std::string day_text(const ProbeResults& results, std::uint64_t unix_ms) {
   constexpr std::chrono::hours day{24};
-  const wire::WallTime begin{span_of(unix_ms) - day};
+  const wire::WallTime begin{capped_duration(unix_ms) - day};
   std::size_t changes = 0;
   std::uint64_t without_ms = 0;
-  bool is_guess = false;
-  for (const wire::PastTenure& it : answers.tenures) {
+  bool is_estimate = false;
+  for (const wire::PastTenure& it : results.tenures) {
     if (it.from < begin) break;
     ++changes;
     without_ms += it.gap_ms.value_or(0);
-    is_guess = is_guess || it.is_guess("gap_ms");
+    is_estimate = is_estimate || it.is_estimate("gap_ms");
   }
-  if (answers.tenures.empty()) return {};
+  if (results.tenures.empty()) return {};
   if (changes == 0) return "no goose changes in the last 24 h";
   std::string text = count_text(changes, "goose change") + " in 24 h";
   if (without_ms > 0) {
-    text += std::string{", "} + (is_guess ? "up to " : "") +
-            wire::format_duration(span_of(without_ms)) + " without a goose";
+    text += std::string{", "} + (is_estimate ? "up to " : "") +
+            wire::format_duration(capped_duration(without_ms)) + " without a goose";
   }
   return text + "; see `duckduckgoose history`";
 }
 
-std::string last_goose_text(const Answers& answers) {
-  if (answers.tenures.empty()) return {};
-  const wire::PastTenure& last = answers.tenures.front();
-  std::string text = "the last goose was " + place_of(last.goose);
-  if (last.until) text += ", until " + local_text(*last.until);
+std::string last_goose_text(const ProbeResults& results) {
+  if (results.tenures.empty()) return {};
+  const wire::PastTenure& last = results.tenures.front();
+  std::string text = "the last goose was " + address_or_id(last.goose);
+  if (last.until) text += ", until " + local_time_text(*last.until);
   return text;
 }
 
 /// The goose, when and why it was elected, and how many more failures the cluster can survive.
-Lines headline(const Answers& answers, const Page& page) {
+Lines headline(const ProbeResults& results, const PageFormat& page) {
   const Colorizer& paint = page.paint;
-  const auto members = members_in(answers);
-  const std::size_t all = answers.nodes.size();
+  const auto members = responding_members(results);
+  const std::size_t all = results.nodes.size();
   if (members.empty()) {
     return {
         paint(Style::red, "NO ANSWER") + "  from " +
-        (all == 1 ? answers.nodes.front().address : "any of " + std::to_string(all) + " nodes")};
+        (all == 1 ? results.nodes.front().address : "any of " + std::to_string(all) + " nodes")};
   }
-  const auto goose = goose_in(answers);
+  const auto goose = find_goose(results);
   if (!goose) {
     // A recently started node underestimates the time without a goose, so use the longest.
-    const auto since = [](const NodeAnswer* it) { return it->status->since_ms.value_or(0); };
-    const auto links = [](const NodeAnswer* it) {
+    const auto since = [](const ProbedNode* it) { return it->status->since_ms.value_or(0); };
+    const auto links = [](const ProbedNode* it) {
       return it->status->voters_connected.value_or(0);
     };
     const wire::Status& oldest = *(*std::ranges::max_element(members, {}, since))->status;
     const wire::Status& linked = *(*std::ranges::max_element(members, {}, links))->status;
     return {paint(Style::red, "NO GOOSE") + "  " + since_text(oldest, page.unix_ms),
-            paint(Style::plain, last_goose_text(answers)), voters_text(linked),
-            day_text(answers, page.unix_ms)};
+            paint(Style::plain, last_goose_text(results)), voters_text(linked),
+            day_text(results, page.unix_ms)};
   }
   // If only the connection between two voters is down, the third voter sees no problem. A voter
   // that has lost quorum cannot tell whether the other voters are healthy.
   wire::Status status = *goose->best_status;
-  for (const NodeAnswer* const it : members) {
+  for (const ProbedNode* const it : members) {
     const wire::Status& seen = *it->status;
     const bool has_majority = 2 * seen.voters_connected.value_or(0) > seen.voters.value_or(0);
     if (has_majority) status.tolerates = std::min(seen.tolerates, status.tolerates);
@@ -102,36 +102,37 @@ Lines headline(const Answers& answers, const Page& page) {
               since_text(status, page.unix_ms),
           status.cause.empty() ? "" : paint(Style::plain, "because " + status.cause),
           fmt::format("{}{}goose recognised by {} of {}", voters, voters.empty() ? "" : "; ",
-                      goose->named_by, count_text(all, "node")),
-          day_text(answers, page.unix_ms)};
+                      goose->recognised_by, count_text(all, "node")),
+          day_text(results, page.unix_ms)};
 }
 
 /// The problem and the command that fixes it.
-Lines lines_of(const wire::Finding& finding, std::size_t number, const Page& page) {
+Lines lines_of(const wire::Finding& finding, std::size_t number, const PageFormat& page) {
   constexpr std::size_t lines_max = 3;  // one node must not fill the screen
   constexpr std::size_t indent = 3;
   const std::string begin = std::to_string(number) + ". ";
-  Lines lines = folded(begin + page.paint(Style::plain, finding.what), page.columns, indent);
+  Lines lines = wrap_line(begin + page.paint(Style::plain, finding.what), page.columns, indent);
   if (lines.size() > lines_max) {
     lines.resize(lines_max);
-    lines.back() = folded(lines.back(), page.columns - 4, indent).front() + " ...";
+    lines.back() = wrap_line(lines.back(), page.columns - 4, indent).front() + " ...";
   }
   for (std::string& it : lines) it = page.paint(Style::red, it);
   if (!finding.command) return lines;
-  const std::string place = finding.on.empty() ? "" : "on " + few_of(finding.on) + ", ";
+  const std::string place = finding.on.empty() ? "" : "on " + short_list(finding.on) + ", ";
   lines.push_back("   " + place + "run: " + page.paint(Style::bold, *finding.command));
   return lines;
 }
 
 /// Formats the findings in at most ten lines after terminal wrapping. If only one finding is left
 /// over, it is shown too, because "and 1 more" would save almost nothing.
-Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
+Lines lines_of(const std::vector<wire::Finding>& findings, const PageFormat& page) {
   constexpr std::size_t lines_max = 10;
   Lines lines;
   std::size_t used = 0;
   for (std::size_t i = 0; i < findings.size(); ++i) {
     Lines more = lines_of(findings[i], i + 1, page);
-    for (const std::string& it : more) used += (width_of(it) + page.columns - 1) / page.columns;
+    for (const std::string& it : more)
+      used += (display_width(it) + page.columns - 1) / page.columns;
     const bool is_last = i + 1 == findings.size();
     if (i > 0 && !is_last && used + 1 > lines_max) {
       lines.push_back(more_text(findings.size() - i));
@@ -143,12 +144,12 @@ Lines lines_of(const std::vector<wire::Finding>& findings, const Page& page) {
 }
 
 /// Notes are never truncated, because they end with the fix.
-Lines lines_of_notes(const std::vector<wire::Finding>& notes, const Page& page) {
+Lines lines_of_notes(const std::vector<wire::Finding>& notes, const PageFormat& page) {
   constexpr std::size_t notes_max = 4;
   const std::size_t shown = notes.size() > notes_max + 1 ? notes_max : notes.size();
   Lines lines;
   for (std::size_t i = 0; i < shown; ++i) {
-    add(lines, folded("note: " + page.paint(Style::plain, notes[i].what), page.columns, 3));
+    add(lines, wrap_line("note: " + page.paint(Style::plain, notes[i].what), page.columns, 3));
   }
   if (notes.size() > shown) lines.push_back(more_text(notes.size() - shown));
   return lines;
@@ -156,15 +157,15 @@ Lines lines_of_notes(const std::vector<wire::Finding>& notes, const Page& page) 
 
 /// The role for display, including states that an operator requested.
 std::string role_text(const wire::Status& status) {
-  std::string text{wire::word_of(status.mode)};
+  std::string text{wire::enum_name(status.mode)};
   if (rules::is_cordoned(status)) text += ", cordoned";
   if (const auto role = special_role(status); !role.empty()) text.append(", ").append(role);
   if (status.draining) text += ", stopping";
   return text;
 }
 
-Table::Row row_of(const NodeAnswer& node, const Answers& answers) {
-  const bool is_asked = node.id != NodeId{} && node.id == answers.asked;
+Table::Row row_of(const ProbedNode& node, const ProbeResults& results) {
+  const bool is_asked = node.id != NodeId{} && node.id == results.seed;
   const std::string name = (is_asked ? "* " : "  ") + node.address +
                            (node.relay ? " (via " + node.relay->address + ")" : "");
   if (!node.status) {
@@ -173,77 +174,79 @@ Table::Row row_of(const NodeAnswer& node, const Answers& answers) {
   const wire::Status& status = *node.status;
   const Style style = status.mode == wire::Mode::goose ? Style::green : Style::plain;
   const auto& goose = status.goose;
-  return {{.text = name, .style = style},
-          {.text = role_text(status), .style = style},
-          {.text = goose ? place_of(*goose) : "none", .style = goose ? Style::plain : Style::red},
-          {.text = status.version}};
+  return {
+      {.text = name, .style = style},
+      {.text = role_text(status), .style = style},
+      {.text = goose ? address_or_id(*goose) : "none", .style = goose ? Style::plain : Style::red},
+      {.text = status.version}};
 }
 
 /// The node table. A large cluster shows only the most relevant nodes: the goose, the nodes that do
 /// not recognise it, and the seed node.
-Lines lines_of_nodes(const Answers& answers, const Page& page) {
+Lines lines_of_nodes(const ProbeResults& results, const PageFormat& page) {
   constexpr std::size_t rows_max = 10;  // so that the first line stays on the screen
-  std::vector<const NodeAnswer*> nodes;
-  nodes.reserve(answers.nodes.size());
-  for (const NodeAnswer& it : answers.nodes) nodes.push_back(&it);
+  std::vector<const ProbedNode*> nodes;
+  nodes.reserve(results.nodes.size());
+  for (const ProbedNode& it : results.nodes) nodes.push_back(&it);
   if (nodes.size() > rows_max) {
-    const auto goose = goose_in(answers);
-    const auto rank = [&](const NodeAnswer* it) {
+    const auto goose = find_goose(results);
+    const auto rank = [&](const ProbedNode* it) {
       const bool names_it =
           it->status && goose && it->status->goose && it->status->goose->id == goose->id;
       const bool is_goose = it->status && it->status->mode == wire::Mode::goose;
-      const int place = is_goose ? 0 : !names_it ? 2 : it->id == answers.asked ? 1 : 3;
+      const int place = is_goose ? 0 : !names_it ? 2 : it->id == results.seed ? 1 : 3;
       return std::pair{place, it->address};
     };
     std::ranges::sort(nodes, {}, rank);
     nodes.resize(rows_max - 1);
   }
   Table table{{"  NODE", "ROLE", "ITS GOOSE", "VERSION"}};
-  for (const NodeAnswer* const it : nodes) table.add(row_of(*it, answers));
+  for (const ProbedNode* const it : nodes) table.add(row_of(*it, results));
   Lines lines = table.lines(page.paint, page.columns);
-  if (nodes.size() < answers.nodes.size()) {
-    lines.push_back("  " + more_text(answers.nodes.size() - nodes.size()));
+  if (nodes.size() < results.nodes.size()) {
+    lines.push_back("  " + more_text(results.nodes.size() - nodes.size()));
   }
   return lines;
 }
 
 }  // namespace
 
-std::vector<std::string> status_all_lines(const Answers& answers,
+std::vector<std::string> status_all_lines(const ProbeResults& results,
                                           const std::vector<wire::Finding>& findings,
-                                          const Page& page) {
+                                          const PageFormat& page) {
   Lines lines;
-  for (const std::string& it : headline(answers, page)) {
-    if (!it.empty()) add(lines, folded(it, page.columns, 2));
+  for (const std::string& it : headline(results, page)) {
+    if (!it.empty()) add(lines, wrap_line(it, page.columns, 2));
   }
   lines.emplace_back();
   add(lines, findings.empty() ? Lines{page.paint(Style::green, "nothing is wrong")}
                               : lines_of(findings, page));
-  add(lines, lines_of_notes(notes_in(answers), page));
+  add(lines, lines_of_notes(collect_notes(results), page));
   lines.emplace_back();
-  add(lines, lines_of_nodes(answers, page));
+  add(lines, lines_of_nodes(results, page));
   return lines;
 }
 
-std::string status_all_json(const Answers& answers, const std::vector<wire::Finding>& findings) {
-  wire::Survey survey{.findings = findings, .notes = notes_in(answers)};
-  if (const auto goose = goose_in(answers)) {
+std::string status_all_json(const ProbeResults& results,
+                            const std::vector<wire::Finding>& findings) {
+  wire::Survey survey{.findings = findings, .notes = collect_notes(results)};
+  if (const auto goose = find_goose(results)) {
     survey.goose = wire::NamedGoose{goose->id, goose->best_status->goose->address};
   }
-  for (const NodeAnswer& it : answers.nodes) {
+  for (const ProbedNode& it : results.nodes) {
     survey.nodes.push_back({.address = it.address,
-                            .error = it.silence ? std::optional{it.error} : std::nullopt,
+                            .error = it.error_kind ? std::optional{it.error} : std::nullopt,
                             .status = it.status ? it.body : std::string{}});
   }
   const std::string json = wire::to_json(survey);
-  return answers.jobs ? with_jobs(json, *answers.jobs) : json;
+  return results.jobs ? with_jobs(json, *results.jobs) : json;
 }
 
-int exit_code_of(const Answers& answers, const std::vector<wire::Finding>& findings) {
+int exit_code_of(const ProbeResults& results, const std::vector<wire::Finding>& findings) {
   const bool has_answer = std::ranges::any_of(
-      answers.nodes, [](const NodeAnswer& it) { return it.status.has_value(); });
+      results.nodes, [](const ProbedNode& it) { return it.status.has_value(); });
   if (!has_answer) return exit_code::nobody;
-  if (!goose_in(answers)) return exit_code::try_again;
+  if (!find_goose(results)) return exit_code::try_again;
   return findings.empty() ? exit_code::success : exit_code::no;
 }
 

@@ -30,19 +30,19 @@ void AdminContext::retry(const std::function<void(Engine::OnAnswer)>& attempt,
 
 void AdminContext::edit(const std::function<Edit()>& make_edit, Engine::OnAnswer on_answer) {
   retry([this, make_edit](Engine::OnAnswer then) { engine.change(make_edit(), std::move(then)); },
-        blocks_edit_briefly, net::Loop::now() + change_time, std::move(on_answer));
+        blocks_edit_briefly, net::Loop::now() + change_timeout, std::move(on_answer));
 }
 
 Result AdminContext::edit_refusal(const Answer& answer, const std::string& what) const {
-  if (!blocks_edit_briefly(answer.outcome)) return refusal_by_core(answer.outcome, what);
+  if (!blocks_edit_briefly(answer.outcome)) return core_refusal(answer.outcome, what);
   if (answer.outcome == Outcome::change_in_flight) {
     return conflict("change_in_flight", "Another cluster change is still in progress; try again.");
   }
   return conflict("voters_silent",
-                  "The change requires a quorum, but " + silent_text(answer.silent) + ".");
+                  "The change requires a quorum, but " + describe_silent(answer.silent) + ".");
 }
 
-Result refusal_by_core(Outcome outcome, const std::string& what) {
+Result core_refusal(Outcome outcome, const std::string& what) {
   switch (outcome) {
     case Outcome::not_leader:
       return not_goose();
@@ -75,7 +75,7 @@ Result refusal_by_core(Outcome outcome, const std::string& what) {
   return conflict("refused", what + std::string{to_text(outcome)} + ".");
 }
 
-std::string AdminContext::silent_text(const std::vector<NodeId>& silent) const {
+std::string AdminContext::describe_silent(const std::vector<NodeId>& silent) const {
   if (silent.empty())
     return "all other nodes were started with --observer or are also being removed";
   return names.names_of(silent) +
@@ -86,7 +86,7 @@ std::expected<NodeId, Result> AdminContext::find_node(const std::string& word) c
   std::vector<wire::NodeName> known;
   for (const Member& it : engine.config().members) known.push_back({it.id, it.address});
   for (const NodeId id : peers.ids()) known.push_back({id, peers.find(id)->hello.address});
-  const std::vector<NodeId> found = wire::nodes_meant(word, known);
+  const std::vector<NodeId> found = wire::match_nodes(word, known);
   if (found.size() == 1) return found.front();
   if (found.empty()) {
     return std::unexpected{unknown_node("No node has the ID or address " + word + ".")};
@@ -100,13 +100,13 @@ std::optional<bool> AdminContext::is_witness(NodeId id) const {
   return profile == nullptr ? std::nullopt : std::optional{profile->is_witness};
 }
 
-std::vector<NodeId> AdminContext::able_voters() const {
+std::vector<NodeId> AdminContext::eligible_voters() const {
   std::vector<NodeId> able;
   for (const Member& it : engine.config().members) {
     const membership::Profile* const profile = engine.profile_of(it.id);
     const bool answers = it.id == engine.id() || peers.reaches(it.id);
-    const bool is_willing = it.may_lead && profile != nullptr && !profile->only_watches;
-    if (answers && is_willing && !undone_by(engine.profiles(), it.id)) able.push_back(it.id);
+    const bool is_willing = it.may_lead && profile != nullptr && !profile->observer_only;
+    if (answers && is_willing && !missing_work(engine.profiles(), it.id)) able.push_back(it.id);
   }
   return able;
 }

@@ -28,14 +28,14 @@ struct AdminContext {
              Engine::OnAnswer on_answer);
   /// Edits the configuration. The core refuses while another change is in progress, or until the
   /// voters have acknowledged a new goose. Both conditions are transient, so the edit is retried
-  /// for `change_time`, calling `make_edit` for each attempt.
+  /// for `change_timeout`, calling `make_edit` for each attempt.
   void edit(const std::function<Edit()>& make_edit, Engine::OnAnswer on_answer);
 
   /// The response to an edit() that the core has refused. `what` is the error message's prefix,
   /// such as "n2 cannot be cordoned: ".
   [[nodiscard]] Result edit_refusal(const Answer& answer, const std::string& what) const;
   /// A clause that lists the unresponsive voters: "n2, n3 are not responding".
-  [[nodiscard]] std::string silent_text(const std::vector<NodeId>& silent) const;
+  [[nodiscard]] std::string describe_silent(const std::vector<NodeId>& silent) const;
 
   /// Resolves `word`, an ID or an address, to exactly one voter or connected node.
   [[nodiscard]] std::expected<NodeId, Result> find_node(const std::string& word) const;
@@ -43,10 +43,10 @@ struct AdminContext {
   [[nodiscard]] std::optional<bool> is_witness(NodeId id) const;
   /// The voters that could be the goose: they are reachable, are allowed to lead, and are
   /// configured for everything (command, hooks, virtual IPs) that any other node runs as the goose.
-  [[nodiscard]] std::vector<NodeId> able_voters() const;
+  [[nodiscard]] std::vector<NodeId> eligible_voters() const;
 };
 
 /// The response to a change that the core has refused. `what` is the error message's prefix.
-[[nodiscard]] Result refusal_by_core(Outcome outcome, const std::string& what);
+[[nodiscard]] Result core_refusal(Outcome outcome, const std::string& what);
 
 }  // namespace duckduckgoose::node

@@ -33,7 +33,7 @@ Flaw prepare_switch(AdminRequest& request, const Record& mine) {
   if (!read->config) read->config = mine.config.stamp;
   request.body = wire::to_json(*read);
   // The next goose might not know that the service has been enabled since the first attempt.
-  request.is_once = std::same_as<Request, wire::DisableRequest>;
+  request.at_most_once = std::same_as<Request, wire::DisableRequest>;
   return std::nullopt;
 }
 
@@ -79,7 +79,7 @@ std::span<const AdminHandler::Operation> AdminHandler::operations() {
        perform_by<&Admin::members_, &MembershipChanges::invite>},
       {"POST", "/handover", prepare_handover<&AdminRequest::wants_another_goose>,
        perform_by<&Admin::handover_, &Handover::hand_over>},
-      {"POST", "/names/NAME/handover", prepare_handover<&AdminRequest::is_once>,
+      {"POST", "/names/NAME/handover", prepare_handover<&AdminRequest::at_most_once>,
        perform_by<&Admin::names_, &NameRequests::move>},
       {"POST", "/names/NAME/disable", prepare_switch<wire::DisableRequest>,
        perform_by<&Admin::names_, &NameRequests::disable>},
@@ -106,9 +106,9 @@ bool path_matches(std::string_view pattern, std::string_view path) {
   return is_prefix ? path.starts_with(pattern) && path != pattern : path == pattern;
 }
 
-AdminHandler::AdminHandler(const StatusInputs& facts, Engine& engine, Peers& peers,
+AdminHandler::AdminHandler(const StatusInputs& inputs, Engine& engine, Peers& peers,
                            const ThisNode& me)
-    : facts_{facts}, node_{facts.context, engine, peers, facts.names}, members_{node_, me} {}
+    : inputs_{inputs}, node_{inputs.context, engine, peers, inputs.names}, members_{node_, me} {}
 
 void AdminHandler::perform(const AdminRequest& request, OnResult on_result) {
   // Only requests about names accept arbitrary queries. Elsewhere the query is part of the pattern.
@@ -120,7 +120,7 @@ void AdminHandler::perform(const AdminRequest& request, OnResult on_result) {
   });
   if (!node_.engine.leads(net::Loop::now())) {
     const bool is_cordon = operation != table.end() && operation->prepare == prepare_cordon;
-    return on_result(is_cordon ? cordons_.note_own(request) : not_goose());
+    return on_result(is_cordon ? cordons_.set_own(request) : not_goose());
   }
   if (node_.pending.size() + members_.prune_invitations() >= pending_max)
     return on_result(too_many_changes());
@@ -128,9 +128,9 @@ void AdminHandler::perform(const AdminRequest& request, OnResult on_result) {
   operation->perform(*this, request, std::move(on_result));
 }
 
-void AdminHandler::answer_pending() {
+void AdminHandler::complete_pending() {
   cordons_.reconcile();
-  node_.pending.answer_finished();
+  node_.pending.complete_finished();
 }
 
 /// Asks a quorum to confirm that this node is still the goose, then responds with its status.
@@ -141,7 +141,7 @@ void AdminHandler::confirm(OnResult on_result) {
           unavailable("too_many", "Too many concurrent ?confirm=quorum requests; try again."));
     }
     const bool holds = answer.outcome == Outcome::in_force && node_.engine.leads(net::Loop::now());
-    on_result(holds ? Result{200, status_of(facts_, net::Loop::now())} : not_goose());
+    on_result(holds ? Result{200, status_of(inputs_, net::Loop::now())} : not_goose());
   });
 }
 

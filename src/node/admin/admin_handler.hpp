@@ -15,7 +15,7 @@ namespace duckduckgoose::node {
 class AdminHandler {
  public:
   /// `me` provides the hello (the first frame of a link) for the nodes that this node invites.
-  AdminHandler(const StatusInputs& facts, Engine& engine, Peers& peers, const ThisNode& me);
+  AdminHandler(const StatusInputs& inputs, Engine& engine, Peers& peers, const ThisNode& me);
 
   /// A type of request that only the goose can perform.
   struct Operation {
@@ -37,7 +37,7 @@ class AdminHandler {
 
   /// Responds to each request whose change has taken effect. Call this after each step of the core,
   /// and when a node connects.
-  void answer_pending();
+  void complete_pending();
 
  private:
   void confirm(OnResult on_result);
@@ -45,13 +45,13 @@ class AdminHandler {
   /// Requests beyond this limit are refused with 503.
   static constexpr std::size_t pending_max = 256;
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   AdminContext node_;
   MembershipChanges members_;
   Handover handover_{node_};
   Cordons cordons_{node_, handover_};
-  SettingsChanges settings_{node_, facts_.name_exchange};
-  NameRequests names_{node_, facts_};
+  SettingsChanges settings_{node_, inputs_.name_exchange};
+  NameRequests names_{node_, inputs_};
 };
 
 /// The prefix of path patterns that can refer to a single name. See path_matches().

@@ -47,7 +47,7 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
         "removed", name + " was removed from the cluster, so it cannot become the goose."));
   }
   if (!config.has(*id) || node_.is_witness(*id).value_or(false)) {
-    return ask_to_note(*id, is_cordoned, std::move(on_result));
+    return request_cordon(*id, is_cordoned, std::move(on_result));
   }
   if (config.may_lead(*id) != is_cordoned) {
     return on_result(
@@ -58,7 +58,7 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
     return on_result(conflict("last_leader", name + " is the only voter that can be the goose. "
                                                     "Uncordon another voter or add a node first."));
   }
-  if (*id == engine_.id()) return cordon_myself(std::move(on_result));
+  if (*id == engine_.id()) return cordon_self(std::move(on_result));
   set_for_voter(*id, is_cordoned, std::move(on_result));
 }
 
@@ -70,7 +70,9 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
                  name + " cannot be uncordoned until it responds, because the goose must confirm "
                         "that the node is not a witness. Start the node, then try again."));
   }
-  const auto make_edit = [id, is_cordoned] { return LetLead{.id = id, .may_lead = !is_cordoned}; };
+  const auto make_edit = [id, is_cordoned] {
+    return SetMayLead{.id = id, .may_lead = !is_cordoned};
+  };
   node_.edit(make_edit, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
     const std::string what = name + " cannot be " + (is_cordoned ? "cordoned: " : "uncordoned: ");
     if (answer.outcome != Outcome::in_force) return on_result(node_.edit_refusal(answer, what));
@@ -83,9 +85,9 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
 
 /// The goose cannot bar itself from leading, so it hands over and the next goose records the
 /// cordon. The goose's command must exit first, which can take longer than the caller waits.
-void Cordons::cordon_myself(OnResult on_result) {
+void Cordons::cordon_self(OnResult on_result) {
   const Term term = engine_.record().term;
-  const bool is_under_way = std::exchange(cordoned_in_, term) == term;
+  const bool is_in_progress = std::exchange(cordoned_in_, term) == term;
   const NodeId me = engine_.id();
   const auto outcome = [this, me, term]() -> std::optional<Result> {
     if (engine_.config().has(me) && !engine_.config().may_lead(me)) {
@@ -105,7 +107,7 @@ void Cordons::cordon_myself(OnResult on_result) {
                       .on_timeout = on_timeout,
                       .on_result = std::move(on_result),
                       .is_own_cordon = true});
-  if (is_under_way) return;
+  if (is_in_progress) return;
   handover_.drain(std::nullopt, [this](const Answer& answer) {
     const std::string& name = context_.address;
     if (answer.outcome == Outcome::in_force) {
@@ -113,30 +115,30 @@ void Cordons::cordon_myself(OnResult on_result) {
     }
     cordoned_in_.reset();
     node_.pending.refuse_own_cordons(
-        refusal_by_core(answer.outcome, name + " is the goose, and no other node can take over: "));
+        core_refusal(answer.outcome, name + " is the goose, and no other node can take over: "));
   });
 }
 
 /// Tells the next goose that this node was cordoned, and retries with the one after it if that
 /// goose is lost.
 void Cordons::ask_next_goose() {
-  if (!cordoned_in_ || is_call_open_) return;
+  if (!cordoned_in_ || is_call_pending_) return;
   const Leadership now = engine_.leadership();
   if (!now.leader || now.term <= *cordoned_in_) return;
   const NodeId me = engine_.id();
   if (now.leader->id == me || !engine_.config().may_lead(me)) return cordoned_in_.reset();
   const auto on_reply = [this](std::optional<wire::Reply> reply) {
-    is_call_open_ = false;
+    is_call_pending_ = false;
     if (!reply) return;
     const Result result = received(*std::move(reply));
     if (is_not_goose(result)) return;
     cordoned_in_.reset();
     if (result.status >= 400) node_.pending.refuse_own_cordons(result);
   };
-  is_call_open_ = call_cordon(node_.peers, now.leader->id, me, true, on_reply);
+  is_call_pending_ = call_cordon(node_.peers, now.leader->id, me, true, on_reply);
 }
 
-void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
+void Cordons::request_cordon(NodeId id, bool is_cordoned, OnResult on_result) {
   const std::string name = node_.names.name_of(id);
   const auto answer = std::make_shared<OnResult>(std::move(on_result));
   const auto refuse = [name, answer, is_cordoned,
@@ -160,7 +162,7 @@ void Cordons::ask_to_note(NodeId id, bool is_cordoned, OnResult on_result) {
         "it is not responding. Because it is not a voter, it must be reachable for this change.");
 }
 
-Result Cordons::note_own(const AdminRequest& request) {
+Result Cordons::set_own(const AdminRequest& request) {
   const bool is_cordoned = request.target == wire::cordon_path;
   const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
   const bool is_mine = wanted && wanted->node == wire::to_text(engine_.id());
@@ -177,8 +179,8 @@ Result Cordons::note_own(const AdminRequest& request) {
   }
   membership::Profile mine = engine_.profiles().at(engine_.id());
   mine.is_cordoned = is_cordoned;
-  engine_.meet(engine_.id(), std::move(mine));
-  node_.peers.greet_anew();
+  engine_.set_profile(engine_.id(), std::move(mine));
+  node_.peers.resend_hello();
   const std::string until = " until you run `duckduckgoose uncordon " + name + "`.";
   if (is_witness || context_.settings.observer) {
     if (!is_cordoned) return in_force(name + " is not cordoned, so its machine can run services.");
@@ -215,8 +217,8 @@ std::string Cordons::cordoned_text(NodeId id) const {
   std::string text = name +
                      " is cordoned: it still votes, but will not become the goose until you run " +
                      "`duckduckgoose uncordon " + name + "`.";
-  const std::vector<NodeId> others = node_.able_voters();
-  const bool has_work = !membership::work_of_all(engine_.profiles()).empty();
+  const std::vector<NodeId> others = node_.eligible_voters();
+  const bool has_work = !membership::all_work(engine_.profiles()).empty();
   if (others.empty() && has_work)
     text += " No other voter can run the goose's workload, so the workload is now down.";
   if (others.size() == 1) {

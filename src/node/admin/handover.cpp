@@ -24,14 +24,14 @@ void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
         node_.context.address +
             " is the goose, but is about to hand over to another node; try again afterwards."));
   }
-  if (auto why = why_unfit(*to)) return on_result(*std::move(why));
+  if (auto why = why_ineligible(*to)) return on_result(*std::move(why));
   begin_when_ready(*to, wanted->because, std::move(on_result));
 }
 
 /// Returns a refusal if `successor` must not be the goose, or if the handover would merely
 /// interrupt the workload: a goose that cannot run the workload would immediately hand over again
 /// to a node that can.
-std::optional<Result> Handover::why_unfit(NodeId successor) const {
+std::optional<Result> Handover::why_ineligible(NodeId successor) const {
   const Configuration& config = engine_.config();
   const std::string name = node_.names.name_of(successor);
   const membership::Profile* const profile = engine_.profile_of(successor);
@@ -40,11 +40,11 @@ std::optional<Result> Handover::why_unfit(NodeId successor) const {
     return conflict("no_successor",
                     name + " is cordoned; run `duckduckgoose uncordon " + name + "` first.");
   }
-  if (profile->only_watches)
+  if (profile->observer_only)
     return conflict("no_successor",
                     name + " was started with --observer, so it cannot become the goose.");
-  const auto undone = undone_by(engine_.profiles(), successor);
-  const std::vector<NodeId> others = node_.able_voters();
+  const auto undone = missing_work(engine_.profiles(), successor);
+  const std::vector<NodeId> others = node_.eligible_voters();
   if (!undone || others.empty() || profile->is_witness) return std::nullopt;
   return conflict("no_successor",
                   name + " cannot become the goose: it was started without " +
@@ -55,7 +55,7 @@ std::optional<Result> Handover::why_unfit(NodeId successor) const {
 
 /// A node must not campaign for one promise after it starts (rule 6). If n1 handed over to n2
 /// during that time, n3 would become the goose, so n1 waits until n2 can campaign.
-void Handover::begin_when_ready(NodeId to, const Because& because, OnResult on_result) {
+void Handover::begin_when_ready(NodeId to, const Reason& because, OnResult on_result) {
   const auto peer = node_.peers.find(to);
   const auto leader_view = engine_.leader_view();
   if (!leader_view) return on_result(not_goose());
@@ -63,14 +63,14 @@ void Handover::begin_when_ready(NodeId to, const Because& because, OnResult on_r
   const auto seen =
       std::ranges::find(leader_view->peers, to, [](const auto& it) { return it.member.id; });
   const bool is_voter = seen != leader_view->peers.end() && seen->voter;
-  if (!peer || (is_voter && !membership::answers(*seen, engine_.config().promise))) {
+  if (!peer || (is_voter && !membership::is_responsive(*seen, engine_.config().promise))) {
     return on_result(
         conflict("voters_silent", name + " cannot become the goose: it is not responding."));
   }
   const Instant now = net::Loop::now();
   const Instant ready = peer->since + engine_.config().promise;
   if (ready <= now) return begin(to, because, std::move(on_result));
-  if (ready - now > change_time / 2) {
+  if (ready - now > change_timeout / 2) {
     return on_result(conflict("just_started",
                               name + " has just started and cannot become the goose for another " +
                                   wire::format_duration(ready - now) + "."));
@@ -80,7 +80,7 @@ void Handover::begin_when_ready(NodeId to, const Because& because, OnResult on_r
   });
 }
 
-void Handover::begin(std::optional<NodeId> to, const Because& because, OnResult on_result) {
+void Handover::begin(std::optional<NodeId> to, const Reason& because, OnResult on_result) {
   const Term term = engine_.record().term;
   const std::string what = to ? node_.names.name_of(*to) + " cannot become the goose: "
                               : std::string{"No other node can become the goose: "};
@@ -90,8 +90,7 @@ void Handover::begin(std::optional<NodeId> to, const Because& because, OnResult 
       return on_result(
           conflict("no_successor", what + (votes ? "it is a witness." : "it is not a voter.")));
     }
-    if (answer.outcome != Outcome::in_force)
-      return on_result(refusal_by_core(answer.outcome, what));
+    if (answer.outcome != Outcome::in_force) return on_result(core_refusal(answer.outcome, what));
     node_.context.history.explain(because);
     await_successor(to, term, std::move(on_result));
   });
@@ -105,7 +104,7 @@ void Handover::drain(std::optional<NodeId> to, Engine::OnAnswer on_answer) {
     return (outcome == Outcome::no_successor || outcome == Outcome::voters_silent) &&
            is_successor_behind(to);
   };
-  node_.retry(attempt, is_transient, net::Loop::now() + change_time / 2, std::move(on_answer));
+  node_.retry(attempt, is_transient, net::Loop::now() + change_timeout / 2, std::move(on_answer));
 }
 
 /// Responds as soon as there is a goose in a term later than `term`.
@@ -142,7 +141,7 @@ bool Handover::is_successor_behind(std::optional<NodeId> to) const {
   return std::ranges::any_of(leader_view->peers, [&](const membership::PeerView& it) {
     const NodeId id = it.member.id;
     return id != engine_.id() && (!to || id == *to) && config.may_lead(id) &&
-           membership::answers(it, config.promise) && !it.in_configuration;
+           membership::is_responsive(it, config.promise) && !it.in_configuration;
   });
 }
 

@@ -7,8 +7,8 @@ namespace duckduckgoose::node {
 /// Passes the requests of this machine's `only --job` processes to the goose.
 class JobRelay {
  public:
-  JobRelay(const StatusInputs& facts, LeaderForwarder& forwarder)
-      : facts_{facts}, forwarder_{forwarder} {}
+  JobRelay(const StatusInputs& inputs, LeaderForwarder& forwarder)
+      : inputs_{inputs}, forwarder_{forwarder} {}
 
   using OnResponse = std::function<void(const jobs::JobResponse&)>;
   void forward(jobs::JobRequest request, const OnResponse& on_response);
@@ -20,7 +20,7 @@ class JobRelay {
  private:
   /// A request that no goose has assigned to a run. If its invocation gives up, the goose is told
   /// later, so that it can show the run as missed.
-  struct Unjoined {
+  struct Unassigned {
     jobs::JobRequest request;
     Instant began;
     bool has_exited = false;
@@ -28,9 +28,9 @@ class JobRelay {
 
   void send(const jobs::JobRequest& request, const OnResponse& on_response);
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   LeaderForwarder& forwarder_;
-  std::map<std::string, Unjoined> unjoined_;
+  std::map<std::string, Unassigned> unassigned_;
 };
 
 }  // namespace duckduckgoose::node

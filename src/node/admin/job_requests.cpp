@@ -5,11 +5,11 @@
 namespace duckduckgoose::node {
 
 void NameRequests::list_jobs(const AdminRequest& /*request*/, OnResult on_result) {
-  facts_.jobs.decide(
+  inputs_.jobs.decide(
       std::nullopt, [this, on_result = std::move(on_result)](const auto& response) mutable {
         if (!response) return on_result(not_goose());
         if (response->verdict != jobs::JobVerdict::unconfirmed)
-          return on_result({200, wire::job_json(facts_.jobs.list())});
+          return on_result({200, wire::job_json(inputs_.jobs.list())});
         on_result(unavailable("no_quorum", "Timed out reading the job records from a quorum."));
       });
 }
@@ -19,7 +19,7 @@ void NameRequests::decide_job(const AdminRequest& request, OnResult on_result) {
   const auto read = wire::parse_job_json<jobs::JobRequest>(request.body);
   if (!read) return on_result(invalid_request(read.error().reason));
   const auto decide = [this, read](OnResult then) {
-    facts_.jobs.decide(*read, [then = std::move(then)](const auto& response) mutable {
+    inputs_.jobs.decide(*read, [then = std::move(then)](const auto& response) mutable {
       then(response ? Result{200, wire::job_json(*response)} : not_goose());
     });
   };

@@ -60,14 +60,15 @@ Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
                         !membership::handover_due(engine_.config(), *leader_view) &&
                         !membership::reconcile(engine_.config(), *leader_view);
   if (!is_stuck) return accepted(name + " is being removed.");
-  engine_.forget_removal(id);
+  engine_.cancel_removal(id);
   std::vector<NodeId> silent;
   for (const auto& it : leader_view->peers) {
-    if (it.voter && !membership::answers(it, engine_.config().promise)) {
+    if (it.voter && !membership::is_responsive(it, engine_.config().promise)) {
       silent.push_back(it.member.id);
     }
   }
-  return conflict("voters_silent", name + " cannot be removed now: " + node_.silent_text(silent) +
+  return conflict("voters_silent", name +
+                                       " cannot be removed now: " + node_.describe_silent(silent) +
                                        ", so the cluster would lose its quorum.");
 }
 
@@ -84,7 +85,7 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
   const auto on_hello = [this, address, answer, reply](TemporaryLink& link,
                                                        const wire::Hello& theirs) {
     const NodeId id = theirs.incarnation.id;
-    const Greeting greeting = greet(me_.hello(), theirs, link.is_apart());
+    const Greeting greeting = greet(me_.hello(), theirs, link.is_remote());
     const std::string name = engine_.record().cluster.name;
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
       reply(conflict("other_cluster", address + " cannot be invited: " + refused->here + "."));
@@ -118,7 +119,7 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
   };
   invitations_.emplace_back(
       node_.context.loop, address, node_.context.keyring.dial_options(), me_.hello(),
-      node_.peers.counts(), change_time / 2,
+      node_.peers.counts(), change_timeout / 2,
       TemporaryLink::Listener{on_hello, [](TemporaryLink&, const wire::Frame&) {}, on_failed});
 }
 

@@ -21,7 +21,7 @@ class MembershipChanges {
 
   /// How long a removal waits for the voters that it needs, before the goose refuses it.
   [[nodiscard]] static constexpr Duration removal_timeout(Duration promise) {
-    return std::min<Duration>(2 * promise, change_time);
+    return std::min<Duration>(2 * promise, change_timeout);
   }
 
  private:

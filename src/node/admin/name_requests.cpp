@@ -22,10 +22,10 @@ const names::NameAllocator::View* find_view(const Views& views, std::string_view
 
 /// Explains why a machine with a runner for the service is not a spare. The text has a leading
 /// space. If `only` is set, other machines are ignored. Empty: there is no such machine.
-std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::View& view,
+std::string why_no_spare(const StatusInputs& inputs, const names::NameAllocator::View& view,
                          std::optional<NodeId> only) {
   const Instant now = net::Loop::now();
-  const wire::ServiceStatus name = shown_name(facts, view, now);
+  const wire::ServiceStatus name = service_status(inputs, view, now);
   const auto is_aside = [only](const wire::MachineState& it) {
     return only.value_or(it.id) == it.id && it.state == names::ServiceState::aside;
   };
@@ -38,7 +38,7 @@ std::string why_no_spare(const StatusInputs& facts, const names::NameAllocator::
   if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
   // The backoff began no later than the runner entered the state `aside`, so this is an upper
   // bound.
-  const Instant since = facts.name_exchange.sync().services().at(name.name).at(machine->id).since;
+  const Instant since = inputs.name_exchange.sync().services().at(name.name).at(machine->id).since;
   const Duration left =
       std::max<Duration>(since + supervise::StandAside::aside_time - now, std::chrono::seconds{1});
   return text + " That machine will become a spare again within " +
@@ -63,27 +63,27 @@ void NameRequests::move(const AdminRequest& request, OnResult on_result) {
 /// Nodes report their names to a new goose as soon as they hear from it. Until then the goose would
 /// report that there are no names, so it waits for about two heartbeats.
 void NameRequests::when_names_are_known(std::function<void(OnResult)> action, OnResult on_result) {
-  if (early_.size() >= early_max) {
+  if (deferred_.size() >= deferred_max) {
     return on_result(
         unavailable("too_many", "Too many concurrent requests about services; try again."));
   }
   const Leader* const leader = node_.engine.raft().leader();
   const Instant known = leader->since + node_.engine.config().promise / 5;
   if (known <= net::Loop::now()) return action(std::move(on_result));
-  early_.emplace_back(std::move(action), std::move(on_result));
-  if (early_timer_.was_set()) return;
-  early_timer_ = node_.context.loop.timer_at(known, [this] {
-    early_timer_.cancel();
-    for (auto& [then, answer] : std::exchange(early_, {})) then(std::move(answer));
+  deferred_.emplace_back(std::move(action), std::move(on_result));
+  if (deferred_timer_.was_set()) return;
+  deferred_timer_ = node_.context.loop.timer_at(known, [this] {
+    deferred_timer_.cancel();
+    for (auto& [then, answer] : std::exchange(deferred_, {})) then(std::move(answer));
   });
 }
 
 Result NameRequests::page_after(std::string_view name) const {
   const Instant now = net::Loop::now();
-  const auto views = facts_.name_exchange.view(now);
+  const auto views = inputs_.name_exchange.view(now);
   if (!views) return not_goose();
   std::map<std::string, const names::NameAllocator::View*> all;  // null: no machine wants it
-  for (const auto& [it, runners] : facts_.name_exchange.sync().services()) all[it] = nullptr;
+  for (const auto& [it, runners] : inputs_.name_exchange.sync().services()) all[it] = nullptr;
   for (const DisabledName& it : node_.engine.config().disabled) all[it.name] = nullptr;
   for (const names::NameAllocator::View& view : *views) all[view.name] = &view;
   wire::NamesPage page;
@@ -94,7 +94,8 @@ Result NameRequests::page_after(std::string_view name) const {
       page.next = page.names.back().name;
       break;
     }
-    auto shown = view != nullptr ? shown_name(facts_, *view, now) : untaken_name(facts_, it, now);
+    auto shown =
+        view != nullptr ? service_status(inputs_, *view, now) : unclaimed_service(inputs_, it, now);
     if (!shown) continue;
     page.names.push_back(*std::move(shown));
     bytes += wire::to_json(wire::NamesPage{.names = {page.names.back()}}).size();
@@ -106,9 +107,9 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const std::string name{wire::parse_name_path(net::path_of(request.target))->name};
   const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
-  const auto views = facts_.name_exchange.view(net::Loop::now());
+  const auto views = inputs_.name_exchange.view(net::Loop::now());
   if (!views) return on_result(not_goose());
-  if (facts_.name_exchange.is_job(name)) return on_result(not_a_service(name));
+  if (inputs_.name_exchange.is_job(name)) return on_result(not_a_service(name));
   if (node_.engine.config().find_disabled(name) != nullptr) {
     return on_result(conflict(
         "disabled", name + " is disabled. Run `duckduckgoose enable " + name + "` to start it."));
@@ -116,7 +117,8 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const auto* const view = find_view(*views, name);
   if (view == nullptr) return on_result(unknown_name(name));
   if (!view->holder) {
-    const std::string why = wire::trouble_with(shown_name(facts_, *view, net::Loop::now()));
+    const std::string why =
+        wire::describe_trouble(service_status(inputs_, *view, net::Loop::now()));
     const std::string more = view->delay > Duration{0} && !why.empty() ? ": " + why : "";
     return on_result(
         conflict("change_in_flight", name +
@@ -133,46 +135,46 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const std::string from = node_.names.name_of(*view->holder);
   if (to == view->holder)
     return on_result(in_force(name + " is on " + from + ", so there is nothing to move."));
-  using Moved = names::NameAllocator::Moved;
-  const auto moved = facts_.name_exchange.move(name, to);
+  using MoveResult = names::NameAllocator::MoveResult;
+  const auto moved = inputs_.name_exchange.move(name, to);
   if (!moved) return on_result(not_goose());
-  const std::string unready = why_no_spare(facts_, *view, to);
+  const std::string unready = why_no_spare(inputs_, *view, to);
   switch (*moved) {
-    case Moved::begun:
+    case MoveResult::begun:
       break;
-    case Moved::not_held:
+    case MoveResult::not_held:
       return on_result(
           conflict("change_in_flight", name + " is not currently active on any machine."));
-    case Moved::no_other_waits:
+    case MoveResult::none_waiting:
       return on_result(
           conflict("no_successor", "There is no spare to take over " + name + "." + unready));
-    case Moved::blocked:
+    case MoveResult::blocked:
       return on_result(conflict(
           "no_successor",
           name + " cannot move yet because a machine has not confirmed that the service has "
                  "stopped there. To see which machine, run `duckduckgoose status --all`."));
-    case Moved::links_down:
+    case MoveResult::links_down:
       return on_result(
           conflict("no_successor",
                    name + " stays on " + from +
                        " because the network interface for its virtual IP is down on every spare. "
                        "Bring the interface up, or use --to MACHINE to move the service anyway."));
-    case Moved::heir_does_not_wait:
+    case MoveResult::successor_not_waiting:
       return on_result(conflict("no_successor", node_.names.name_of(*to) + " is not a spare for " +
                                                     name + "." + unready));
   }
-  node_.context.history.names().moves(name, wanted->because);
+  node_.context.history.names().record_move(name, wanted->because);
   node_.context.log.info("name_moves", "moving " + name + " off " + from +
                                            " at an operator's request" +
                                            (wanted->because ? ": " + *wanted->because : ""));
   await_move({.name = name, .from = *view->holder, .token = view->token},
-             net::Loop::now() + change_time, std::move(on_result));
+             net::Loop::now() + change_timeout, std::move(on_result));
 }
 
 /// Responds as soon as another machine holds the name. The command must exit first.
 void NameRequests::await_move(const MovingName& moving, Instant until, OnResult on_result) {
   const Instant now = net::Loop::now();
-  const auto views = facts_.name_exchange.view(now);
+  const auto views = inputs_.name_exchange.view(now);
   if (!node_.engine.leads(now) || !views) return on_result(goose_was_lost());
   const auto* const view = find_view(*views, moving.name);
   if (view != nullptr && view->holder && view->token != moving.token) {

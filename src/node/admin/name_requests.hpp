@@ -9,7 +9,7 @@ namespace duckduckgoose::node {
 /// enabling services, and deciding whether a job runs.
 class NameRequests {
  public:
-  NameRequests(AdminContext& node, const StatusInputs& facts) : node_{node}, facts_{facts} {}
+  NameRequests(AdminContext& node, const StatusInputs& inputs) : node_{node}, inputs_{inputs} {}
 
   void list(const AdminRequest& request, OnResult on_result);     ///< GET /names?after=NAME.
   void move(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/handover.
@@ -33,7 +33,7 @@ class NameRequests {
   void await_move(const MovingName& moving, Instant until, OnResult on_result);
 
   // name_switches.cpp
-  [[nodiscard]] std::optional<Duration> delay_of_known(const std::string& name) const;
+  [[nodiscard]] std::optional<Duration> known_delay(const std::string& name) const;
   [[nodiscard]] std::optional<names::NameAllocator::View> view_of(const std::string& name) const;
   [[nodiscard]] std::optional<Result> why_not_disable(const std::string& name) const;
   void begin_disable(const AdminRequest& request, OnResult on_result);
@@ -42,15 +42,15 @@ class NameRequests {
                                            std::optional<NodeId> last) const;
   void begin_enable(const AdminRequest& request, OnResult on_result);
 
-  static constexpr std::size_t early_max = 1024;  ///< The capacity of `early_`.
+  static constexpr std::size_t deferred_max = 1024;  ///< The capacity of `deferred_`.
 
   AdminContext& node_;
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   /// Requests that are deferred because this node has just become the goose and does not yet know
   /// which machine holds which name. Unauthenticated callers can send them, so this queue has its
   /// own limit and cannot crowd out operators' requests.
-  std::vector<std::pair<std::function<void(OnResult)>, OnResult>> early_;
-  net::Timer early_timer_;  ///< Fires when the requests in `early_` can be handled.
+  std::vector<std::pair<std::function<void(OnResult)>, OnResult>> deferred_;
+  net::Timer deferred_timer_;  ///< Fires when the requests in `deferred_` can be handled.
 };
 
 }  // namespace duckduckgoose::node

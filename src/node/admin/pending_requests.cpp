@@ -9,7 +9,7 @@ void PendingRequests::wait(Change change) {
   if (auto now = change.outcome()) return change.on_result(std::move(*now));
   const std::uint64_t id = ++last_id_;
   const Instant since = net::Loop::now();
-  const Instant end = since + change_time;
+  const Instant end = since + change_timeout;
   auto& kept = changes_.emplace(id, std::move(change)).first->second;
   const auto answer = [this, id](Result result) {
     changes_.extract(id).mapped().on_result(std::move(result));
@@ -31,17 +31,17 @@ void PendingRequests::run_at(Instant at, std::move_only_function<void()> attempt
   });
 }
 
-void PendingRequests::answer_finished() {
-  answer_each([](const Change& it) { return it.outcome(); });
+void PendingRequests::complete_finished() {
+  complete_each([](const Change& it) { return it.outcome(); });
 }
 
 void PendingRequests::refuse_own_cordons(const Result& why) {
-  answer_each(
+  complete_each(
       [&](const Change& it) { return it.is_own_cordon ? std::optional{why} : std::nullopt; });
 }
 
 /// The callbacks run after the iteration, because they can add new requests.
-void PendingRequests::answer_each(
+void PendingRequests::complete_each(
     const std::function<std::optional<Result>(const Change&)>& result_of) {
   std::vector<std::pair<OnResult, Result>> answered;
   for (auto next = changes_.begin(); next != changes_.end();) {

@@ -20,11 +20,11 @@ class PendingRequests {
     /// Returns the response, or none if the change has not taken effect yet.
     std::function<std::optional<Result>()> outcome;
     /// Builds the response if there is no outcome after `timeout`. If it returns 202 (accepted, but
-    /// not yet in effect), the request keeps waiting until `change_time` has elapsed, and this
+    /// not yet in effect), the request keeps waiting until `change_timeout` has elapsed, and this
     /// function is called again.
     std::function<Result()> on_timeout;
     OnResult on_result;
-    Duration timeout = change_time;
+    Duration timeout = change_timeout;
     /// True if the request is waiting for this node to be cordoned. See refuse_own_cordons().
     bool is_own_cordon = false;
     net::Timer timer{};
@@ -35,14 +35,14 @@ class PendingRequests {
   void run_at(Instant at, std::move_only_function<void()> attempt);
 
   /// Responds to each request whose change has succeeded or failed.
-  void answer_finished();
+  void complete_finished();
   /// Responds with `why` to all requests that are waiting for this node to be cordoned.
   void refuse_own_cordons(const Result& why);
 
   [[nodiscard]] std::size_t size() const { return changes_.size() + attempts_.size(); }
 
  private:
-  void answer_each(const std::function<std::optional<Result>(const Change&)>& result_of);
+  void complete_each(const std::function<std::optional<Result>(const Change&)>& result_of);
 
   net::Loop& loop_;
   std::map<std::uint64_t, Change> changes_;

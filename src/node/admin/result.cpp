@@ -48,7 +48,7 @@ Result problem(unsigned status, std::string_view type, std::string detail) {
 }
 
 bool is_problem(const Result& result, std::string_view type) {
-  const auto found = result.status == 503 ? problem_in(result) : std::nullopt;
+  const auto found = result.status == 503 ? body_as_problem(result) : std::nullopt;
   return found && found->type == type;
 }
 
@@ -67,13 +67,13 @@ Result unknown_request(std::string_view method) {
       std::string{unknown_request_start}.append(method).append(" requests for this path."));
 }
 bool is_unknown_request(const Result& result) {
-  const auto found = result.status == 404 ? problem_in(result) : std::nullopt;
+  const auto found = result.status == 404 ? body_as_problem(result) : std::nullopt;
   return found &&
          (found->type == unknown_request_type || found->detail.starts_with(unknown_request_start));
 }
 Result older_goose(std::string detail) { return unavailable(older_goose_type, std::move(detail)); }
 bool is_older_goose(const Result& result) {
-  const auto found = problem_in(result);
+  const auto found = body_as_problem(result);
   return found && found->type == older_goose_type;
 }
 Result unknown_name(const std::string& name) {
@@ -114,7 +114,7 @@ net::Response response_of(Result result) {
   return answer;
 }
 
-std::optional<wire::Problem> problem_in(const Result& result) {
+std::optional<wire::Problem> body_as_problem(const Result& result) {
   if (const auto* const mine = std::get_if<wire::Problem>(&result.content)) return *mine;
   const auto* const json = std::get_if<std::string>(&result.content);
   if (json == nullptr || result.status < 400) return std::nullopt;
@@ -127,7 +127,7 @@ std::string as_clause(std::string detail) {
   return detail.replace(0, 1, wire::to_lower(std::string_view{detail}.substr(0, 1)));
 }
 
-std::optional<wire::Status> status_in(const Result& result) {
+std::optional<wire::Status> body_as_status(const Result& result) {
   if (const auto* const mine = std::get_if<wire::Status>(&result.content)) return *mine;
   const auto* const json = std::get_if<std::string>(&result.content);
   if (json == nullptr) return std::nullopt;
@@ -147,9 +147,9 @@ Result goose_was_lost() {
 }
 
 bool is_not_goose(const Result& result) {
-  return is_problem(result, not_goose_type) || may_be_done(result);
+  return is_problem(result, not_goose_type) || may_be_applied(result);
 }
 
-bool may_be_done(const Result& result) { return is_problem(result, lost_type); }
+bool may_be_applied(const Result& result) { return is_problem(result, lost_type); }
 
 }  // namespace duckduckgoose::node

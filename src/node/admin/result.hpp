@@ -23,8 +23,8 @@ struct AdminRequest {
   bool wants_another_goose = false;
   /// True if the request is not idempotent. Such a request is not retried if a goose was lost after
   /// receiving it.
-  bool is_once = false;
-  /// The caller's own deadline, if it is earlier than `change_time`.
+  bool at_most_once = false;
+  /// The caller's own deadline, if it is earlier than `change_timeout`.
   std::optional<Instant> until{};
 };
 
@@ -71,11 +71,11 @@ using OnResult = std::move_only_function<void(Result)>;
 [[nodiscard]] net::Response response_of(Result result);
 
 /// The Problem in the body. None: the result is a success, or its body cannot be parsed.
-[[nodiscard]] std::optional<wire::Problem> problem_in(const Result& result);
+[[nodiscard]] std::optional<wire::Problem> body_as_problem(const Result& result);
 /// A Problem's `detail` for use inside another message: no initial capital, no final full stop.
 [[nodiscard]] std::string as_clause(std::string detail);
 /// The Status in the body. None: the body is something else, or cannot be parsed.
-[[nodiscard]] std::optional<wire::Status> status_in(const Result& result);
+[[nodiscard]] std::optional<wire::Status> body_as_status(const Result& result);
 
 /// 503: this node is not the goose. The Problem's type tells a forwarding duck to try another node.
 [[nodiscard]] Result not_goose();
@@ -85,9 +85,9 @@ using OnResult = std::move_only_function<void(Result)>;
 /// True for not_goose() and goose_was_lost().
 [[nodiscard]] bool is_not_goose(const Result& result);
 /// True only for goose_was_lost().
-[[nodiscard]] bool may_be_done(const Result& result);
+[[nodiscard]] bool may_be_applied(const Result& result);
 
 /// How long a caller waits for a change to take effect.
-inline constexpr Duration change_time = std::chrono::seconds{5};
+inline constexpr Duration change_timeout = std::chrono::seconds{5};
 
 }  // namespace duckduckgoose::node

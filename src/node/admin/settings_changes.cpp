@@ -52,7 +52,7 @@ void SettingsChanges::set(const AdminRequest& request, OnResult on_result) {
   const auto promise =
       wanted->promise_ms ? std::optional{duration_of(*wanted->promise_ms)} : std::nullopt;
   if (promise) ++promises_set_;
-  const Instant until = net::Loop::now() + 4 * change_time / 5;
+  const Instant until = net::Loop::now() + 4 * change_timeout / 5;
   set_in_steps(std::make_shared<NewSettings>(
       NewSettings{*wanted, promise, promises_set_, until, std::move(on_result)}));
 }

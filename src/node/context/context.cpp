@@ -23,7 +23,7 @@ std::vector<std::string> hosts_of(const Context& context) {
   std::ranges::for_each(context.settings.allowed_hosts, add);
   for (const std::string& text : {context.address, context.settings.advertise.value_or("")}) {
     const auto address = wire::parse_address(text);
-    if (address && !net::is_everywhere(address->host)) add(address->host);
+    if (address && !net::is_wildcard(address->host)) add(address->host);
   }
   return hosts;
 }
@@ -36,16 +36,15 @@ std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
   return hosts;
 }
 
-bool is_meant(std::string_view node, const Context& context, NodeId id,
-              const std::vector<std::string>& hosts) {
-  if (node == wire::to_text(id) || wire::is_same_name(node, context.address)) return true;
+bool is_this_node(std::string_view node, const Context& context, NodeId id,
+                  const std::vector<std::string>& hosts) {
+  if (node == wire::to_text(id) || wire::iequals(node, context.address)) return true;
   const auto address = wire::parse_address(node);
   if (!address || address->port != context.settings.port || net::is_loopback(address->host)) {
     return false;
   }
-  return std::ranges::any_of(hosts, [&address](const std::string& host) {
-    return wire::is_same_name(host, address->host);
-  });
+  return std::ranges::any_of(
+      hosts, [&address](const std::string& host) { return wire::iequals(host, address->host); });
 }
 
 }  // namespace duckduckgoose::node

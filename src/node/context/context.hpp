@@ -39,11 +39,11 @@ struct Context {
   /// This node's own --join entry, which it has verified by dialling it and reaching itself. None:
   /// unknown.
   std::optional<std::string> slot{};
-  Instant began;            ///< When the node started, on the loop's clock.
-  wire::WallTime began_at;  ///< When the node started, for display.
+  Instant began;              ///< When the node started, on the loop's clock.
+  wire::WallTime started_at;  ///< When the node started, for display.
   /// True if no other machine can reach this node: it listens only on loopback, and --advertise is
   /// not set.
-  bool is_secluded = false;
+  bool is_loopback_only = false;
 };
 
 /// The shell command that resets the data directory, for use in messages to operators.
@@ -69,7 +69,7 @@ struct Context {
 
 /// True if `node` refers to this node, either by its `id` or by an address at which other machines
 /// can reach it. `hosts` is the result of hosts_of().
-[[nodiscard]] bool is_meant(std::string_view node, const Context& context, NodeId id,
-                            const std::vector<std::string>& hosts);
+[[nodiscard]] bool is_this_node(std::string_view node, const Context& context, NodeId id,
+                                const std::vector<std::string>& hosts);
 
 }  // namespace duckduckgoose::node

@@ -13,8 +13,8 @@
 
 namespace duckduckgoose::node {
 
-ProcessExit failure_of(const datadir::StoreError& error) {
-  using Kind = datadir::StoreErrorKind;
+ProcessExit failure_of(const datadir::Error& error) {
+  using Kind = datadir::ErrorKind;
   switch (error.kind) {
     case Kind::in_use:
       return {exit_code::in_use, error.message};
@@ -32,8 +32,8 @@ ProcessExit failure_of(const datadir::StoreError& error) {
 
 ProcessExit failure_of(const net::ListenError& error) { return {error.exit_code(), error.text}; }
 
-ProcessExit failure_of(const membership::Refuse& refuse) {
-  using Reason = membership::RefuseReason;
+ProcessExit failure_of(const membership::StartError& refuse) {
+  using Reason = membership::StartErrorKind;
   switch (refuse.reason) {
     case Reason::options:
       return {exit_code::usage, refuse.message};
@@ -48,11 +48,13 @@ ProcessExit failure_of(const membership::Refuse& refuse) {
 std::expected<void, ProcessExit> check(const Settings& settings) {
   if (net::is_loopback(settings.listen) || settings.insecure || settings.secret_file) return {};
   const std::string why =
-      settings.listens_for
-          ? "this node must listen on all addresses to communicate with " + *settings.listens_for
+      settings.remote_join_entry
+          ? "this node must listen on all addresses to communicate with " +
+                *settings.remote_join_entry
           : "--listen " + settings.listen + " makes this node reachable from other machines";
-  const std::string or_else =
-      settings.listens_for ? "; if all nodes are on this machine, add --listen localhost" : "";
+  const std::string or_else = settings.remote_join_entry
+                                  ? "; if all nodes are on this machine, add --listen localhost"
+                                  : "";
   return std::unexpected{ProcessExit{
       exit_code::configuration,
       "a shared secret is required because " + why +
@@ -69,12 +71,12 @@ std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(const S
   return std::optional{std::move(*file)};
 }
 
-bool is_reachable_at(const Settings& settings) {
-  return settings.advertise || !net::is_everywhere(settings.listen);
+bool has_explicit_address(const Settings& settings) {
+  return settings.advertise || !net::is_wildcard(settings.listen);
 }
 
 std::expected<void, ProcessExit> check_founder(const Settings& settings) {
-  if (is_reachable_at(settings)) return {};
+  if (has_explicit_address(settings)) return {};
   return std::unexpected{ProcessExit{
       exit_code::configuration,
       "other nodes need an address at which to reach this node; add --advertise HOST:PORT, for "
@@ -84,7 +86,7 @@ std::expected<void, ProcessExit> check_founder(const Settings& settings) {
 
 bool is_in_join(const Settings& settings, const std::string& address) {
   return std::ranges::any_of(
-      settings.join, [&address](const std::string& it) { return wire::is_same_name(it, address); });
+      settings.join, [&address](const std::string& it) { return wire::iequals(it, address); });
 }
 
 std::optional<std::string> slot_of(const Record& record, const Settings& settings) {
@@ -92,14 +94,15 @@ std::optional<std::string> slot_of(const Record& record, const Settings& setting
   return is_gone ? std::nullopt : record.slot;
 }
 
-bool misses_slot(const Settings& settings, const std::string& address) {
-  return settings.expect && !is_reachable_at(settings) && !is_in_join(settings, address);
+bool is_missing_slot(const Settings& settings, const std::string& address) {
+  return settings.expect && !has_explicit_address(settings) && !is_in_join(settings, address);
 }
 
-std::optional<std::string> why_name_is_old(const Settings& settings, const std::string& address) {
+std::optional<std::string> stale_name_hint(const Settings& settings, const std::string& address) {
   const auto mine = wire::parse_address(address);
-  const bool is_name = !is_reachable_at(settings) && mine && net::is_name(mine->host);
-  if (!is_name || settings.join.empty() || is_in_join(settings, address)) return std::nullopt;
+  const bool is_host_name =
+      !has_explicit_address(settings) && mine && net::is_host_name(mine->host);
+  if (!is_host_name || settings.join.empty() || is_in_join(settings, address)) return std::nullopt;
   return "the other nodes know this node as " + address +
          ", which is not in --join; if they can no longer reach it at that address, add "
          "--advertise HOST:PORT";
@@ -108,7 +111,7 @@ std::optional<std::string> why_name_is_old(const Settings& settings, const std::
 std::string own_address(const Settings& settings, std::uint16_t port, const Record& record) {
   if (settings.advertise) return *settings.advertise;
   std::string listening = wire::to_text(wire::Address{settings.listen, port});
-  if (is_reachable_at(settings)) return listening;
+  if (has_explicit_address(settings)) return listening;
   const Member* const member = record.config.find(record.node.id);
   if (member != nullptr) {
     // The operator might have changed the port and updated --join to match.
@@ -120,8 +123,8 @@ std::string own_address(const Settings& settings, std::uint16_t port, const Reco
   return slot_of(record, settings).value_or(listening);
 }
 
-std::expected<Record, ProcessExit> load_or_make(datadir::Directory& directory,
-                                                const Settings& settings) {
+std::expected<Record, ProcessExit> load_or_create(datadir::Directory& directory,
+                                                  const Settings& settings) {
   auto loaded = directory.load();
   if (!loaded) return std::unexpected{failure_of(loaded.error())};
   if (*loaded) return std::move(**loaded);
@@ -133,10 +136,10 @@ std::expected<Record, ProcessExit> load_or_make(datadir::Directory& directory,
 }
 
 std::expected<void, ProcessExit> check_grace(const Settings& settings, const Record& record) {
-  if (!settings.job || !settings.job->grace) return {};
+  if (!settings.workload || !settings.workload->grace) return {};
   const bool founds = record.is_fresh() && settings.join.empty();
   if (!founds) return {};
-  const Duration grace = *settings.job->grace;
+  const Duration grace = *settings.workload->grace;
   const Duration promise = settings.promise.value_or(promise_default);
   if (grace <= keeper::grace_max(promise)) return {};
   return std::unexpected{ProcessExit{
@@ -147,8 +150,8 @@ std::expected<void, ProcessExit> check_grace(const Settings& settings, const Rec
           "lease expires"}};
 }
 
-std::optional<std::string> why_grace_is_cut(const Settings& settings, Duration promise) {
-  const auto grace = settings.job ? settings.job->grace : std::nullopt;
+std::optional<std::string> grace_warning(const Settings& settings, Duration promise) {
+  const auto grace = settings.workload ? settings.workload->grace : std::nullopt;
   if (!grace || *grace <= keeper::grace_max(promise)) return std::nullopt;
   return "--grace " + wire::to_text(*grace) +
          " is more than half the election timeout (promise) of " + wire::to_text(promise) +
@@ -156,10 +159,10 @@ std::optional<std::string> why_grace_is_cut(const Settings& settings, Duration p
          " instead, because the goose must stop its processes before its lease expires";
 }
 
-membership::Start start_of(const Settings& settings, const Record& record, bool init) {
+membership::StartSettings start_inputs(const Settings& settings, const Record& record, bool init) {
   const auto is_elsewhere = [](const std::string& node) {
     const auto address = wire::parse_address(node);
-    return address && net::is_elsewhere(address->host);
+    return address && net::is_remote_host(address->host);
   };
   const Member* const member = record.config.find(record.node.id);
   return {.cluster = settings.cluster,
@@ -174,7 +177,7 @@ membership::Start start_of(const Settings& settings, const Record& record, bool 
           .known_on_loopback = member != nullptr && is_loopback_address(member->address)};
 }
 
-std::optional<std::string> why_alone(const Settings& settings, const Record& record) {
+std::optional<std::string> single_node_warning(const Settings& settings, const Record& record) {
   const Configuration& config = record.config;
   const bool is_alone = config.is_single() && config.has(record.node.id);
   if (!settings.needs_cluster || !is_alone) return std::nullopt;
@@ -188,8 +191,8 @@ std::optional<std::string> why_alone(const Settings& settings, const Record& rec
          *settings.needs_cluster;
 }
 
-std::optional<ProcessExit> why_not_alone(const Settings& settings, const Configuration& config,
-                                         NodeId self) {
+std::optional<ProcessExit> single_node_error(const Settings& settings, const Configuration& config,
+                                             NodeId self) {
   if (!settings.needs_cluster || !config.is_single() || !config.has(self)) return std::nullopt;
   return ProcessExit{exit_code::configuration,
                      "--join lists only this node, which would create a single-node cluster; " +
@@ -201,8 +204,8 @@ std::optional<ProcessExit> why_not_alone(const Settings& settings, const Configu
 std::expected<membership::Decision, ProcessExit> decide(Record& record, const Settings& settings,
                                                         bool init) {
   membership::Decision decision =
-      membership::decide_start(record, start_of(settings, record, init));
-  if (const auto* refuse = std::get_if<membership::Refuse>(&decision)) {
+      membership::decide_start(record, start_inputs(settings, record, init));
+  if (const auto* refuse = std::get_if<membership::StartError>(&decision)) {
     return std::unexpected{failure_of(*refuse)};
   }
   if (std::holds_alternative<membership::FoundAlone>(decision)) {

@@ -16,9 +16,9 @@
 namespace duckduckgoose::node {
 
 /// Maps an error to the process's exit code and message.
-[[nodiscard]] ProcessExit failure_of(const datadir::StoreError& error);
+[[nodiscard]] ProcessExit failure_of(const datadir::Error& error);
 [[nodiscard]] ProcessExit failure_of(const net::ListenError& error);
-[[nodiscard]] ProcessExit failure_of(const membership::Refuse& refuse);
+[[nodiscard]] ProcessExit failure_of(const membership::StartError& refuse);
 
 /// Refuses to run without a secret if other machines can reach the node, because any process on
 /// them could join the cluster.
@@ -29,7 +29,7 @@ namespace duckduckgoose::node {
     const Settings& settings);
 
 /// True if the settings specify the address at which others can reach this node.
-[[nodiscard]] bool is_reachable_at(const Settings& settings);
+[[nodiscard]] bool has_explicit_address(const Settings& settings);
 /// Refuses to create a cluster unless the settings specify this node's address. A joining node
 /// learns its address from its first link, but the first node has no links yet.
 [[nodiscard]] std::expected<void, ProcessExit> check_founder(const Settings& settings);
@@ -43,12 +43,12 @@ namespace duckduckgoose::node {
 
 /// True if this node should be listed in --join (it runs with --expect), but its current `address`
 /// is not. That happens if the node joined before its host name resolved to its machine.
-[[nodiscard]] bool misses_slot(const Settings& settings, const std::string& address);
+[[nodiscard]] bool is_missing_slot(const Settings& settings, const std::string& address);
 
 /// A hint for the operator if the other nodes know this node by a host name that is no longer in
 /// --join, as happens when the machine is renamed and --join is updated. The other nodes then
 /// cannot find this node on their own. None: no hint is needed.
-[[nodiscard]] std::optional<std::string> why_name_is_old(const Settings& settings,
+[[nodiscard]] std::optional<std::string> stale_name_hint(const Settings& settings,
                                                          const std::string& address);
 
 /// The address to advertise for this node, which is listening on `port`. If neither the settings
@@ -58,8 +58,8 @@ namespace duckduckgoose::node {
                                       const Record& record);
 
 /// Loads the record from the data directory, or creates one for a new node. Does not save it.
-[[nodiscard]] std::expected<Record, ProcessExit> load_or_make(datadir::Directory& directory,
-                                                              const Settings& settings);
+[[nodiscard]] std::expected<Record, ProcessExit> load_or_create(datadir::Directory& directory,
+                                                                const Settings& settings);
 
 /// Refuses a --grace that is too long for the promise, because the goose's command must be dead
 /// before its lease expires. This applies only to a node that creates a cluster alone, because no
@@ -68,20 +68,22 @@ namespace duckduckgoose::node {
                                                            const Record& record);
 
 /// A warning if --grace is too long for the promise.
-[[nodiscard]] std::optional<std::string> why_grace_is_cut(const Settings& settings,
-                                                          Duration promise);
+[[nodiscard]] std::optional<std::string> grace_warning(const Settings& settings, Duration promise);
 
 /// Collects the inputs for membership::decide_start().
-[[nodiscard]] membership::Start start_of(const Settings& settings, const Record& record, bool init);
+[[nodiscard]] membership::StartSettings start_inputs(const Settings& settings, const Record& record,
+                                                     bool init);
 
 /// A warning if this node has created a single-node cluster although it should belong to a larger
 /// one, in which case each machine has its own goose.
-[[nodiscard]] std::optional<std::string> why_alone(const Settings& settings, const Record& record);
+[[nodiscard]] std::optional<std::string> single_node_warning(const Settings& settings,
+                                                             const Record& record);
 
 /// An error if the new node `self` would be the only member of `config`, although its settings
 /// should list other nodes. None: the node can create that cluster.
-[[nodiscard]] std::optional<ProcessExit> why_not_alone(const Settings& settings,
-                                                       const Configuration& config, NodeId self);
+[[nodiscard]] std::optional<ProcessExit> single_node_error(const Settings& settings,
+                                                           const Configuration& config,
+                                                           NodeId self);
 
 /// Decides how the node starts, or why it cannot. If it is going to create a cluster alone, sets
 /// `record.born` to the current time. `init` is true for `duckduckgoose init`.

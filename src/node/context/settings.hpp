@@ -32,7 +32,7 @@ struct Settings {
   /// The --join entry that makes this node listen on all addresses, for error messages. That is the
   /// default without --listen if --join names another machine. None: `listen` was not chosen this
   /// way.
-  std::optional<std::string> listens_for;
+  std::optional<std::string> remote_join_entry;
   std::uint16_t port = wire::port_default;  ///< 0: the system chooses a free port.
   /// The nodes to contact in order to find a cluster, as host:port. Empty: a node without a cluster
   /// creates one alone.
@@ -63,13 +63,13 @@ struct Settings {
   bool observer = false;  ///< True if the node should neither vote nor lead.
   /// Additional host names by which clients can address this node (DUCK_ALLOWED_HOSTS).
   std::vector<std::string> allowed_hosts;
-  /// The handler for SIGHUP and SIGUSR1 (os::for_services), which then have no other effect. Empty:
-  /// these signals terminate the node.
+  /// The handler for SIGHUP and SIGUSR1 (os::reopen_signals), which then have no other effect.
+  /// Empty: these signals terminate the node.
   std::function<void(int signal)> ignore;
   std::optional<int> keeper;  ///< The node's end of a socketpair to its keeper; none: no keeper.
   os::SharedLiveness liveness{};  ///< Shared memory that tells the keeper the node is alive.
   /// The goose's command, hooks and virtual IPs. None: the node runs nothing.
-  std::optional<supervise::WorkloadSettings> job;
+  std::optional<supervise::WorkloadSettings> workload;
   supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
   /// None: there is no such hook.

@@ -27,8 +27,8 @@ bool is_false(const Release& release) {
 /// The numeric addresses on which a voter might be listening, most likely first. They need no DNS
 /// lookup. An address in `met_at` might be only the source address of a connection, so it comes
 /// first if `address` also resolves to it, and last otherwise.
-std::vector<std::string> places_of(const wire::Address& address,
-                                   const std::vector<std::string>& met_at) {
+std::vector<std::string> endpoints_of(const wire::Address& address,
+                                      const std::vector<std::string>& met_at) {
   std::vector<std::string> places = net::sockaddrs_of(address);
   for (const std::string& it : met_at) {
     const auto met = wire::parse_address(it);
@@ -62,23 +62,24 @@ std::string death_request(const Incarnation& who, const DeathProof& proof) {
 keeper::Proof proof_for_keeper(const Configuration& config,
                                const membership::AddressBook& address_book, const Incarnation& mine,
                                const DeathProof& proof) {
-  keeper::Proof prepared{
-      .request = death_request(mine, proof), .answer = std::string{death_was_heard}, .voters = {}};
+  keeper::Proof prepared{.request = death_request(mine, proof),
+                         .response = std::string{death_ack_prefix},
+                         .voters = {}};
   for (const Member& voter : config.members) {
     const auto address = wire::parse_address(voter.address);
     if (voter.id == mine.id || !address) continue;
-    prepared.voters.push_back(places_of(*address, address_book.places_of(voter.id)));
+    prepared.voters.push_back(endpoints_of(*address, address_book.endpoints_of(voter.id)));
   }
   return prepared;
 }
 
-Release release_by(const wire::DeathRequest& request) {
+Release to_release(const wire::DeathRequest& request) {
   return {.incarnation = {request.id, request.starts, nonce_of(request.proof)},
           .reason = ReleaseReason::dead,
           .proof = request.proof};
 }
 
-bool drop_false_proof(Message& message) {
+bool drop_invalid_proof(Message& message) {
   if (auto* const request = std::get_if<VoteRequest>(&message.body)) {
     if (request->release && is_false(*request->release)) request->release.reset();
   }

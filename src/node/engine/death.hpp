@@ -20,7 +20,7 @@ namespace duckduckgoose::node {
 [[nodiscard]] std::string death_request(const Incarnation& who, const DeathProof& proof);
 
 /// The prefix of a voter's response to a death_request().
-inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
+inline constexpr std::string_view death_ack_prefix = "HTTP/1.1 204 ";
 
 /// Builds the message that tells a keeper how to prove the death of incarnation `mine`. It lists
 /// all other voters, each with its advertised address and the numeric addresses seen on its links.
@@ -30,14 +30,14 @@ inline constexpr std::string_view death_was_heard = "HTTP/1.1 204 ";
 
 /// Converts a keeper's death report into a Release, which ends the promises made to the dead node.
 /// The proof is not verified here, because only the core knows the expected hash.
-[[nodiscard]] Release release_by(const wire::DeathRequest& request);
+[[nodiscard]] Release to_release(const wire::DeathRequest& request);
 
 /// Strips a Release from `message` if it reports a death without a valid proof. When n2 tells n3
 /// that n1 is dead, n3 must verify the proof too. Returns false if the message contained nothing
 /// else and must be ignored.
-[[nodiscard]] bool drop_false_proof(Message& message);
+[[nodiscard]] bool drop_invalid_proof(Message& message);
 
-/// True if the message carries a proof of death. Call drop_false_proof() first.
+/// True if the message carries a proof of death. Call drop_invalid_proof() first.
 [[nodiscard]] bool proves_death(const Message& message);
 
 }  // namespace duckduckgoose::node

@@ -42,7 +42,7 @@ class EngineOwner {
 
   /// Called when a disk write has failed, so the node must exit. The engine has sent nothing that
   /// depends on the write, and does nothing further.
-  virtual void disk_failed(const datadir::StoreError& error) = 0;
+  virtual void disk_failed(const datadir::Error& error) = 0;
 };
 
 /// Drives the Raft core for one run of the node. It feeds the core events and the time, performs
@@ -89,13 +89,13 @@ class Engine {
   /// Queues an operator's request to remove node `id` as soon as possible. The queue is cleared
   /// when the tenure ends. False: the queue is full.
   bool remove(NodeId id);
-  void forget_removal(NodeId id);
-  [[nodiscard]] bool is_to_be_removed(NodeId id) const;
+  void cancel_removal(NodeId id);
+  [[nodiscard]] bool is_removal_queued(NodeId id) const;
 
   /// Stores the profile of a connected node or of this node: its host, its priority and what it
   /// runs as the goose. It takes effect at the next step.
-  void meet(NodeId id, membership::Profile profile);
-  /// The profiles (see meet()) of all nodes that this node has seen.
+  void set_profile(NodeId id, membership::Profile profile);
+  /// The profiles (see set_profile()) of all nodes that this node has seen.
   [[nodiscard]] const membership::Profiles& profiles() const { return profiles_; }
   /// Null: this node has not seen `node` since it started.
   [[nodiscard]] const membership::Profile* profile_of(NodeId node) const;
@@ -148,7 +148,7 @@ class Engine {
   static constexpr std::size_t few_links_max = 64;
 
   // The interface through which perform() applies the core's effects.
-  using Error = datadir::StoreError;
+  using Error = datadir::Error;
   void withdraw(const Tenure& tenure) {
     watcher_.withdrawn(tenure);
     owner_.withdrawn();
@@ -163,24 +163,24 @@ class Engine {
  private:
   StepResult process_events();
   StepResult apply(const Event& event);
-  using Written = std::expected<void, datadir::StoreError>;
+  using Written = std::expected<void, datadir::Error>;
   [[nodiscard]] Written write(const std::function<Written()>& write_it);
   void profiles_changed(bool at_once);
   void choose_preferred();
   void stand_aside();
   bool reconcile_once();
   void hand_over_to(NodeId successor);
-  bool carry_out(const membership::Reconciliation& change,
-                 const membership::LeaderView& leader_view);
+  bool apply_change(const membership::Reconciliation& change,
+                    const membership::LeaderView& leader_view);
   void arm();
   void refresh_record();
   [[nodiscard]] bool may_cost_lease() const;
   [[nodiscard]] bool is_dispensable() const;
   [[nodiscard]] Duration first_refresh_delay() const;
-  void note_save_time(Duration took);
-  [[nodiscard]] std::optional<datadir::StoreError> disk_trouble() const;
+  void record_save_time(Duration took);
+  [[nodiscard]] std::optional<datadir::Error> disk_error() const;
   [[nodiscard]] Record with_addresses(Record record) const;
-  void fail(const datadir::StoreError& error);
+  void fail(const datadir::Error& error);
   [[nodiscard]] Ticket ticket_for(OnAnswer on_answer);
   [[nodiscard]] std::optional<membership::LeaderView> leader_view(
       membership::Observers observers) const;
@@ -194,8 +194,8 @@ class Engine {
   /// learn it while this one is alive.
   DeathProof proof_;
   Raft raft_;
-  std::deque<Event> events_;          ///< Queued until the current step completes.
-  std::map<Ticket, OnAnswer> asked_;  ///< Callers awaiting a response from the core.
+  std::deque<Event> events_;              ///< Queued until the current step completes.
+  std::map<Ticket, OnAnswer> callbacks_;  ///< Callers awaiting a response from the core.
   Ticket last_ticket_;
   std::vector<NodeId> removals_;  ///< The nodes that operators have asked to remove.
   membership::Profiles profiles_;
@@ -224,7 +224,7 @@ class Engine {
   Duration save_time_{0};
   Instant refresh_at_;  ///< When refresh_record() next checks the record.
   /// The record as of the last refresh_record(), which skips the save if nothing has changed.
-  std::optional<Record> hot_;
+  std::optional<Record> last_refreshed_;
   wire::Histogram record_writes_;
   bool is_processing_ = false;  ///< A step is in progress, so new events are queued.
   /// True if the voters might need to change, so reconcile_once() must run.

@@ -15,7 +15,7 @@ void LeaderLeaseSource::on_core_step() {
   if (promise <= before || before == Duration{0}) return;
   const Instant now = net::Loop::now();
   shorter_promise_ = now < shorter_until_ ? std::min(before, shorter_promise_) : before;
-  shorter_until_ = now + before + keeper::address_outlives_lease(before);
+  shorter_until_ = now + before + keeper::address_linger(before);
 }
 
 /// No other node can become the goose until a hold expires. Stopping the command any earlier would
@@ -40,8 +40,7 @@ std::optional<supervise::LeaseSource::WorkLease> LeaderLeaseSource::lease() cons
 keeper::TakeAddresses LeaderLeaseSource::addresses_free() const {
   const Instant since = engine_.raft().last_unreleased();
   const Configuration& config = engine_.config();
-  if (!membership::may_keep_address(config, engine_.profiles(), engine_.id()))
-    return {since, since};
+  if (!membership::might_keep_vip(config, engine_.profiles(), engine_.id())) return {since, since};
   const Instant now = net::Loop::now();
   const Duration promise = now < shorter_until_ ? std::min(promise_, shorter_promise_) : promise_;
   return keeper::take_addresses_after(since, promise);
@@ -62,7 +61,7 @@ void LeaderLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
   });
 }
 
-std::string LeaderLeaseSource::why_it_ends(ReleaseReason why) const {
+std::string LeaderLeaseSource::end_cause(ReleaseReason why) const {
   return wire::message_of({.code = CauseCode::handover, .previous = engine_.id(), .release = why},
                           {}, names_);
 }
@@ -71,17 +70,17 @@ supervise::DriverContext driver_context_of(const Context& context) {
   return {.loop = context.loop,
           .log = context.log,
           .keeper = context.keeper,
-          .job = context.settings.job,
+          .workload = context.settings.workload,
           .make_publisher = context.settings.make_publisher,
           .directory = context.directory,
           .began = context.began,
-          .words = {.self = "this node",
-                    .owner = "the goose",
-                    .begin = "become the goose",
-                    .stays_away = "this node will remain a duck",
-                    .nobody_else = "no other node can be the goose",
-                    .has_started = "this node is starting",
-                    .was_late = "this node could not renew its lease as the goose"}};
+          .phrases = {.self = "this node",
+                      .owner = "the goose",
+                      .begin = "become the goose",
+                      .stands_aside = "this node will remain a duck",
+                      .no_successor = "no other node can be the goose",
+                      .startup_cause = "this node is starting",
+                      .late_cause = "this node could not renew its lease as the goose"}};
 }
 
 }  // namespace duckduckgoose::node

@@ -24,7 +24,7 @@ class LeaderLeaseSource final : public supervise::LeaseSource {
   void work_ended(bool ok) override { engine_.step(WorkEnded{ok}); }
   void stand_aside(Instant until) override { engine_.step(StandAside{until}); }
   void give_back(ReleaseReason why, OnAnswer on_answer) override;
-  [[nodiscard]] std::string why_it_ends(ReleaseReason why) const override;
+  [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
   Engine& engine_;

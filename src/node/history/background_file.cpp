@@ -14,10 +14,10 @@ namespace duckduckgoose::node {
 
 namespace {
 
-datadir::Result<void> replace_file(const std::string& folder, const std::string& name,
+datadir::Result<void> replace_file(const std::string& parent, const std::string& name,
                                    std::string_view text, BackgroundFile::Rename rename) {
   datadir::SystemFiles files;
-  const auto opened = files.open_directory(folder);
+  const auto opened = files.open_directory(parent);
   if (!opened) return std::unexpected{opened.error()};
   const datadir::OpenFile directory{files, *opened};
   const auto made = files.open(directory.handle(), name + ".new", datadir::Mode::replace);
@@ -34,40 +34,40 @@ datadir::Result<void> replace_file(const std::string& folder, const std::string&
 }  // namespace
 
 struct BackgroundFile::Shared {
-  std::string folder;
+  std::string parent;
   std::string name;
   Rename rename{};
   std::mutex mutex;  ///< Guards the members below. Never held during disk I/O.
   std::condition_variable is_done;
   std::optional<std::string> due;  ///< The next text to write.
   bool has_thread = false;
-  std::error_code trouble;
+  std::error_code write_error;
 
-  [[nodiscard]] std::string path() const { return folder + "/" + name; }
+  [[nodiscard]] std::string path() const { return parent + "/" + name; }
 
   void write_what_is_due() {
     std::unique_lock lock{mutex};
     while (const auto text = std::exchange(due, std::nullopt)) {
       lock.unlock();
-      const auto done = replace_file(folder, name, *text, rename);
+      const auto done = replace_file(parent, name, *text, rename);
       lock.lock();
-      trouble = done ? std::error_code{} : done.error();
+      write_error = done ? std::error_code{} : done.error();
     }
     has_thread = false;
     is_done.notify_all();
   }
 };
 
-BackgroundFile::BackgroundFile(std::string folder, std::string name, Rename rename)
+BackgroundFile::BackgroundFile(std::string parent, std::string name, Rename rename)
     : shared_{std::make_shared<Shared>()} {
-  shared_->folder = std::move(folder);
+  shared_->parent = std::move(parent);
   shared_->name = std::move(name);
   shared_->rename = rename;
 }
 
 BackgroundFile::~BackgroundFile() {
   std::unique_lock lock{shared_->mutex};
-  shared_->is_done.wait_for(lock, final_write_time, [this] { return !shared_->has_thread; });
+  shared_->is_done.wait_for(lock, final_write_timeout, [this] { return !shared_->has_thread; });
 }
 
 std::string BackgroundFile::path() const { return shared_->path(); }
@@ -82,23 +82,23 @@ std::optional<wire::WallTime> BackgroundFile::time() const {
 
 datadir::Result<std::optional<std::string>> BackgroundFile::read() const {
   datadir::SystemFiles files;
-  const auto opened = files.open_directory(shared_->folder);
+  const auto opened = files.open_directory(shared_->parent);
   if (!opened) return std::unexpected{opened.error()};
   const datadir::OpenFile directory{files, *opened};
   const auto found = files.open(directory.handle(), shared_->name, datadir::Mode::read);
   if (!found && datadir::is_missing(found.error())) return std::nullopt;
   if (!found) return std::unexpected{found.error()};
   const datadir::OpenFile file{files, *found};
-  return datadir::read_all(files, file.handle(), wire::answer_bytes_max);
+  return datadir::read_all(files, file.handle(), wire::response_bytes_max);
 }
 
 void BackgroundFile::write(std::string text) {
   std::unique_lock lock{shared_->mutex};
   shared_->due = std::move(text);
   if (std::exchange(shared_->has_thread, true)) return;
-  // The simulator has no threads, so run_beside() writes synchronously and needs the lock.
+  // The simulator has no threads, so run_detached() writes synchronously and needs the lock.
   lock.unlock();
-  if (net::Loop::run_beside([shared = shared_] { shared->write_what_is_due(); })) return;
+  if (net::Loop::run_detached([shared = shared_] { shared->write_what_is_due(); })) return;
   lock.lock();
   shared_->has_thread = false;
 }
@@ -108,9 +108,9 @@ bool BackgroundFile::is_writing() const {
   return shared_->has_thread;
 }
 
-std::error_code BackgroundFile::trouble() const {
+std::error_code BackgroundFile::write_error() const {
   const std::scoped_lock lock{shared_->mutex};
-  return shared_->trouble;
+  return shared_->write_error;
 }
 
 }  // namespace duckduckgoose::node

@@ -17,9 +17,9 @@ class BackgroundFile {
  public:
   /// Whether a write is complete only once it would survive a power failure.
   enum class Rename : bool { unsynced, synced };
-  /// `folder`: the data directory.
-  BackgroundFile(std::string folder, std::string name, Rename rename = Rename::unsynced);
-  /// Waits up to `final_write_time` for the last write to complete.
+  /// `parent`: the data directory.
+  BackgroundFile(std::string parent, std::string name, Rename rename = Rename::unsynced);
+  /// Waits up to `final_write_timeout` for the last write to complete.
   ~BackgroundFile();
   BackgroundFile(const BackgroundFile&) = delete;
   BackgroundFile& operator=(const BackgroundFile&) = delete;
@@ -38,9 +38,9 @@ class BackgroundFile {
   [[nodiscard]] bool is_writing() const;
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
-  [[nodiscard]] std::error_code trouble() const;
+  [[nodiscard]] std::error_code write_error() const;
 
-  static constexpr Duration final_write_time = std::chrono::seconds{1};
+  static constexpr Duration final_write_timeout = std::chrono::seconds{1};
 
  private:
   struct Shared;

@@ -23,11 +23,11 @@ wire::WallTime wall_time_of(Instant at) {
 
 }  // namespace
 
-History::History(net::Loop& loop, Log& log, std::string folder)
-    : loop_{loop}, log_{log}, file_{std::move(folder), datadir::history_name} {}
+History::History(net::Loop& loop, Log& log, std::string directory)
+    : loop_{loop}, log_{log}, file_{std::move(directory), datadir::history_name} {}
 
 void History::load() {
-  confirm_timer_ = loop_.timer_at(net::Loop::now() + confirm_every, [this] { confirm(); });
+  confirm_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { confirm(); });
   const auto text = file_.read();
   if (text && !*text) return;  // a new node
   auto kept =
@@ -45,8 +45,8 @@ void History::load() {
   // began() reverts this if that goose is still leading.
   wire::PastTenure& last = seen_.front().tenure;
   last.until = file_.time().value_or(last.from + milliseconds{last.lasted_ms.value_or(0)});
-  last.mark_guess("until");
-  if (last.lasted_ms) last.mark_guess("lasted_ms");
+  last.mark_estimate("until");
+  if (last.lasted_ms) last.mark_estimate("lasted_ms");
 }
 
 bool History::has_goose() const {
@@ -75,14 +75,14 @@ bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) 
     const bool had_ended = !has_goose();
     last.ended.reset();
     last.tenure.until.reset();
-    last.tenure.mark_guess("until", false);
+    last.tenure.mark_estimate("until", false);
     if (had_ended) save_later();
     return false;
   }
   if (has_goose()) ended(net::Loop::now(), false);
   tenure.from = wall_time_of(net::Loop::now());
   tenure.because = std::exchange(because_, std::nullopt);
-  note_gap(tenure, took_part);
+  record_gap(tenure, took_part);
   // This node voted for the next goose, so it knows that the previous one was gone.
   if (took_part && !seen_.empty()) seen_.front().is_over = true;
   seen_.insert(seen_.begin(), {.tenure = std::move(tenure), .began = net::Loop::now()});
@@ -94,25 +94,25 @@ bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) 
 /// Records the leaderless gap before `next`. The gap is an upper bound: the previous goose might
 /// have kept leading after this node last heard from it, and the next goose might have begun before
 /// this node first heard from it.
-void History::note_gap(wire::PastTenure& next, bool took_part) const {
+void History::record_gap(wire::PastTenure& next, bool took_part) const {
   const Instant now = net::Loop::now();
   if (seen_.empty()) {
-    if (!took_part) next.mark_guess("from");
+    if (!took_part) next.mark_estimate("from");
     return;
   }
   const Seen& last = seen_.front();
   if (last.ended) {
     const Duration gap = now - *last.ended;
     next.gap_ms = ms_of(gap);
-    if (took_part || gap <= soon) return;
-    next.mark_guess("from");
+    if (took_part || gap <= exact_gap_max) return;
+    next.mark_estimate("from");
   } else {
     // This node was down in between, so only the wall clock is available, and it might have jumped.
-    if (!took_part) next.mark_guess("from");
+    if (!took_part) next.mark_estimate("from");
     if (!last.tenure.until || *last.tenure.until > next.from) return;
     next.gap_ms = ms_of(next.from - *last.tenure.until);
   }
-  next.mark_guess("gap_ms");
+  next.mark_estimate("gap_ms");
 }
 
 void History::ended(Instant at, bool is_over) {
@@ -130,19 +130,19 @@ void History::learn(const wire::PastTenure& theirs) {
   mine.cause_code = theirs.cause_code;
   // Every guess is an upper bound.
   const auto rank = [](const wire::PastTenure& it) {
-    return std::tuple{!it.gap_ms, it.is_guess("gap_ms"), it.gap_ms};
+    return std::tuple{!it.gap_ms, it.is_estimate("gap_ms"), it.gap_ms};
   };
   if (rank(theirs) < rank(mine)) {
     mine.gap_ms = theirs.gap_ms;
-    mine.mark_guess("gap_ms", theirs.is_guess("gap_ms"));
+    mine.mark_estimate("gap_ms", theirs.is_estimate("gap_ms"));
   }
   save_later();
 }
 
-std::optional<Token> History::away_after(Duration time) const {
+std::optional<Token> History::token_before_absence(Duration time) const {
   if (seen_.size() < 2) return std::nullopt;
   const wire::PastTenure& newest = seen_.front().tenure;
-  const bool was_away = newest.is_guess("gap_ms") && newest.gap_ms >= ms_of(time);
+  const bool was_away = newest.is_estimate("gap_ms") && newest.gap_ms >= ms_of(time);
   return was_away ? std::optional{seen_[1].tenure.token} : std::nullopt;
 }
 
@@ -151,10 +151,11 @@ void History::catch_up(const std::vector<wire::PastTenure>& theirs) {
     return;
   learn(theirs.front());
   Seen& newest = seen_.front();
-  if (newest.tenure.is_guess("from") && newest.began && theirs.front().from < newest.tenure.from) {
+  if (newest.tenure.is_estimate("from") && newest.began &&
+      theirs.front().from < newest.tenure.from) {
     *newest.began -= newest.tenure.from - theirs.front().from;
     newest.tenure.from = theirs.front().from;
-    newest.tenure.mark_guess("from", theirs.front().is_guess("from"));
+    newest.tenure.mark_estimate("from", theirs.front().is_estimate("from"));
   }
   for (const wire::PastTenure& it : theirs | std::views::drop(1) | std::views::reverse) {
     const bool was_missed = seen_[1].tenure.token < it.token && it.token < seen_[0].tenure.token;
@@ -163,7 +164,7 @@ void History::catch_up(const std::vector<wire::PastTenure>& theirs) {
   if (seen_.size() > tenures_max) seen_.resize(tenures_max);
 }
 
-void History::note_disabled(const std::vector<DisabledName>& disabled) {
+void History::record_disabled(const std::vector<DisabledName>& disabled) {
   const auto is_same = [](const wire::DisabledPeriod& period, const DisabledName& entry) {
     return period.name == entry.name && period.from == wire::WallTime{milliseconds{entry.since}};
   };
@@ -200,10 +201,10 @@ std::optional<NameHistory::LastGoose> History::last_goose() const {
   return NameHistory::LastGoose{
       .id = seen_[1].tenure.goose.id,
       .until = wall_time_of(*newest.began) - milliseconds{*newest.tenure.gap_ms},
-      .is_guess = newest.tenure.is_guess("gap_ms")};
+      .is_estimate = newest.tenure.is_estimate("gap_ms")};
 }
 
-wire::PastTenure History::shown(const Seen& seen) const {
+wire::PastTenure History::with_times(const Seen& seen) const {
   wire::PastTenure tenure = seen.tenure;
   const bool goes_on = &seen == &seen_.front() && has_goose();
   if (!seen.began && !seen.ended && !goes_on) return tenure;
@@ -211,36 +212,36 @@ wire::PastTenure History::shown(const Seen& seen) const {
   if (!seen.began) {
     // The tenure began before this run, so only the wall clock is available.
     tenure.lasted_ms = ms_of(wall_time_of(end) - tenure.from);
-    tenure.mark_guess("lasted_ms");
+    tenure.mark_estimate("lasted_ms");
   } else {
     const wire::WallTime from = wall_time_of(*seen.began);
     if (from - tenure.from >= jump_min || tenure.from - from >= jump_min) tenure.from = from;
     tenure.lasted_ms = ms_of(end - *seen.began);
-    tenure.mark_guess("lasted_ms", tenure.is_guess("from") || !seen.is_over);
+    tenure.mark_estimate("lasted_ms", tenure.is_estimate("from") || !seen.is_over);
   }
   if (goes_on) return tenure;
   tenure.until = tenure.from + milliseconds{*tenure.lasted_ms};
-  tenure.mark_guess("until", !seen.is_over);
+  tenure.mark_estimate("until", !seen.is_over);
   return tenure;
 }
 
 wire::History History::of(ClusterId cluster, std::size_t limit) const {
   wire::History history{.cluster_id = cluster};
   if (cluster_ != cluster && !continues_) return history;
-  for (const Seen& it : seen_ | std::views::take(limit)) history.tenures.push_back(shown(it));
+  for (const Seen& it : seen_ | std::views::take(limit)) history.tenures.push_back(with_times(it));
   return history;
 }
 
 void History::save_later() {
   if (timer_.was_set()) return;
-  timer_ = loop_.timer_at(net::Loop::now() + quiet_time, [this] { save(); });
+  timer_ = loop_.timer_at(net::Loop::now() + save_delay, [this] { save(); });
 }
 
 void History::save() {
   timer_.cancel();
-  if (const auto trouble = file_.trouble()) {
+  if (const auto write_error = file_.write_error()) {
     log_.repeat(LogLevel::warn, "history", "history",
-                "cannot write the history to " + file_.path() + ": " + trouble.message());
+                "cannot write the history to " + file_.path() + ": " + write_error.message());
   }
   wire::History all = of(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);
@@ -248,7 +249,7 @@ void History::save() {
   std::string text = wire::to_json(all);
   // The next run would be unable to load a file this large. Drop the names, because the goose's
   // tenures matter more.
-  if (text.size() > wire::answer_bytes_max) {
+  if (text.size() > wire::response_bytes_max) {
     all.names.reset();
     text = wire::to_json(all);
   }
@@ -257,7 +258,7 @@ void History::save() {
 
 void History::confirm() {
   if (has_goose()) save();
-  confirm_timer_ = loop_.timer_at(net::Loop::now() + confirm_every, [this] { confirm(); });
+  confirm_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { confirm(); });
 }
 
 void History::finish() {

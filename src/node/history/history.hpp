@@ -23,8 +23,8 @@ namespace duckduckgoose::node {
 /// as a guess.
 class History {
  public:
-  /// `folder`: the data directory.
-  History(net::Loop& loop, Log& log, std::string folder);
+  /// `directory`: the data directory.
+  History(net::Loop& loop, Log& log, std::string directory);
   History(const History&) = delete;
   History& operator=(const History&) = delete;
 
@@ -44,7 +44,7 @@ class History {
   void learn(const wire::PastTenure& theirs);
   /// If this node was down or partitioned for at least `time` just before the latest known tenure,
   /// returns the token of the last tenure that it saw before that absence.
-  [[nodiscard]] std::optional<Token> away_after(Duration time) const;
+  [[nodiscard]] std::optional<Token> token_before_absence(Duration time) const;
   /// Adds the tenures that this node missed, and corrects the latest tenure's start time. `theirs`
   /// is the goose's history, with times converted to this node's clock.
   void catch_up(const std::vector<wire::PastTenure>& theirs);
@@ -61,7 +61,7 @@ class History {
   [[nodiscard]] NameHistory& names() { return names_; }
   void names_changed() { save_later(); }
   /// Records which services have been disabled or enabled, given the list in a new configuration.
-  void note_disabled(const std::vector<DisabledName>& disabled);
+  void record_disabled(const std::vector<DisabledName>& disabled);
   /// The periods during which services were disabled, newest first.
   [[nodiscard]] const std::vector<wire::DisabledPeriod>& disabled() const { return disabled_; }
   /// The previous goose, and when its tenure ended. None: unknown.
@@ -71,7 +71,7 @@ class History {
   [[nodiscard]] wire::History of(ClusterId cluster, std::size_t limit) const;
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
-  [[nodiscard]] std::error_code trouble() const { return file_.trouble(); }
+  [[nodiscard]] std::error_code write_error() const { return file_.write_error(); }
 
   /// Writes any unsaved changes immediately. Call this when the node shuts down.
   void finish();
@@ -79,14 +79,14 @@ class History {
   static constexpr std::size_t tenures_max = 100;  ///< Older tenures are forgotten.
   /// The delay between a change and saving it. A change often means that an election is in
   /// progress, and the delay keeps the disk free for the election.
-  static constexpr Duration quiet_time = std::chrono::seconds{2};
+  static constexpr Duration save_delay = std::chrono::seconds{2};
   /// How often the file is written even if nothing has changed. If this node and the goose die
   /// together, the modification time tells the next run roughly when the tenure ended. The periodic
   /// write also detects a failed disk.
-  static constexpr Duration confirm_every = std::chrono::minutes{1};
+  static constexpr Duration touch_interval = std::chrono::minutes{1};
   /// If this node hears of the next goose within this time of losing the previous one, the measured
   /// times are treated as exact even if it did not vote. Otherwise they are a guess.
-  static constexpr Duration soon = std::chrono::milliseconds{100};
+  static constexpr Duration exact_gap_max = std::chrono::milliseconds{100};
   /// If the wall clock jumps by at least this much, this run's timestamps are corrected.
   static constexpr Duration jump_min = std::chrono::seconds{1};
 
@@ -103,8 +103,8 @@ class History {
 
   void enter(ClusterId cluster);
   [[nodiscard]] bool has_goose() const;
-  void note_gap(wire::PastTenure& next, bool took_part) const;
-  [[nodiscard]] wire::PastTenure shown(const Seen& seen) const;
+  void record_gap(wire::PastTenure& next, bool took_part) const;
+  [[nodiscard]] wire::PastTenure with_times(const Seen& seen) const;
   void save_later();
   void save();
   void confirm();
@@ -119,7 +119,7 @@ class History {
   std::vector<wire::DisabledPeriod> disabled_;
   std::optional<std::string> because_;  ///< The reason for the next tenure: see explain().
   net::Timer timer_;                    ///< Starts the next write. Unset: nothing is unsaved.
-  net::Timer confirm_timer_;            ///< Fires every `confirm_every`.
+  net::Timer confirm_timer_;            ///< Fires every `touch_interval`.
 };
 
 }  // namespace duckduckgoose::node

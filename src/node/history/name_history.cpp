@@ -23,15 +23,15 @@ bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term ter
                          wire::WallTime now, const std::optional<LastGoose>& last_goose) {
   last_goose_ = last_goose;
   for (const wire::ServiceStatus& it : names) {
-    Last& last = last_[it.name];
+    NameState& last = last_[it.name];
     const auto token = it.goose ? it.token : std::nullopt;
     if (it.disabled) last.was_disabled = true;
     if (token == last.token) {
       if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
-      if (token) note_silence(it.name, last, it.free_in_ms.has_value());
+      if (token) record_silence(it.name, last, it.free_in_ms.has_value());
       last.is_link_down = it.link_down;
-      note_outage(it, last, now);
-      if (milliseconds{it.since_ms.value_or(0)} >= report_time) count_change(it.name, last);
+      record_outage(it, last, now);
+      if (milliseconds{it.since_ms.value_or(0)} >= report_timeout) count_change(it.name, last);
       continue;
     }
     if (last.token) end(it.name, last, now);
@@ -47,24 +47,24 @@ bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term ter
   std::erase_if(last_, [&](const auto& it) {
     return !it.second.token && !turns_.contains(it.first) && !is_listed(it.first);
   });
-  return !news_.empty();
+  return !changed_names_.empty();
 }
 
 /// The next goose might need to know when the machine stopped responding.
-void NameHistory::note_silence(const std::string& name, Last& last, bool is_silent) {
+void NameHistory::record_silence(const std::string& name, NameState& last, bool is_silent) {
   if (std::exchange(last.is_silent, is_silent) == is_silent) return;
-  wire::PastTenure* const turn = noted(name, last);
+  wire::PastTenure* const turn = find_turn(name, last);
   if (turn == nullptr) return;
   turn->until = is_silent ? std::optional{last.heard} : std::nullopt;
-  turn->mark_guess("until", is_silent);
-  news_.insert(name);
+  turn->mark_estimate("until", is_silent);
+  changed_names_.insert(name);
 }
 
 /// An outage begins when the service fails, and spans its restarts until it is running again.
-void NameHistory::note_outage(const wire::ServiceStatus& name, const Last& last,
-                              wire::WallTime now) {
+void NameHistory::record_outage(const wire::ServiceStatus& name, const NameState& last,
+                                wire::WallTime now) {
   constexpr std::size_t why_bytes_max = 120;
-  wire::PastTenure* const turn = noted(name.name, last);
+  wire::PastTenure* const turn = find_turn(name.name, last);
   if (turn == nullptr) return;
   std::vector<wire::Outage>& outages = turn->outages;
   const bool lasts = !outages.empty() && !outages.back().until;
@@ -76,7 +76,7 @@ void NameHistory::note_outage(const wire::ServiceStatus& name, const Last& last,
     if (outages.size() >= outages_max) outages.erase(outages.begin());
     outages.push_back({.from = since, .why = name.why.value_or("").substr(0, why_bytes_max)});
   }
-  news_.insert(name.name);
+  changed_names_.insert(name.name);
 }
 
 /// Keeps the history small enough for its file to be loaded again.
@@ -86,7 +86,7 @@ void NameHistory::trim(std::vector<wire::PastTenure>& turns) {
 }
 
 /// The entry for the current turn. Null: it was evicted because there are too many names.
-wire::PastTenure* NameHistory::noted(const std::string& name, const Last& last) {
+wire::PastTenure* NameHistory::find_turn(const std::string& name, const NameState& last) {
   const auto turns = turns_.find(name);
   const bool is_noted =
       turns != turns_.end() && !turns->second.empty() && turns->second.front().token == last.token;
@@ -108,12 +108,12 @@ void NameHistory::make_room() {
   };
   const auto oldest = std::ranges::min_element(turns_, {}, age);
   changes_.erase(oldest->first);
-  news_.erase(oldest->first);
+  changed_names_.erase(oldest->first);
   turns_.erase(oldest);
 }
 
-void NameHistory::moves(const std::string& name, std::optional<std::string> because) {
-  Last& last = last_[name];
+void NameHistory::record_move(const std::string& name, std::optional<std::string> because) {
+  NameState& last = last_[name];
   last.is_moving = true;
   last.because = std::move(because);
 }
@@ -129,20 +129,20 @@ void NameHistory::check_failed(const std::string& name, Token token) {
   next.cause_code = "unhealthy";
   next.cause = "its health check failed on " +
                failed->goose.address.value_or(wire::short_text(failed->goose.id));
-  news_.insert(name);
+  changed_names_.insert(name);
 }
 
-void NameHistory::count_change(const std::string& name, Last& last) {
+void NameHistory::count_change(const std::string& name, NameState& last) {
   if (!std::exchange(last.is_uncounted, false)) return;
-  if (const wire::PastTenure* const turn = noted(name, last)) {
+  if (const wire::PastTenure* const turn = find_turn(name, last)) {
     ++changes_[name][turn->cause_code == "unhealthy" ? "unhealthy" : "ended"];
   }
 }
 
-void NameHistory::begin(const wire::ServiceStatus& name, Last& last, Term term,
+void NameHistory::begin(const wire::ServiceStatus& name, NameState& last, Term term,
                         wire::WallTime now) {
   std::vector<wire::PastTenure>& turns = turns_of(name.name);
-  news_.insert(name.name);
+  changed_names_.insert(name.name);
   const bool longer = name.longer.value_or(false);
   last.token = name.token;
   last.machine = name.goose->address.value_or(wire::short_text(name.goose->id));
@@ -151,7 +151,7 @@ void NameHistory::begin(const wire::ServiceStatus& name, Last& last, Term term,
   if (!turns.empty() && turns.front().token == name.token) {
     // The turn is already recorded, because this node was the goose before or was told about it.
     turns.front().until.reset();
-    turns.front().mark_guess("until", false);
+    turns.front().mark_estimate("until", false);
     turns.front().lasted_ms.reset();
     return;
   }
@@ -168,11 +168,11 @@ void NameHistory::begin(const wire::ServiceStatus& name, Last& last, Term term,
       .cause_code = longer ? "earlier" : std::string{last.why.first},
       .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
   if (longer) {
-    turn.mark_guess("from");
+    turn.mark_estimate("from");
   } else {
     const bool has_gap = last.ended && turn.from - *last.ended >= poll_interval;
     if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended);
-    turn.mark_guess("gap_ms", has_gap && last.is_guess);
+    turn.mark_estimate("gap_ms", has_gap && last.is_estimate);
     last.is_uncounted = last.why.first == "ended";
     if (!last.is_uncounted) ++changes_[name.name][last.why.first];
   }
@@ -184,14 +184,14 @@ void NameHistory::begin(const wire::ServiceStatus& name, Last& last, Term term,
 /// knows. Either that turn's machine died with the previous goose, or there was no goose for so
 /// long that the command had to stop.
 void NameHistory::recall(const wire::ServiceStatus& name, const wire::PastTenure& turn,
-                         Last& last) const {
+                         NameState& last) const {
   const NodeId id = turn.goose.id;
   const std::string machine = turn.goose.address.value_or(wire::short_text(id));
   const bool is_back =
       name.goose->id == id ||
       std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
   last.ended = turn.until;
-  if (turn.until && !turn.is_guess("until")) {
+  if (turn.until && !turn.is_estimate("until")) {
     last.why = {"free", "the service was not active on any machine; it last ran on " + machine};
     return;
   }
@@ -200,12 +200,12 @@ void NameHistory::recall(const wire::ServiceStatus& name, const wire::PastTenure
     last.why = {"ended", "the service stopped on " + machine + " while there was no goose"};
   if (turn.until || !last_goose_) return;
   const bool was_goose = last_goose_->id == id;
-  last.is_guess = last_goose_->is_guess || !was_goose;
+  last.is_estimate = last_goose_->is_estimate || !was_goose;
   last.ended = last_goose_->until;
   if (!was_goose) *last.ended -= std::chrono::floor<milliseconds>(last_goose_->unnoticed);
 }
 
-void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
+void NameHistory::end(const std::string& name, NameState& last, wire::WallTime now) {
   count_change(name, last);
   last.why = {"ended", "the service stopped on " + last.machine};
   if (last.is_link_down)
@@ -216,22 +216,23 @@ void NameHistory::end(const std::string& name, Last& last, wire::WallTime now) {
   // after.
   const wire::WallTime ended = last.is_silent ? last.heard : now;
   last.ended = ended;
-  last.is_guess = false;
-  news_.insert(name);
-  if (wire::PastTenure* const turn = noted(name, last)) {
+  last.is_estimate = false;
+  changed_names_.insert(name);
+  if (wire::PastTenure* const turn = find_turn(name, last)) {
     turn->until = ended;
-    turn->mark_guess("until", false);
+    turn->mark_estimate("until", false);
     turn->lasted_ms = ms_of(ended - turn->from);
-    turn->mark_guess("lasted_ms", turn->is_guess("from"));
+    turn->mark_estimate("lasted_ms", turn->is_estimate("from"));
   }
   last.token.reset();
 }
 
-std::vector<wire::NamedHistory> NameHistory::news() {
-  std::vector<wire::NamedHistory> news = last_turns();
-  std::erase_if(news, [this](const wire::NamedHistory& it) { return !news_.contains(it.name); });
-  news_.clear();
-  return news;
+std::vector<wire::NamedHistory> NameHistory::changed_turns() {
+  std::vector<wire::NamedHistory> updates = last_turns();
+  std::erase_if(updates,
+                [this](const wire::NamedHistory& it) { return !changed_names_.contains(it.name); });
+  changed_names_.clear();
+  return updates;
 }
 
 std::vector<wire::NamedHistory> NameHistory::last_turns() const {
@@ -242,15 +243,15 @@ std::vector<wire::NamedHistory> NameHistory::last_turns() const {
   return all;
 }
 
-void NameHistory::learn(std::vector<wire::NamedHistory> news) {
-  for (wire::NamedHistory& it : news) {
+void NameHistory::learn(std::vector<wire::NamedHistory> updates) {
+  for (wire::NamedHistory& it : updates) {
     std::vector<wire::PastTenure>& turns = turns_of(it.name);
     for (wire::PastTenure& turn : it.tenures) {
       const auto at = std::ranges::lower_bound(turns, turn.token, std::ranges::greater{},
                                                &wire::PastTenure::token);
       if (at == turns.end() || at->token != turn.token) {
         turns.insert(at, std::move(turn));
-      } else if (at->is_guess("from") || !turn.is_guess("from")) {
+      } else if (at->is_estimate("from") || !turn.is_estimate("from")) {
         *at = std::move(turn);
       }
     }

@@ -33,8 +33,8 @@ class NameHistory {
   /// The previous goose. If its machine failed, the turns on that machine ended with its tenure.
   struct LastGoose {
     NodeId id{};
-    wire::WallTime until{};  ///< The end of its tenure, as far as this node knows.
-    bool is_guess = false;   ///< True if that goose might have led after `until`.
+    wire::WallTime until{};    ///< The end of its tenure, as far as this node knows.
+    bool is_estimate = false;  ///< True if that goose might have led after `until`.
     /// How long a goose takes to notice that a machine is unresponsive. A machine might have died
     /// this long before `until` without that goose reporting it.
     Duration unnoticed{0};
@@ -44,23 +44,23 @@ class NameHistory {
   [[nodiscard]] bool update(const std::vector<wire::ServiceStatus>& names, Term term,
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Records an operator's move of a name as the cause of its next turn.
-  void moves(const std::string& name, std::optional<std::string> because);
+  void record_move(const std::string& name, std::optional<std::string> because);
   /// Records that turn `token` ended because of a failed health check, which becomes the cause of
   /// the next turn. The old machine's report usually arrives just after the next turn has begun, so
   /// call this before each update().
   void check_failed(const std::string& name, Token token);
   /// Forgets the current holders, because this node is not the goose. Past turns are kept.
-  void forget_present() {
+  void forget_holders() {
     last_.clear();
-    news_.clear();
+    changed_names_.clear();
   }
 
   /// The latest turn of each name that has changed since the previous call.
-  [[nodiscard]] std::vector<wire::NamedHistory> news();
+  [[nodiscard]] std::vector<wire::NamedHistory> changed_turns();
   /// The latest turn of every name.
   [[nodiscard]] std::vector<wire::NamedHistory> last_turns() const;
   /// Merges turns received from the goose into this node's history.
-  void learn(std::vector<wire::NamedHistory> news);
+  void learn(std::vector<wire::NamedHistory> updates);
 
   /// A name's turns, newest first.
   [[nodiscard]] std::vector<wire::PastTenure> of(const std::string& name) const;
@@ -74,7 +74,7 @@ class NameHistory {
   /// turns.
   static constexpr Duration poll_interval = std::chrono::milliseconds{100};
   /// How long a service's previous machine has to report that its health check failed.
-  static constexpr Duration report_time = std::chrono::milliseconds{500};
+  static constexpr Duration report_timeout = std::chrono::milliseconds{500};
   static constexpr std::size_t turns_max = 20;  ///< Per name.
   /// How many outages are kept per turn, and for how many turns.
   static constexpr std::size_t outages_max = 5;
@@ -85,7 +85,7 @@ class NameHistory {
 
  private:
   /// One name's state: its current holder, or how the previous holder lost it.
-  struct Last {
+  struct NameState {
     std::optional<Token> token{};  ///< The turn's token. None: no machine holds the name.
     std::string machine{};         ///< The machine's address, or else its node's short ID.
     bool is_silent = false;        ///< The machine has stopped renewing the name.
@@ -97,25 +97,26 @@ class NameHistory {
     bool is_uncounted = false;
     std::optional<std::string> because{};   ///< The operator's reason, if any.
     std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: unknown.
-    bool is_guess = false;                  ///< True if the turn might have ended after `ended`.
+    bool is_estimate = false;               ///< True if the turn might have ended after `ended`.
     /// Why the last turn ended, as a code and a sentence. This becomes the cause of the next turn.
     std::pair<std::string_view, std::string> why{"free",
                                                  "the service was not active on any machine"};
   };
-  void begin(const wire::ServiceStatus& name, Last& last, Term term, wire::WallTime now);
-  void recall(const wire::ServiceStatus& name, const wire::PastTenure& turn, Last& last) const;
-  void note_silence(const std::string& name, Last& last, bool is_silent);
-  void note_outage(const wire::ServiceStatus& name, const Last& last, wire::WallTime now);
-  void count_change(const std::string& name, Last& last);
+  void begin(const wire::ServiceStatus& name, NameState& last, Term term, wire::WallTime now);
+  void recall(const wire::ServiceStatus& name, const wire::PastTenure& turn, NameState& last) const;
+  void record_silence(const std::string& name, NameState& last, bool is_silent);
+  void record_outage(const wire::ServiceStatus& name, const NameState& last, wire::WallTime now);
+  void count_change(const std::string& name, NameState& last);
   static void trim(std::vector<wire::PastTenure>& turns);
-  void end(const std::string& name, Last& last, wire::WallTime now);
-  [[nodiscard]] wire::PastTenure* noted(const std::string& name, const Last& last);
+  void end(const std::string& name, NameState& last, wire::WallTime now);
+  [[nodiscard]] wire::PastTenure* find_turn(const std::string& name, const NameState& last);
   [[nodiscard]] std::vector<wire::PastTenure>& turns_of(const std::string& name);
   void make_room();
 
-  std::map<std::string, Last> last_;  ///< The state of each name, while this node is the goose.
+  std::map<std::string, NameState>
+      last_;  ///< The state of each name, while this node is the goose.
   std::optional<LastGoose> last_goose_;
-  std::set<std::string> news_;  ///< The names that news() returns next.
+  std::set<std::string> changed_names_;  ///< The names that changed_turns() returns next.
   /// Each name's turns, newest first.
   std::map<std::string, std::vector<wire::PastTenure>> turns_;
   MoveCounts changes_;

@@ -28,8 +28,8 @@ void AdminEndpoints::leave(const net::Request& /*request*/, net::Responder respo
 void AdminEndpoints::joincluster(const net::Request& request, net::Responder responder) {
   if (!request.from_loopback) {
     return responder.answer(
-        net::problem_answer(403, "forbidden", "Local requests only",
-                            "/joincluster only accepts requests over loopback."));
+        net::problem_response(403, "forbidden", "Local requests only",
+                              "/joincluster only accepts requests over loopback."));
   }
   const std::string address = net::decoded(request.path().substr(join_path.size()));
   if (const auto read = wire::parse_address(address); !read) {

@@ -34,13 +34,13 @@ std::expected<std::size_t, Result> limit_in(std::string_view target, std::size_t
                                      ".")};
 }
 
-net::Response get_page(const StatusInputs& facts, const net::Request& request) {
+net::Response get_page(const StatusInputs& inputs, const net::Request& request) {
   const Instant now = net::Loop::now();
-  return request.takes_html ? page_for(status_of(facts, now))
-                            : plain(list_of_paths(knows_names(facts, now)));
+  return request.accepts_html ? page_for(status_of(inputs, now))
+                              : plain(list_of_paths(knows_names(inputs, now)));
 }
 
-net::Response get_members(const StatusInputs& facts, const net::Request& request) {
+net::Response get_members(const StatusInputs& inputs, const net::Request& request) {
   NodeId after{};
   if (const auto text = value_of(request.target, "after")) {
     const auto id = wire::parse_node_id(*text);
@@ -49,20 +49,20 @@ net::Response get_members(const StatusInputs& facts, const net::Request& request
   }
   const auto limit = limit_in(request.target, members_page_max);
   if (!limit) return response_of(limit.error());
-  return {.body = wire::to_json(members_of(facts, after, *limit, net::Loop::now()))};
+  return {.body = wire::to_json(members_of(inputs, after, *limit, net::Loop::now()))};
 }
 
 /// The reason that an operator gave for a handover is visible only to callers that are themselves
 /// allowed to request one.
-net::Response get_history(const StatusInputs& facts, const net::Request& request) {
+net::Response get_history(const StatusInputs& inputs, const net::Request& request) {
   const auto limit = limit_in(request.target, History::tenures_max);
   if (!limit) return response_of(limit.error());
-  const std::string name = name_in(request);
-  wire::History history = facts.context.history.of(facts.engine.record().cluster.id, *limit);
-  if (!name.empty()) history.tenures = facts.context.history.names().of(name);
+  const std::string name = requested_name(request);
+  wire::History history = inputs.context.history.of(inputs.engine.record().cluster.id, *limit);
+  if (!name.empty()) history.tenures = inputs.context.history.names().of(name);
   history.now = wall_now();
   const bool may_change =
-      facts.context.keyring.may(request.caller, request.from_loopback, Action::change);
+      inputs.context.keyring.may(request.caller, request.from_loopback, Action::change);
   const auto cut = [&](std::vector<wire::PastTenure>& tenures) {
     tenures.resize(std::min(tenures.size(), *limit));
     for (wire::PastTenure& it : tenures) {
@@ -70,23 +70,24 @@ net::Response get_history(const StatusInputs& facts, const net::Request& request
     }
   };
   cut(history.tenures);
-  for (const wire::DisabledPeriod& it : facts.context.history.disabled()) {
+  for (const wire::DisabledPeriod& it : inputs.context.history.disabled()) {
     if (history.disabled.size() == *limit || (!name.empty() && it.name != name)) continue;
     history.disabled.push_back(it);
     if (!may_change) history.disabled.back().because.reset();
   }
   if (name.empty() && value_of(request.target, "names")) {
-    history.names = facts.context.history.names().all();
+    history.names = inputs.context.history.names().all();
     for (wire::NamedHistory& it : *history.names) cut(it.tenures);
   }
   return {.body = wire::to_json(history)};
 }
 
-net::Response get_readyz(const StatusInputs& facts, const net::Request& /*request*/) {
+net::Response get_readyz(const StatusInputs& inputs, const net::Request& /*request*/) {
   const Instant now = net::Loop::now();
-  const bool is_removed = role_of(facts, now) == wire::ShownRole::removed;
-  auto why = is_removed ? std::optional{why_of(facts, now).message} : why_not_ready(facts, now);
-  if (facts.is_draining()) why = "This node is stopping";
+  const bool is_removed = role_of(inputs, now) == wire::NodeRole::removed;
+  auto why =
+      is_removed ? std::optional{explain_cause(inputs, now).message} : why_not_ready(inputs, now);
+  if (inputs.is_draining()) why = "This node is stopping";
   return why ? response_of(unavailable("not_ready", *why + ".")) : plain("ready");
 }
 
@@ -105,9 +106,9 @@ std::string why_command_fails(const supervise::Supervisor& supervisor, Instant n
   return supervisor.is_warm() ? supervisor.service().crash_loop(now) : std::string{};
 }
 
-net::Response get_command_readyz(const StatusInputs& facts, const net::Request& request) {
-  net::Response of_node = get_readyz(facts, request);
-  const std::string why = why_command_fails(facts.work.supervisor(), net::Loop::now());
+net::Response get_command_readyz(const StatusInputs& inputs, const net::Request& request) {
+  net::Response of_node = get_readyz(inputs, request);
+  const std::string why = why_command_fails(inputs.work.supervisor(), net::Loop::now());
   if (of_node.status != 200 || why.empty()) return of_node;
   return response_of(unavailable("not_ready", "This node is not ready because " + why + "."));
 }
@@ -130,7 +131,8 @@ void get_jobs(LeaderForwarder& forwarder, const net::Request& /*request*/,
 
 void get_events(EventStream& events, const net::Request& request, net::Responder responder) {
   if (request.method != Method::get) return responder.answer(EventStream::head());
-  events.add(name_in(request), std::move(responder), value_of(request.target, "state").has_value());
+  events.add(requested_name(request), std::move(responder),
+             value_of(request.target, "state").has_value());
 }
 
 /// The response does not reveal whether the proof was valid. A keeper could do nothing about an
@@ -151,37 +153,37 @@ auto at_once(auto function, const auto& bound) {
 
 }  // namespace
 
-Api::Api(const StatusInputs& facts, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
+Api::Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
          NameFinder& finder, const OnDeath& on_death)
-    : facts_{facts},
-      status_{facts, engine, forwarder, finder},
-      relay_{facts, peers, status_, finder},
+    : inputs_{inputs},
+      status_{inputs, engine, forwarder, finder},
+      relay_{inputs, peers, status_, finder},
       admin_{engine, forwarder},
-      events_{facts.context.loop, facts.context.history,
+      events_{inputs.context.loop, inputs.context.history,
               std::bind_front(&NameFinder::find_or_explain, &finder)} {
   using std::bind_front;
   constexpr std::string_view post = "OPTIONS, POST";
-  const auto inputs = std::cref(facts);
+  const auto shared = std::cref(inputs);
   const auto text = [](const char* words, const net::Request& /*request*/) { return plain(words); };
   routes_ = {
-      {"/", Method::get, at_once(get_page, inputs)},
+      {"/", Method::get, at_once(get_page, shared)},
       {"/names/NAME/status", Method::get, bind_front(&StatusEndpoints::status, &status_)},
       {"/names/NAME/goose", Method::get, bind_front(&StatusEndpoints::goose, &status_)},
       {"/names/NAME/duck", Method::get, bind_front(&StatusEndpoints::duck, &status_)},
       {"/names/NAME/running", Method::get, bind_front(&StatusEndpoints::running, &status_)},
       {"/names/NAME/hold", Method::post, bind_front(&StatusEndpoints::hold, &status_), post,
        Action::hold},
-      {"/names/NAME/history", Method::get, at_once(get_history, inputs)},
+      {"/names/NAME/history", Method::get, at_once(get_history, shared)},
       {"/names/NAME/events", Method::get, bind_front(get_events, std::ref(events_))},
       {"/ping", Method::get, at_once(text, "pong!")},
       // A node exits when its disk fails, so any node that responds is healthy.
       {"/healthz", Method::get, at_once(text, "healthy")},
-      {"/readyz", Method::get, at_once(get_readyz, inputs)},
-      {"/readyz/command", Method::get, at_once(get_command_readyz, inputs)},
+      {"/readyz", Method::get, at_once(get_readyz, shared)},
+      {"/readyz/command", Method::get, at_once(get_command_readyz, shared)},
       {"/metrics", Method::get, at_once(&MetricsPage::get, &metrics_)},
       {wire::names_path, Method::get, bind_front(get_names, std::ref(finder))},
       {wire::jobs_path, Method::get, bind_front(get_jobs, std::ref(forwarder))},
-      {"/members", Method::get, at_once(get_members, inputs), "GET, HEAD, OPTIONS, POST"},
+      {"/members", Method::get, at_once(get_members, shared), "GET, HEAD, OPTIONS, POST"},
       // Not for strangers, who could otherwise read from nodes that a firewall hides from them.
       {StatusRelay::path, Method::get, bind_front(&StatusRelay::forward, &relay_), "GET, OPTIONS",
        Action::hold},
@@ -221,8 +223,8 @@ void Api::handle(const net::Request& request, net::Responder responder) {
     const std::string hint =
         is_known ? "did you mean " + meant + "?" : "see docs/api.md for the list of endpoints.";
     return responder.answer(
-        net::problem_answer(404, "not_found", "No such path",
-                            "There is no endpoint " + std::string{path} + "; " + hint));
+        net::problem_response(404, "not_found", "No such path",
+                              "There is no endpoint " + std::string{path} + "; " + hint));
   }
   const bool lacks_name = route->path.starts_with(name_pattern) && !wire::parse_name_path(path);
   responder.count_as(route->path.substr(lacks_name ? name_pattern.size() : 0));
@@ -234,8 +236,8 @@ void Api::handle(const net::Request& request, net::Responder responder) {
   const std::string allow{route->allow};
   net::Response answer{.status = 204};
   if (request.method != Method::options) {
-    answer = net::problem_answer(405, "method_not_allowed", "Method not allowed",
-                                 std::string{path} + " only supports " + allow + ".");
+    answer = net::problem_response(405, "method_not_allowed", "Method not allowed",
+                                   std::string{path} + " only supports " + allow + ".");
   }
   answer.headers.emplace_back("Allow", allow);
   responder.answer(std::move(answer));
@@ -243,7 +245,7 @@ void Api::handle(const net::Request& request, net::Responder responder) {
 
 /// Returns the error response if this node must reject the request.
 std::optional<net::Response> Api::refusal_of(const net::Request& request, const Route& route) {
-  const Context& context = facts_.context;
+  const Context& context = inputs_.context;
   const std::string_view target = request.target;
   Action action = route.action;
   if (route.path.ends_with("/status") && (value_of(target, "hold") || value_of(target, "confirm")))
@@ -253,13 +255,14 @@ std::optional<net::Response> Api::refusal_of(const net::Request& request, const 
   const auto node = value_of(target, "node");
   if (node && net::Loop::now() >= hosts_until_) {
     hosts_ = hosts_of(context);
-    hosts_until_ = net::Loop::now() + hosts_kept;
+    hosts_until_ = net::Loop::now() + hosts_ttl;
   }
-  if (node && !is_meant(net::decoded(*node), context, facts_.engine.id(), hosts_)) {
-    return net::problem_answer(421, "wrong_node", "The request is for another node",
-                               "This node is " + context.address + ", not " + std::string{*node} +
-                                   ". If both names refer to this node, use the first, or add the "
-                                   "second to this node's DUCK_ALLOWED_HOSTS.");
+  if (node && !is_this_node(net::decoded(*node), context, inputs_.engine.id(), hosts_)) {
+    return net::problem_response(
+        421, "wrong_node", "The request is for another node",
+        "This node is " + context.address + ", not " + std::string{*node} +
+            ". If both names refer to this node, use the first, or add the "
+            "second to this node's DUCK_ALLOWED_HOSTS.");
   }
   if (node || !context.keyring.needs_target(request, action)) return std::nullopt;
   return response_of(

@@ -14,14 +14,14 @@ class Api {
  public:
   /// Receives the body of POST /death, in which a keeper proves that its node is dead.
   using OnDeath = std::function<void(const wire::DeathRequest& request)>;
-  Api(const StatusInputs& facts, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
+  Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
       NameFinder& finder, const OnDeath& on_death);
 
   void handle(const net::Request& request, net::Responder responder);
   [[nodiscard]] StatusRelay& relay() { return relay_; }
 
   /// Call when this node stops being the goose, or when /status must change immediately.
-  void forget_status() { status_.clear_cache(); }
+  void invalidate_status() { status_.clear_cache(); }
   /// Call when the goose changes or is lost, or when the voters change.
   void publish_changes() { events_.publish_changes(); }
 
@@ -42,13 +42,13 @@ class Api {
 
   /// How long `hosts_` is cached. Any caller can make the node enumerate its addresses, which costs
   /// kernel time.
-  static constexpr Duration hosts_kept = std::chrono::seconds{1};
+  static constexpr Duration hosts_ttl = std::chrono::seconds{1};
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   StatusEndpoints status_;
   StatusRelay relay_;
   AdminEndpoints admin_;
-  MetricsPage metrics_{facts_};
+  MetricsPage metrics_{inputs_};
   EventStream events_;
   std::vector<Route> routes_;
   std::vector<std::string> hosts_;  ///< The hosts at which callers reach this node.

@@ -22,12 +22,13 @@ void EventStream::Reader::send(std::string_view text) {
   is_gone = sent == net::Feed::Sent::never;
 }
 
-void EventStream::add(const std::string& name, net::Responder responder, bool in_full) {
-  find_(name, [this, name, in_full, responder = std::move(responder)](const auto& status) mutable {
+void EventStream::add(const std::string& name, net::Responder responder, bool wants_full_state) {
+  find_(name, [this, name, wants_full_state,
+               responder = std::move(responder)](const auto& status) mutable {
     if (!status) return responder.answer(response_of(status.error()));
-    const std::size_t most = in_full ? full_readers_max : readers_max;
+    const std::size_t most = wants_full_state ? full_readers_max : readers_max;
     const auto competes = [&](const Reader& it) {
-      return it.name.empty() == name.empty() && (it.in_full || !in_full);
+      return it.name.empty() == name.empty() && (it.wants_full_state || !wants_full_state);
     };
     if (std::cmp_greater_equal(std::ranges::count_if(readers_, competes), most)) {
       return responder.answer(
@@ -35,7 +36,8 @@ void EventStream::add(const std::string& name, net::Responder responder, bool in
                                                   std::to_string(most) + " clients; try again.")));
     }
     send_changes(name, *status);  // brings the existing readers up to the new reader's state
-    readers_.push_back({.feed = responder.begin(head()), .name = name, .in_full = in_full});
+    readers_.push_back(
+        {.feed = responder.begin(head()), .name = name, .wants_full_state = wants_full_state});
     readers_.back().send(wire::state_event(*status));
     if (!timer_.was_set()) poll();
   });
@@ -46,9 +48,9 @@ void EventStream::publish_changes() {
 }
 
 void EventStream::find(const std::string& name) {
-  if (!asked_.insert(name).second) return;
+  if (!in_flight_.insert(name).second) return;
   find_(name, [this, name](const auto& status) {
-    asked_.erase(name);
+    in_flight_.erase(name);
     if (status && states_.contains(name)) send_changes(name, *status);
   });
 }
@@ -59,7 +61,8 @@ void EventStream::send_changes(const std::string& name, const wire::NameStatus& 
   const std::string events = wire::events_between(before, now, history);
   if (events.empty()) return;
   for (Reader& it : readers_) {
-    if (it.name == name && !it.is_behind) it.send(it.in_full ? wire::state_event(now) : events);
+    if (it.name == name && !it.is_behind)
+      it.send(it.wants_full_state ? wire::state_event(now) : events);
   }
 }
 
@@ -70,9 +73,9 @@ void EventStream::poll() {
   for (const std::string& name : names) find(name);
   for (Reader& it : readers_) {
     const Duration silence = net::Loop::now() - it.last_sent;
-    if (it.is_behind || (it.in_full && silence >= full_every)) {
+    if (it.is_behind || (it.wants_full_state && silence >= full_interval)) {
       it.send(wire::state_event(states_.at(it.name)));
-    } else if (silence >= comment_every) {
+    } else if (silence >= keepalive_interval) {
       it.send(wire::comment_line);
     } else {
       it.is_gone = it.feed.send({}) == net::Feed::Sent::never;

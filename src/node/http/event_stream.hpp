@@ -33,9 +33,9 @@ class EventStream {
   /// A stream's status code and headers, which are all that a HEAD request gets.
   [[nodiscard]] static net::Response head();
   /// Subscribes a reader to a name's events, or to the cluster's if `name` is empty. With
-  /// `in_full`, which the web UI uses, the reader gets the full state after every change and once a
-  /// second.
-  void add(const std::string& name, net::Responder responder, bool in_full = false);
+  /// `wants_full_state`, which the web UI uses, the reader gets the full state after every change
+  /// and once a second.
+  void add(const std::string& name, net::Responder responder, bool wants_full_state = false);
 
   /// Call when the goose changes or is lost, or when the voters change.
   void publish_changes();
@@ -43,25 +43,25 @@ class EventStream {
   /// The maximum number of readers of cluster events. Readers of name events share a separate limit
   /// of the same size.
   static constexpr std::size_t readers_max = 32;
-  /// The maximum number of `in_full` readers, such as the web UI. The rest of `readers_max` stays
-  /// available to programs, no matter how many people have the page open.
+  /// The maximum number of `wants_full_state` readers, such as the web UI. The rest of
+  /// `readers_max` stays available to programs, no matter how many people have the page open.
   static constexpr std::size_t full_readers_max = 16;
   /// How often to check for changes even without publish_changes(), so that readers also learn of a
   /// node that has stopped responding. While any name has readers, a duck queries the goose at this
   /// interval, with a single request for all of them.
   static constexpr Duration poll_interval = std::chrono::milliseconds{200};
-  /// After this long, the next poll resends the full state to an `in_full` reader. The value is 1 s
-  /// minus half a `poll_interval`, so that the state is sent once a second.
-  static constexpr Duration full_every = std::chrono::milliseconds{900};
+  /// After this long, the next poll resends the full state to an `wants_full_state` reader. The
+  /// value is 1 s minus half a `poll_interval`, so that the state is sent once a second.
+  static constexpr Duration full_interval = std::chrono::milliseconds{900};
   /// How long a stream can be idle before a comment line is sent as a keepalive.
-  static constexpr Duration comment_every = std::chrono::seconds{10};
+  static constexpr Duration keepalive_interval = std::chrono::seconds{10};
 
  private:
   /// One client with an open stream.
   struct Reader {
     net::Feed feed;
-    std::string name;      ///< The name that the reader subscribed to. Empty: the cluster.
-    bool in_full = false;  ///< The reader gets full states instead of changes.
+    std::string name;               ///< The name that the reader subscribed to. Empty: the cluster.
+    bool wants_full_state = false;  ///< The reader gets full states instead of changes.
     Instant last_sent{};
     bool is_behind = false;  ///< The reader missed an event, so it gets the full state next.
     bool is_gone = false;    ///< The connection has closed, so the next poll removes the reader.
@@ -78,7 +78,7 @@ class EventStream {
   std::list<Reader> readers_;
   /// The last published state of each name. Every reader has seen it, unless `is_behind` is set.
   std::map<std::string, wire::NameStatus> states_;
-  std::set<std::string> asked_;  ///< The names with a `find_` call in flight.
+  std::set<std::string> in_flight_;  ///< The names with a `find_` call in flight.
   net::Timer timer_;
 };
 

@@ -104,10 +104,10 @@ void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Config
       .add(metrics.foreign_clusters);
 }
 
-void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
+void show_traffic(wire::MetricsWriter& out, const StatusInputs& inputs) {
   out.histogram("duckduckgoose_record_write_seconds", "Time taken to save this node's state file.",
-                facts.engine.record_writes());
-  const Counts& links = facts.peers.counts();
+                inputs.engine.record_writes());
+  const LinkCounts& links = inputs.peers.counts();
   out.counter("duckduckgoose_messages_total", "Number of messages exchanged with other nodes.");
   for (const auto& [type, count] : links.sent) {
     out.add(count, {{"type", type}, {"direction", "sent"}});
@@ -115,16 +115,16 @@ void show_traffic(wire::MetricsWriter& out, const StatusInputs& facts) {
   for (const auto& [type, count] : links.received) {
     out.add(count, {{"type", type}, {"direction", "received"}});
   }
-  wire::Tally refused = facts.metrics.refusals;
+  wire::Tally refused = inputs.metrics.refusals;
   refused["malformed"] = links.malformed_frames;
   refused["unknown_type"] = links.unknown_frames;
   out.tally("duckduckgoose_messages_refused_total",
             "Number of messages rejected by this node, by reason.", "reason", refused);
   out.counter("duckduckgoose_http_requests_total", "Number of HTTP requests served by this node.");
-  for (const auto& [answer, count] : facts.context.server.answers()) {
+  for (const auto& [answer, count] : inputs.context.server.response_counts()) {
     out.add(count, {{"path", answer.first}, {"code", std::to_string(answer.second)}});
   }
-  const supervise::Service::Counts& commands = facts.work.supervisor().service().counts();
+  const supervise::Service::Counts& commands = inputs.work.supervisor().service().counts();
   out.counter("duckduckgoose_command_starts_total",
               "Number of times this node started the goose's command.")
       .add(commands.starts);
@@ -144,7 +144,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   for (const auto& [name, causes] : changes) {
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
   }
-  const RunnerSync::OfMachine runners = exchange.runners_here();
+  const RunnerSync::MachineRunners runners = exchange.runners_here();
   if (runners.empty()) return;
   using enum names::ServiceState;
   // `value_of` returns the value for one runner, or none if the runner does not report it.
@@ -157,7 +157,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   };
   const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
   each(wire::name_is_goose, is_here);
-  each(wire::name_healthy, [&](const auto& it) { return !exchange.is_ill(it); });
+  each(wire::name_healthy, [&](const auto& it) { return !exchange.needs_attention(it); });
   each(wire::name_running, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });
@@ -170,11 +170,11 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
         "should be the same on all machines."},
        [](const auto& it) {
          return it.job.empty() ? std::nullopt
-                               : std::optional{wire::hash_of(wire::identity_in(it.job))};
+                               : std::optional{wire::hash_of(wire::shared_fingerprints(it.job))};
        });
   out.gauge(wire::name_state);
   for (const auto& [name, runner] : runners) {
-    out.add(1, {{"name", name}, {"state", std::string{wire::word_of(runner.status.state)}}});
+    out.add(1, {{"name", name}, {"state", std::string{wire::enum_name(runner.status.state)}}});
   }
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the service has entered the failing state on this machine since "
@@ -184,9 +184,9 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
 
 /// Every voter exports each job's last success, so that alerts on that metric keep working without
 /// a goose.
-void show_jobs(wire::MetricsWriter& out, const StatusInputs& facts) {
-  if (!facts.engine.config().has(facts.engine.id())) return;
-  const std::vector<wire::JobStatus> jobs = facts.jobs.list().jobs;
+void show_jobs(wire::MetricsWriter& out, const StatusInputs& inputs) {
+  if (!inputs.engine.config().has(inputs.engine.id())) return;
+  const std::vector<wire::JobStatus> jobs = inputs.jobs.list().jobs;
   if (jobs.empty()) return;
   const auto each = [&](std::string_view name, std::string_view help, auto value_of) {
     out.gauge(name, help);
@@ -195,7 +195,7 @@ void show_jobs(wire::MetricsWriter& out, const StatusInputs& facts) {
   each("duckduckgoose_job_last_success_timestamp_seconds",
        "When the job last exited with 0, in seconds since the Unix epoch; 0 if it never has.",
        [](auto& it) { return it.last_success.value_or(wire::WallTime{}).time_since_epoch(); });
-  if (!facts.engine.leads(net::Loop::now())) return;
+  if (!inputs.engine.leads(net::Loop::now())) return;
   each("duckduckgoose_job_last_run_timestamp_seconds", "When the job's latest run was invoked.",
        [](auto& it) { return it.invoked.time_since_epoch(); });
   each("duckduckgoose_job_last_run_duration_seconds", "How long the job's latest run has taken.",
@@ -204,7 +204,7 @@ void show_jobs(wire::MetricsWriter& out, const StatusInputs& facts) {
             "Always 1; the labels give the latest run's state and node.");
   for (const auto& it : jobs) {
     const std::string node = it.id ? wire::to_text(*it.id) : "";
-    out.add(1, {{"name", it.name}, {"state", wire::word_of(it.state)}, {"node", node}});
+    out.add(1, {{"name", it.name}, {"state", wire::enum_name(it.state)}, {"node", node}});
   }
 }
 
@@ -212,7 +212,7 @@ void show_process(wire::MetricsWriter& out, const Context& context, const os::Us
   out.histogram("duckduckgoose_loop_stall_seconds", "How late this node's timers fired.",
                 context.loop.delays());
   out.counter("process_cpu_seconds_total", "Total CPU time used by this process.")
-      .add(usage.processor_time);
+      .add(usage.cpu_time);
   out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.")
       .add(usage.resident_bytes);
   out.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.")
@@ -221,34 +221,34 @@ void show_process(wire::MetricsWriter& out, const Context& context, const os::Us
   out.gauge("process_max_fds", "Maximum number of open file descriptors.")
       .add(os::open_files_max());
   out.gauge("process_start_time_seconds", "Process start time in seconds since the Unix epoch.")
-      .add(context.began_at.time_since_epoch());
+      .add(context.started_at.time_since_epoch());
 }
 
 }  // namespace
 
 net::Response MetricsPage::get(const net::Request& request) {
   using Format = wire::MetricsFormat;
-  return render(request.takes_openmetrics ? Format::openmetrics : Format::prometheus);
+  return render(request.accepts_openmetrics ? Format::openmetrics : Format::prometheus);
 }
 
 net::Response MetricsPage::render(wire::MetricsFormat format) {
   const Instant now = net::Loop::now();
   if (now >= usage_until_) {
     usage_ = os::usage();
-    facts_.name_exchange.units().refresh();
-    usage_until_ = now + usage_kept;
+    inputs_.name_exchange.units().refresh();
+    usage_until_ = now + usage_ttl;
   }
-  const wire::Status status = status_of(facts_, now);
-  const auto lease_end = claim_ends(facts_.engine, now);
-  const Configuration& config = facts_.engine.config();
+  const wire::Status status = status_of(inputs_, now);
+  const auto lease_end = claim_deadline(inputs_.engine, now);
+  const Configuration& config = inputs_.engine.config();
   wire::MetricsWriter out{format};
   show_state(out, status, lease_end.value_or(now) - now);
   if (status.config) show_cluster(out, config, status);
-  show_history(out, facts_.metrics, config, now);
-  show_traffic(out, facts_);
-  show_names(out, facts_.name_exchange, facts_.context.history.names().changes(), now);
-  show_jobs(out, facts_);
-  show_process(out, facts_.context, usage_);
+  show_history(out, inputs_.metrics, config, now);
+  show_traffic(out, inputs_);
+  show_names(out, inputs_.name_exchange, inputs_.context.history.names().changes(), now);
+  show_jobs(out, inputs_);
+  show_process(out, inputs_.context, usage_);
   net::Response answer{.body = std::move(out).finish(), .content_type = content_type_of(format)};
   answer.valid_until = lease_end;
   if (lease_end) answer.refresh = [this, format] { return render(format); };

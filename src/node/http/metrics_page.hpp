@@ -8,7 +8,7 @@ namespace duckduckgoose::node {
 /// Serves GET /metrics. The metrics are documented in docs/api.md.
 class MetricsPage {
  public:
-  explicit MetricsPage(const StatusInputs& facts) : facts_{facts} {}
+  explicit MetricsPage(const StatusInputs& inputs) : inputs_{inputs} {}
 
   [[nodiscard]] net::Response get(const net::Request& request);
 
@@ -17,9 +17,9 @@ class MetricsPage {
 
   /// How long `usage_` is cached. Anyone can request the metrics, and counting thousands of open
   /// files takes milliseconds.
-  static constexpr Duration usage_kept = std::chrono::seconds{1};
+  static constexpr Duration usage_ttl = std::chrono::seconds{1};
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   os::Usage usage_;      ///< This process's CPU time, memory and open files.
   Instant usage_until_;  ///< When `usage_` expires.
 };

@@ -21,96 +21,98 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
 void NameFinder::list_all(OnNames on_names) {
   ask_goose([this, on_names = std::move(on_names)](Names names) mutable {
     if (!names) return on_names(names);
-    for (const auto& [name, runner] : facts_.name_exchange.runners_here()) {
+    for (const auto& [name, runner] : inputs_.name_exchange.runners_here()) {
       const auto at = std::ranges::lower_bound(*names, name, {}, &wire::ServiceStatus::name);
       if (at != names->end() && at->name == name) continue;
-      if (auto here = not_taken_here(facts_, name)) names->insert(at, *std::move(here));
+      if (auto here = blocked_service(inputs_, name)) names->insert(at, *std::move(here));
     }
     on_names(names);
   });
 }
 
 void NameFinder::ask_goose(OnNames on_names) {
-  if (!facts_.engine.leadership().leader) {
-    return on_names(
-        std::unexpected{unavailable("no_goose", why_of(facts_, net::Loop::now()).message + ".")});
+  if (!inputs_.engine.leadership().leader) {
+    return on_names(std::unexpected{
+        unavailable("no_goose", explain_cause(inputs_, net::Loop::now()).message + ".")});
   }
   if (waiting_.size() >= waiting_max) {
     return on_names(std::unexpected{
         unavailable("too_many", "Too many concurrent requests about services; try again.")});
   }
   waiting_.push_back(std::move(on_names));
-  ask_when_due();
+  query_when_due();
 }
 
-void NameFinder::ask_when_due() {
+void NameFinder::query_when_due() {
   if (waiting_.empty() || !asking_.empty() || next_.was_set()) return;
   const Instant now = net::Loop::now();
-  const bool costs_a_message = !facts_.engine.leadership().mine;
-  const Instant due = costs_a_message ? std::max(now, asked_at_ + ask_every) : now;
-  next_ = facts_.context.loop.timer_at(due, [this] { ask(); });
+  const bool costs_a_message = !inputs_.engine.leadership().mine;
+  const Instant due = costs_a_message ? std::max(now, asked_at_ + query_interval) : now;
+  next_ = inputs_.context.loop.timer_at(due, [this] { ask(); });
 }
 
 void NameFinder::ask() {
   next_.cancel();
   asking_ = std::exchange(waiting_, {});
-  so_far_ = {};
+  partial_ = {};
   asked_at_ = net::Loop::now();
   read_page();
 }
 
-/// Fetches the page that follows `so_far_`.
+/// Fetches the page that follows `partial_`.
 void NameFinder::read_page() {
   std::string target{wire::names_path};
-  if (so_far_.next) target += "?after=" + *so_far_.next;
+  if (partial_.next) target += "?after=" + *partial_.next;
   forwarder_.run({"GET", std::move(target)}, [this](Result result) {
     const bool is_older = is_older_goose(result);
-    why_none_ = is_older ? why_no_names(facts_) : "";
-    if (is_older) return answered(names_here(facts_, why_none_, net::Loop::now()));
+    unsupported_error_ = is_older ? why_no_names(inputs_) : "";
+    if (is_older) return answered(local_services(inputs_, unsupported_error_, net::Loop::now()));
     auto page = page_in(std::move(result));
     if (!page) return answered(std::unexpected{std::move(page.error())});
-    const bool has_more = page->next && page->next > so_far_.next;
-    std::ranges::move(page->names, std::back_inserter(so_far_.names));
-    so_far_.next = page->next;
+    const bool has_more = page->next && page->next > partial_.next;
+    std::ranges::move(page->names, std::back_inserter(partial_.names));
+    partial_.next = page->next;
     if (has_more) return read_page();
-    answered(std::exchange(so_far_.names, {}));
+    answered(std::exchange(partial_.names, {}));
   });
 }
 
 void NameFinder::answered(const Names& names) {
   for (OnNames& it : std::exchange(asking_, {})) it(names);
-  ask_when_due();
+  query_when_due();
 }
 
 void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) {
-  if (name.empty()) return on_status(wire::NameStatus{status_of(facts_, net::Loop::now())});
-  if (auto here = status_here(facts_, name, net::Loop::now())) return on_status(*std::move(here));
+  if (name.empty()) return on_status(wire::NameStatus{status_of(inputs_, net::Loop::now())});
+  if (auto here = local_name_status(inputs_, name, net::Loop::now()))
+    return on_status(*std::move(here));
   ask_goose([this, name, on_status = std::move(on_status)](const Names& names) mutable {
     const Instant now = net::Loop::now();
     // This machine might have acquired the name in the meantime.
-    if (auto here = status_here(facts_, name, now)) return on_status(*std::move(here));
+    if (auto here = local_name_status(inputs_, name, now)) return on_status(*std::move(here));
     if (!names) return on_status(std::unexpected{names.error()});
     const auto listed = std::ranges::find(*names, name, &wire::ServiceStatus::name);
-    if (listed != names->end()) return on_status(status_elsewhere(facts_, *listed, now));
-    if (!why_none_.empty()) {
-      return on_status(
-          std::unexpected{older_goose(name + " is not active on any machine: " + why_none_ + ".")});
+    if (listed != names->end()) return on_status(remote_name_status(inputs_, *listed, now));
+    if (!unsupported_error_.empty()) {
+      return on_status(std::unexpected{
+          older_goose(name + " is not active on any machine: " + unsupported_error_ + ".")});
     }
-    const auto here = not_taken_here(facts_, name);
-    if (!here && facts_.jobs.has_record(name))
+    const auto here = blocked_service(inputs_, name);
+    if (!here && inputs_.jobs.has_record(name))
       return on_status(std::unexpected{not_a_service(name)});
     if (!here) return on_status(std::unexpected{unknown_name(name)});
-    on_status(status_elsewhere(facts_, *here, now));
+    on_status(remote_name_status(inputs_, *here, now));
   });
 }
 
 void NameFinder::find_or_explain(const std::string& name, EventStream::OnStatus on_status) {
   find(name, [this, name, on_status = std::move(on_status)](
                  const std::expected<wire::NameStatus, Result>& status) mutable {
-    const auto problem = status ? std::nullopt : problem_in(status.error());
+    const auto problem = status ? std::nullopt : body_as_problem(status.error());
     if (!problem || problem->type == "too_many") return on_status(status);
     std::string why = as_clause(problem->detail);
-    on_status(status_elsewhere(facts_, {.name = name, .cause = std::move(why)}, net::Loop::now()));
+    on_status(
+        remote_name_status(inputs_, {.name = name, .cause = std::move(why)}, net::Loop::now()));
   });
 }
 

@@ -15,8 +15,8 @@ namespace duckduckgoose::node {
 /// comes from local state. Otherwise the goose is queried.
 class NameFinder {
  public:
-  NameFinder(const StatusInputs& facts, LeaderForwarder& forwarder)
-      : facts_{facts}, forwarder_{forwarder} {}
+  NameFinder(const StatusInputs& inputs, LeaderForwarder& forwarder)
+      : inputs_{inputs}, forwarder_{forwarder} {}
 
   using Names = std::expected<std::vector<wire::ServiceStatus>, Result>;
   using OnNames = std::move_only_function<void(const Names& names)>;
@@ -40,24 +40,24 @@ class NameFinder {
 
  private:
   void ask_goose(OnNames on_names);
-  void ask_when_due();
+  void query_when_due();
   void ask();
   void read_page();
   void answered(const Names& names);
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   LeaderForwarder& forwarder_;
   std::vector<OnNames> asking_;   ///< The callers served by the request in flight.
   std::vector<OnNames> waiting_;  ///< Later callers, which are waiting for the next request.
-  wire::NamesPage so_far_;        ///< The names from the pages received so far.
+  wire::NamesPage partial_;       ///< The names from the pages received so far.
   /// The error text if the goose runs an old version that does not support names. Otherwise empty.
-  std::string why_none_;
+  std::string unsupported_error_;
   Instant asked_at_;  ///< When the last request to the goose started.
   net::Timer next_;   ///< Starts the next request to the goose.
 
   /// The minimum interval between a duck's requests to the goose. Any client can look up a name,
   /// and each request makes the goose list all names, so waiting callers share a single request.
-  static constexpr Duration ask_every = std::chrono::milliseconds{50};
+  static constexpr Duration query_interval = std::chrono::milliseconds{50};
   /// The maximum number of waiting callers. Any more are rejected with 503.
   static constexpr std::size_t waiting_max = 256;
 };

@@ -48,7 +48,7 @@ std::string policy_for(const wire::Status& status) {
   std::size_t asked = 0;
   for (const wire::MemberStatus& it : status.members) {  // voters come first
     if (it.id == status.id) continue;
-    if (++asked > others_asked_max) break;
+    if (++asked > fallback_nodes_max) break;
     // CSP cannot express IPv6 addresses, so the page shows links to those nodes instead.
     if (!it.address.starts_with('[')) policy += " " + it.address;
   }

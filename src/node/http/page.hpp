@@ -11,7 +11,7 @@
 namespace duckduckgoose::node {
 
 /// The HTTP response that carries the web UI. The page is allowed to contact up to
-/// `others_asked_max` of the other nodes in `status`. If this node dies, the page switches to one
+/// `fallback_nodes_max` of the other nodes in `status`. If this node dies, the page switches to one
 /// that responds.
 [[nodiscard]] net::Response page_for(const wire::Status& status);
 
@@ -22,7 +22,7 @@ namespace duckduckgoose::node {
 /// The maximum number of other nodes that the page can contact. They are listed in the
 /// Content-Security-Policy header, which would be too long for some proxies in a 200-node cluster.
 /// Keep in sync with page/watch.js.
-inline constexpr std::size_t others_asked_max = 32;
+inline constexpr std::size_t fallback_nodes_max = 32;
 
 /// The page's HTML, with its styles and scripts inlined. CMake generates the definition.
 [[nodiscard]] std::string_view page_text();

@@ -31,7 +31,7 @@ std::optional<std::uint64_t> hold_to_report(wire::Mode mode, std::optional<std::
 
 /// Why `confirm` with this value is invalid for the request. None: it is valid.
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
-  if (!name_in(request).empty())
+  if (!requested_name(request).empty())
     return "Services do not support the confirm parameter; use hold instead.";
   if (net::value_of(request.target, "hold")) return "Use either confirm or hold, not both.";
   if (value == "quorum") return std::nullopt;
@@ -48,59 +48,59 @@ Result on_no_machine(const wire::NameStatus& status) {
                                      (status.cause.empty() ? "" : ": " + status.cause) + ".");
 }
 
-wire::Figures figures_of(const StatusInputs& facts) {
-  const Configuration& config = facts.engine.config();
+wire::Diagnostics figures_of(const StatusInputs& inputs) {
+  const Configuration& config = inputs.engine.config();
   const auto slowness_in = [&config](const wire::Histogram& all) {
     const auto& bounds = wire::Histogram::bounds;
     const auto limit = std::ranges::lower_bound(bounds, config.promise / 10) - bounds.begin();
-    return wire::Slowness{.all = all.counts().front() + count_above(all, 0),
-                          .slow = count_above(all, static_cast<std::size_t>(limit))};
+    return wire::SlowCount{.all = all.counts().front() + count_above(all, 0),
+                           .slow = count_above(all, static_cast<std::size_t>(limit))};
   };
-  wire::Figures figures{.saves = slowness_in(facts.engine.record_writes()),
-                        .timers = slowness_in(facts.context.loop.delays()),
-                        .delays = true};
-  for (const Metrics::RoundTrip& it : facts.metrics.round_trips) {
+  wire::Diagnostics figures{.saves = slowness_in(inputs.engine.record_writes()),
+                            .timers = slowness_in(inputs.context.loop.delays()),
+                            .delays = true};
+  for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
   }
-  facts.name_exchange.units().refresh();
-  figures.foreign_names = facts.name_exchange.units().foreign();
-  figures.disk_full = os::is_disk_full(facts.context.directory.path());
-  for (const auto& [name, runner] : facts.name_exchange.runners_here()) {
+  inputs.name_exchange.units().refresh();
+  figures.foreign_names = inputs.name_exchange.units().foreign();
+  figures.disk_full = os::is_disk_full(inputs.context.directory.path());
+  for (const auto& [name, runner] : inputs.name_exchange.runners_here()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
     // Older versions of `status --all` read only `ill_names`.
-    if (facts.name_exchange.is_ill(runner.status)) figures.ill_names.push_back(name);
+    if (inputs.name_exchange.needs_attention(runner.status)) figures.ill_names.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   const auto old_kernel = os::old_kernel_warning();
-  for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
-    if (entry.runners.empty() || facts.name_exchange.is_job_here(name)) continue;
+  for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
+    if (entry.runners.empty() || inputs.name_exchange.is_job_here(name)) continue;
     figures.names.push_back(name);
-    const names::Report report = facts.name_exchange.report_on(name);
+    const names::Report report = inputs.name_exchange.report_on(name);
     for (const std::string& it : report.notes) {
       if (it != old_kernel) figures.notes.push_back({name, it});  // once per machine is enough
     }
-    if (std::string note = facts.name_exchange.units().note_on(name); !note.empty()) {
+    if (std::string note = inputs.name_exchange.units().warning_for(name); !note.empty()) {
       figures.notes.push_back({name, std::move(note)});
     }
   }
-  if (const auto& job = facts.context.settings.job) {
-    for (const std::string& it : job->warnings) figures.notes.push_back({std::nullopt, it});
+  if (const auto& workload = inputs.context.settings.workload) {
+    for (const std::string& it : workload->warnings) figures.notes.push_back({std::nullopt, it});
   } else if (old_kernel) {
     figures.notes.push_back({std::nullopt, *old_kernel});
   }
-  for (const std::string& it : facts.work.notes()) figures.notes.push_back({std::nullopt, it});
+  for (const std::string& it : inputs.work.notes()) figures.notes.push_back({std::nullopt, it});
   return figures;
 }
 
 }  // namespace
 
-std::string name_in(const net::Request& request) {
+std::string requested_name(const net::Request& request) {
   const auto path = wire::parse_name_path(request.path());
   return path ? std::string{path->name} : std::string{};
 }
 
 void StatusEndpoints::status(const net::Request& request, net::Responder responder) {
-  const std::string name = name_in(request);
+  const std::string name = requested_name(request);
   const auto confirm = net::value_of(request.target, "confirm");
   if (confirm && request.method != net::Method::options) {
     if (auto why = why_no_confirm(request, *confirm))
@@ -114,15 +114,15 @@ void StatusEndpoints::status(const net::Request& request, net::Responder respond
   if (!wanted) return responder.answer(response_of(wanted.error()));
   const auto held_for_ms = *wanted ? std::optional{grant_hold(name, **wanted)} : std::nullopt;
   if (!name.empty()) return status_of_name(name, held_for_ms, std::move(responder));
-  const bool has_figures = net::value_of(request.target, "figures").has_value();
-  responder.answer(held_for_ms || has_figures ? uncached_status(held_for_ms, has_figures)
-                                              : cached_status());
+  const bool with_figures = net::value_of(request.target, "figures").has_value();
+  responder.answer(held_for_ms || with_figures ? uncached_status(held_for_ms, with_figures)
+                                               : cached_status());
 }
 
 void StatusEndpoints::hold(const net::Request& request, net::Responder responder) {
   const auto read = wire::parse_request<wire::HoldRequest>(request.body);
   if (!read) return responder.answer(response_of(invalid_request(read.error().reason)));
-  const std::string name = name_in(request);
+  const std::string name = requested_name(request);
   const std::uint64_t held_for_ms = grant_hold(name, read->ms);
   if (name.empty()) return responder.answer(uncached_status(held_for_ms));
   status_of_name(name, held_for_ms, std::move(responder));
@@ -131,16 +131,16 @@ void StatusEndpoints::hold(const net::Request& request, net::Responder responder
 void StatusEndpoints::status_of_name(const std::string& name,
                                      std::optional<std::uint64_t> held_for_ms,
                                      net::Responder responder) {
-  answer_about(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
+  respond_about(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
     status.held_for_ms = hold_to_report(status.mode, held_for_ms);
-    return status.mode == wire::Mode::goose ? answer_as_holder(status)
+    return status.mode == wire::Mode::goose ? holder_response(status)
                                             : net::Response{.body = wire::to_json(status)};
   });
 }
 
 /// Responds as soon as the name's status is known, or the cluster's if `name` is empty.
-void StatusEndpoints::answer_about(const std::string& name, net::Responder responder,
-                                   MakeResponse make) {
+void StatusEndpoints::respond_about(const std::string& name, net::Responder responder,
+                                    MakeResponse make) {
   finder_.find(
       name, [responder = std::move(responder), make = std::move(make)](const auto& status) mutable {
         responder.answer(status ? make(*status) : response_of(status.error()));
@@ -149,10 +149,10 @@ void StatusEndpoints::answer_about(const std::string& name, net::Responder respo
 
 /// The response when this machine holds the name. It is valid until the turn ends. If the response
 /// cannot be sent by then, the caller is told that the machine has lost the name.
-net::Response StatusEndpoints::answer_as_holder(const wire::NameStatus& status) const {
+net::Response StatusEndpoints::holder_response(const wire::NameStatus& status) const {
   net::Response answer{.body = wire::to_json(status)};
   const Instant now = net::Loop::now();
-  const auto* const turn = turn_here(facts_.name_exchange.agent(), status.name, now);
+  const auto* const turn = turn_here(inputs_.name_exchange.agent(), status.name, now);
   answer.valid_until = turn == nullptr ? now : turn->until;
   answer.refresh = [name = status.name] {
     return response_of(
@@ -171,34 +171,34 @@ std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t
   const Instant asked = net::Loop::now();
   const Duration to_give = wanted * 101 / 99 + 1ms;
   const auto until =
-      name.empty() ? engine_.hold(to_give) : facts_.name_exchange.hold(name, to_give);
+      name.empty() ? engine_.hold(to_give) : inputs_.name_exchange.hold(name, to_give);
   const Duration given = until.value_or(asked) - asked;
   return static_cast<std::uint64_t>(std::clamp(given * 99 / 101, Duration{0}, wanted) / 1ms);
 }
 
 /// A status that includes a hold or figures, which the cached status lacks.
 net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held_for_ms,
-                                               bool has_figures) {
+                                               bool with_figures) {
   const Instant now = net::Loop::now();  // read once, or the claim could expire between its uses
-  wire::Status status = status_of(facts_, now);
+  wire::Status status = status_of(inputs_, now);
   status.held_for_ms = hold_to_report(status.mode, held_for_ms);
-  if (has_figures && status.promise_ms) status.figures = figures_of(facts_);
+  if (with_figures && status.promise_ms) status.figures = figures_of(inputs_);
   net::Response answer{.body = wire::to_json(status)};
-  answer.valid_until = claim_ends(engine_, now);
+  answer.valid_until = claim_deadline(engine_, now);
   if (held_for_ms) held_for_ms = 0;  // a refreshed response guarantees no hold
   if (answer.valid_until)
-    answer.refresh = [=, this] { return uncached_status(held_for_ms, has_figures); };
+    answer.refresh = [=, this] { return uncached_status(held_for_ms, with_figures); };
   return answer;
 }
 
 net::Response StatusEndpoints::cached_status() {
   const Instant now = net::Loop::now();
   if (now >= cached_.until || (cached_.lease_end && now >= *cached_.lease_end)) {
-    wire::Status status = status_of(facts_, now);
-    // This body is served for up to `status_kept`, so subtract that from the reported lease so that
+    wire::Status status = status_of(inputs_, now);
+    // This body is served for up to `status_ttl`, so subtract that from the reported lease so that
     // the value is still correct for the last caller.
-    if (status.lease_ms) *status.lease_ms -= std::min(*status.lease_ms, ms_of(status_kept));
-    cached_ = {wire::to_json(status), now + status_kept, claim_ends(engine_, now)};
+    if (status.lease_ms) *status.lease_ms -= std::min(*status.lease_ms, ms_of(status_ttl));
+    cached_ = {wire::to_json(status), now + status_ttl, claim_deadline(engine_, now)};
   }
   net::Response answer{.body = cached_.body};
   answer.valid_until = cached_.lease_end;
@@ -206,17 +206,18 @@ net::Response StatusEndpoints::cached_status() {
   return answer;
 }
 
-net::Response StatusEndpoints::whether_goose(bool redirect) {
+net::Response StatusEndpoints::goose_response(bool redirect) {
   if (net::Response answer = cached_status(); answer.valid_until) {
-    answer.refresh = [this, redirect] { return whether_goose(redirect); };
+    answer.refresh = [this, redirect] { return goose_response(redirect); };
     return answer;
   }
-  return where_goose_is(wire::NameStatus{status_of(facts_, net::Loop::now())}, redirect);
+  return not_goose_response(wire::NameStatus{status_of(inputs_, net::Loop::now())}, redirect);
 }
 
 /// The response to a caller that is looking for the goose, or for a name's holder, but has reached
 /// a different node.
-net::Response StatusEndpoints::where_goose_is(const wire::NameStatus& status, bool redirect) const {
+net::Response StatusEndpoints::not_goose_response(const wire::NameStatus& status,
+                                                  bool redirect) const {
   if (!status.goose) return response_of(on_no_machine(status));
   const auto& address = status.goose->address;
   if (redirect && address) {
@@ -226,46 +227,46 @@ net::Response StatusEndpoints::where_goose_is(const wire::NameStatus& status, bo
   }
   const std::string where =
       status.name.empty()
-          ? "This node is a duck; the goose is " + facts_.names.name_of(status.goose->id)
+          ? "This node is a duck; the goose is " + inputs_.names.name_of(status.goose->id)
           : status.name + " is on " + address.value_or("another machine");
   return response_of(unavailable("not_goose", where + "."));
 }
 
 void StatusEndpoints::goose(const net::Request& request, net::Responder responder) {
   const bool redirect = net::value_of(request.target, "redirect").has_value();
-  const std::string name = name_in(request);
-  if (name.empty()) return responder.answer(whether_goose(redirect));
-  answer_about(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
-    return status.mode == wire::Mode::goose ? answer_as_holder(status)
-                                            : where_goose_is(status, redirect);
+  const std::string name = requested_name(request);
+  if (name.empty()) return responder.answer(goose_response(redirect));
+  respond_about(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
+    return status.mode == wire::Mode::goose ? holder_response(status)
+                                            : not_goose_response(status, redirect);
   });
 }
 
 void StatusEndpoints::running(const net::Request& request, net::Responder responder) {
-  const std::string name = name_in(request);
+  const std::string name = requested_name(request);
   if (name.empty()) {
     return responder.answer(
-        net::problem_answer(404, "not_found", "No such path",
-                            "There is no endpoint /running; use /names/NAME/running."));
+        net::problem_response(404, "not_found", "No such path",
+                              "There is no endpoint /running; use /names/NAME/running."));
   }
-  answer_about(name, std::move(responder), [this](const wire::NameStatus& status) {
-    if (status.mode != wire::Mode::goose) return where_goose_is(status, false);
-    if (status.state == names::ServiceState::running) return answer_as_holder(status);
+  respond_about(name, std::move(responder), [this](const wire::NameStatus& status) {
+    if (status.mode != wire::Mode::goose) return not_goose_response(status, false);
+    if (status.state == names::ServiceState::running) return holder_response(status);
     return response_of(
         unavailable("not_running", status.name + " is on this machine, but its state is " +
-                                       std::string{wire::word_of(*status.state)} +
+                                       std::string{wire::enum_name(*status.state)} +
                                        (status.why ? ": " + *status.why : "") + "."));
   });
 }
 
 void StatusEndpoints::duck(const net::Request& request, net::Responder responder) {
-  answer_about(name_in(request), std::move(responder), [](const wire::NameStatus& status) {
+  respond_about(requested_name(request), std::move(responder), [](const wire::NameStatus& status) {
     if (status.mode == wire::Mode::goose) {
       return response_of(unavailable("not_duck", status.name.empty()
                                                      ? "This node is the goose."
                                                      : status.name + " is on this machine."));
     }
-    if (status.role == wire::ShownRole::removed) {
+    if (status.role == wire::NodeRole::removed) {
       return response_of(unavailable("removed", status.cause + "."));
     }
     return status.goose ? net::Response{.body = wire::to_json(status)}
@@ -278,8 +279,8 @@ void StatusEndpoints::duck(const net::Request& request, net::Responder responder
 net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   if (result.status != 200) return response_of(result);
   const Instant now = net::Loop::now();
-  const auto theirs = status_in(result);
-  wire::Status mine = status_of(facts_, now);
+  const auto theirs = body_as_status(result);
+  wire::Status mine = status_of(inputs_, now);
   const bool agrees = theirs && theirs->mode == wire::Mode::goose && mine.goose &&
                       theirs->id == mine.goose->id && theirs->term == mine.term;
   if (!agrees) {
@@ -288,7 +289,7 @@ net::Response StatusEndpoints::confirmed_status(const Result& result) const {
   }
   mine.confirmed = true;
   net::Response answer{.body = wire::to_json(mine)};
-  answer.valid_until = claim_ends(engine_, now);
+  answer.valid_until = claim_deadline(engine_, now);
   if (answer.valid_until) {
     answer.refresh = [] {
       return response_of(unavailable(

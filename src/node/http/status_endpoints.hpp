@@ -12,9 +12,9 @@ namespace duckduckgoose::node {
 /// server calls its `refresh` callback to build a new one.
 class StatusEndpoints {
  public:
-  StatusEndpoints(const StatusInputs& facts, Engine& engine, LeaderForwarder& forwarder,
+  StatusEndpoints(const StatusInputs& inputs, Engine& engine, LeaderForwarder& forwarder,
                   NameFinder& finder)
-      : facts_{facts}, engine_{engine}, forwarder_{forwarder}, finder_{finder} {}
+      : inputs_{inputs}, engine_{engine}, forwarder_{forwarder}, finder_{finder} {}
 
   void status(const net::Request& request, net::Responder responder);
   void hold(const net::Request& request, net::Responder responder);
@@ -24,14 +24,14 @@ class StatusEndpoints {
   void running(const net::Request& request, net::Responder responder);
 
   /// The body of GET /status?figures.
-  [[nodiscard]] std::string with_figures() { return uncached_status(std::nullopt, true).body; }
+  [[nodiscard]] std::string diagnostic_status() { return uncached_status(std::nullopt, true).body; }
 
   /// Call when this node stops being the goose, or the cached /status would still say that it is.
   void clear_cache() { cached_ = {}; }
 
  private:
   /// How long the body of /status is cached.
-  static constexpr Duration status_kept = std::chrono::milliseconds{1};
+  static constexpr Duration status_ttl = std::chrono::milliseconds{1};
 
   /// The last body of GET /status.
   struct Cached {
@@ -41,19 +41,20 @@ class StatusEndpoints {
   };
 
   using MakeResponse = std::move_only_function<net::Response(const wire::NameStatus& status)>;
-  void answer_about(const std::string& name, net::Responder responder, MakeResponse make);
+  void respond_about(const std::string& name, net::Responder responder, MakeResponse make);
   void status_of_name(const std::string& name, std::optional<std::uint64_t> held_for_ms,
                       net::Responder responder);
-  [[nodiscard]] net::Response answer_as_holder(const wire::NameStatus& status) const;
+  [[nodiscard]] net::Response holder_response(const wire::NameStatus& status) const;
   [[nodiscard]] std::uint64_t grant_hold(const std::string& name, std::uint64_t wanted_ms);
   [[nodiscard]] net::Response cached_status();
   [[nodiscard]] net::Response uncached_status(std::optional<std::uint64_t> held_for_ms,
-                                              bool has_figures = false);
+                                              bool with_figures = false);
   [[nodiscard]] net::Response confirmed_status(const Result& result) const;
-  [[nodiscard]] net::Response whether_goose(bool redirect);
-  [[nodiscard]] net::Response where_goose_is(const wire::NameStatus& status, bool redirect) const;
+  [[nodiscard]] net::Response goose_response(bool redirect);
+  [[nodiscard]] net::Response not_goose_response(const wire::NameStatus& status,
+                                                 bool redirect) const;
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   Engine& engine_;  ///< Grants holds.
   LeaderForwarder& forwarder_;
   NameFinder& finder_;
@@ -61,6 +62,6 @@ class StatusEndpoints {
 };
 
 /// The name that the request refers to. Empty: it refers to the cluster's goose.
-[[nodiscard]] std::string name_in(const net::Request& request);
+[[nodiscard]] std::string requested_name(const net::Request& request);
 
 }  // namespace duckduckgoose::node

@@ -47,16 +47,16 @@ void StatusRelay::forward(const net::Request& request, net::Responder responder)
                                 std::bind_front(&StatusRelay::finish, this, number));
   if (!sent) {
     return responder.answer(response_of(unavailable(
-        "unreachable", "This node is not connected to " + facts_.names.name_of(*id) + ".")));
+        "unreachable", "This node is not connected to " + inputs_.names.name_of(*id) + ".")));
   }
-  net::Timer timer = facts_.context.loop.timer_at(net::Loop::now() + answer_time,
-                                                  [this, number] { finish(number, std::nullopt); });
+  net::Timer timer = inputs_.context.loop.timer_at(
+      net::Loop::now() + response_timeout, [this, number] { finish(number, std::nullopt); });
   pending_.emplace(number, Pending{std::move(responder), *sent, std::move(timer)});
 }
 
 void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply) {
   auto entry = pending_.extract(number);
-  peers_.forget_call(entry.mapped().call);
+  peers_.cancel_call(entry.mapped().call);
   Result result =
       reply ? received(*std::move(reply)) : unavailable("unreachable", "The node did not respond.");
   if (is_not_goose(result) || is_unknown_request(result)) {
@@ -66,10 +66,10 @@ void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply)
 }
 
 void StatusRelay::answer(const wire::Call& call, OnResult on_result) {
-  if (call.target == local_status) return on_result(within_body_limit(status_.with_figures()));
+  if (call.target == local_status) return on_result(within_body_limit(status_.diagnostic_status()));
   if (call.target == local_history) {
     wire::History history =
-        facts_.context.history.of(facts_.engine.record().cluster.id, History::tenures_max);
+        inputs_.context.history.of(inputs_.engine.record().cluster.id, History::tenures_max);
     history.now = wall_now();
     // The client might not be permitted to see the reasons that operators gave.
     for (wire::PastTenure& it : history.tenures) it.because.reset();

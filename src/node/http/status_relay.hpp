@@ -12,8 +12,8 @@ namespace duckduckgoose::node {
 /// its link. `status --all` needs this for a node that it cannot dial, such as one behind NAT.
 class StatusRelay {
  public:
-  StatusRelay(const StatusInputs& facts, Peers& peers, StatusEndpoints& status, NameFinder& finder)
-      : facts_{facts}, peers_{peers}, status_{status}, finder_{finder} {}
+  StatusRelay(const StatusInputs& inputs, Peers& peers, StatusEndpoints& status, NameFinder& finder)
+      : inputs_{inputs}, peers_{peers}, status_{status}, finder_{finder} {}
   StatusRelay(const StatusRelay&) = delete;
   StatusRelay& operator=(const StatusRelay&) = delete;
 
@@ -31,16 +31,16 @@ class StatusRelay {
   /// Requests beyond this limit are refused with 503, so that they cannot use up Peers::calls_max.
   static constexpr std::size_t pending_max = 256;
   /// How long the other node has to respond.
-  static constexpr Duration answer_time = std::chrono::seconds{2};
+  static constexpr Duration response_timeout = std::chrono::seconds{2};
 
   struct Pending {
     net::Responder responder;
     Peers::CallId call = 0;
-    net::Timer timer;  ///< Fires after `answer_time`.
+    net::Timer timer;  ///< Fires after `response_timeout`.
   };
   void finish(std::uint64_t number, std::optional<wire::Reply> reply);
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   Peers& peers_;
   StatusEndpoints& status_;
   NameFinder& finder_;

@@ -17,7 +17,7 @@ constexpr std::size_t waiting_max = 16;
 Duration age_of(const wire::SavedJobs& file) {
   const auto age = wall_now() - file.saved;
   if (age < Duration{0}) return jobs::window_max;
-  return std::min<Duration>(age, jobs::periods_kept * wire::duration_max);
+  return std::min<Duration>(age, jobs::retention_periods * wire::duration_max);
 }
 
 }  // namespace
@@ -78,10 +78,11 @@ void JobReplica::await_disk() {
         context_.loop.timer_at(net::Loop::now() + disk_poll_interval, [this] { await_disk(); });
     return;
   }
-  if (const auto trouble = file_.trouble()) {
+  if (const auto write_error = file_.write_error()) {
     context_.log.repeat(LogLevel::warn, "jobs", "jobs file",
                         "cannot write the job records to " + file_.path() + ": " +
-                            trouble.message() + "; a run might be repeated if this node restarts");
+                            write_error.message() +
+                            "; a run might be repeated if this node restarts");
   }
   for (OnReply& it : std::exchange(waiting_, {})) it({.status = 200});
 }
@@ -95,7 +96,7 @@ void JobReplica::add_previous(jobs::JobRequest& request) {
 }
 
 /// An invocation with --now must not make the next scheduled one look like a retry (J11).
-void JobReplica::note_joined(const jobs::JobRequest& request, const jobs::JobResponse& response) {
+void JobReplica::record_joined(const jobs::JobRequest& request, const jobs::JobResponse& response) {
   advance();
   const auto found = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   const wire::JoinedRun last = found == saved_.joined.end() ? wire::JoinedRun{} : *found;
@@ -107,7 +108,7 @@ void JobReplica::note_joined(const jobs::JobRequest& request, const jobs::JobRes
   save();
 }
 
-void JobReplica::note_result(const jobs::JobRequest& request) {
+void JobReplica::record_result(const jobs::JobRequest& request) {
   advance();
   const auto last = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   const bool failed = request.exit_code != 0;

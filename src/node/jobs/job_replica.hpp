@@ -24,9 +24,9 @@ class JobReplica {
 
   /// Tells the goose about this machine's previous invocation of the job (rule J2).
   void add_previous(jobs::JobRequest& request);
-  void note_joined(const jobs::JobRequest& request, const jobs::JobResponse& response);
+  void record_joined(const jobs::JobRequest& request, const jobs::JobResponse& response);
   /// Remembers whether the attempt that this request reports has failed (rule J10).
-  void note_result(const jobs::JobRequest& request);
+  void record_result(const jobs::JobRequest& request);
   [[nodiscard]] bool has_failed_here(const std::string& name) const;
 
  private:

@@ -53,7 +53,7 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                 .on_request = std::bind_front(&NameExchange::answer, this),
                 .on_leave =
                     [this](names::RunnerId who) {
-                      agent_.leave(net::Loop::now(), who);
+                      agent_.detach(net::Loop::now(), who);
                       sync_.changed();
                       units_.poll_soon();
                       update_soon();
@@ -73,7 +73,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
               .on_change = [this] { sync_.changed(); }}},
       name_log_{context.log} {
   runners_.set_cluster(engine.record().cluster.name);
-  witness_.on_vote(engine.raft().may_vote_at());  // This covers promises made in earlier runs.
+  grant_history_.on_vote(
+      engine.raft().may_vote_at());  // This covers promises made in earlier runs.
 }
 
 std::optional<std::string> NameExchange::attach(names::RunnerId who,
@@ -82,8 +83,8 @@ std::optional<std::string> NameExchange::attach(names::RunnerId who,
   sync_.changed();
   if (hello.job && !is_attached(hello.name)) jobs_.insert(hello.name);
   if (!hello.job) jobs_.erase(hello.name);
-  if (agent_.come(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
-                  hello.might_have_vip()))
+  if (agent_.attach(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
+                    hello.might_have_vip()))
     return {};
   return "the node has reached its limit of " + std::to_string(names::names_max) + " services";
 }
@@ -92,7 +93,7 @@ std::optional<std::string> NameExchange::attach(names::RunnerId who,
 /// this node might have to ask the goose for it.
 void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& request) {
   const std::string name = runners_.name_of(runner);
-  names::RunnerResponse first = agent_.ask(net::Loop::now(), runner, request);
+  names::RunnerResponse first = agent_.on_request(net::Loop::now(), runner, request);
   first.disabled = is_disabled(name);
   if (is_job_here(name)) first.end = false;  // A cordon waits for a job instead of moving it.
   runners_.answer(runner, first);
@@ -138,12 +139,12 @@ names::Report NameExchange::report_on(const std::string& name) const {
   return runners_.report_of(agent_.entries().at(name).runners.front().id);
 }
 
-std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) const {
+std::optional<TimedStatus> NameExchange::runner_here(const std::string& name) const {
   using enum names::ServiceState;
   if (!is_attached(name) || is_job_here(name)) {
     const auto unit = units_.missing().find(name);
     if (unit == units_.missing().end()) return std::nullopt;
-    return DatedRunner{{.name = name,
+    return TimedStatus{{.name = name,
                         .state = unit->second.state,
                         .why = unit->second.why,
                         .stop_failed = unit->second.stop_failed,
@@ -152,7 +153,7 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
   }
   const auto& first = agent_.entries().at(name).runners.front();
   names::Report report = runners_.report_of(first.id);
-  DatedRunner runner{{.name = name,
+  TimedStatus runner{{.name = name,
                       .state = report.state,
                       .why = report.why.empty() ? report.trouble : report.why,
                       .job = std::move(report.job),
@@ -170,8 +171,8 @@ std::optional<DatedRunner> NameExchange::runner_here(const std::string& name) co
   return runner;
 }
 
-RunnerSync::OfMachine NameExchange::runners_here() const {
-  RunnerSync::OfMachine all;
+RunnerSync::MachineRunners NameExchange::runners_here() const {
+  RunnerSync::MachineRunners all;
   const auto add = [&](const auto& by_name) {
     for (const auto& [name, ignored] : by_name) {
       if (auto runner = runner_here(name)) all[name] = *std::move(runner);
@@ -188,11 +189,11 @@ std::optional<Instant> NameExchange::hold(const std::string& name, Duration want
   return until;
 }
 
-std::optional<names::NameAllocator::Moved> NameExchange::move(const std::string& name,
-                                                              std::optional<NodeId> heir) {
+std::optional<names::NameAllocator::MoveResult> NameExchange::move(
+    const std::string& name, std::optional<NodeId> successor) {
   const Instant now = net::Loop::now();
   if (!allocator_ || !engine_.leads(now)) return std::nullopt;
-  const names::NameAllocator::Moved moved = allocator_->move(now, name, heir);
+  const names::NameAllocator::MoveResult moved = allocator_->move(now, name, successor);
   update();
   return moved;
 }
@@ -211,7 +212,7 @@ std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) cons
   return std::nullopt;
 }
 
-bool NameExchange::is_ill(const wire::RunnerStatus& runner) const {
+bool NameExchange::needs_attention(const wire::RunnerStatus& runner) const {
   if (is_disabled(runner.name)) return runner.stop_failed;
   return runner.state == names::ServiceState::failed || !report_on(runner.name).trouble.empty();
 }
@@ -237,8 +238,8 @@ void NameExchange::goose_changed(const Leadership& leadership) {
   const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
   const Instant now = net::Loop::now();
   const Duration promise = engine_.config().promise;
-  const auto end =
-      witness_.grants_end(now, promise, tenure_->term, leadership.cause.electors, engine_.id());
+  const auto end = grant_history_.grants_end(now, promise, tenure_->term, leadership.cause.electors,
+                                             engine_.id());
   allocator_.emplace(*tenure_, promise, now, names::EarlierGrants{end, is_first});
 }
 
@@ -258,10 +259,10 @@ NameExchange::NodeState NameExchange::node_state() const {
 void NameExchange::stepped() {
   if (const Leader* const leader = engine_.raft().leader(); leader != nullptr && allocator_) {
     const Instant now = net::Loop::now();
-    witness_.on_leading(now, engine_.config().promise, leader->tenure.term,
-                        allocator_->is_cautious(now), *engine_.raft().lease_end());
+    grant_history_.on_leading(now, engine_.config().promise, leader->tenure.term,
+                              allocator_->is_cautious(now), *engine_.raft().lease_end());
   }
-  for (const std::string& name : switches_.follow(engine_.config())) {
+  for (const std::string& name : disables_.follow(engine_.config())) {
     if (is_attached(name))
       runners_.send(agent_.entries().at(name).runners.front().id, names::RunnerWakeup{});
   }
@@ -308,7 +309,7 @@ void NameExchange::update() {
 /// The goose sends its history after the grant, and might still correct the cause "ended".
 names::RunnerNotice NameExchange::notice_for(const std::string& name,
                                              const names::NameAgent::Entry& entry) const {
-  const bool is_new = net::Loop::now() < entry.offered + NameHistory::report_time;
+  const bool is_new = net::Loop::now() < entry.offered + NameHistory::report_timeout;
   for (const wire::PastTenure& turn : context_.history.names().of(name)) {
     if (turn.token == entry.token && !(is_new && turn.cause_code == "ended"))
       return {seen_.goose.has_value(), turn.token, turn.cause};
@@ -321,21 +322,21 @@ bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
   const Leadership known = engine_.leadership();
   const auto term = known.leader ? std::optional{known.term} : std::nullopt;
   const names::NameAgent::Effects effects = agent_.effects(now, term);
-  for (const names::RunnerId runner : effects.call) runners_.send(runner, names::RunnerWakeup{});
+  for (const names::RunnerId runner : effects.wakeups) runners_.send(runner, names::RunnerWakeup{});
   wake_by(wake_at, effects.wake_at);
-  is_busy_ = !term || effects.ask || effects.wake_at || !agent_.entries().empty();
-  if (!effects.ask) return true;
+  is_busy_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty();
+  if (!effects.must_send) return true;
   if (known.leader->id == engine_.id()) {
-    auto question = agent_.question(now, *term, names::Transport::own_frame);
-    if (!allocator_ || !question) return true;
-    allocator_->on_request(now, engine_.raft().self(), *question, names::Transport::own_frame);
+    auto request = agent_.request(now, *term, names::Transport::own_frame);
+    if (!allocator_ || !request) return true;
+    allocator_->on_request(now, engine_.raft().self(), *request, names::Transport::own_frame);
     return false;
   }
   // Without a link, or if the goose runs an older version, the request waits for a heartbeat.
   const bool can_ask = peers_.has(known.leader->id) && old_goose_ != known.leader;
   if (!can_ask) return true;
-  if (auto question = agent_.question(now, *term, names::Transport::own_frame)) {
-    peers_.send(known.leader->id, wire::encode(*question));
+  if (auto request = agent_.request(now, *term, names::Transport::own_frame)) {
+    peers_.send(known.leader->id, wire::encode(*request));
   }
   return true;
 }
@@ -355,12 +356,12 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
       allocator_->effects(now, names::authority_of(engine_.raft()));
   wake_by(wake_at, effects.wake_at);
   bool is_done = true;
-  for (auto& [to, answer] : effects.answers) {
+  for (auto& [to, response] : effects.responses) {
     if (to == engine_.raft().self()) {
-      agent_.read(now, answer);
+      agent_.on_response(now, response);
       is_done = false;
     } else {
-      peers_.send(to.id, wire::encode(answer));
+      peers_.send(to.id, wire::encode(response));
     }
   }
   if (effects.renew_version) renew_version();
@@ -373,7 +374,7 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
 void NameExchange::renew_version() {
   if (std::exchange(is_renewing_, true)) return;
   renewal_ = context_.loop.timer_at(net::Loop::now(), [this] {
-    engine_.change(RenewVersion{}, [this](const Answer& /*answer*/) { is_renewing_ = false; });
+    engine_.change(RenewVersion{}, [this](const Answer& /*response*/) { is_renewing_ = false; });
   });
 }
 
@@ -382,25 +383,25 @@ void NameExchange::renew_version() {
 /// between the response and the network. That delay is harmless, as is a stall at this point: the
 /// holder measures its lease from its request (N2), which predates this response, and the next
 /// goose waits out all grants made under the lease checked here (N3).
-wire::AboutNames NameExchange::for_heartbeat(NodeId to, Instant now) {
+wire::NamePayload NameExchange::for_heartbeat(NodeId to, Instant now) {
   // The first heartbeats of a tenure are sent before there is an allocator.
-  wire::AboutNames about{.cautious = !allocator_ || allocator_->is_cautious(now)};
+  wire::NamePayload about{.cautious = !allocator_ || allocator_->is_cautious(now)};
   if (!has_names()) return about;
   const Raft& core = engine_.raft();
   const auto link = std::ranges::find(core.links(), to, [](const auto& it) { return it.who.id; });
   if (link == core.links().end()) return about;
-  auto answer = allocator_->answer(now, names::authority_of(core), link->who);
-  if (answer) about.renewal = *std::move(answer);
+  auto response = allocator_->response(now, names::authority_of(core), link->who);
+  if (response) about.renewal = *std::move(response);
   return about;
 }
 
-wire::AboutNames NameExchange::for_vote(Instant now) {
-  wire::AboutNames about{.grants_left = witness_.grants_left(now, engine_.config().promise)};
-  witness_.on_vote(engine_.raft().barred_until().value_or(now));
+wire::NamePayload NameExchange::for_vote(Instant now) {
+  wire::NamePayload about{.grants_left = grant_history_.grants_left(now, engine_.config().promise)};
+  grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
   return about;
 }
 
-wire::AboutNames NameExchange::piggyback_for(const Message& message) {
+wire::NamePayload NameExchange::piggyback_for(const Message& message) {
   const Instant now = net::Loop::now();
   if (std::holds_alternative<Heartbeat>(message.body)) return for_heartbeat(message.to, now);
   if (is_vote(message)) return for_vote(now);
@@ -410,24 +411,24 @@ wire::AboutNames NameExchange::piggyback_for(const Message& message) {
   if (reply == nullptr || reply->refused) return {};
   const Leadership known = core.leadership();
   if (!known.leader || known.leader->id != message.to || known.term != message.term) return {};
-  if (auto question = agent_.question(now, known.term, names::Transport::heartbeat))
-    return {*std::move(question)};
+  if (auto request = agent_.request(now, known.term, names::Transport::heartbeat))
+    return {*std::move(request)};
   return {};
 }
 
-void NameExchange::before_step(const Message& message, const wire::AboutNames& about_names) {
+void NameExchange::before_step(const Message& message, const wire::NamePayload& name_payload) {
   const Term term = engine_.record().term;
   if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
-  witness_.on_elector(net::Loop::now(), term, message.from.id, about_names.grants_left);
+  grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
 }
 
-void NameExchange::heard_heartbeat(const Incarnation& from, Term term, Round round,
+void NameExchange::after_heartbeat(const Incarnation& from, Term term, Round round,
                                    ConfigVersion stamp, bool cautious) {
   const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
   if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
-  witness_.on_heartbeat(term, round, cautious || is_older(from.id),
-                        engine_.raft().barred_until().value_or(net::Loop::now()),
-                        stamp < engine_.config().stamp);
+  grant_history_.on_heartbeat(term, round, cautious || is_older(from.id),
+                              engine_.raft().barred_until().value_or(net::Loop::now()),
+                              stamp < engine_.config().stamp);
 }
 
 bool NameExchange::is_older(NodeId peer) const {
@@ -438,20 +439,20 @@ bool NameExchange::is_older(NodeId peer) const {
 /// `from` is the incarnation that sent the hello on this link. Stale messages are ignored (N6): a
 /// request carries the term of the goose that it is meant for, and a response carries its request's
 /// number, which no other run of this node has used.
-void NameExchange::received(const Incarnation& from, const wire::AboutNames& about_names,
+void NameExchange::received(const Incarnation& from, const wire::NamePayload& name_payload,
                             names::Transport transport) {
   const Instant now = net::Loop::now();
-  if (const auto* const answer = std::get_if<names::RenewResponse>(&about_names.renewal)) {
-    agent_.read(now, *answer);
-  } else if (const auto* const question = std::get_if<names::RenewRequest>(&about_names.renewal)) {
-    if (allocator_) allocator_->on_request(now, from, *question, transport, is_older(from.id));
+  if (const auto* const response = std::get_if<names::RenewResponse>(&name_payload.renewal)) {
+    agent_.on_response(now, *response);
+  } else if (const auto* const request = std::get_if<names::RenewRequest>(&name_payload.renewal)) {
+    if (allocator_) allocator_->on_request(now, from, *request, transport, is_older(from.id));
   } else {
     return;
   }
   update();
 }
 
-void NameExchange::not_understood(NodeId who, const std::string& type) {
+void NameExchange::on_unsupported(NodeId who, const std::string& type) {
   const auto leader = engine_.leadership().leader;
   if (type != question_type || !leader || leader->id != who) return;
   old_goose_ = leader;

@@ -12,11 +12,11 @@
 #include "names/name_allocator.hpp"
 #include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
+#include "node/names/disable_tracker.hpp"
 #include "node/names/name_log.hpp"
 #include "node/names/runner_server.hpp"
 #include "node/names/runner_sync.hpp"
 #include "node/names/runner_units.hpp"
-#include "node/names/switch_watch.hpp"
 #include "node/peers/peers.hpp"
 
 namespace duckduckgoose::node {
@@ -66,9 +66,9 @@ class NameExchange {
   [[nodiscard]] names::Report report_on(const std::string& name) const;
   /// The state of a service on this machine. None: the machine neither has a runner for the service
   /// nor should have one.
-  [[nodiscard]] std::optional<DatedRunner> runner_here(const std::string& name) const;
+  [[nodiscard]] std::optional<TimedStatus> runner_here(const std::string& name) const;
   /// The result of runner_here() for all services.
-  [[nodiscard]] RunnerSync::OfMachine runners_here() const;
+  [[nodiscard]] RunnerSync::MachineRunners runners_here() const;
   /// How many times the service has started failing here since its runner connected.
   [[nodiscard]] std::uint64_t failures_of(const std::string& name) const {
     return is_attached(name) ? runners_.failures_of(agent_.entries().at(name).runners.front().id)
@@ -76,14 +76,14 @@ class NameExchange {
   }
   [[nodiscard]] RunnerUnits& units() { return units_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
-  [[nodiscard]] SwitchWatch& switches() { return switches_; }
+  [[nodiscard]] DisableTracker& disables() { return disables_; }
   /// Grants a hold on a name: until the returned time, this machine keeps it and no other machine
   /// can acquire it. None: this machine does not hold the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
-  /// Moves a name to the machine of node `heir`, or by default to the best spare. None: this node
-  /// is not the goose.
-  [[nodiscard]] std::optional<names::NameAllocator::Moved> move(const std::string& name,
-                                                                std::optional<NodeId> heir);
+  /// Moves a name to the machine of node `successor`, or by default to the best spare. None: this
+  /// node is not the goose.
+  [[nodiscard]] std::optional<names::NameAllocator::MoveResult> move(
+      const std::string& name, std::optional<NodeId> successor);
   /// True if this node is the goose, and knows that the disabled service `name` has stopped.
   [[nodiscard]] bool has_stopped(const std::string& name, Instant now) const;
   /// See NameAllocator::last_holder_of().
@@ -94,7 +94,7 @@ class NameExchange {
   [[nodiscard]] std::optional<NodeId> failed_stop_of(const std::string& name) const;
   /// True if this local runner has a problem that needs an operator's attention. While a service is
   /// disabled, only a failed stop qualifies.
-  [[nodiscard]] bool is_ill(const wire::RunnerStatus& runner) const;
+  [[nodiscard]] bool needs_attention(const wire::RunnerStatus& runner) const;
   /// The next value that the configured promise can take on the way to `wanted`. Names can force it
   /// to change in steps (docs/protocol.md, rule N8). None: no step is allowed yet, so retry
   /// shortly. If the change fails, the caller must call this again with the current promise.
@@ -125,17 +125,17 @@ class NameExchange {
 
   /// The request or response about names, if any, to piggyback on this heartbeat or
   /// acknowledgement. Call this just before the message is written.
-  [[nodiscard]] wire::AboutNames piggyback_for(const Message& message);
+  [[nodiscard]] wire::NamePayload piggyback_for(const Message& message);
   /// Call this before the core receives `message`, which might be the vote that elects this node.
-  void before_step(const Message& message, const wire::AboutNames& about_names);
+  void before_step(const Message& message, const wire::NamePayload& name_payload);
   /// Call this after the core has processed a heartbeat.
-  void heard_heartbeat(const Incarnation& from, Term term, Round round, ConfigVersion stamp,
+  void after_heartbeat(const Incarnation& from, Term term, Round round, ConfigVersion stamp,
                        bool cautious);
   /// Handles a request or response about names from another node.
-  void received(const Incarnation& from, const wire::AboutNames& about_names,
+  void received(const Incarnation& from, const wire::NamePayload& name_payload,
                 names::Transport transport);
   /// Call this when node `who` has responded that it does not support this frame type.
-  void not_understood(NodeId who, const std::string& type);
+  void on_unsupported(NodeId who, const std::string& type);
 
  private:
   /// The parts of the node's state that names depend on.
@@ -155,8 +155,8 @@ class NameExchange {
     return engine_.config().find_disabled(name) != nullptr;
   }
   [[nodiscard]] bool is_older(NodeId peer) const;
-  [[nodiscard]] wire::AboutNames for_heartbeat(NodeId to, Instant now);
-  [[nodiscard]] wire::AboutNames for_vote(Instant now);
+  [[nodiscard]] wire::NamePayload for_heartbeat(NodeId to, Instant now);
+  [[nodiscard]] wire::NamePayload for_vote(Instant now);
   [[nodiscard]] names::RunnerNotice notice_for(const std::string& name,
                                                const names::NameAgent::Entry& entry) const;
   void update();
@@ -176,14 +176,14 @@ class NameExchange {
   Peers& peers_;
   Listener listener_;
   names::NameAgent agent_;
-  names::GrantHistory witness_;
+  names::GrantHistory grant_history_;
   std::optional<names::NameAllocator> allocator_;  ///< Assigns the names. Set only on the goose.
   std::optional<Tenure> tenure_;  ///< The tenure for which `allocator_` was created.
   RunnerServer runners_;
   RunnerSync sync_;
   RunnerUnits units_;
   NameLog name_log_;
-  SwitchWatch switches_;
+  DisableTracker disables_;
   std::set<std::string> jobs_;      ///< The agent's names that belong to jobs.
   NodeState seen_;                  ///< The state at the last update().
   std::uint64_t changes_seen_ = 0;  ///< The allocator's change count at the last update().

@@ -26,15 +26,15 @@ os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHell
   // The markers of DuckDuckGoose's own runners are only half as long.
   const std::string half = wire::hex_text(0);
   if (run.run_id.ends_with(half)) run.run_id.resize(half.size());
-  run.teller = socket.user();
-  const bool is_seen = run.teller && socket.process() != 0;
+  run.sender = socket.user();
+  const bool is_seen = run.sender && socket.process() != 0;
   const auto runner = is_seen ? os::find_process(socket.process()) : std::nullopt;
   if (!runner) return run;
   run.node = *runner;
   run.keeper.started = runner->started;
   // Check the program's name, because the parent of a third-party runner might be a shell that
   // never exits.
-  const std::string name = os::contents_of("/proc/" + std::to_string(runner->id) + "/comm");
+  const std::string name = os::read_pseudo_file("/proc/" + std::to_string(runner->id) + "/comm");
   const auto parent = os::find_process(runner->parent);
   if (name == std::string{names::runner_process} + "\n" && parent) run.keeper = *parent;
   return run;
@@ -43,7 +43,7 @@ os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHell
 /// The user of service NAME runs examples/floating-ip.sh, which reports errors as NAME-route.
 bool reports_route(const net::LocalConnection& socket, const names::RunnerHello& hello) {
   constexpr std::string_view suffix = "-route";
-  const std::string file = std::string{os::names_folder} + "/" + hello.name;
+  const std::string file = std::string{os::names_directory} + "/" + hello.name;
   if (hello.job || hello.records || !file.ends_with(suffix) || access(file.c_str(), F_OK) == 0)
     return false;
   return socket.user() &&
@@ -51,7 +51,7 @@ bool reports_route(const net::LocalConnection& socket, const names::RunnerHello&
 }
 
 bool is_dead(const os::Process& process) {
-  return !os::is_still(process) || !os::is_alive(process.id);
+  return !os::still_exists(process) || !os::is_alive(process.id);
 }
 
 /// True if runner `next` has confirmed that the work started by runner `dead` has stopped.
@@ -102,13 +102,14 @@ void RunnerServer::accept(std::unique_ptr<net::LocalConnection> socket) {
     return listen();
   }
   const auto is_ungreeted = [](const auto& it) { return !it.second.is_runner; };
-  if (std::cmp_greater_equal(std::ranges::count_if(connections_, is_ungreeted), ungreeted_max)) {
+  if (std::cmp_greater_equal(std::ranges::count_if(connections_, is_ungreeted),
+                             awaiting_hello_max)) {
     connections_.erase(std::ranges::find_if(connections_, is_ungreeted));
   }
   const names::RunnerId id{++last_};
   Connection& kept = connections_[id];
   kept.socket = std::move(socket);
-  kept.timer = context_.loop.timer_at(net::Loop::now() + hello_time, [this, id] { end(id); });
+  kept.timer = context_.loop.timer_at(net::Loop::now() + hello_timeout, [this, id] { end(id); });
   kept.socket->listen({.on_line = [this, id](std::string_view text) { read(id, text); },
                        .on_end = [this, id] { end(id); }});
 }
@@ -194,7 +195,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.is_library = hello.is_library();
     if (runner.is_library) runner.report.job = {"kind=library"};
     if (hello.alone && runner.run.node.id != 0)
-      runner.process = os::descriptor_of(runner.run.node.id);
+      runner.process = os::open_process(runner.run.node.id);
     // Once all of a dead runner's processes have exited, its keeper connects to report that. Anyone
     // can read the marker, so the report is accepted only from users who are allowed to hold the
     // name.
@@ -239,7 +240,7 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
   const auto user = socket.user();
   constexpr std::uint32_t root = 0;
   if (is_open || user == root || user == geteuid()) return std::nullopt;
-  const std::string file = std::string{os::names_folder} + "/" + name;
+  const std::string file = std::string{os::names_directory} + "/" + name;
   // Two users whose IDs are unknown here are not necessarily the same user.
   if (user && user == net::owner_of(file)) return std::nullopt;
   if (hello.job)
@@ -307,16 +308,16 @@ const RunnerServer::Connection* RunnerServer::successor_of(const Connection& dea
 
 /// True if a dead runner's on-duck hook still has to run. The hook is run by the runner's keeper
 /// or, failing that, by the next runner before it starts waiting for the name.
-bool RunnerServer::owes_hook(const Connection& dead) const {
+bool RunnerServer::is_hook_pending(const Connection& dead) const {
   const Duration since = net::Loop::now() - dead.ended;
   const Connection* const next = successor_of(dead);
-  if (!dead.has_hook || next == nullptr) return dead.has_hook && since < return_time;
+  if (!dead.has_hook || next == nullptr) return dead.has_hook && since < restart_timeout;
   // An older runner can report a failing hook only through `trouble`.
   const names::Report& report = next->report;
   const bool hook_fails = report.state == names::ServiceState::unknown
                               ? !report.trouble.empty()
                               : report.on_duck_failure.has_value();
-  return !has_seen_stop(*next, dead) && !hook_fails && since < hook_time;
+  return !has_seen_stop(*next, dead) && !hook_fails && since < hook_timeout;
 }
 
 /// Polls until all of a dead runner's processes are dead and its on-duck hook has run.
@@ -336,7 +337,7 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
     runner.reaper.reset();
   }
   const Instant now = net::Loop::now();
-  if (!runner.reaper && !owes_hook(runner)) {
+  if (!runner.reaper && !is_hook_pending(runner)) {
     const Connection* const next = successor_of(runner);
     const bool is_undone =
         runner.has_hook && runner.frees_vip && next != nullptr && has_seen_stop(*next, runner);
@@ -370,7 +371,7 @@ void RunnerServer::poll_process(names::RunnerId which, Duration backoff) {
   const bool has_ended = os::has_ended(runner.process);
   if (has_ended)
     listener_.on_request(which, {.is = names::ClaimState::over, .token = runner.token});
-  if (has_ended || now >= runner.ended + names::grant_of(names::promise_max_with_names)) {
+  if (has_ended || now >= runner.ended + names::grant_length(names::promise_max_with_names)) {
     return forget(which);
   }
   runner.timer = context_.loop.timer_at(now + backoff, [this, which, backoff] {

@@ -80,14 +80,14 @@ class RunnerServer {
   /// The limit on active and waiting runners combined. Further runners are refused.
   static constexpr std::size_t runners_max = 2 * names::names_max;
   /// The limit on connections that have not sent a hello yet. Beyond it, the oldest is closed.
-  static constexpr std::size_t ungreeted_max = 32;
+  static constexpr std::size_t awaiting_hello_max = 32;
   /// A connection that has sent no hello within this time is closed.
-  static constexpr Duration hello_time = std::chrono::seconds{5};
-  /// After a runner with an on-duck hook dies, a new runner must connect within `return_time` and
-  /// run the hook within `hook_time`. Until these timeouts expire, no other machine can acquire the
-  /// name.
-  static constexpr Duration return_time = std::chrono::seconds{5};
-  static constexpr Duration hook_time = std::chrono::minutes{5};
+  static constexpr Duration hello_timeout = std::chrono::seconds{5};
+  /// After a runner with an on-duck hook dies, a new runner must connect within `restart_timeout`
+  /// and run the hook within `hook_timeout`. Until these timeouts expire, no other machine can
+  /// acquire the name.
+  static constexpr Duration restart_timeout = std::chrono::seconds{5};
+  static constexpr Duration hook_timeout = std::chrono::minutes{5};
   /// The supported versions of the runner protocol.
   static constexpr names::RunnerProtocolRange versions{};
 
@@ -144,7 +144,7 @@ class RunnerServer {
   void set_report(Connection& runner, names::Report report) const;
   void set_state(Connection& runner, names::ServiceState state, std::string why = {}) const;
   [[nodiscard]] const Connection* successor_of(const Connection& dead) const;
-  [[nodiscard]] bool owes_hook(const Connection& dead) const;
+  [[nodiscard]] bool is_hook_pending(const Connection& dead) const;
   void forget(names::RunnerId which);
 
   const Context& context_;

@@ -14,7 +14,7 @@ constexpr std::string_view runners_target = "/runners";
 
 }  // namespace
 
-wire::RunnerStatus DatedRunner::at(Instant now) const {
+wire::RunnerStatus TimedStatus::at(Instant now) const {
   wire::RunnerStatus dated = status;
   dated.state_ms = ms_of(now - since);
   return dated;
@@ -41,8 +41,8 @@ void RunnerSync::linked(NodeId who) {
 }
 
 void RunnerSync::start_over() {
-  if (call_) peers_.forget_call(*std::exchange(call_, std::nullopt));
-  told_.reset();
+  if (call_) peers_.cancel_call(*std::exchange(call_, std::nullopt));
+  reported_.reset();
   if (had_runners_) changed();
 }
 
@@ -51,13 +51,13 @@ void RunnerSync::send() {
   timer_.cancel();
   const auto goose = engine_.leadership().leader;
   if (!goose || call_ || (goose->id != engine_.id() && !peers_.has(goose->id))) return;
-  const wire::RunnerNews news = next_news();
-  if (news == wire::RunnerNews{}) return;
+  const wire::RunnerUpdate update = next_update();
+  if (update == wire::RunnerUpdate{}) return;
   if (goose->id == engine_.id()) {
-    apply(goose->id, news);
+    apply(goose->id, update);
     return changed();  // There might be more.
   }
-  call_ = peers_.call(goose->id, "POST", std::string{runners_target}, wire::to_json(news),
+  call_ = peers_.call(goose->id, "POST", std::string{runners_target}, wire::to_json(update),
                       [this](const std::optional<wire::Reply>& reply) {
                         call_.reset();
                         reply ? changed() : start_over();
@@ -65,50 +65,50 @@ void RunnerSync::send() {
   if (!call_) start_over();
 }
 
-/// The differences between the local runners and `told_`, limited to what fits into one call.
-wire::RunnerNews RunnerSync::next_news() {
-  wire::RunnerNews news{.anew = !told_};
-  OfMachine& told = told_ ? *told_ : told_.emplace();
-  const OfMachine own = read_own_();
+/// The differences between the local runners and `reported_`, limited to what fits into one call.
+wire::RunnerUpdate RunnerSync::next_update() {
+  wire::RunnerUpdate update{.anew = !reported_};
+  MachineRunners& told = reported_ ? *reported_ : reported_.emplace();
+  const MachineRunners own = read_own_();
   for (const auto& [name, runner] : told) {
-    if (!own.contains(name)) news.gone.push_back(name);
+    if (!own.contains(name)) update.gone.push_back(name);
   }
-  for (const std::string& name : news.gone) told.erase(name);
+  for (const std::string& name : update.gone) told.erase(name);
   std::size_t bytes = 0;
   for (const auto& [name, runner] : own) {
     if (const auto known = told.find(name); known != told.end() && known->second == runner)
       continue;
     told[name] = runner;
-    news.runners.push_back(runner.at(net::Loop::now()));
-    bytes += wire::to_json(wire::RunnerNews{.runners = {news.runners.back()}}).size();
+    update.runners.push_back(runner.at(net::Loop::now()));
+    bytes += wire::to_json(wire::RunnerUpdate{.runners = {update.runners.back()}}).size();
     if (bytes > wire::body_bytes_max / 4) break;
   }
-  return news;
+  return update;
 }
 
 bool RunnerSync::take(NodeId from, const wire::Call& call) {
   if (call.method != "POST" || call.target != runners_target) return false;
-  if (const auto news = wire::parse_runner_news(call.body)) apply(from, *news);
+  if (const auto update = wire::parse_runner_update(call.body)) apply(from, *update);
   return true;
 }
 
-void RunnerSync::apply(NodeId from, const wire::RunnerNews& news) {
+void RunnerSync::apply(NodeId from, const wire::RunnerUpdate& update) {
   constexpr std::uint64_t age_max_ms = std::uint64_t{1} << 40U;  // Larger values overflow.
-  if (news.anew) forget(from);
+  if (update.anew) forget(from);
   std::size_t& count = counts_[from];
-  for (const std::string& name : news.gone) {
+  for (const std::string& name : update.gone) {
     const auto service = services_.find(name);
     if (service == services_.end()) continue;
     count -= service->second.erase(from);
     if (service->second.empty()) services_.erase(service);
   }
-  for (wire::RunnerStatus status : news.runners) {
+  for (wire::RunnerStatus status : update.runners) {
     const auto service = services_.find(status.name);
     const bool is_new = service == services_.end() || !service->second.contains(from);
     if (is_new && count == 2 * names::names_max) continue;
     if (is_new) ++count;
     const std::chrono::milliseconds age{std::min(std::exchange(status.state_ms, 0), age_max_ms)};
-    DatedRunner& runner = services_[status.name][from];
+    TimedStatus& runner = services_[status.name][from];
     runner = {std::move(status), net::Loop::now() - age};
   }
 }

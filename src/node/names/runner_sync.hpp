@@ -14,10 +14,10 @@
 namespace duckduckgoose::node {
 
 /// A service's state on one machine, and when it entered that state.
-struct DatedRunner {
+struct TimedStatus {
   wire::RunnerStatus status{};  ///< Its `state_ms` is 0, because `since` replaces it.
   Instant since{};
-  bool operator==(const DatedRunner&) const = default;
+  bool operator==(const TimedStatus&) const = default;
 
   /// Returns `status` with `state_ms` computed for `now`.
   [[nodiscard]] wire::RunnerStatus at(Instant now) const;
@@ -29,13 +29,13 @@ struct DatedRunner {
 class RunnerSync {
  public:
   /// One machine's runners, by service name.
-  using OfMachine = std::map<std::string, DatedRunner>;
+  using MachineRunners = std::map<std::string, TimedStatus>;
   /// One service's runners, by node ID.
-  using OfService = std::map<NodeId, DatedRunner>;
+  using ServiceRunners = std::map<NodeId, TimedStatus>;
 
   /// `read_own` returns this machine's current runners.
   RunnerSync(const Context& context, const Engine& engine, Peers& peers,
-             std::function<OfMachine()> read_own)
+             std::function<MachineRunners()> read_own)
       : context_{context}, engine_{engine}, peers_{peers}, read_own_{std::move(read_own)} {}
   RunnerSync(const RunnerSync&) = delete;
   RunnerSync& operator=(const RunnerSync&) = delete;
@@ -56,7 +56,7 @@ class RunnerSync {
   /// Forgets the runners of a node that has disconnected.
   void forget(NodeId who);
   /// All services that have runners, by name. Meaningful only on the goose.
-  [[nodiscard]] const std::map<std::string, OfService>& services() const { return services_; }
+  [[nodiscard]] const std::map<std::string, ServiceRunners>& services() const { return services_; }
 
   /// How long changes are batched. A move causes several changes in quick succession, and sending
   /// them must not delay the command's start.
@@ -65,17 +65,17 @@ class RunnerSync {
  private:
   void start_over();
   void send();
-  [[nodiscard]] wire::RunnerNews next_news();
-  void apply(NodeId from, const wire::RunnerNews& news);
+  [[nodiscard]] wire::RunnerUpdate next_update();
+  void apply(NodeId from, const wire::RunnerUpdate& update);
 
   const Context& context_;
   const Engine& engine_;
   Peers& peers_;
-  std::function<OfMachine()> read_own_;
-  std::map<std::string, OfService> services_;
+  std::function<MachineRunners()> read_own_;
+  std::map<std::string, ServiceRunners> services_;
   std::map<NodeId, std::size_t> counts_;  ///< How many entries of `services_` each node has.
   /// The local runners as last reported to the goose. None: everything must be resent.
-  std::optional<OfMachine> told_;
+  std::optional<MachineRunners> reported_;
   bool had_runners_ = false;  ///< changed() has been called at least once.
   /// The outstanding call. The next one waits for its reply, so that calls cannot be reordered.
   std::optional<Peers::CallId> call_;

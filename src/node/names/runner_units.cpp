@@ -17,12 +17,12 @@ namespace duckduckgoose::node {
 
 namespace {
 
-/// The services that have a file `prefix`NAME`suffix` in `folder`.
-std::set<std::string> services_in(std::string_view folder, std::string_view prefix = {},
+/// The services that have a file `prefix`NAME`suffix` in `directory`.
+std::set<std::string> services_in(std::string_view directory, std::string_view prefix = {},
                                   std::string_view suffix = {}) {
   std::set<std::string> all;
   std::error_code error;
-  for (std::filesystem::directory_iterator it{folder, error};
+  for (std::filesystem::directory_iterator it{directory, error};
        !error && it != end(it) && all.size() < 4 * names::names_max; it.increment(error)) {
     const std::string file = it->path().filename();
     if (!file.starts_with(prefix) || !file.ends_with(suffix)) continue;
@@ -38,8 +38,9 @@ std::set<std::string> services_in(std::string_view folder, std::string_view pref
 /// removed.
 bool is_wanted(const std::string& name, const wire::UnitRecord& record) {
   if (os::is_runner_enabled(name)) return true;
-  const std::string file = std::string{os::names_folder} + "/" + name;
-  return !record.enabled && !wire::failure_in(record).empty() && access(file.c_str(), F_OK) == 0;
+  const std::string file = std::string{os::names_directory} + "/" + name;
+  return !record.enabled && !wire::describe_failure(record).empty() &&
+         access(file.c_str(), F_OK) == 0;
 }
 
 /// Describes an earlier runner's failed stop and how to clean up after it. Empty: there is none.
@@ -66,7 +67,7 @@ void RunnerUnits::refresh() {
   if (context_.settings.port_of_runner && net::Loop::now() >= polled_at_ + interval_min) poll();
 }
 
-std::string RunnerUnits::note_on(const std::string& name) const {
+std::string RunnerUnits::warning_for(const std::string& name) const {
   if (!context_.settings.port_of_runner || os::is_runner_enabled(name)) return {};
   const auto record = wire::read_unit_record(name);
   const bool runs_here = record && !record->result && record->port == context_.server.port();
@@ -98,14 +99,14 @@ void RunnerUnits::poll() {
       continue;
     } else if (const auto why = record->result ? why_work_might_remain(name) : ""; !why.empty()) {
       missing_[name] = {failed, fmt::format("{} and start duckduckgoose@{}", why, name)};
-    } else if (std::string failure = wire::failure_in(*record); !failure.empty()) {
+    } else if (std::string failure = wire::describe_failure(*record); !failure.empty()) {
       missing_[name] = {failed, std::move(failure)};
     } else if (record->result) {
       missing_[name] = {stopped, "its runner was stopped"};
     } else {
       const Instant since = detached_since_[name] =
           detached_before.try_emplace(name, now).first->second;
-      missing_[name] = now < since + attach_time
+      missing_[name] = now < since + attach_timeout
                            ? Missing{aside, "its runner has not connected to the node yet"}
                            : Missing{failed, "its runner cannot connect to the node"};
     }

@@ -38,7 +38,7 @@ class RunnerUnits {
   /// The services whose runners were using another node or an external store at the last poll.
   [[nodiscard]] const std::vector<std::string>& foreign() const { return foreign_; }
   /// A warning if the runner's unit is running but not enabled. Otherwise empty.
-  [[nodiscard]] std::string note_on(const std::string& name) const;
+  [[nodiscard]] std::string warning_for(const std::string& name) const;
   /// Polls now, unless the last poll was less than `interval_min` ago.
   void refresh();
   /// Call this when a runner disconnects, because its unit is about to record how it exited.
@@ -49,7 +49,7 @@ class RunnerUnits {
   static constexpr Duration idle_interval = std::chrono::seconds{5};
   static constexpr Duration interval_min = std::chrono::milliseconds{20};
   /// A runner that has not connected this long after starting is considered failed.
-  static constexpr Duration attach_time = std::chrono::seconds{3};
+  static constexpr Duration attach_timeout = std::chrono::seconds{3};
 
  private:
   void poll();

@@ -4,13 +4,13 @@
 
 namespace duckduckgoose::node {
 
-FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, Counts& counts,
+FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, LinkCounts& counts,
                      Listener listener)
     : loop_{loop}, link_{std::move(link)}, counts_{counts}, listener_{std::move(listener)} {
   link_.start([this](std::string_view text) { on_text(text); },
               [this](net::LinkEnd why, std::string_view text) { end(why, text); });
   link_.send(wire::encode(mine));
-  timer_ = loop_.timer_at(net::Loop::now() + hello_time, [this] {
+  timer_ = loop_.timer_at(net::Loop::now() + hello_timeout, [this] {
     close(Close::protocol_error, "the handshake timed out: no hello message within 5 s");
   });
 }

@@ -29,7 +29,7 @@ enum class Close : std::uint16_t {
 };
 
 /// Counters across all links, for invalid frames and for messages sent and received.
-struct Counts {
+struct LinkCounts {
   /// Frames that could not be decoded, or that arrived before the hello.
   std::uint64_t malformed_frames = 0;
   std::uint64_t unknown_frames = 0;  ///< Frames of a type that this version does not know.
@@ -56,7 +56,7 @@ class FrameLink {
 
   /// Callbacks must not destroy this object. They are never invoked from within the constructor,
   /// send() or close().
-  FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, Counts& counts,
+  FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, LinkCounts& counts,
             Listener listener);
   FrameLink(const FrameLink&) = delete;
   FrameLink& operator=(const FrameLink&) = delete;
@@ -65,12 +65,12 @@ class FrameLink {
   bool send(std::string frame) { return link_.send(std::move(frame)); }
   bool send(net::Text frame) { return link_.send(std::move(frame)); }
   void ping() { link_.ping(); }
-  void limit_acknowledgement(Duration time) { link_.limit_acknowledgement(time); }
+  void set_ack_timeout(Duration time) { link_.set_ack_timeout(time); }
   void close(Close why, std::string_view reason);
 
   /// The peer's hello. None: it has not arrived yet.
   [[nodiscard]] const std::optional<wire::Hello>& theirs() const { return theirs_; }
-  [[nodiscard]] Instant heard() const { return link_.heard(); }
+  [[nodiscard]] Instant last_heard() const { return link_.last_heard(); }
   [[nodiscard]] bool dialled() const { return link_.dialled(); }
   [[nodiscard]] const std::string& remote() const { return link_.remote(); }
   [[nodiscard]] std::string local() const { return link_.local(); }
@@ -80,7 +80,7 @@ class FrameLink {
   [[nodiscard]] trust::Caller caller() const { return link_.caller(); }
 
   /// How long the peer has to send its hello before the link is closed.
-  static constexpr Duration hello_time = std::chrono::seconds{5};
+  static constexpr Duration hello_timeout = std::chrono::seconds{5};
 
  private:
   void on_text(std::string_view text);
@@ -89,7 +89,7 @@ class FrameLink {
 
   net::Loop& loop_;
   net::Link link_;
-  Counts& counts_;
+  LinkCounts& counts_;
   Listener listener_;
   std::optional<wire::Hello> theirs_;
   /// The close code and reason, if this side closed the link.

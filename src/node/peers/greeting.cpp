@@ -95,8 +95,8 @@ std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& mes
   return reduced;
 }
 
-Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart) {
-  if (!wire::agree(mine.protocol, theirs.protocol)) return no_common_version(mine, theirs);
+Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_remote) {
+  if (!wire::negotiate(mine.protocol, theirs.protocol)) return no_common_version(mine, theirs);
   const NodeId id = mine.incarnation.id;
   if (theirs.incarnation.id == id) {
     if (theirs.incarnation == mine.incarnation) return SelfDial{};
@@ -112,10 +112,10 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_apart
         .here =
             "the peer is trying to reach the node that previously had this node's address; it will "
             "stop trying once the goose has replaced the old node",
-        .is_passing = true};
+        .is_transient = true};
   }
   const bool joins = mine.cluster_id.has_value() != theirs.cluster_id.has_value();
-  if (is_apart && joins &&
+  if (is_remote && joins &&
       (is_loopback_address(mine.address) || is_loopback_address(theirs.address))) {
     return leads_nowhere(mine.address, theirs.address);
   }

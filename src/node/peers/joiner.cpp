@@ -11,8 +11,8 @@ namespace duckduckgoose::node {
 
 namespace {
 
-using membership::TargetAnswer;
-using membership::TargetSilent;
+using membership::TargetFailure;
+using membership::TargetResponse;
 
 /// The peer might send its slots exactly as configured, including upper case. They are normalised
 /// because two nodes bootstrap a cluster together only if their slots match.
@@ -27,7 +27,7 @@ std::optional<membership::BootstrapConfig> bootstrap_config_of(const wire::Hello
                                      .limits = theirs.founding->limits};
 }
 
-TargetAnswer answer_of(const std::string& target, const wire::Hello& theirs) {
+TargetResponse answer_of(const std::string& target, const wire::Hello& theirs) {
   return {.target = target,
           .node = {.id = theirs.incarnation.id,
                    .born = theirs.founding ? theirs.founding->born : 0,
@@ -39,7 +39,7 @@ TargetAnswer answer_of(const std::string& target, const wire::Hello& theirs) {
 }
 
 /// `welcome` must have an enrolment.
-void add_cluster(TargetAnswer& answer, const wire::Welcome& welcome) {
+void add_cluster(TargetResponse& answer, const wire::Welcome& welcome) {
   answer.cluster = {.name = welcome.cluster, .id = welcome.enrolment->cluster_id};
   answer.config = welcome.enrolment->config;
   answer.knows_leader = welcome.goose.has_value();
@@ -48,7 +48,7 @@ void add_cluster(TargetAnswer& answer, const wire::Welcome& welcome) {
 }  // namespace
 
 Joiner::Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search,
-               wire::Hello hello, Counts& counts, std::string unreachable, Listener listener)
+               wire::Hello hello, LinkCounts& counts, std::string unreachable, Listener listener)
     : loop_{loop},
       keyring_{keyring},
       search_{std::move(search)},
@@ -56,17 +56,17 @@ Joiner::Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery se
       counts_{counts},
       unreachable_{std::move(unreachable)},
       listener_{std::move(listener)} {
-  ask_all_after(Duration{0});
+  poll_all_after(Duration{0});
 }
 
 void Joiner::wait_until(Instant when) {
   begins_ = when;
-  ask_all_after(Duration{0});
+  poll_all_after(Duration{0});
 }
 
 void Joiner::invite(const std::string& target) {
   static_cast<void>(search_.add_target(target));
-  hurry();
+  expedite();
 }
 
 /// A bootstrapping node is waiting for its peers, so it polls them all again as soon as another one
@@ -74,35 +74,35 @@ void Joiner::invite(const std::string& target) {
 /// endlessly.
 void Joiner::met(NodeId who) {
   const bool is_new = std::ranges::find(known_, who) == known_.end();
-  if (search_.bootstrap() && is_new) hurry();
+  if (search_.bootstrap() && is_new) expedite();
 }
 
-void Joiner::sought_by_member(const std::string& address) {
-  if (search_.bootstrap() && !address.empty() && search_.add_seeker(address)) hurry();
+void Joiner::on_member_dial(const std::string& address) {
+  if (search_.bootstrap() && !address.empty() && search_.add_inbound_target(address)) expedite();
 }
 
-void Joiner::welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_apart) {
-  const bool is_accepted = std::holds_alternative<AwaitWelcome>(greet(hello_, theirs, is_apart));
+void Joiner::welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote) {
+  const bool is_accepted = std::holds_alternative<AwaitWelcome>(greet(hello_, theirs, is_remote));
   if (!is_accepted || !welcome.enrolment) return;
-  TargetAnswer answer = answer_of(wire::to_lower(theirs.address), theirs);
+  TargetResponse answer = answer_of(wire::to_lower(theirs.address), theirs);
   add_cluster(answer, welcome);
   if (search_.on_inbound(std::move(answer))) met(theirs.incarnation.id);
 }
 
-void Joiner::hurry() {
+void Joiner::expedite() {
   rounds_ = 0;
-  must_ask_soon_ = true;
-  if (!over_ && !is_asking_) ask_all_after(delay_min);
+  must_poll_soon_ = true;
+  if (!over_ && !is_polling_) poll_all_after(delay_min);
 }
 
-void Joiner::ask_all_after(Duration delay) {
-  timer_ = loop_.timer_at(std::max(net::Loop::now() + delay, begins_), [this] { ask_all(); });
+void Joiner::poll_all_after(Duration delay) {
+  timer_ = loop_.timer_at(std::max(net::Loop::now() + delay, begins_), [this] { poll_all(); });
 }
 
-void Joiner::ask_all() {
+void Joiner::poll_all() {
   timer_.cancel();
-  is_asking_ = true;
-  must_ask_soon_ = false;
+  is_polling_ = true;
+  must_poll_soon_ = false;
   temporary_links_.clear();
   search_.begin_round();
   const std::vector<std::string> targets = search_.targets();
@@ -110,20 +110,20 @@ void Joiner::ask_all() {
 }
 
 void Joiner::ask(const std::string& target) {
-  const auto answer = std::make_shared<TargetAnswer>();
+  const auto answer = std::make_shared<TargetResponse>();
   const auto on_hello = [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
     *answer = answer_of(target, theirs);
-    const Greeting greeting = greet(hello_, theirs, link.is_apart());
-    const bool is_cut_off = link.is_apart() && !unreachable_.empty();
+    const Greeting greeting = greet(hello_, theirs, link.is_remote());
+    const bool is_cut_off = link.is_remote() && !unreachable_.empty();
     const bool welcome_follows =
         std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;
     if (welcome_follows && !is_cut_off) return;
     link.finish();
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
-      return on_answer(TargetSilent{target, refused->here, refused->is_other_protocol});
+      return on_response(TargetFailure{target, refused->here, refused->is_other_protocol});
     }
-    if (is_cut_off) return on_answer(TargetSilent{target, "the peer cannot reach this node"});
-    on_answer(*answer);
+    if (is_cut_off) return on_response(TargetFailure{target, "the peer cannot reach this node"});
+    on_response(*answer);
   };
   const auto on_frame = [this, answer](TemporaryLink& link, wire::Frame frame) {
     const auto* welcome = std::get_if<wire::Welcome>(&frame);
@@ -131,17 +131,17 @@ void Joiner::ask(const std::string& target) {
     if (!welcome->enrolment) return link.fail("the peer is in a cluster but did not say which one");
     add_cluster(*answer, *welcome);
     link.finish();
-    on_answer(*answer);
+    on_response(*answer);
   };
   const auto on_failed = [this, target](const std::string& why) {
-    on_answer(TargetSilent{target, why});
+    on_response(TargetFailure{target, why});
   };
   temporary_links_.emplace_back(loop_, target, keyring_.dial_options(), hello_, counts_,
-                                answer_time,
+                                response_timeout,
                                 TemporaryLink::Listener{on_hello, on_frame, on_failed});
 }
 
-void Joiner::on_answer(membership::Heard heard) {
+void Joiner::on_response(membership::PollResult heard) {
   if (over_) return;
   search_.on_answer(std::move(heard));
   // Defer the decision to the event loop. The link that just responded is still on the call stack,
@@ -154,8 +154,8 @@ void Joiner::on_answer(membership::Heard heard) {
 /// cause is on the other machines, but this node can point it out because it has the same
 /// misconfiguration.
 std::string Joiner::why_unreachable() const {
-  const auto is_elsewhere = [](const membership::Heard& heard) {
-    const auto* const silent = std::get_if<TargetSilent>(&heard);
+  const auto is_elsewhere = [](const membership::PollResult& heard) {
+    const auto* const silent = std::get_if<TargetFailure>(&heard);
     return silent != nullptr && !is_loopback_address(silent->target);
   };
   const bool matters = !unreachable_.empty() && std::ranges::any_of(search_.heard(), is_elsewhere);
@@ -163,30 +163,30 @@ std::string Joiner::why_unreachable() const {
 }
 
 void Joiner::decide() {
-  is_asking_ = false;
+  is_polling_ = false;
   known_.clear();
-  for (const membership::Heard& heard : search_.heard()) {
-    const auto* answer = std::get_if<TargetAnswer>(&heard);
+  for (const membership::PollResult& heard : search_.heard()) {
+    const auto* answer = std::get_if<TargetResponse>(&heard);
     if (answer != nullptr) known_.push_back(answer->node.id);
   }
   membership::Choice choice = search_.decide();
-  if (auto* again = std::get_if<membership::AskAgain>(&choice)) {
+  if (auto* again = std::get_if<membership::PollAgain>(&choice)) {
     if (again->at_once) {
-      ask_all_after(Duration{0});
+      poll_all_after(Duration{0});
     } else {
-      ask_all_after(must_ask_soon_ ? delay_min : membership::ask_again_after(rounds_++));
+      poll_all_after(must_poll_soon_ ? delay_min : membership::poll_backoff(rounds_++));
     }
-    waits_for_ = std::move(again->message) + why_unreachable();
+    wait_reason_ = std::move(again->message) + why_unreachable();
     if (std::ranges::any_of(temporary_links_, &TemporaryLink::has_other_secret)) {
-      waits_for_ += trust::advice_about_secret;
+      wait_reason_ += trust::secret_advice;
     }
-    return listener_.on_wait(waits_for_);
+    return listener_.on_wait(wait_reason_);
   }
   over_ = true;
   if (auto* join = std::get_if<membership::Join>(&choice)) {
     listener_.on_join(std::move(*join));
   } else {
-    listener_.on_refuse(std::get<membership::Refuse>(std::move(choice)));
+    listener_.on_refuse(std::get<membership::StartError>(std::move(choice)));
   }
 }
 

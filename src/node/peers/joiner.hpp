@@ -19,17 +19,17 @@ class Joiner {
   struct Listener {
     /// Called when there is a cluster to join, whether existing or new.
     std::function<void(membership::Join)> on_join;
-    /// Called after each round that finds no cluster. `message` is waits_for().
+    /// Called after each round that finds no cluster. `message` is wait_reason().
     std::function<void(const std::string& message)> on_wait;
     /// Called if the node cannot join the cluster that it found and must exit.
-    std::function<void(membership::Refuse)> on_refuse;
+    std::function<void(membership::StartError)> on_refuse;
   };
 
   /// `hello` is the first frame sent to each target. `unreachable` explains why other machines
   /// cannot reach this node, and is empty if they can. An unreachable node neither joins nor
   /// bootstraps a cluster with nodes on other machines. Callbacks must not destroy this object.
   Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery search, wire::Hello hello,
-         Counts& counts, std::string unreachable, Listener listener);
+         LinkCounts& counts, std::string unreachable, Listener listener);
   Joiner(const Joiner&) = delete;
   Joiner& operator=(const Joiner&) = delete;
 
@@ -43,30 +43,30 @@ class Joiner {
   /// Call when a member of a cluster with the desired name has dialled this node, expecting to find
   /// one of its voters. That proves the cluster exists, even if --join no longer lists any of its
   /// members, so this node must not bootstrap another one.
-  void sought_by_member(const std::string& address);
+  void on_member_dial(const std::string& address);
   /// Call when a node has dialled this one and sent `welcome`. This is the only way to learn about
-  /// a cluster whose members are behind NAT. `is_apart` is true if it is on another machine.
-  void welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_apart);
+  /// a cluster whose members are behind NAT. `is_remote` is true if it is on another machine.
+  void welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote);
 
   /// The target that turned out to be this node itself. None: no such target is known.
   [[nodiscard]] const std::optional<std::string>& own_slot() const { return search_.own_slot(); }
 
   /// A sentence that lists which nodes responded, which did not, and why. Empty until the first
   /// round has finished.
-  [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
+  [[nodiscard]] const std::string& wait_reason() const { return wait_reason_; }
 
   /// How long each target has to respond.
-  static constexpr Duration answer_time = std::chrono::seconds{2};
+  static constexpr Duration response_timeout = std::chrono::seconds{2};
   /// The short delay used instead of the backoff when a round is brought forward, for example after
   /// a target is added.
   static constexpr Duration delay_min = std::chrono::milliseconds{10};
 
  private:
-  void hurry();
-  void ask_all();
+  void expedite();
+  void poll_all();
   void ask(const std::string& target);
-  void ask_all_after(Duration delay);
-  void on_answer(membership::Heard heard);
+  void poll_all_after(Duration delay);
+  void on_response(membership::PollResult heard);
   void decide();
   [[nodiscard]] std::string why_unreachable() const;
 
@@ -74,18 +74,18 @@ class Joiner {
   const Keyring& keyring_;
   membership::Discovery search_;
   wire::Hello hello_;
-  Counts& counts_;
+  LinkCounts& counts_;
   std::string unreachable_;  ///< Why other machines cannot reach this node. Empty: they can.
   Listener listener_;
   std::list<TemporaryLink> temporary_links_;  ///< One link per target in the current round.
-  std::string waits_for_;
+  std::string wait_reason_;
   std::vector<NodeId> known_;  ///< The nodes that responded in the last round.
-  /// The number of failed rounds, which determines the backoff. hurry() resets it.
+  /// The number of failed rounds, which determines the backoff. expedite() resets it.
   unsigned rounds_ = 0;
-  Instant begins_{};        ///< No target is polled before this time.
-  bool is_asking_ = false;  ///< A round is in progress.
-  /// True if hurry() was called since this round started, so the next round skips the backoff.
-  bool must_ask_soon_ = false;
+  Instant begins_{};         ///< No target is polled before this time.
+  bool is_polling_ = false;  ///< A round is in progress.
+  /// True if expedite() was called since this round started, so the next round skips the backoff.
+  bool must_poll_soon_ = false;
   net::Timer timer_;
   bool over_ = false;  ///< on_join or on_refuse was called.
 };

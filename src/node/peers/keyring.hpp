@@ -21,9 +21,10 @@ class Keyring {
  public:
   /// Without a secret there is no TLS, and every caller has full access.
   Keyring() = default;
-  /// `is_lab` is true with --insecure, which also admits nodes that lack the secret. This allows a
-  /// secret to be rolled out to an existing cluster one node at a time.
-  Keyring(trust::Secrets secrets, bool is_lab) : secrets_{std::move(secrets)}, is_lab_{is_lab} {}
+  /// `is_insecure` is true with --insecure, which also admits nodes that lack the secret. This
+  /// allows a secret to be rolled out to an existing cluster one node at a time.
+  Keyring(trust::Secrets secrets, bool is_insecure)
+      : secrets_{std::move(secrets)}, is_insecure_{is_insecure} {}
 
   [[nodiscard]] bool has_secret() const { return secrets_.has_value(); }
   [[nodiscard]] const std::optional<trust::Secrets>& secrets() const { return secrets_; }
@@ -37,7 +38,7 @@ class Keyring {
     return credentials_;
   }
   /// The name of the secret that this node's certificate is derived from. 0: there is no secret.
-  [[nodiscard]] trust::KeyName shown() const;
+  [[nodiscard]] trust::KeyId presented_key() const;
   [[nodiscard]] net::DialOptions dial_options() const;
 
   /// True if the currently trusted secrets authorise the caller for `action`. A connection can
@@ -53,11 +54,11 @@ class Keyring {
 
   /// Whether the caller's certificate is derived from the current secret in the secret file, an old
   /// one, or neither. None: this node has no secret to compare with.
-  [[nodiscard]] std::optional<wire::KeyStanding> standing_of(const trust::Caller& caller) const;
+  [[nodiscard]] std::optional<wire::KeyStatus> key_status(const trust::Caller& caller) const;
 
  private:
   std::optional<trust::Secrets> secrets_;
-  bool is_lab_ = false;
+  bool is_insecure_ = false;
   std::optional<trust::Credentials> credentials_;
 };
 
@@ -78,7 +79,7 @@ class SecretReader {
 
  private:
   void poll();
-  void apply(std::expected<trust::Secrets, std::string> news);
+  void apply(std::expected<trust::Secrets, std::string> secrets);
 
   net::Loop& loop_;
   Log& log_;

@@ -48,37 +48,37 @@ Peers::Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, Pe
       owner_{owner},
       linked_max_{links},
       routes_{loop, keyring, seed,
-              [this](net::Link link, const DialTarget& goal) { open(std::move(link), goal); }} {}
+              [this](net::Link link, const DialTarget& dial) { open(std::move(link), dial); }} {}
 
 void Peers::accept(net::Link link) {
   if (closing_) return;  // destroying the link drops it without a close frame
   open(std::move(link), std::nullopt);
 }
 
-void Peers::open(net::Link link, std::optional<DialTarget> goal) {
+void Peers::open(net::Link link, std::optional<DialTarget> dial) {
   // The secret behind the peer's certificate might have been removed during the dial.
   if (!is_trusted(link.caller())) {
-    if (goal) routes_.failed(*goal, std::string{certificate_is_void});
-    return link.close(std::to_underlying(Close::refused), certificate_is_void);
+    if (dial) routes_.failed(*dial, std::string{untrusted_reason});
+    return link.close(std::to_underlying(Close::refused), untrusted_reason);
   }
-  if (!goal && unbound_count() >= unbound_max) cut_oldest_unbound();
+  if (!dial && unbound_count() >= unbound_max) close_oldest_unbound();
   if (connections_.size() >= connections_max) {
     ++counts_.refused_links;
-    warn(goal ? goal->address : "unknown peer",
+    warn(dial ? dial->address : "unknown peer",
          "rejected the connection because this node has too many connections");
-    if (goal) routes_.failed(*goal, "this node has too many connections");
+    if (dial) routes_.failed(*dial, "this node has too many connections");
     return link.close(std::to_underlying(Close::try_later), "the peer has too many connections");
   }
   me_.reached_at(link.local());
   const Serial serial = ++last_serial_;
   wire::Hello mine = me_.hello();
   mine.link = serial;
-  if (goal) mine.to = goal->id;
+  if (dial) mine.to = dial->id;
   auto& connection = *connections_.emplace(serial, std::make_unique<Connection>()).first->second;
   connection.serial = serial;
   connection.was_fresh = !mine.cluster_id;
-  connection.goal = std::move(goal);
-  connection.shown = keyring_.shown();
+  connection.dial = std::move(dial);
+  connection.presented_key = keyring_.presented_key();
   connection.hello_version = hello_version_;
   const auto bind_to = [&](auto method) {
     return std::bind_front(method, this, std::ref(connection));
@@ -86,10 +86,11 @@ void Peers::open(net::Link link, std::optional<DialTarget> goal) {
   const FrameLink::Listener listener{bind_to(&Peers::on_hello), bind_to(&Peers::on_frame),
                                      bind_to(&Peers::ended)};
   connection.link = std::make_unique<FrameLink>(loop_, std::move(link), mine, counts_, listener);
-  end_after(connection, unbound_timeout, Close::normal,
-            connection.goal
-                ? "the peer has not joined this cluster yet"
-                : "the connection timed out because the two nodes are not in the same cluster yet");
+  close_after(
+      connection, unbound_timeout, Close::normal,
+      connection.dial
+          ? "the peer has not joined this cluster yet"
+          : "the connection timed out because the two nodes are not in the same cluster yet");
 }
 
 void Peers::joined() {
@@ -103,9 +104,9 @@ void Peers::joined() {
 /// Drops the link without a close frame, because a silent peer would never acknowledge one and
 /// would keep occupying a slot. Rejecting the newest link instead of the oldest would let a few
 /// hundred silent links lock out new voters.
-void Peers::cut_oldest_unbound() {
+void Peers::close_oldest_unbound() {
   const auto oldest = std::ranges::find_if(
-      connections_, [](const auto& it) { return !it.second->bound && !it.second->goal; });
+      connections_, [](const auto& it) { return !it.second->bound && !it.second->dial; });
   if (oldest == connections_.end()) return;
   ++counts_.refused_links;
   warn(who(*oldest->second),
@@ -115,26 +116,26 @@ void Peers::cut_oldest_unbound() {
 }
 
 void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
-  if (connection.goal && connection.goal->id) owner_.answered(*connection.goal->id, theirs);
-  const bool is_apart = !is_loopback_address(connection.link->remote());
+  if (connection.dial && connection.dial->id) owner_.answered(*connection.dial->id, theirs);
+  const bool is_remote = !is_loopback_address(connection.link->remote());
   const wire::Hello mine = me_.hello();
-  const bool is_mine = connection.goal && connection.goal->address == mine.address;
-  if (is_mine && me_.met_at_own_address(theirs.incarnation.id, connection.link->local()))
-    greet_anew();
-  const bool is_sought = !connection.goal && !mine.cluster_id && theirs.cluster_id &&
+  const bool is_mine = connection.dial && connection.dial->address == mine.address;
+  if (is_mine && me_.on_own_address_dial(theirs.incarnation.id, connection.link->local()))
+    resend_hello();
+  const bool is_sought = !connection.dial && !mine.cluster_id && theirs.cluster_id &&
                          theirs.cluster == mine.cluster &&
-                         !(is_apart && is_loopback_address(theirs.address));
+                         !(is_remote && is_loopback_address(theirs.address));
   Joiner* const joining = owner_.joining();
-  if (is_sought && joining != nullptr) joining->sought_by_member(theirs.address);
-  const Greeting greeting = greet(mine, theirs, is_apart);
+  if (is_sought && joining != nullptr) joining->on_member_dial(theirs.address);
+  const Greeting greeting = greet(mine, theirs, is_remote);
   if (std::holds_alternative<BindLink>(greeting)) {
     const NodeId there = theirs.incarnation.id;
-    const bool is_goal = !connection.goal || !connection.goal->id || *connection.goal->id == there;
-    if (is_goal) return bind(connection, is_apart ? without_loopback(theirs) : theirs);
+    const bool is_expected = !connection.dial || connection.dial->id.value_or(there) == there;
+    if (is_expected) return bind(connection, is_remote ? without_loopback(theirs) : theirs);
     return refuse(connection, {.to_peer = "the peer expected a different node at this address",
                                .here = "this address now belongs to a different node, with ID " +
                                        wire::to_text(there),
-                               .is_passing = true});
+                               .is_transient = true});
   }
   if (std::holds_alternative<WelcomePeer>(greeting)) {
     if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
@@ -150,21 +151,21 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   } else if (std::holds_alternative<SelfDial>(greeting)) {
     // Retry the address later, because a host name can have several addresses, or might resolve to
     // another machine by then.
-    if (connection.goal) routes_.failed(*connection.goal, "the address now belongs to this node");
-    if (connection.goal && is_apart && me_.found_itself(std::string{connection.goal->address}))
-      greet_anew();
+    if (connection.dial) routes_.failed(*connection.dial, "the address now belongs to this node");
+    if (connection.dial && is_remote && me_.found_itself(std::string{connection.dial->address}))
+      resend_hello();
     connection.link->close(Close::normal, "the node connected to itself");
   } else {
     const auto& why = std::get<RefusePeer>(greeting);
-    if (why.is_foreign) owner_.met_foreign(who(connection), theirs);
+    if (why.is_foreign) owner_.on_foreign_cluster(who(connection), theirs);
     refuse(connection, why);
   }
 }
 
 void Peers::refuse(Connection& connection, const RefusePeer& why) {
   ++counts_.refused_links;
-  warn(who(connection), why.here, why.is_passing ? LogLevel::info : LogLevel::warn);
-  if (connection.goal) routes_.failed(*connection.goal, why.here);
+  warn(who(connection), why.here, why.is_transient ? LogLevel::info : LogLevel::warn);
+  if (connection.dial) routes_.failed(*connection.dial, why.here);
   connection.link->close(why.code, why.to_peer);
 }
 
@@ -183,7 +184,7 @@ void Peers::reject(Connection& connection, Refusal why) {
   const Message rejection = me_.rejection(theirs.incarnation.id, why);
   connection.link->send(wire::encode(reduced_for(theirs, rejection).value_or(rejection)));
   const std::string text{to_text(why)};
-  if (connection.goal) routes_.failed(*connection.goal, "this node rejected the peer: " + text);
+  if (connection.dial) routes_.failed(*connection.dial, "this node rejected the peer: " + text);
   connection.link->close(Close::refused, "rejected: " + text);
 }
 
@@ -197,7 +198,7 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
     const bool is_successor = add(known->second, connection);
     if (is_successor) known->second.hello = theirs;
     if (is_successor || connection.link->dialled())
-      owner_.met_at(id, hosts_of(*connection.link, theirs));
+      owner_.on_peer_hosts(id, hosts_of(*connection.link, theirs));
     const auto why = is_successor ? owner_.linked(theirs, true) : std::nullopt;
     if (why) refused(theirs.incarnation, *why);
     return;
@@ -210,22 +211,21 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   }
   // Register the peer before calling linked(), because a goose sends it a message immediately.
   auto before = peers_.extract(id);
-  peers_.emplace(
-      id,
-      LinkedNode{.hello = theirs, .since = net::Loop::now(), .links = {&connection}, .asked = {}});
+  peers_.emplace(id,
+                 LinkedNode{.hello = theirs, .since = net::Loop::now(), .links = {&connection}});
   if (const auto why = owner_.linked(theirs, false)) {
     peers_.erase(id);
     if (before) peers_.insert(std::move(before));
     return reject(connection, *why);
   }
   bound(connection, id);
-  owner_.met_at(id, hosts_of(*connection.link, theirs));
+  owner_.on_peer_hosts(id, hosts_of(*connection.link, theirs));
   if (before) {  // the node has restarted, so its older links are dead
     for (Connection* const old : before.mapped().links) {
       old->bound.reset();
       old->link->close(Close::normal, "the node restarted and opened a new connection");
     }
-    end_calls([id](const PendingCall& it) { return it.to == id; });
+    fail_calls([id](const PendingCall& it) { return it.to == id; });
   }
   redial();
 }
@@ -233,8 +233,8 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
 void Peers::bound(Connection& connection, NodeId id) {
   connection.timer.cancel();
   connection.bound = id;
-  if (connection.goal) routes_.bound(*connection.goal, id);
-  if (is_voter(id)) connection.link->limit_acknowledgement(need_.acknowledgement_time);
+  if (connection.dial) routes_.bound(*connection.dial, id);
+  if (is_voter(id)) connection.link->set_ack_timeout(policy_.ack_timeout);
 }
 
 void Peers::on_frame(Connection& connection, wire::Frame frame) {
@@ -245,8 +245,8 @@ void Peers::on_frame(Connection& connection, wire::Frame frame) {
     log_.info("invited", invite->address + " invited this node to join its cluster");
     joining->invite(invite->address);
   } else if (const auto* welcome = std::get_if<wire::Welcome>(&frame)) {
-    const bool is_apart = !is_loopback_address(connection.link->remote());
-    if (joining != nullptr) joining->welcomed(*connection.link->theirs(), *welcome, is_apart);
+    const bool is_remote = !is_loopback_address(connection.link->remote());
+    if (joining != nullptr) joining->welcomed(*connection.link->theirs(), *welcome, is_remote);
   } else if (!std::holds_alternative<wire::Unsupported>(frame)) {  // older versions send these
     ++counts_.refused_links;
     connection.link->close(Close::protocol_error,
@@ -259,11 +259,11 @@ void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
   if (auto* unbound = std::get_if<wire::Unbound>(&frame)) {
     const wire::Hello& theirs = *connection.link->theirs();
     ++counts_.received[wire::type_of(unbound->body)];
-    const wire::AboutNames about_names = std::move(unbound->about_names);
+    const wire::NamePayload name_payload = std::move(unbound->name_payload);
     owner_.received(
         wire::bound(std::move(*unbound),
                     {.cluster = *theirs.cluster_id, .from = theirs.incarnation, .to = me_.id()}),
-        about_names);
+        name_payload);
   } else if (const auto* call = std::get_if<wire::Call>(&frame)) {
     owner_.called(from, *call);
   } else if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
@@ -275,12 +275,12 @@ void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
     calls_.erase(asked);
     on_reply(std::move(*reply));
   } else if (const auto* question = std::get_if<names::RenewRequest>(&frame)) {
-    owner_.received(connection.link->theirs()->incarnation, wire::AboutNames{*question});
+    owner_.received(connection.link->theirs()->incarnation, wire::NamePayload{*question});
   } else if (const auto* answer = std::get_if<names::RenewResponse>(&frame)) {
-    owner_.received(connection.link->theirs()->incarnation, wire::AboutNames{*answer});
+    owner_.received(connection.link->theirs()->incarnation, wire::NamePayload{*answer});
   } else if (const auto* unsupported = std::get_if<wire::Unsupported>(&frame)) {
     // The peer runs an older version. A call that it does not support simply times out.
-    owner_.not_understood(from, unsupported->type);
+    owner_.on_unsupported(from, unsupported->type);
   }
   // All other frames are ignored. Welcome is only for fresh nodes.
 }
@@ -297,7 +297,7 @@ void Peers::ended(Connection& connection, net::LinkEnd why, std::string_view tex
   if (was_closed && connection.link->was_closed_with(Close::refused)) {
     loss.refused = why == net::LinkEnd::closed_here ? Refuser::this_node : Refuser::other_node;
   }
-  if (connection.goal) routes_.failed(*connection.goal, loss.why);
+  if (connection.dial) routes_.failed(*connection.dial, loss.why);
   unbind(connection, loss);
   dispose(connection);
   if (closing_ && connections_.empty()) finish_closing();
@@ -313,29 +313,29 @@ void Peers::unbind(Connection& connection, const LinkLoss& loss) {
   if (known.links.empty()) {
     const LinkLoss reason =
         connection.link->was_closed_with(Close::replaced) ? known.newer_lost : loss;
-    lost(id, connection.link->heard(), reason);
+    lost(id, connection.link->last_heard(), reason);
   } else {
     if (was_used) known.newer_lost = loss;
     Connection& next = known.current();
     next.timer.cancel();
     // A replaced link answers its pending calls before it closes, but a dead link never will.
     if (!connection.link->was_closed_with(Close::replaced)) {
-      end_calls(
+      fail_calls(
           [&connection](const PendingCall& it) { return it.connection == connection.serial; });
     }
   }
 }
 
 void Peers::lost(NodeId id, Instant heard, const LinkLoss& loss) {
-  const Duration lasted = net::Loop::now() - peers_.at(id).since;
+  const Duration age = net::Loop::now() - peers_.at(id).since;
   peers_.erase(id);
-  routes_.lost(id, lasted, loss);
-  owner_.lost(id, {.lasted = lasted, .heard = heard, .why = loss.why, .refused = loss.refused});
-  end_calls([id](const PendingCall& it) { return it.to == id; });
+  routes_.lost(id, age, loss);
+  owner_.lost(id, {.lasted = age, .last_heard = heard, .why = loss.why, .refused = loss.refused});
+  fail_calls([id](const PendingCall& it) { return it.to == id; });
 }
 
 /// Fails the calls that can no longer get a reply.
-void Peers::end_calls(const std::function<bool(const PendingCall&)>& are_lost) {
+void Peers::fail_calls(const std::function<bool(const PendingCall&)>& are_lost) {
   std::vector<OnReply> ended;
   for (auto call = calls_.begin(); call != calls_.end();) {
     const auto it = call++;
@@ -344,7 +344,7 @@ void Peers::end_calls(const std::function<bool(const PendingCall&)>& are_lost) {
   for (OnReply& on_reply : ended) on_reply(std::nullopt);
 }
 
-void Peers::end_after(Connection& connection, Duration time, Close why, std::string reason) {
+void Peers::close_after(Connection& connection, Duration time, Close why, std::string reason) {
   connection.timer = loop_.timer_at(
       net::Loop::now() + time,
       [&connection, why, reason = std::move(reason)] { connection.link->close(why, reason); });
@@ -358,43 +358,44 @@ void Peers::dispose(Connection& connection) {
   ended_timer_ = loop_.timer_at(net::Loop::now(), [this] { ended_.clear(); });
 }
 
-void Peers::set_goals(std::vector<DialTarget> goals, const Need& need) {
-  limit_acknowledgements(Duration{0});
-  goals_ = std::move(goals);
-  need_ = need;
-  limit_acknowledgements(need_.acknowledgement_time);
+void Peers::set_targets(std::vector<DialTarget> targets, const DialPolicy& policy) {
+  set_ack_timeouts(Duration{0});
+  targets_ = std::move(targets);
+  policy_ = policy;
+  set_ack_timeouts(policy_.ack_timeout);
   // An observer that has lost its goose also dials other observers. Close those links after the
   // search, or they would accumulate with every search.
-  if (need_.is_of_observer()) drop_links_of_search();
+  if (policy_.for_observer()) drop_discovery_links();
   redial();
-  renew_greetings();
+  renew_hellos();
 }
 
-void Peers::drop_links_of_search() {
+void Peers::drop_discovery_links() {
   for (const auto& [serial, connection] : connections_) {
-    const bool was_found = connection->bound && connection->goal && !connection->goal->id;
-    const bool is_of_use = was_found && std::ranges::any_of(goals_, [&](const DialTarget& goal) {
-                             return goal == connection->goal || goal.id == connection->bound;
-                           });
+    const bool was_found = connection->bound && connection->dial && !connection->dial->id;
+    const bool is_of_use =
+        was_found && std::ranges::any_of(targets_, [&](const DialTarget& target) {
+          return target == connection->dial || target.id == connection->bound;
+        });
     const bool ends_already = connection->timer.was_set();
     if (was_found && !is_of_use && !ends_already) {
-      end_after(*connection, retire_time, Close::normal,
-                "the connection was only needed to find the goose");
+      close_after(*connection, retire_time, Close::normal,
+                  "the connection was only needed to find the goose");
     }
   }
 }
 
 void Peers::redial() {
   if (closing_) return;
-  routes_.set(goals_, [this](NodeId id) { return reaches(id); }, need_);
+  routes_.set(targets_, [this](NodeId id) { return reaches(id); }, policy_);
 }
 
-void Peers::send(NodeId to, const Message& message, const wire::AboutNames& about_names) {
+void Peers::send(NodeId to, const Message& message, const wire::NamePayload& name_payload) {
   const auto known = peers_.find(to);
   if (known == peers_.end()) return;
   ++counts_.sent[wire::type_of(message.body)];
   const auto reduced = reduced_for(known->second.hello, message);
-  known->second.current().link->send(encoded(reduced ? *reduced : message, about_names));
+  known->second.current().link->send(encoded(reduced ? *reduced : message, name_payload));
 }
 
 void Peers::send(NodeId to, std::string frame) {
@@ -413,9 +414,9 @@ void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& exc
   }
 }
 
-net::Text Peers::encoded(const Message& message, const wire::AboutNames& about_names) {
+net::Text Peers::encoded(const Message& message, const wire::NamePayload& name_payload) {
   ++counts_.encoded_messages;
-  return std::make_shared<const std::string>(wire::encode(message, about_names));
+  return std::make_shared<const std::string>(wire::encode(message, name_payload));
 }
 
 std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::string target,
@@ -448,10 +449,10 @@ void Peers::finish_closing() {
 /// The address that identifies the peer in the log.
 std::string Peers::who(const Connection& connection) {
   if (const auto& theirs = connection.link->theirs(); theirs && !theirs->address.empty()) {
-    const bool is_apart = !is_loopback_address(connection.link->remote());
-    if (!is_apart || !is_loopback_address(theirs->address)) return theirs->address;
+    const bool is_remote = !is_loopback_address(connection.link->remote());
+    if (!is_remote || !is_loopback_address(theirs->address)) return theirs->address;
   }
-  return connection.goal ? connection.goal->address : connection.link->remote();
+  return connection.dial ? connection.dial->address : connection.link->remote();
 }
 
 }  // namespace duckduckgoose::node

@@ -22,7 +22,7 @@ class Joiner;
 /// Describes the loss of the last link to a peer.
 struct LostLink {
   Duration lasted{0};                ///< How long the peer was continuously connected.
-  Instant heard{};                   ///< When data was last received from the peer.
+  Instant last_heard{};              ///< When data was last received from the peer.
   std::string why{};                 ///< The reason, worded for the log.
   std::optional<Refuser> refused{};  ///< Set if one node rejected the other.
 };
@@ -49,7 +49,7 @@ class ThisNode {
   /// Reports that this node dialled its own address and reached `who`, which might be itself.
   /// `local` is the link's local IP address. Returns true if the address in this node's hello
   /// changed as a result.
-  [[nodiscard]] virtual bool met_at_own_address(NodeId /*who*/, const std::string& /*local*/) {
+  [[nodiscard]] virtual bool on_own_address_dial(NodeId /*who*/, const std::string& /*local*/) {
     return false;
   }
 };
@@ -67,18 +67,19 @@ class PeersOwner {
   /// data.
   [[nodiscard]] virtual bool is_old_copy(const wire::Hello& joiner) = 0;
   /// Called once a cluster member is connected and can be sent messages. Returns why the core
-  /// rejects the node (docs/protocol.md, rule 9), if it does. `is_anew` is true if the link
+  /// rejects the node (docs/protocol.md, rule 9), if it does. `is_reconnect` is true if the link
   /// replaces an older one, on which this node's latest messages might have been lost.
-  [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) = 0;
+  [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs,
+                                                      bool is_reconnect) = 0;
   /// The last link to `who` has closed.
   virtual void lost(NodeId who, const LostLink& link) = 0;
-  /// A message for the core has arrived. `about_names` is the name request or response piggybacked
+  /// A message for the core has arrived. `name_payload` is the name request or response piggybacked
   /// on the same frame, if any.
-  virtual void received(Message message, const wire::AboutNames& about_names) = 0;
+  virtual void received(Message message, const wire::NamePayload& name_payload) = 0;
   /// A name request or response has arrived in its own frame.
-  virtual void received(const Incarnation& from, const wire::AboutNames& about_names) = 0;
+  virtual void received(const Incarnation& from, const wire::NamePayload& name_payload) = 0;
   /// A peer has replied that it does not support this frame type.
-  virtual void not_understood(NodeId who, const std::string& type) = 0;
+  virtual void on_unsupported(NodeId who, const std::string& type) = 0;
   /// A peer has sent a request. Respond with Peers::reply().
   virtual void called(NodeId who, const wire::Call& call) = 0;
 
@@ -86,14 +87,14 @@ class PeersOwner {
   /// first. An address is confirmed if this node dialled it or `who` advertised it. Any other
   /// address is just a connection's source address, and never replaces a confirmed address while
   /// the node is connected.
-  virtual void met_at(NodeId who, const std::vector<std::string>& hosts) = 0;
+  virtual void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) = 0;
   /// Called when a cluster member has sent the address of another member.
   virtual void introduced(const std::string& address) = 0;
-  /// Called when this node has dialled the address of `looked_for` and received the hello `theirs`,
+  /// Called when this node has dialled the address of `dialled` and received the hello `theirs`,
   /// which might be from a different node.
-  virtual void answered(NodeId looked_for, const wire::Hello& theirs) = 0;
+  virtual void answered(NodeId dialled, const wire::Hello& theirs) = 0;
   /// The node at address `who` is in a different cluster with the same name.
-  virtual void met_foreign(const std::string& who, const wire::Hello& theirs) = 0;
+  virtual void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) = 0;
 
   /// The ongoing search for a cluster. Null if this node is already in one.
   [[nodiscard]] virtual Joiner* joining() = 0;
@@ -119,16 +120,16 @@ class Peers {
 
   /// Sets the nodes to dial. A target with an ID is a voter. Inbound links from other nodes are
   /// still accepted.
-  void set_goals(std::vector<DialTarget> goals, const Need& need);
+  void set_targets(std::vector<DialTarget> targets, const DialPolicy& policy);
 
   /// Pings every connected voter that has been silent for at least `silence`. An observer without a
   /// goose pings all nodes.
-  void ask_silent_voters(Duration silence);
+  void ping_silent_voters(Duration silence);
   /// When this node last heard from any connected voter. None: no voter is connected.
-  [[nodiscard]] std::optional<Instant> voters_heard() const;
+  [[nodiscard]] std::optional<Instant> last_voter_contact() const;
 
   /// Sends a core message, or drops it if the peer is not connected.
-  void send(NodeId to, const Message& message, const wire::AboutNames& about_names = {});
+  void send(NodeId to, const Message& message, const wire::NamePayload& name_payload = {});
   /// Sends a frame other than a core message.
   void send(NodeId to, std::string frame);
   /// Sends a notice to all connected nodes that are not in `except`.
@@ -153,7 +154,7 @@ class Peers {
   [[nodiscard]] std::optional<CallId> call(NodeId to, std::string method, std::string target,
                                            std::string body, OnReply on_reply);
   /// Abandons a call, so that its `on_reply` is never invoked.
-  void forget_call(CallId id) { calls_.erase(id); }
+  void cancel_call(CallId id) { calls_.erase(id); }
   void reply(NodeId to, const wire::Reply& reply) { send(to, wire::encode(reply)); }
 
   /// Closes every link after flushing its queued messages. Calls `done` once all links have closed
@@ -170,23 +171,23 @@ class Peers {
   /// Redials one link that was established with a certificate from an old secret. Call
   /// periodically. Each call renews only one link, so that they are not all replaced at the same
   /// time.
-  void renew_a_link();
+  void renew_one_link();
   /// Call when this node's hello has changed. A hello is sent only once per link, so this redials
   /// every voter that has received an outdated hello.
-  void greet_anew();
+  void resend_hello();
 
   /// The state of one connected node.
   struct Peer {
     wire::Hello hello;
-    Instant heard;  ///< When data was last received from the peer.
-    Instant since;  ///< When this incarnation's uninterrupted connection began.
+    Instant last_heard;  ///< When data was last received from the peer.
+    Instant since;       ///< When this incarnation's uninterrupted connection began.
     /// When the outstanding ping was sent. None: there is no outstanding ping.
-    std::optional<Instant> asked;
+    std::optional<Instant> pinged_at{};
     trust::Caller caller;  ///< The role and secret identified by the peer's certificate.
 
     /// False if a ping has gone unanswered for half a promise.
-    [[nodiscard]] bool answers(Duration promise, Instant now) const {
-      return !asked || now - *asked < promise / 2;
+    [[nodiscard]] bool is_responsive(Duration promise, Instant now) const {
+      return !pinged_at || now - *pinged_at < promise / 2;
     }
   };
   /// Returns none if the node is not connected.
@@ -202,8 +203,8 @@ class Peers {
   /// True if the cause behind why_not() is that the two nodes have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const { return routes_.has_other_secret(id); }
 
-  [[nodiscard]] const Counts& counts() const { return counts_; }
-  [[nodiscard]] Counts& counts() { return counts_; }
+  [[nodiscard]] const LinkCounts& counts() const { return counts_; }
+  [[nodiscard]] LinkCounts& counts() { return counts_; }
 
   static constexpr std::size_t links_max = 4096;  ///< The maximum number of connected nodes.
   /// The maximum number of unbound connections, whose peer has not sent a hello or is not in a
@@ -220,7 +221,7 @@ class Peers {
   static constexpr std::size_t calls_max = 1024;  ///< The maximum number of calls in flight.
 
  private:
-  static constexpr std::string_view certificate_is_void =
+  static constexpr std::string_view untrusted_reason =
       "the connection was authenticated with a shared secret that is no longer trusted";
 
   using Serial = std::uint64_t;  ///< Numbers this node's connections, starting at 1.
@@ -229,12 +230,12 @@ class Peers {
   struct Connection {
     Serial serial = 0;
     /// The target that this node dialled. None: the connection is inbound.
-    std::optional<DialTarget> goal;
+    std::optional<DialTarget> dial;
     std::unique_ptr<FrameLink> link;
     /// The node at the other end. None: not bound yet, or no longer bound.
     std::optional<NodeId> bound;
     /// The name of the secret behind the certificate that this node presented on this link.
-    trust::KeyName shown;
+    trust::KeyId presented_key;
     std::uint64_t hello_version = 0;  ///< `hello_version_` when this node sent its hello.
     Instant since = net::Loop::now();
     /// True if this node was not in a cluster when it sent its hello on this link.
@@ -248,14 +249,14 @@ class Peers {
     std::vector<Connection*> links;  ///< The bound connections. The last is used for sending.
     /// When the peer was pinged. Further pings do not update this until the peer has responded.
     /// None: it has never been pinged.
-    std::optional<Instant> asked;
+    std::optional<Instant> pinged_at{};
     /// Why the newer of two links to the peer closed, if it closed first. If the peer has not
     /// noticed that yet, it might close the older link as a duplicate. The peer is then lost, and
     /// this reason is reported instead of "duplicate".
     LinkLoss newer_lost{.why = "a newer connection to the peer failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When data was last received on any of the links.
-    [[nodiscard]] Instant heard() const;
+    [[nodiscard]] Instant last_heard() const;
     /// When the outstanding ping was sent. None: there is no outstanding ping.
     [[nodiscard]] std::optional<Instant> unanswered_ping() const;
   };
@@ -266,34 +267,35 @@ class Peers {
     OnReply on_reply;
   };
 
-  void open(net::Link link, std::optional<DialTarget> goal);
-  void cut_oldest_unbound();
+  void open(net::Link link, std::optional<DialTarget> dial);
+  void close_oldest_unbound();
   void on_hello(Connection& connection, const wire::Hello& theirs);
   void bind(Connection& connection, const wire::Hello& theirs);
   void bound(Connection& connection, NodeId id);
   [[nodiscard]] bool add(LinkedNode& known, Connection& connection);
-  void limit_acknowledgements(Duration time);
+  void set_ack_timeouts(Duration time);
   void on_frame(Connection& connection, wire::Frame frame);
   void on_bound_frame(Connection& connection, wire::Frame frame);
   void ended(Connection& connection, net::LinkEnd why, std::string_view text);
   void unbind(Connection& connection, const LinkLoss& loss);
-  void lost(NodeId id, Instant heard, const LinkLoss& loss);
-  void end_calls(const std::function<bool(const PendingCall&)>& are_lost);
+  void lost(NodeId id, Instant last_heard, const LinkLoss& loss);
+  void fail_calls(const std::function<bool(const PendingCall&)>& are_lost);
   void refuse(Connection& connection, const RefusePeer& why);
   void reject(Connection& connection, Refusal why);
-  void end_after(Connection& connection, Duration time, Close why, std::string reason);
+  void close_after(Connection& connection, Duration time, Close why, std::string reason);
   void dispose(Connection& connection);
   void redial();
-  void drop_links_of_search();
+  void drop_discovery_links();
   void finish_closing();
-  [[nodiscard]] net::Text encoded(const Message& message, const wire::AboutNames& about_names = {});
+  [[nodiscard]] net::Text encoded(const Message& message,
+                                  const wire::NamePayload& name_payload = {});
   [[nodiscard]] static std::string who(const Connection& connection);
   void warn(const std::string& who, const std::string& what, LogLevel level = LogLevel::warn);
   [[nodiscard]] bool has_room_for(NodeId id) const;
   [[nodiscard]] bool is_trusted(const trust::Caller& caller) const;
   [[nodiscard]] bool is_outdated(const Connection& connection) const;
   [[nodiscard]] bool seems_dead(NodeId id) const;
-  void renew_greetings();
+  void renew_hellos();
   [[nodiscard]] static LinkOrigin origin_of(const Connection& connection);
   [[nodiscard]] bool is_voter(NodeId id) const;
   [[nodiscard]] std::size_t unbound_count() const;
@@ -304,7 +306,7 @@ class Peers {
   ThisNode& me_;
   PeersOwner& owner_;
   std::size_t linked_max_;  ///< Once this many nodes are connected, only voters are added.
-  Counts counts_;
+  LinkCounts counts_;
   std::map<Serial, std::unique_ptr<Connection>> connections_;
   /// Closed connections. One of their callbacks might still be running, so the loop destroys them
   /// later.
@@ -312,8 +314,8 @@ class Peers {
   std::map<NodeId, LinkedNode> peers_;
   std::map<CallId, PendingCall> calls_;
   Redialer routes_;
-  std::vector<DialTarget> goals_;
-  Need need_;
+  std::vector<DialTarget> targets_;
+  DialPolicy policy_;
   Serial last_serial_ = 0;
   std::uint64_t hello_version_ = 0;  ///< Incremented whenever this node's hello changes.
   CallId last_call_ = 0;

@@ -19,48 +19,49 @@ bool Peers::add(LinkedNode& known, Connection& connection) {
   const bool is_successor =
       is_preferred(origin_of(connection), origin_of(*used), me_.id() < *connection.bound);
   known.links.insert(is_successor ? known.links.end() : known.links.begin(), &connection);
-  end_after(is_successor ? *used : connection, retire_time, Close::replaced,
-            "duplicate connection");
+  close_after(is_successor ? *used : connection, retire_time, Close::replaced,
+              "duplicate connection");
   return is_successor;
 }
 
-void Peers::limit_acknowledgements(Duration time) {
+void Peers::set_ack_timeouts(Duration time) {
   // Observers use the system's default timeout.
-  if (need_.acknowledgement_time == Duration{0}) return;
-  for (const DialTarget& goal : goals_) {
-    const auto known = goal.id ? peers_.find(*goal.id) : peers_.end();
+  if (policy_.ack_timeout == Duration{0}) return;
+  for (const DialTarget& target : targets_) {
+    const auto known = target.id ? peers_.find(*target.id) : peers_.end();
     if (known == peers_.end()) continue;
     for (Connection* const connection : known->second.links)
-      connection->link->limit_acknowledgement(time);
+      connection->link->set_ack_timeout(time);
   }
 }
 
-void Peers::ask_silent_voters(Duration silence) {
+void Peers::ping_silent_voters(Duration silence) {
   const Instant now = net::Loop::now();
   // An observer without a goose might not know who the current voters are.
-  const bool asks_all = need_.dead_after > Duration{0};
+  const bool asks_all = policy_.dead_after > Duration{0};
   for (auto& [id, it] : peers_) {
-    if ((!asks_all && !is_voter(id)) || now - it.heard() < silence) continue;
-    if (!it.unanswered_ping()) it.asked = now;
+    if ((!asks_all && !is_voter(id)) || now - it.last_heard() < silence) continue;
+    if (!it.unanswered_ping()) it.pinged_at = now;
     it.current().link->ping();
   }
 }
 
 bool Peers::seems_dead(NodeId id) const {
-  const auto asked = peers_.at(id).unanswered_ping();
-  const bool is_in_doubt = need_.dead_after > Duration{0};
-  return is_in_doubt && asked && net::Loop::now() - *asked >= need_.dead_after;
+  const auto pinged_at = peers_.at(id).unanswered_ping();
+  const bool is_in_doubt = policy_.dead_after > Duration{0};
+  return is_in_doubt && pinged_at && net::Loop::now() - *pinged_at >= policy_.dead_after;
 }
 
 bool Peers::reaches(NodeId id) const { return has(id) && !seems_dead(id); }
 
-std::optional<Instant> Peers::voters_heard() const {
-  std::optional<Instant> heard;
-  for (const DialTarget& goal : goals_) {
-    const auto known = goal.id ? peers_.find(*goal.id) : peers_.end();
-    if (known != peers_.end()) heard = std::max(heard, std::optional{known->second.heard()});
+std::optional<Instant> Peers::last_voter_contact() const {
+  std::optional<Instant> last_heard;
+  for (const DialTarget& target : targets_) {
+    const auto known = target.id ? peers_.find(*target.id) : peers_.end();
+    if (known != peers_.end())
+      last_heard = std::max(last_heard, std::optional{known->second.last_heard()});
   }
-  return heard;
+  return last_heard;
 }
 
 std::optional<Peers::Peer> Peers::find(NodeId id) const {
@@ -68,21 +69,21 @@ std::optional<Peers::Peer> Peers::find(NodeId id) const {
   if (known == peers_.end()) return std::nullopt;
   const LinkedNode& it = known->second;
   return Peer{.hello = it.hello,
-              .heard = it.heard(),
+              .last_heard = it.last_heard(),
               .since = it.since,
-              .asked = it.unanswered_ping(),
+              .pinged_at = it.unanswered_ping(),
               .caller = it.current().link->caller()};
 }
 
-Instant Peers::LinkedNode::heard() const {
+Instant Peers::LinkedNode::last_heard() const {
   Instant latest{};
   for (const Connection* const connection : links)
-    latest = std::max(latest, connection->link->heard());
+    latest = std::max(latest, connection->link->last_heard());
   return latest;
 }
 
 std::optional<Instant> Peers::LinkedNode::unanswered_ping() const {
-  return asked > heard() ? asked : std::nullopt;
+  return pinged_at > last_heard() ? pinged_at : std::nullopt;
 }
 
 /// Logs a rejected or failed link. This can recur, so the line is throttled. `who` is an address.
@@ -110,49 +111,49 @@ void Peers::secrets_changed(const Names& names) {
   }
   for (const auto& [serial, connection] : connections_) {
     if (is_trusted(connection->link->caller())) continue;
-    connection->link->close(Close::refused, certificate_is_void);
+    connection->link->close(Close::refused, untrusted_reason);
   }
-  if (!closing_) routes_.dial_anew();
+  if (!closing_) routes_.restart_dials();
 }
 
 /// Between two voters, the one that dialled the link renews it. An observer renews all its links to
 /// voters, because voters never dial observers.
-void Peers::renew_a_link() {
+void Peers::renew_one_link() {
   if (closing_) return;
   for (const auto& [id, known] : peers_) {
     const Connection& connection = known.current();
-    if ((!connection.goal && !need_.is_of_observer()) || !is_outdated(connection)) continue;
-    const auto goal = std::ranges::find(goals_, std::optional{id}, &DialTarget::id);
-    if (goal != goals_.end() && routes_.renew(*goal)) return;
+    if ((!connection.dial && !policy_.for_observer()) || !is_outdated(connection)) continue;
+    const auto target = std::ranges::find(targets_, std::optional{id}, &DialTarget::id);
+    if (target != targets_.end() && routes_.renew(*target)) return;
   }
 }
 
-void Peers::greet_anew() {
+void Peers::resend_hello() {
   ++hello_version_;
-  renew_greetings();
+  renew_hellos();
 }
 
 /// A hello is sent only once per link, so updating it requires a new link.
-void Peers::renew_greetings() {
+void Peers::renew_hellos() {
   if (closing_) return;
-  for (const DialTarget& goal : goals_) {
-    const auto known = goal.id ? peers_.find(*goal.id) : peers_.end();
+  for (const DialTarget& target : targets_) {
+    const auto known = target.id ? peers_.find(*target.id) : peers_.end();
     const bool is_old =
         known != peers_.end() && known->second.current().hello_version != hello_version_;
-    if (is_old) static_cast<void>(routes_.renew(goal));
+    if (is_old) static_cast<void>(routes_.renew(target));
   }
 }
 
 /// True if the link should be redialled because one of its certificates is derived from an old
 /// secret. A link keeps the certificates that it was established with.
 bool Peers::is_outdated(const Connection& connection) const {
-  if (connection.shown != keyring_.shown()) return true;
+  if (connection.presented_key != keyring_.presented_key()) return true;
   // The peer might not get the new secret file for another hour. Until then every new link would be
   // outdated too, so wait between attempts. Observers wait longer, because there can be a thousand
   // of them.
-  const Duration wait = need_.is_of_observer() ? std::chrono::minutes{1} : renew_after;
-  const auto theirs = keyring_.standing_of(connection.link->caller());
-  return theirs == wire::KeyStanding::old && net::Loop::now() - connection.since > wait;
+  const Duration wait = policy_.for_observer() ? std::chrono::minutes{1} : renew_after;
+  const auto theirs = keyring_.key_status(connection.link->caller());
+  return theirs == wire::KeyStatus::old && net::Loop::now() - connection.since > wait;
 }
 
 std::vector<NodeId> Peers::ids() const {
@@ -172,7 +173,7 @@ bool Peers::has_room_for(NodeId id) const {
 }
 
 bool Peers::is_voter(NodeId id) const {
-  return std::ranges::any_of(goals_, [id](const DialTarget& goal) { return goal.id == id; });
+  return std::ranges::any_of(targets_, [id](const DialTarget& target) { return target.id == id; });
 }
 
 }  // namespace duckduckgoose::node

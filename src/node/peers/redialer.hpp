@@ -18,20 +18,20 @@ namespace duckduckgoose::node {
 
 using membership::DialTarget;
 
-/// How urgently this node needs links to its goals (the addresses that it should dial).
-struct Need {
+/// How urgently this node needs links to its targets (the addresses that it should dial).
+struct DialPolicy {
   /// An observer's maximum delay before it redials a lost link. 0: this node is a voter.
   Duration timeout{0};
-  [[nodiscard]] bool is_of_observer() const { return timeout > Duration{0}; }
+  [[nodiscard]] bool for_observer() const { return timeout > Duration{0}; }
   /// How long a ping can go unanswered before the link is considered dead and the peer is
   /// redialled. Only an observer without a goose sets this. 0: links are never considered dead.
   Duration dead_after{0};
   /// True if this node is a voter without a goose or without a quorum. It then dials the other
-  /// voters every `Redialer::hurry_every`, with no backoff.
+  /// voters every `Redialer::urgent_interval`, with no backoff.
   bool is_urgent = false;
   /// How long sent data can remain unacknowledged before TCP drops a link to a voter
-  /// (Link::limit_acknowledgement()). 0: the system default applies.
-  Duration acknowledgement_time{0};
+  /// (Link::set_ack_timeout()). 0: the system default applies.
+  Duration ack_timeout{0};
   /// The minimum backoff after a failed dial. A cluster's sole voter sets this, because it dials
   /// only to detect other clusters with the same name.
   Duration backoff_min{0};
@@ -47,7 +47,7 @@ struct LinkLoss {
   std::optional<Refuser> refused{};  ///< Set if one node closed the link to reject the other.
 };
 
-/// Dials the goals (the addresses that this node wants links to), and retries with backoff until
+/// Dials the targets (the addresses that this node wants links to), and retries with backoff until
 /// each one is connected.
 class Redialer {
  public:
@@ -58,29 +58,30 @@ class Redialer {
   Redialer(const Redialer&) = delete;
   Redialer& operator=(const Redialer&) = delete;
 
-  /// Dials every goal that is not connected, and cancels all other dials. An inbound link also
-  /// counts as connected. The first dial to a new goal without an ID is delayed by a random 50 to
-  /// 100% of `need.timeout`.
-  void set(const std::vector<DialTarget>& goals, const std::function<bool(NodeId)>& is_linked,
-           const Need& need);
+  /// Dials every target that is not connected, and cancels all other dials. An inbound link also
+  /// counts as connected. The first dial to a new target without an ID is delayed by a random 50 to
+  /// 100% of `policy.timeout`.
+  void set(const std::vector<DialTarget>& targets, const std::function<bool(NodeId)>& is_linked,
+           const DialPolicy& policy);
 
   /// Report the outcome of a dialled link: call bound() if it reached the node `who` and is in use,
   /// or failed() if it was discarded.
-  void bound(const DialTarget& goal, NodeId who);
-  void failed(const DialTarget& goal, const std::string& why);
+  void bound(const DialTarget& target, NodeId who);
+  void failed(const DialTarget& target, const std::string& why);
 
   /// Schedules the next dial after the link to `id` has closed. `lasted` is the link's age.
   ///
   /// A link younger than `settled_after` counts as a failed dial, so the backoff applies, unless
-  /// `Need::is_urgent` is set and the network broke the link. After losing an older link, a voter
-  /// waits for `election_takes`, and an observer for a random 50 to 100% of `Need::timeout`.
+  /// `DialPolicy::is_urgent` is set and the network broke the link. After losing an older link, a
+  /// voter waits for `election_delay`, and an observer for a random 50 to 100% of
+  /// `DialPolicy::timeout`.
   void lost(NodeId id, Duration lasted, const LinkLoss& loss);
 
-  /// Redials a connected goal, so that the new link replaces the old one. Returns false if it is
-  /// already being dialled or is no longer a goal.
-  bool renew(const DialTarget& goal);
+  /// Redials a connected target, so that the new link replaces the old one. Returns false if it is
+  /// already being dialled or is no longer a target.
+  bool renew(const DialTarget& target);
   /// Restarts all dials in progress. Call when this node has a new certificate.
-  void dial_anew();
+  void restart_dials();
 
   /// Cancels all dials and resets the backoffs.
   void stop();
@@ -92,19 +93,19 @@ class Redialer {
 
   /// Losing a link younger than this counts as a failed dial.
   static constexpr Duration settled_after = std::chrono::seconds{2};
-  /// The interval between dials to a voter while `Need::is_urgent` is set.
-  static constexpr Duration hurry_every = std::chrono::milliseconds{100};
+  /// The interval between dials to a voter while `DialPolicy::is_urgent` is set.
+  static constexpr Duration urgent_interval = std::chrono::milliseconds{100};
   /// The delay before a lost node is redialled. If that node was the goose and has died, the voters
   /// elect a successor within this time, and dialling sooner would slow down the election.
-  static constexpr Duration election_takes = std::chrono::milliseconds{10};
+  static constexpr Duration election_delay = std::chrono::milliseconds{10};
 
  private:
   /// A route's state. `reached`: the dial produced a link, and bound() or failed() comes next.
   /// `waiting`: the next dial is scheduled. `idle`: no dial is in progress or scheduled.
   enum class Phase { idle, dialling, reached, waiting, linked };
-  /// One goal and its dialling state.
+  /// One target and its dialling state.
   struct Route {
-    DialTarget goal;
+    DialTarget target;
     net::DialBackoff backoff;
     Phase phase = Phase::idle;
     net::Dial dial;
@@ -113,7 +114,7 @@ class Redialer {
     /// True if the last link to this address did not break but was closed by either node.
     bool is_refused = false;
     std::string why;
-    bool is_renewed = false;        ///< The goal is being redialled although it is connected.
+    bool is_renewed = false;        ///< The target is being redialled although it is connected.
     bool has_other_secret = false;  ///< The last dial failed because the secrets differ.
   };
 
@@ -124,8 +125,8 @@ class Redialer {
   void set_phase(Route& route, Phase phase);
   [[nodiscard]] Duration delay_after(Route& failed) const;
   [[nodiscard]] bool is_urgent(const Route& route) const;
-  [[nodiscard]] bool is_spare(const Route& route) const;
-  [[nodiscard]] Route* find(const DialTarget& goal);
+  [[nodiscard]] bool is_redundant(const Route& route) const;
+  [[nodiscard]] Route* find(const DialTarget& target);
   [[nodiscard]] static bool is_same(const DialTarget& a, const DialTarget& b);
 
   net::Loop& loop_;
@@ -133,7 +134,7 @@ class Redialer {
   Prng seeds_;  ///< Seeds each route's backoff separately.
   Reached reached_;
   std::list<Route> routes_;
-  Need need_;
+  DialPolicy policy_;
 };
 
 }  // namespace duckduckgoose::node

@@ -15,7 +15,7 @@ std::string short_text(const net::DialError& error) {
       return "no response";
     case Kind::not_resolved:
       return "host name not found";
-    case Kind::name_unanswered:
+    case Kind::lookup_timed_out:
       return "DNS lookup timed out";
     case Kind::bad_address:
     case Kind::not_a_peer:
@@ -27,11 +27,12 @@ std::string short_text(const net::DialError& error) {
 }
 
 TemporaryLink::TemporaryLink(net::Loop& loop, const std::string& address, net::DialOptions options,
-                             wire::Hello hello, Counts& counts, Duration limit, Listener listener)
+                             wire::Hello hello, LinkCounts& counts, Duration limit,
+                             Listener listener)
     : loop_{loop}, counts_{counts}, hello_{std::move(hello)}, listener_{std::move(listener)} {
   // Time out before `limit`, so that an unresponsive DNS server always yields the same reason.
-  options.lookup_time = limit * 3 / 4;
-  options.connect_time = limit;
+  options.lookup_timeout = limit * 3 / 4;
+  options.connect_timeout = limit;
   dial_ = net::Dial{loop_, address, std::move(options),
                     [this](std::expected<net::Link, net::DialError> done) {
                       if (over_) return;

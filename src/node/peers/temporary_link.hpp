@@ -28,7 +28,7 @@ class TemporaryLink {
   /// Callbacks must not destroy this object. `hello` is what this node sends. The link is closed
   /// after `limit` at the latest, even if `options` allow longer.
   TemporaryLink(net::Loop& loop, const std::string& address, net::DialOptions options,
-                wire::Hello hello, Counts& counts, Duration limit, Listener listener);
+                wire::Hello hello, LinkCounts& counts, Duration limit, Listener listener);
   TemporaryLink(const TemporaryLink&) = delete;
   TemporaryLink& operator=(const TemporaryLink&) = delete;
 
@@ -43,13 +43,13 @@ class TemporaryLink {
   /// True if the dial failed because the two machines have different secrets.
   [[nodiscard]] bool has_other_secret() const { return has_other_secret_; }
   /// True if the peer is on another machine.
-  [[nodiscard]] bool is_apart() const { return link_ && !is_loopback_address(link_->remote()); }
+  [[nodiscard]] bool is_remote() const { return link_ && !is_loopback_address(link_->remote()); }
 
  private:
   void reached(net::Link link);
 
   net::Loop& loop_;
-  Counts& counts_;
+  LinkCounts& counts_;
   wire::Hello hello_;
   Listener listener_;
   net::Dial dial_;

@@ -20,19 +20,19 @@ std::string silence_text(Duration silence) {
 /// Refers to this node by its display address.
 class ShownNames final : public Names {
  public:
-  explicit ShownNames(const StatusInputs& facts) : facts_{facts} {}
+  explicit ShownNames(const StatusInputs& inputs) : inputs_{inputs} {}
   [[nodiscard]] std::string name_of(NodeId id) const override {
-    return id == facts_.engine.id() ? shown_address(facts_) : facts_.names.name_of(id);
+    return id == inputs_.engine.id() ? display_address(inputs_) : inputs_.names.name_of(id);
   }
 
  private:
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
 };
 
 /// Another cluster with the same name, if one was seen recently.
-std::optional<wire::NoGoose> foreigner(const StatusInputs& facts, Instant now) {
-  const auto& other = facts.observed.foreigner;
-  if (!other || now - other->met >= ForeignPeer::kept) return std::nullopt;
+std::optional<wire::NoGoose> foreign_cluster(const StatusInputs& inputs, Instant now) {
+  const auto& other = inputs.observed.foreign_cluster;
+  if (!other || now - other->met >= ForeignPeer::ttl) return std::nullopt;
   return other->what;
 }
 
@@ -42,110 +42,111 @@ std::optional<wire::NoGoose> foreigner(const StatusInputs& facts, Instant now) {
 constexpr int majority_timeout = 5;
 
 /// True if an unreachable voter, last heard from at `heard`, might never return.
-bool may_be_lost(const StatusInputs& facts, NodeId voter, Instant heard, Instant now) {
-  const Duration timeout = majority_timeout * facts.engine.config().limits.shrink_after;
-  return now - heard >= timeout || facts.names.is_displaced(voter);
+bool may_be_lost(const StatusInputs& inputs, NodeId voter, Instant heard, Instant now) {
+  const Duration timeout = majority_timeout * inputs.engine.config().limits.shrink_after;
+  return now - heard >= timeout || inputs.names.is_displaced(voter);
 }
 
-wire::NoMajority out_of_reach(const StatusInputs& facts, Instant now) {
-  const Raft& raft = facts.engine.raft();
+wire::NoMajority out_of_reach(const StatusInputs& inputs, Instant now) {
+  const Raft& raft = inputs.engine.raft();
   const Configuration& config = raft.record().config;
   wire::NoMajority away{.voters = config.members.size()};
   std::size_t lost = 0;
   for (const Member& voter : config.members) {
     if (voter.id == raft.self().id) continue;
-    const auto peer = facts.peers.find(voter.id);
-    if (peer && peer->answers(config.promise, now)) continue;
-    std::string why = peer ? silence_text(now - peer->heard) : facts.peers.why_not(voter.id);
+    const auto peer = inputs.peers.find(voter.id);
+    if (peer && peer->is_responsive(config.promise, now)) continue;
+    std::string why = peer ? silence_text(now - peer->last_heard) : inputs.peers.why_not(voter.id);
     if (why.empty()) why = "not connected yet";
-    away.unreachable.push_back({facts.names.name_of(voter.id), std::move(why)});
-    const auto last = facts.observed.heard.find(voter.id);
-    const Instant heard = last == facts.observed.heard.end() ? facts.context.began : last->second;
-    if (may_be_lost(facts, voter.id, peer ? peer->heard : heard, now)) ++lost;
+    away.unreachable.push_back({inputs.names.name_of(voter.id), std::move(why)});
+    const auto last = inputs.observed.last_heard.find(voter.id);
+    const Instant last_heard =
+        last == inputs.observed.last_heard.end() ? inputs.context.began : last->second;
+    if (may_be_lost(inputs, voter.id, peer ? peer->last_heard : last_heard, now)) ++lost;
   }
-  away.may_be_for_ever = away.voters - lost < majority_of(away.voters);
+  away.may_be_permanent = away.voters - lost < majority_of(away.voters);
   return away;
 }
 
-std::optional<wire::NoGoose> too_few(const StatusInputs& facts, Instant now) {
-  wire::NoMajority away = out_of_reach(facts, now);
+std::optional<wire::NoGoose> too_few(const StatusInputs& inputs, Instant now) {
+  wire::NoMajority away = out_of_reach(inputs, now);
   if (away.voters - away.unreachable.size() >= majority_of(away.voters)) return std::nullopt;
-  if (auto other = foreigner(facts, now)) return other;
+  if (auto other = foreign_cluster(inputs, now)) return other;
   return away;
 }
 
 /// Why the last goose was lost. Empty: this node has not seen a goose since it started.
-std::string why_gone(const StatusInputs& facts, Instant now) {
-  Cause cause = facts.engine.leadership().cause;
+std::string why_gone(const StatusInputs& inputs, Instant now) {
+  Cause cause = inputs.engine.leadership().cause;
   if (cause.code == CauseCode::none_yet) return {};
-  if (cause.code == CauseCode::promise_ran_out) cause.quiet += now - facts.observed.since;
-  const auto voter = voter_with_goose(facts, now);
-  std::string message = wire::message_of(cause, {}, ShownNames{facts}, facts.observed.why_silent);
+  if (cause.code == CauseCode::promise_ran_out) cause.quiet += now - inputs.observed.since;
+  const auto voter = voter_with_goose(inputs, now);
+  std::string message = wire::message_of(cause, {}, ShownNames{inputs}, inputs.observed.why_silent);
   if (!voter) return message;
-  const std::string name = facts.names.name_of(*voter);
+  const std::string name = inputs.names.name_of(*voter);
   return fmt::format("{}; {} can still reach a goose, so try --node {}", message, name, name);
 }
 
 /// True if every voter is a node that never leads, even though the cluster's settings listed them
 /// for bootstrapping.
-bool none_may_lead(const StatusInputs& facts) {
-  const membership::Profiles& profiles = facts.engine.profiles();
-  return std::ranges::all_of(facts.engine.config().members, [&](const Member& it) {
+bool none_may_lead(const StatusInputs& inputs) {
+  const membership::Profiles& profiles = inputs.engine.profiles();
+  return std::ranges::all_of(inputs.engine.config().members, [&](const Member& it) {
     const auto known = profiles.find(it.id);
-    return known != profiles.end() && (known->second.only_watches || known->second.is_witness);
+    return known != profiles.end() && (known->second.observer_only || known->second.is_witness);
   });
 }
 
-wire::NoGoose why_none(const StatusInputs& facts, Instant now) {
-  const Raft& raft = facts.engine.raft();
+wire::NoGoose why_none(const StatusInputs& inputs, Instant now) {
+  const Raft& raft = inputs.engine.raft();
   if (raft.record().is_fresh()) {
-    wire::WaitingToFound waiting;
-    if (facts.joining != nullptr) waiting.message = facts.joining->waits_for();
+    wire::AwaitingBootstrap waiting;
+    if (inputs.joining != nullptr) waiting.message = inputs.joining->wait_reason();
     return waiting;
   }
-  if (auto few = too_few(facts, now)) return *few;
-  const supervise::Supervisor& supervisor = facts.work.supervisor();
+  if (auto few = too_few(inputs, now)) return *few;
+  const supervise::Supervisor& supervisor = inputs.work.supervisor();
   if (supervisor.last_hook().failure()) return wire::HookFailed{*supervisor.last_hook().failure()};
   if (raft.is_voter() && now < raft.may_vote_at()) {
     return wire::Promised{.left = raft.may_vote_at() - now,
-                          .restarted_ago = now - facts.context.began};
+                          .restarted_ago = now - inputs.context.began};
   }
   if (const auto until = raft.barred_until(); raft.is_voter() && until && *until > now) {
     const auto& vote = raft.record().voted_for;
-    const auto to = vote && *vote != raft.self().id ? vote : facts.observed.last_goose;
+    const auto to = vote && *vote != raft.self().id ? vote : inputs.observed.last_goose;
     return wire::Promised{.left = *until - now,
                           .restarted_ago = {},
-                          .to = to ? facts.names.name_of(*to) : "another node"};
+                          .to = to ? inputs.names.name_of(*to) : "another node"};
   }
-  if (!supervisor.is_clean()) return wire::CleaningUp{facts.work.cleanup_text()};
-  if (facts.context.settings.job && facts.context.keeper.is_silent()) {
+  if (!supervisor.is_clean()) return wire::CleaningUp{inputs.work.cleanup_text()};
+  if (inputs.context.settings.workload && inputs.context.keeper.is_silent()) {
     return wire::CleaningUp{
         "cannot become the goose because its keeper (watchdog process) is not responding"};
   }
   if (const auto* aside = supervisor.aside().moved(now)) {
     return wire::StandingAside{.left = aside->until - now, .why = aside->why()};
   }
-  if (none_may_lead(facts)) {
+  if (none_may_lead(inputs)) {
     return wire::Electing{.term = raft.record().term,
-                          .since_then =
+                          .previous_cause =
                               "all voters were started with --observer or --witness, so "
                               "none can become the goose; start a node without these options"};
   }
-  return wire::Electing{.term = raft.record().term, .since_then = why_gone(facts, now)};
+  return wire::Electing{.term = raft.record().term, .previous_cause = why_gone(inputs, now)};
 }
 
 /// The voter that previously ran on this host and lost its data. Null if there is none, or if this
 /// node is ready or does not want to be a voter.
-const Member* predecessor(const StatusInputs& facts) {
-  const Raft& raft = facts.engine.raft();
-  const Context& context = facts.context;
-  if (facts.observed.is_ready || facts.context.settings.observer) return nullptr;
+const Member* predecessor(const StatusInputs& inputs) {
+  const Raft& raft = inputs.engine.raft();
+  const Context& context = inputs.context;
+  if (inputs.observed.is_ready || inputs.context.settings.observer) return nullptr;
   // Until this node has found itself in --join, any of those addresses might be its own.
-  const std::vector<std::string> here = misses_slot(context.settings, context.address)
+  const std::vector<std::string> here = is_missing_slot(context.settings, context.address)
                                             ? context.settings.join
                                             : std::vector{context.address};
-  std::vector<NodeId> linked = facts.peers.ids();
-  std::erase_if(linked, [&](NodeId id) { return !facts.peers.reaches(id); });
+  std::vector<NodeId> linked = inputs.peers.ids();
+  std::erase_if(linked, [&](NodeId id) { return !inputs.peers.reaches(id); });
   const Record& record = raft.record();
   return membership::predecessor_of({record.node.id, context.address, record.node.may_lead}, here,
                                     record.config, linked);
@@ -158,7 +159,7 @@ std::string succession_text(const Member& old) {
       wire::short_text(old.id), old.address);
 }
 
-Why why_of(const wire::NoGoose& none) {
+Explanation explain_cause(const wire::NoGoose& none) {
   const std::string message = wire::message_of(none);
   return {
       message,
@@ -166,7 +167,7 @@ Why why_of(const wire::NoGoose& none) {
       {.summary = wire::summary_of(none), .own = wire::is_about_this_node(none) ? message : ""}};
 }
 
-Why own_trouble(const std::string& message, std::string code) {
+Explanation own_trouble(const std::string& message, std::string code) {
   return {message, std::move(code), {.summary = message, .own = message}};
 }
 
@@ -175,20 +176,20 @@ Why own_trouble(const std::string& message, std::string code) {
 /// Kubernetes stops the next pod as soon as this node is ready. If this node is replacing a voter,
 /// the cluster is one voter short until this node is promoted, and the goose promotes a new node
 /// only after it has been responding for a short while.
-std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now) {
-  const Raft& raft = facts.engine.raft();
-  if (facts.observed.is_ready) return std::nullopt;
-  if (!raft.leadership().leader) return why_of(facts, now).message;
+std::optional<std::string> why_not_ready(const StatusInputs& inputs, Instant now) {
+  const Raft& raft = inputs.engine.raft();
+  if (inputs.observed.is_ready) return std::nullopt;
+  if (!raft.leadership().leader) return explain_cause(inputs, now).message;
   if (raft.is_voter()) return std::nullopt;
-  if (const Member* const old = predecessor(facts)) return succession_text(*old);
+  if (const Member* const old = predecessor(inputs)) return succession_text(*old);
   const Configuration& config = raft.record().config;
   // The replaced voter might have had a different address. The goose drops a dead voter after
   // `shrink_after`.
-  const bool may_be_dead = now - facts.context.began < config.limits.shrink_after;
-  if (may_be_dead && !facts.context.settings.observer) {
-    if (std::string silent = silent_voters_text(facts, now); !silent.empty()) return silent;
+  const bool may_be_dead = now - inputs.context.began < config.limits.shrink_after;
+  if (may_be_dead && !inputs.context.settings.observer) {
+    if (std::string silent = silent_voters_text(inputs, now); !silent.empty()) return silent;
   }
-  const Instant since = std::max(facts.observed.since, facts.observed.voters_since);
+  const Instant since = std::max(inputs.observed.since, inputs.observed.voters_since);
   const bool is_settled = config.members.size() % 2 == 1 && now - since >= config.promise;
   if (is_settled) return std::nullopt;
   return "the goose has not yet decided whether to make this node a voter";
@@ -197,40 +198,40 @@ std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now)
 /// A voter might deny its vote only because it is still bound by its promise to the lost goose, so
 /// a denial is ignored until that promise has expired. The denial must also be recent: a node
 /// without a goose requests votes about once per promise.
-std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now) {
-  const auto [voter, at] = facts.observed.has_goose;
-  const Duration promise = facts.engine.config().promise;
-  const bool is_present = at > facts.observed.since + promise && now - at < 2 * promise;
+std::optional<NodeId> voter_with_goose(const StatusInputs& inputs, Instant now) {
+  const auto [voter, at] = inputs.observed.last_denial;
+  const Duration promise = inputs.engine.config().promise;
+  const bool is_present = at > inputs.observed.since + promise && now - at < 2 * promise;
   return is_present ? std::optional{voter} : std::nullopt;
 }
 
-std::string why_no_names(const StatusInputs& facts) {
-  const auto goose = facts.engine.leadership().leader;
-  const NodeId me = facts.engine.id();
-  const Configuration& config = facts.engine.config();
+std::string why_no_names(const StatusInputs& inputs) {
+  const auto goose = inputs.engine.leadership().leader;
+  const NodeId me = inputs.engine.id();
+  const Configuration& config = inputs.engine.config();
   const bool can_lead = config.has(me) && config.may_lead(me);
-  return "the goose " + (goose ? facts.names.name_of(goose->id) + " " : std::string{}) +
+  return "the goose " + (goose ? inputs.names.name_of(goose->id) + " " : std::string{}) +
          "runs an older version that does not support services; " +
-         (can_lead ? "run `duckduckgoose handover --to " + shown_address(facts) + "`"
+         (can_lead ? "run `duckduckgoose handover --to " + display_address(inputs) + "`"
                    : "hand over to an upgraded node");
 }
 
 std::string cause_text(const Observed& observed, std::optional<NodeId> goose, const Names& names) {
-  if (goose && observed.told_cause) return *observed.told_cause;
+  if (goose && observed.reported_cause) return *observed.reported_cause;
   return wire::message_of(observed.cause, goose, names, observed.why_silent);
 }
 
-std::string silent_voters_text(const StatusInputs& facts, Instant now) {
-  const wire::NoMajority away = out_of_reach(facts, now);
+std::string silent_voters_text(const StatusInputs& inputs, Instant now) {
+  const wire::NoMajority away = out_of_reach(inputs, now);
   return away.unreachable.empty() ? "" : wire::message_of(away);
 }
 
-Why why_of(const StatusInputs& facts, Instant now) {
-  const Raft& raft = facts.engine.raft();
-  const bool leads = facts.engine.leads(now);
+Explanation explain_cause(const StatusInputs& inputs, Instant now) {
+  const Raft& raft = inputs.engine.raft();
+  const bool leads = inputs.engine.leads(now);
   const Leadership leadership = raft.leadership();
-  if (const std::string& what = facts.observed.disk_failure; !what.empty()) {
-    return why_of(wire::DiskFailed{what});
+  if (const std::string& what = inputs.observed.disk_failure; !what.empty()) {
+    return explain_cause(wire::DiskFailed{what});
   }
   if (const auto by = raft.record().config.removed_by(raft.self().id)) {
     return own_trouble(*by == RemovedBy::upkeep
@@ -238,11 +239,11 @@ Why why_of(const StatusInputs& facts, Instant now) {
                              "long; it is rejoining with a new ID"
                            : "this node was removed from the cluster by an operator; to reuse it "
                              "as a new node, run " +
-                                 reset_command(facts.context),
+                                 reset_command(inputs.context),
                        "removed");
   }
-  if (facts.work.supervisor().is_unkillable()) {
-    const bool has_vip = facts.work.has_addresses().has_value();
+  if (inputs.work.supervisor().is_unkillable()) {
+    const bool has_vip = inputs.work.has_addresses().has_value();
     return own_trouble(
         std::string{"a process that this node started is still running after SIGKILL"} +
             (has_vip ? ", or a virtual IP cannot be removed" : "") +
@@ -250,28 +251,29 @@ Why why_of(const StatusInputs& facts, Instant now) {
         "undying");
   }
   if (!leads && (!leadership.leader || raft.leader() != nullptr))
-    return why_of(why_none(facts, now));
+    return explain_cause(why_none(inputs, now));
 
-  Why why{cause_text(facts.observed, leadership.leader->id, ShownNames{facts}),
-          std::string{wire::code_of(facts.observed.cause)}};
+  Explanation why{cause_text(inputs.observed, leadership.leader->id, ShownNames{inputs}),
+                  std::string{wire::code_of(inputs.observed.cause)}};
   const auto add_own = [&why](const std::string& part) {
     why.message += "; " + part;
     why.parts.own = part;
   };
-  if (const auto other = foreigner(facts, now)) why.message += "; " + wire::message_of(*other);
-  if (const auto alone = why_alone(facts.context.settings, raft.record())) {
+  if (const auto other = foreign_cluster(inputs, now))
+    why.message += "; " + wire::message_of(*other);
+  if (const auto alone = single_node_warning(inputs.context.settings, raft.record())) {
     why.message += "; " + *alone;
   }
-  if (const Member* const old = predecessor(facts)) why.message += "; " + succession_text(*old);
-  if (const supervise::HookFailure& how = facts.work.supervisor().last_hook().failure()) {
+  if (const Member* const old = predecessor(inputs)) why.message += "; " + succession_text(*old);
+  if (const supervise::HookFailure& how = inputs.work.supervisor().last_hook().failure()) {
     const wire::NoGoose failed = wire::HookFailed{*how};
     add_own(wire::message_of(failed));
     why.code = wire::code_of(failed);
   }
-  if (const auto* work = facts.work.supervisor().aside().kept(now); work != nullptr && leads) {
+  if (const auto* work = inputs.work.supervisor().aside().stayed(now); work != nullptr && leads) {
     add_own("this node cannot run the workload because " + work->why() +
             ", but no other node can take over as the goose");
-  } else if (const auto* aside = facts.work.supervisor().aside().moved(now)) {
+  } else if (const auto* aside = inputs.work.supervisor().aside().moved(now)) {
     add_own("this node will remain a duck for another " +
             wire::format_duration(aside->until - now) + " because " + aside->why());
   }

@@ -22,8 +22,8 @@ struct Lack {
 /// work, someone has forgotten an option, which merits a warning.
 Lack lack_of(const Engine& engine, NodeId node) {
   const membership::Profile* const profile = engine.profile_of(node);
-  if (profile == nullptr || profile->is_witness || profile->only_watches) return {};
-  const auto undone = undone_by(engine.profiles(), node);
+  if (profile == nullptr || profile->is_witness || profile->observer_only) return {};
+  const auto undone = missing_work(engine.profiles(), node);
   if (!undone) return {};
   return {.text = " is running without " + wire::options_text(*undone),
           .level = profile->work.empty() ? LogLevel::info : LogLevel::warn};
@@ -39,16 +39,16 @@ bool is_about_copied_data(const Trace& trace) {
 void EventLog::goose_lost(const Leadership& leadership) {
   const bool is_planned = leadership.cause.code == CauseCode::handover;
   log_.write(is_planned ? LogLevel::info : LogLevel::warn, "no_goose",
-             "no goose: " + cause_text(facts_.observed, {}, facts_.names),
+             "no goose: " + cause_text(inputs_.observed, {}, inputs_.names),
              {{"cause", std::string{wire::code_of(leadership.cause)}}});
 }
 
 void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> gap) {
   const NodeId goose = leadership.leader->id;
   std::string text =
-      (goose == engine_.id() ? "this node" : facts_.names.name_of(goose)) + " is the goose";
+      (goose == engine_.id() ? "this node" : inputs_.names.name_of(goose)) + " is the goose";
   if (gap) text += " (there was no goose for " + wire::format_duration(*gap) + ")";
-  log_.info("goose", text + ": " + cause_text(facts_.observed, goose, facts_.names),
+  log_.info("goose", text + ": " + cause_text(inputs_.observed, goose, inputs_.names),
             {{"goose", wire::to_text(goose)},
              {"token", std::to_string(engine_.config().token(leadership.term).value)},
              {"cause", std::string{wire::code_of(leadership.cause)}}});
@@ -67,32 +67,32 @@ void EventLog::voters(const Configuration& before) {
 void EventLog::config_warnings(const Configuration& before) {
   const Configuration& config = engine_.config();
   if (before.members.empty() || before.promise != config.promise) {
-    for (const auto& why : {why_grace_is_cut(facts_.context.settings, config.promise),
-                            why_too_short(config.promise, facts_.context.loop.delays())}) {
+    for (const auto& why : {grace_warning(inputs_.context.settings, config.promise),
+                            why_too_short(config.promise, inputs_.context.loop.delays())}) {
       if (why) log_.warn("setting", *why);
     }
   }
   const auto removed_by = config.removed_by(engine_.id());
   if (!removed_by || removed_by == RemovedBy::upkeep || before.removed_by(engine_.id())) return;
-  log_.warn("removed", why_of(facts_, net::Loop::now()).message);
+  log_.warn("removed", explain_cause(inputs_, net::Loop::now()).message);
 }
 
 void EventLog::linked(NodeId who) {
   const Lack lack = lack_of(engine_, who);
   log_.repeat(lack.level, "link", "link " + wire::to_text(who),
-              "connected to " + facts_.names.name_of(who) +
+              "connected to " + inputs_.names.name_of(who) +
                   (lack.text.empty() ? "" : ", which" + lack.text + ", unlike other nodes"));
   Lack mine = lack_of(engine_, engine_.id());
-  if (!mine.text.empty() && mine.text != lack_logged_) {
+  if (!mine.text.empty() && mine.text != last_work_warning_) {
     log_.write(mine.level, "work",
                "unlike other nodes, this node" + mine.text +
                    ", so it will become the goose only if no other node can");
   }
-  lack_logged_ = std::move(mine.text);
+  last_work_warning_ = std::move(mine.text);
 }
 
 void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
-  const std::string name = facts_.names.name_of(who);
+  const std::string name = inputs_.names.name_of(who);
   const std::string topic = "link " + wire::to_text(who);
   // A link that is rejected closes before `settled_after`, every time. If the link lasted longer,
   // the earlier problem is resolved, and a new problem should be logged immediately.
@@ -108,25 +108,25 @@ void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
 void EventLog::trace(const Trace& trace) {
   const bool by_us = trace.kind == TraceKind::refused;
   if (!by_us && trace.kind != TraceKind::was_refused) {
-    if (log_.shows(LogLevel::debug)) log_.debug("core", to_text(trace, facts_.names));
+    if (log_.shows(LogLevel::debug)) log_.debug("core", to_text(trace, inputs_.names));
     return;
   }
-  const std::string who = trace.other ? facts_.names.name_of(*trace.other) : "another node";
+  const std::string who = trace.other ? inputs_.names.name_of(*trace.other) : "another node";
   const std::string why = trace.refusal ? ": " + std::string{to_text(*trace.refusal)} : "";
   if (by_us) {
     return log_.repeat(LogLevel::warn, "refused", "refused " + who, "rejected " + who + why);
   }
   const std::string hint = "; if this node was restored from a backup, run " +
-                           reset_command(facts_.context) + " to make it a new node";
+                           reset_command(inputs_.context) + " to make it a new node";
   log_.repeat(LogLevel::error, "refused", "refused by " + who,
               "this node was rejected by " + who + why + (is_about_copied_data(trace) ? hint : ""));
 }
 
 void EventLog::waits(const std::string& message) {
-  const bool is_long = net::Loop::now() - facts_.context.began >= long_wait;
+  const bool is_long = net::Loop::now() - inputs_.context.began >= long_wait;
   // Kubernetes replaces the next pod only once this pod is ready, but this pod might be waiting for
   // the next one.
-  const bool may_be_stuck = is_long && facts_.context.settings.joins_pods;
+  const bool may_be_stuck = is_long && inputs_.context.settings.joins_pods;
   log_.repeat(
       is_long ? LogLevel::warn : LogLevel::info, "wait", "wait",
       message + (may_be_stuck ? "; if you have changed the manifest, recreate the pods that still "

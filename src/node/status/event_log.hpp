@@ -11,7 +11,7 @@ namespace duckduckgoose::node {
 /// state, and none repeats so often that it drowns out the others.
 class EventLog {
  public:
-  explicit EventLog(const StatusInputs& facts) : facts_{facts} {}
+  explicit EventLog(const StatusInputs& inputs) : inputs_{inputs} {}
 
   /// Logs a new goose. `gap` is the preceding time without a goose, if it was long.
   void new_goose(const Leadership& leadership, std::optional<Duration> gap);
@@ -31,12 +31,12 @@ class EventLog {
   void waits(const std::string& message);
 
  private:
-  const StatusInputs& facts_;
-  const Engine& engine_ = facts_.engine;
-  Log& log_ = facts_.context.log;
+  const StatusInputs& inputs_;
+  const Engine& engine_ = inputs_.engine;
+  Log& log_ = inputs_.context.log;
   /// The last warning about work that other nodes run as the goose but this node is not configured
   /// for. Kept to avoid logging it twice.
-  std::string lack_logged_;
+  std::string last_work_warning_;
 };
 
 }  // namespace duckduckgoose::node

@@ -32,7 +32,7 @@ void get_history_of(Peers& peers, NodeId node, std::string target,
 }  // namespace
 
 wire::History HistorySync::tenures(std::size_t limit) const {
-  return history_.of(facts_.engine.record().cluster.id, limit);
+  return history_.of(inputs_.engine.record().cluster.id, limit);
 }
 
 std::optional<std::string> HistorySync::answer(const wire::Call& call) {
@@ -53,7 +53,7 @@ std::optional<std::string> HistorySync::answer(const wire::Call& call) {
   }
   if (call.method != "POST" || call.target != turns_target) return std::nullopt;
   if (auto sent = wire::parse_history(call.body); sent && sent->names) {
-    history_.names().learn(*wire::by_clock_of_reader(*std::move(sent), wall_now()).names);
+    history_.names().learn(*wire::to_local_clock(*std::move(sent), wall_now()).names);
     history_.names_changed();
   }
   return "";
@@ -67,35 +67,36 @@ void HistorySync::ask_for_newest_tenure(
 }
 
 void HistorySync::poll_names() {
-  if (!facts_.name_exchange.has_names()) return history_.names().forget_present();
+  if (!inputs_.name_exchange.has_names()) return history_.names().forget_holders();
   if (net::Loop::now() >= names_due_) update_names();
 }
 
 void HistorySync::send_last_turns(const std::vector<Member>& voters) {
-  if (facts_.name_exchange.has_names()) send_turns(history_.names().last_turns(), voters);
+  if (inputs_.name_exchange.has_names()) send_turns(history_.names().last_turns(), voters);
 }
 
 void HistorySync::update_names() {
   const Instant now = net::Loop::now();
   names_due_ = now + NameHistory::poll_interval;
-  const auto views = facts_.name_exchange.view(now);
+  const auto views = inputs_.name_exchange.view(now);
   if (!views) return;
   std::vector<wire::ServiceStatus> names;
   names.reserve(views->size());
-  for (const names::NameAllocator::View& it : *views) names.push_back(shown_name(facts_, it, now));
-  const Term term = facts_.engine.record().term;
+  for (const names::NameAllocator::View& it : *views)
+    names.push_back(service_status(inputs_, it, now));
+  const Term term = inputs_.engine.record().term;
   auto last_goose = history_.last_goose();
-  // shown_name() reports a name's holder as silent after this long without contact.
-  if (last_goose) last_goose->unnoticed = facts_.engine.config().promise * 5 / 4;
+  // service_status() reports a name's holder as silent after this long without contact.
+  if (last_goose) last_goose->unnoticed = inputs_.engine.config().promise * 5 / 4;
   NameHistory& turns = history_.names();
-  for (const auto& [name, runners] : facts_.name_exchange.sync().services()) {
+  for (const auto& [name, runners] : inputs_.name_exchange.sync().services()) {
     for (const auto& [id, runner] : runners) {
       if (const auto token = runner.status.unhealthy_token) turns.check_failed(name, *token);
     }
   }
   if (!turns.update(names, term, wall_now(), last_goose)) return;
   history_.names_changed();
-  send_turns(turns.news(), facts_.engine.config().members);
+  send_turns(turns.changed_turns(), inputs_.engine.config().members);
 }
 
 void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
@@ -104,14 +105,14 @@ void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
   for (std::size_t i = 0; i < turns.size(); i += names_in_call) {
     const auto part = std::span{turns}.subspan(i, std::min(names_in_call, turns.size() - i));
     const std::string text =
-        wire::to_json(wire::History{.cluster_id = facts_.engine.record().cluster.id,
+        wire::to_json(wire::History{.cluster_id = inputs_.engine.record().cluster.id,
                                     .now = wall_now(),
                                     .names = std::vector(part.begin(), part.end())});
     std::set<NodeId> nodes;
     for (const Member& it : voters) nodes.insert(it.id);
     // The holder needs the cause for its on-change hook, even if it does not vote.
     for (const wire::NamedHistory& it : part) nodes.insert(it.tenures.front().goose.id);
-    nodes.erase(facts_.engine.id());
+    nodes.erase(inputs_.engine.id());
     for (const NodeId id : nodes) {
       static_cast<void>(
           peers_.call(id, "POST", std::string{turns_target}, text, [](const auto&) {}));
@@ -120,11 +121,11 @@ void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
 }
 
 void HistorySync::ask_for_missed_tenures(NodeId goose) {
-  const auto last = history_.away_after(long_gap_min);
+  const auto last = history_.token_before_absence(long_gap_min);
   if (!last) return;
   const std::string target = std::string{tenures_after} + std::to_string(last->value);
   get_history_of(peers_, goose, target, [this](wire::History theirs) {
-    history_.catch_up(wire::by_clock_of_reader(std::move(theirs), wall_now()).tenures);
+    history_.catch_up(wire::to_local_clock(std::move(theirs), wall_now()).tenures);
   });
 }
 

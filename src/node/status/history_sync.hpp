@@ -10,8 +10,8 @@ namespace duckduckgoose::node {
 /// dies.
 class HistorySync {
  public:
-  HistorySync(const StatusInputs& facts, Peers& peers)
-      : facts_{facts}, peers_{peers}, history_{facts.context.history} {}
+  HistorySync(const StatusInputs& inputs, Peers& peers)
+      : inputs_{inputs}, peers_{peers}, history_{inputs.context.history} {}
 
   /// The reply body for a peer's call. None: the call is not about the history.
   [[nodiscard]] std::optional<std::string> answer(const wire::Call& call);
@@ -38,7 +38,7 @@ class HistorySync {
   void send_turns(const std::vector<wire::NamedHistory>& turns, const std::vector<Member>& voters);
   [[nodiscard]] wire::History tenures(std::size_t limit) const;
 
-  const StatusInputs& facts_;
+  const StatusInputs& inputs_;
   Peers& peers_;
   History& history_;
   Instant names_due_;  ///< When poll_names() next calls update_names().

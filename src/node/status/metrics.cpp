@@ -39,14 +39,14 @@ std::string_view why_ended(const Effects& effects) {
 
 }  // namespace
 
-void LeastInHour::see(Duration value, Instant now) {
+void HourlyMinimum::add(Duration value, Instant now) {
   const std::int64_t number = minute_of(now);
   Minute& minute = minutes_.at(static_cast<std::size_t>(number) % minutes_.size());
   minute = {.number = number,
             .least = minute.number == number ? std::min(minute.least, value) : value};
 }
 
-std::optional<Duration> LeastInHour::get(Instant now) const {
+std::optional<Duration> HourlyMinimum::get(Instant now) const {
   std::optional<Duration> least;
   const std::int64_t hour_ago = minute_of(now) - static_cast<std::int64_t>(minutes_.size());
   for (const Minute& it : minutes_) {
@@ -72,9 +72,9 @@ void Metrics::stepped(const Effects& effects, const Raft& raft, Instant now) {
 void Metrics::count(const Trace& trace, Instant now) {
   if (trace.kind == TraceKind::asks) ++elections["pre_vote"];
   if (trace.kind == TraceKind::campaigns) ++elections["vote"];
-  if (trace.kind == TraceKind::lapsed) see_slack(Duration{0}, now);
-  if (trace.kind == TraceKind::refused) ++refusals[wire::word_of(*trace.refusal)];
-  if (trace.kind == TraceKind::heard_release && hears_proof) ++keeper_releases;
+  if (trace.kind == TraceKind::lapsed) record_slack(Duration{0}, now);
+  if (trace.kind == TraceKind::refused) ++refusals[wire::enum_name(*trace.refusal)];
+  if (trace.kind == TraceKind::heard_release && has_death_proof) ++keeper_releases;
 }
 
 /// Counts a change of goose. The first goose that this node sees is not a change, and neither is
@@ -98,9 +98,9 @@ void Metrics::change(const Leadership& leadership, Instant now) {
 void Metrics::renewed(Instant end, Duration promise, Instant now) {
   const auto before = std::exchange(lease_end, end);
   if (std::exchange(lease_promise, promise) != promise) {
-    least_slack = {};
+    min_slack = {};
   } else if (before && end > *before) {
-    see_slack(std::max(*before - now, Duration{0}), now);
+    record_slack(std::max(*before - now, Duration{0}), now);
   }
 }
 
@@ -115,9 +115,9 @@ void Metrics::acknowledged(const Leader& leader, Instant now) {
   }
 }
 
-void Metrics::see_slack(Duration slack, Instant now) {
+void Metrics::record_slack(Duration slack, Instant now) {
   lease_slack.add(slack);
-  least_slack.see(slack, now);
+  min_slack.add(slack, now);
 }
 
 std::uint64_t count_above(const wire::Histogram& all, std::size_t bound) {

@@ -13,9 +13,9 @@
 namespace duckduckgoose::node {
 
 /// Tracks the minimum value over the last hour, in one-minute buckets.
-class LeastInHour {
+class HourlyMinimum {
  public:
-  void see(Duration value, Instant now);
+  void add(Duration value, Instant now);
   /// None: no value was recorded in the last hour.
   [[nodiscard]] std::optional<Duration> get(Instant now) const;
 
@@ -61,7 +61,7 @@ struct Metrics {
   wire::Histogram gaps;  ///< The duration of each period in which this node saw no goose.
   /// The time left on the lease at each renewal. 0: the lease had expired.
   wire::Histogram lease_slack;
-  LeastInHour least_slack;  ///< The minimum of `lease_slack` in the last hour.
+  HourlyMinimum min_slack;  ///< The minimum of `lease_slack` in the last hour.
 
   /// How long a voter took to acknowledge the latest round.
   struct RoundTrip {
@@ -80,14 +80,14 @@ struct Metrics {
   std::optional<Instant> lease_end;  ///< When the lease expires. None: this node is not the goose.
   Duration lease_promise{0};         ///< The promise at the last lease renewal.
   /// True if the message about to be passed to the core proves that a node has died.
-  bool hears_proof = false;
+  bool has_death_proof = false;
 
  private:
   void count(const Trace& trace, Instant now);
   void change(const Leadership& leadership, Instant now);
   void renewed(Instant end, Duration promise, Instant now);
   void acknowledged(const Leader& leader, Instant now);
-  void see_slack(Duration slack, Instant now);
+  void record_slack(Duration slack, Instant now);
 };
 
 /// The number of values in the histogram that exceed the bucket bound at index `bound`.

@@ -10,8 +10,8 @@ namespace duckduckgoose::node {
 
 namespace {
 
-/// The maximum length of each machine's reason in a ServiceStatus. A name with all its machines must
-/// fit in one reply.
+/// The maximum length of each machine's reason in a ServiceStatus. A name with all its machines
+/// must fit in one reply.
 constexpr std::size_t why_bytes_max = 256;
 
 wire::Disabled disabled_of(const DisabledName& entry) {
@@ -20,19 +20,19 @@ wire::Disabled disabled_of(const DisabledName& entry) {
 }
 
 /// The parts of a name's status that describe this node, regardless of who holds the name.
-wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name, Instant now) {
-  const Record& record = facts.engine.record();
-  wire::NameStatus status{about_this_node(facts), name};
+wire::NameStatus of_this_node(const StatusInputs& inputs, const std::string& name, Instant now) {
+  const Record& record = inputs.engine.record();
+  wire::NameStatus status{node_status(inputs), name};
   status.cluster_id = record.cluster.id;
   status.promise_ms = ms_of(record.config.promise);
-  if (const auto own = facts.name_exchange.runner_here(name);
+  if (const auto own = inputs.name_exchange.runner_here(name);
       own && own->status.state == names::ServiceState::failed) {
     status.cause = own->status.why;
     status.healthy = false;
     if (own->status.stop_failed)
       status.on_duck_failure = "the runner exited without confirming a stop";
   }
-  const auto& entries = facts.name_exchange.agent().entries();
+  const auto& entries = inputs.name_exchange.agent().entries();
   const auto last = entries.find(name);
   if (last == entries.end()) return status;
   if (last->second.is_over && !last->second.is_inherited) {
@@ -40,7 +40,7 @@ wire::NameStatus of_this_node(const StatusInputs& facts, const std::string& name
   }
   if (last->second.runners.empty()) return status;
   status.priority = last->second.runners.front().priority;
-  names::Report report = facts.name_exchange.report_on(name);
+  names::Report report = inputs.name_exchange.report_on(name);
   status.cause = std::move(report.trouble);
   status.on_duck_failure = std::move(report.on_duck_failure);
   status.healthy = status.cause.empty();
@@ -66,28 +66,28 @@ names::ServiceState state_of_holder(names::ServiceState reported) {
 void show_state(auto& shown, const wire::RunnerStatus& holder) {
   shown.state = state_of_holder(holder.state);
   if (shown.state == holder.state && !holder.why.empty()) shown.why = holder.why;
-  if (!holder.job.empty()) shown.vips = wire::values_in(holder.job, "vip");
+  if (!holder.job.empty()) shown.vips = wire::fingerprint_values(holder.job, "vip");
 }
 
 /// Adds what the nodes have reported to this goose about their runners. `waiting` lists the nodes
 /// that recently requested the name. Any other node that claims to be waiting might be dead.
-void add_machines(const StatusInputs& facts, wire::ServiceStatus& shown,
+void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
                   const std::vector<NodeId>& waiting, Instant now) {
   using names::ServiceState;
   const bool is_held = shown.goose && !shown.free_in_ms;
   if (is_held) shown.state = ServiceState::unknown;
-  const auto& services = facts.name_exchange.sync().services();
+  const auto& services = inputs.name_exchange.sync().services();
   const auto service = services.find(shown.name);
   if (service == services.end()) return;
   std::vector<std::string> identity;
   for (const auto& [id, runner] : service->second) {
     const wire::RunnerStatus& status = runner.status;
     wire::MachineState machine{
-        .id = id, .address = shown_address_of(facts, id), .state = status.state};
+        .id = id, .address = display_address_of(inputs, id), .state = status.state};
     if (!status.why.empty()) machine.why = status.why.substr(0, why_bytes_max);
-    if (const auto own = wire::identity_in(status.job); !own.empty()) {
+    if (const auto own = wire::shared_fingerprints(status.job); !own.empty()) {
       if (identity.empty()) identity = own;
-      if (shown.vips.empty() && !is_held) shown.vips = wire::values_in(own, "vip");
+      if (shown.vips.empty() && !is_held) shown.vips = wire::fingerprint_values(own, "vip");
       shown.differs = shown.differs || own != identity;
     }
     if (!wire::expects_spare(status)) shown.spare_optional = true;
@@ -119,14 +119,14 @@ std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& 
 }
 
 /// The `cause` of a ServiceStatus that is blocked by node `id`.
-std::string why_blocked(const StatusInputs& facts, const wire::ServiceStatus& name, NodeId id) {
-  const std::string machine = shown_address_of(facts, id).value_or(wire::short_text(id));
+std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& name, NodeId id) {
+  const std::string machine = display_address_of(inputs, id).value_or(wire::short_text(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
     return "waiting for the service to finish stopping on " + machine;
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
-  const auto& runner = facts.name_exchange.sync().services().at(name.name).at(id).status;
+  const auto& runner = inputs.name_exchange.sync().services().at(name.name).at(id).status;
   if (state->why && std::ranges::count(runner.job, "kind=unit") > 0) {
     return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
@@ -138,20 +138,20 @@ std::string why_blocked(const StatusInputs& facts, const wire::ServiceStatus& na
 
 /// Marks the service if it is disabled. Once the service has stopped, `cause` also says that it is
 /// disabled, because older clients show only that field.
-void show_disabled(const StatusInputs& facts, wire::ServiceStatus& shown, Instant now) {
-  const DisabledName* const entry = facts.engine.config().find_disabled(shown.name);
+void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Instant now) {
+  const DisabledName* const entry = inputs.engine.config().find_disabled(shown.name);
   if (entry == nullptr) return;
   shown.disabled = disabled_of(*entry);
-  shown.disabled->stopped = facts.name_exchange.has_stopped(shown.name, now);
-  if (const auto id = facts.name_exchange.last_holder_of(shown.name)) {
-    shown.disabled->ran_on = {.id = *id, .address = shown_address_of(facts, *id)};
+  shown.disabled->stopped = inputs.name_exchange.has_stopped(shown.name, now);
+  if (const auto id = inputs.name_exchange.last_holder_of(shown.name)) {
+    shown.disabled->ran_on = {.id = *id, .address = display_address_of(inputs, *id)};
   }
   if (ms_of(entry->delay) > shown.delay_ms.value_or(0)) shown.delay_ms = ms_of(entry->delay);
   if (shown.goose || shown.stopping) return;
   // Without a takeover delay, a failed stop does not block the name, but the operator must know.
-  if (const auto id = facts.name_exchange.failed_stop_of(shown.name)) {
-    shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
-    shown.cause = "it did not stop cleanly on " + facts.names.name_of(*id);
+  if (const auto id = inputs.name_exchange.failed_stop_of(shown.name)) {
+    shown.stopping = {.id = *id, .address = display_address_of(inputs, *id)};
+    shown.cause = "it did not stop cleanly on " + inputs.names.name_of(*id);
     shown.free_in_ms.reset();
     return;
   }
@@ -161,32 +161,32 @@ void show_disabled(const StatusInputs& facts, wire::ServiceStatus& shown, Instan
 
 }  // namespace
 
-bool knows_names(const StatusInputs& facts, Instant now) {
-  const auto all = facts.name_exchange.view(now);
-  return !facts.name_exchange.runners_here().empty() || (all && !all->empty());
+bool knows_names(const StatusInputs& inputs, Instant now) {
+  const auto all = inputs.name_exchange.view(now);
+  return !inputs.name_exchange.runners_here().empty() || (all && !all->empty());
 }
 
-wire::ServiceStatus shown_name(const StatusInputs& facts, const names::NameAllocator::View& view,
-                               Instant now) {
-  const Duration promise = facts.engine.config().promise;
+wire::ServiceStatus service_status(const StatusInputs& inputs,
+                                   const names::NameAllocator::View& view, Instant now) {
+  const Duration promise = inputs.engine.config().promise;
   const Duration left = view.free_at - now;
   wire::ServiceStatus shown{.name = view.name, .runners = view.waiting.size()};
   for (const NodeId id : view.waiting) {
     if (shown.waiting.size() == wire::ServiceStatus::waiting_shown_max) break;
     shown.waiting.push_back({.id = id,
-                             .address = shown_address_of(facts, id),
+                             .address = display_address_of(inputs, id),
                              .link_down = std::ranges::binary_search(view.links_down, id)});
   }
   shown.cause = why_promise_is_too_long("services", promise);
   if (view.delay > Duration{0}) shown.delay_ms = ms_of(view.delay);
   if (const auto id = view.blocker ? view.blocker : view.stopping) {
-    shown.stopping = {.id = *id, .address = shown_address_of(facts, *id)};
+    shown.stopping = {.id = *id, .address = display_address_of(inputs, *id)};
   }
   if (!view.holder || view.holder == view.blocker) {
     if (left > Duration{0} && !view.blocker) shown.free_in_ms = ms_of(left);
-    add_machines(facts, shown, view.waiting, now);
-    if (view.blocker) shown.cause = why_blocked(facts, shown, *view.blocker);
-    show_disabled(facts, shown, now);
+    add_machines(inputs, shown, view.waiting, now);
+    if (view.blocker) shown.cause = why_blocked(inputs, shown, *view.blocker);
+    show_disabled(inputs, shown, now);
     return shown;
   }
   if (is_silent(left, promise)) {
@@ -195,31 +195,31 @@ wire::ServiceStatus shown_name(const StatusInputs& facts, const names::NameAlloc
     ++shown.runners;
   }
   shown.goose = wire::GooseStatus{.id = *view.holder,
-                                  .address = shown_address_of(facts, *view.holder),
+                                  .address = display_address_of(inputs, *view.holder),
                                   .since = {},
-                                  .heard_ms = ms_of(names::grant_of(promise) - left)};
+                                  .heard_ms = ms_of(names::grant_length(promise) - left)};
   shown.token = view.token;
   shown.since_ms = ms_of(now - view.since);
   if (view.is_inherited) shown.longer = true;
   if (view.leaves) shown.leaves = true;
   shown.link_down = std::ranges::binary_search(view.links_down, *view.holder);
-  add_machines(facts, shown, view.waiting, now);
-  show_disabled(facts, shown, now);
+  add_machines(inputs, shown, view.waiting, now);
+  show_disabled(inputs, shown, now);
   return shown;
 }
 
 /// A cordon is the easiest cause to fix, so it takes precedence.
-std::optional<wire::ServiceStatus> untaken_name(const StatusInputs& facts, const std::string& name,
-                                                Instant now) {
+std::optional<wire::ServiceStatus> unclaimed_service(const StatusInputs& inputs,
+                                                     const std::string& name, Instant now) {
   wire::ServiceStatus shown{.name = name};
-  add_machines(facts, shown, {}, now);
+  add_machines(inputs, shown, {}, now);
   for (const wire::MachineState& it : shown.machines) {
     const wire::RunnerStatus& runner =
-        facts.name_exchange.sync().services().at(name).at(it.id).status;
+        inputs.name_exchange.sync().services().at(name).at(it.id).status;
     if (!it.why || (shown.cause && !runner.cordoned)) continue;
     shown.cause = why_not_taken(it.address.value_or(wire::short_text(it.id)), runner);
   }
-  show_disabled(facts, shown, now);
+  show_disabled(inputs, shown, now);
   return shown.cause ? std::optional{std::move(shown)} : std::nullopt;
 }
 
@@ -232,12 +232,12 @@ const names::NameAgent::Entry* turn_here(const names::NameAgent& agent, const st
   return runs ? &known->second : nullptr;
 }
 
-std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std::string& name,
-                                            Instant now) {
-  const names::NameAgent::Entry* const turn = turn_here(facts.name_exchange.agent(), name, now);
-  if (turn == nullptr || facts.name_exchange.is_job_here(name)) return std::nullopt;
-  wire::NameStatus status = of_this_node(facts, name, now);
-  if (const auto* const entry = facts.engine.config().find_disabled(name))
+std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
+                                                  const std::string& name, Instant now) {
+  const names::NameAgent::Entry* const turn = turn_here(inputs.name_exchange.agent(), name, now);
+  if (turn == nullptr || inputs.name_exchange.is_job_here(name)) return std::nullopt;
+  wire::NameStatus status = of_this_node(inputs, name, now);
+  if (const auto* const entry = inputs.engine.config().find_disabled(name))
     status.disabled = disabled_of(*entry);
   status.mode = wire::Mode::goose;
   status.token = turn->token;
@@ -247,32 +247,33 @@ std::optional<wire::NameStatus> status_here(const StatusInputs& facts, const std
   // The name was granted to an earlier incarnation of this node, so the turn predates the
   // connection to its runner.
   const bool longer = turn->offered == Instant{};
-  show_since(status, ms_of(now - (longer ? turn->runners.front().came : turn->offered)), longer);
+  show_since(status, ms_of(now - (longer ? turn->runners.front().attached_at : turn->offered)),
+             longer);
   status.goose->since = status.since;
-  show_state(status, facts.name_exchange.runner_here(name).value_or(DatedRunner{}).status);
+  show_state(status, inputs.name_exchange.runner_here(name).value_or(TimedStatus{}).status);
   return status;
 }
 
-std::optional<wire::ServiceStatus> not_taken_here(const StatusInputs& facts,
-                                                  const std::string& name) {
-  auto runner = facts.name_exchange.runner_here(name);
+std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
+                                                   const std::string& name) {
+  auto runner = inputs.name_exchange.runner_here(name);
   if (!runner) return std::nullopt;
   wire::RunnerStatus& status = runner->status;
   // A runner on an older version does not report that it is waiting.
   if (status.state == names::ServiceState::unknown) {
-    status.cordoned = facts.context.directory.is_cordoned();
+    status.cordoned = inputs.context.directory.is_cordoned();
   }
   if (status.why.empty() && !status.cordoned) return std::nullopt;
-  return wire::ServiceStatus{.name = name, .cause = why_not_taken(shown_address(facts), status)};
+  return wire::ServiceStatus{.name = name, .cause = why_not_taken(display_address(inputs), status)};
 }
 
-std::vector<wire::ServiceStatus> names_here(const StatusInputs& facts, const std::string& cause,
-                                            Instant now) {
+std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
+                                                const std::string& cause, Instant now) {
   std::vector<wire::ServiceStatus> names;
-  for (const auto& [name, entry] : facts.name_exchange.agent().entries()) {
+  for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
     // The command can keep running until the last grant expires.
-    const auto here = status_here(facts, name, now);
-    if ((!here && entry.runners.empty()) || facts.name_exchange.is_job_here(name)) continue;
+    const auto here = local_name_status(inputs, name, now);
+    if ((!here && entry.runners.empty()) || inputs.name_exchange.is_job_here(name)) continue;
     wire::ServiceStatus& shown = names.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;
@@ -282,17 +283,17 @@ std::vector<wire::ServiceStatus> names_here(const StatusInputs& facts, const std
       shown.since_ms = here->since_ms;
       shown.longer = here->longer;
     } else {
-      shown.waiting.push_back({.id = facts.engine.id(), .address = shown_address(facts)});
+      shown.waiting.push_back({.id = inputs.engine.id(), .address = display_address(inputs)});
     }
   }
   return names;
 }
 
-wire::NameStatus status_elsewhere(const StatusInputs& facts, const wire::ServiceStatus& entry,
-                                  Instant now) {
-  wire::NameStatus status = of_this_node(facts, entry.name, now);
+wire::NameStatus remote_name_status(const StatusInputs& inputs, const wire::ServiceStatus& entry,
+                                    Instant now) {
+  wire::NameStatus status = of_this_node(inputs, entry.name, now);
   status.disabled = entry.disabled;
-  const std::string why_nowhere = wire::trouble_with(entry);
+  const std::string why_nowhere = wire::describe_trouble(entry);
   if (!why_nowhere.empty()) status.cause = why_nowhere;
   if (!entry.goose || !why_nowhere.empty()) return status;
   if (entry.goose->id == status.id) {

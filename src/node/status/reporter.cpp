@@ -17,9 +17,9 @@ bool is_ignorant(const Cause& cause) {
 
 }  // namespace
 
-Reporter::Reporter(const StatusInputs& facts, Observed& observed, Metrics& metrics,
+Reporter::Reporter(const StatusInputs& inputs, Observed& observed, Metrics& metrics,
                    HistorySync& history, std::function<void()> on_cause)
-    : facts_{facts},
+    : inputs_{inputs},
       observed_{observed},
       metrics_{metrics},
       history_{history},
@@ -39,7 +39,7 @@ void Reporter::stepped(const Effects& effects) {
 void Reporter::goose_changed(const Leadership& leadership) {
   const Duration gap = net::Loop::now() - observed_.since;
   const bool was_long = observed_.knew_goose && !observed_.leadership.leader && gap >= long_gap_min;
-  note_previous_tenure(leadership);
+  record_previous_tenure(leadership);
   observed_.since = net::Loop::now();
   observed_.since_at = wall_now();
   observed_.leadership = leadership;
@@ -47,7 +47,7 @@ void Reporter::goose_changed(const Leadership& leadership) {
     log_.goose_lost(leadership);
     return report();
   }
-  note_new_tenure(leadership);
+  record_new_tenure(leadership);
   observed_.knew_goose = true;
   observed_.last_goose = leadership.leader->id;
   report();
@@ -63,9 +63,10 @@ void Reporter::goose_changed(const Leadership& leadership) {
 
 void Reporter::learn_cause(const wire::PastTenure& tenure) {
   const auto& mine = observed_.leadership.mine;
-  if (!mine || observed_.told_cause || tenure.token != engine_.config().token(mine->term)) return;
-  if (tenure.cause == cause_text(observed_, engine_.id(), facts_.names)) return;
-  observed_.told_cause = tenure.cause;
+  if (!mine || observed_.reported_cause || tenure.token != engine_.config().token(mine->term))
+    return;
+  if (tenure.cause == cause_text(observed_, engine_.id(), inputs_.names)) return;
+  observed_.reported_cause = tenure.cause;
   context_.history.learn(tenure);
   on_cause_();
   report();
@@ -73,26 +74,26 @@ void Reporter::learn_cause(const wire::PastTenure& tenure) {
 }
 
 void Reporter::report() const {
-  const std::string& line = facts_.work.supervisor().service().health().last_line();
+  const std::string& line = inputs_.work.supervisor().service().health().last_line();
   const std::string check = line.empty() ? "" : "; the health check is failing";
-  context_.keeper.report(why_of(facts_, net::Loop::now()).message + check +
+  context_.keeper.report(explain_cause(inputs_, net::Loop::now()).message + check +
                          supervise::output_suffix(line));
 }
 
 void Reporter::config_changed(const Configuration& before) {
   const Configuration& config = engine_.config();
-  std::erase_if(observed_.heard, [&](const auto& it) { return !config.has(it.first); });
+  std::erase_if(observed_.last_heard, [&](const auto& it) { return !config.has(it.first); });
   std::erase_if(observed_.old_copies, [&](NodeId it) { return !config.has(it); });
   if (before.members != config.members) observed_.voters_since = net::Loop::now();
   log_.voters(before);
-  context_.history.note_disabled(config.disabled);
+  context_.history.record_disabled(config.disabled);
   std::vector<Member> newcomers = config.members;
   std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
   history_.send_last_turns(newcomers);
   log_.config_warnings(before);
 }
 
-void Reporter::note_present() {
+void Reporter::update_observed() {
   history_.poll_names();
   const Raft& raft = engine_.raft();
   if (const auto end = raft.lease_end()) {
@@ -101,11 +102,11 @@ void Reporter::note_present() {
     if (follower->leader) observed_.goose_until = follower->heard;
   }
   if (observed_.is_ready || !raft.leadership().leader) return;
-  observed_.is_ready = !why_not_ready(facts_, net::Loop::now());
+  observed_.is_ready = !why_not_ready(inputs_, net::Loop::now());
 }
 
 /// Records how the last tenure ended, before `observed_` is overwritten.
-void Reporter::note_previous_tenure(const Leadership& next) {
+void Reporter::record_previous_tenure(const Leadership& next) {
   const Instant now = net::Loop::now();
   const Leadership last = observed_.leadership;
   // If this node only lost contact with its goose temporarily, the original cause still applies.
@@ -113,7 +114,7 @@ void Reporter::note_previous_tenure(const Leadership& next) {
     observed_.explained = {next.term, cause_known_here(next)};
   }
   observed_.cause = next.leader ? observed_.explained.second : next.cause;
-  observed_.told_cause.reset();
+  observed_.reported_cause.reset();
   const auto& silent = observed_.cause.previous;
   const auto refusal = silent ? observed_.refusals.find(*silent) : observed_.refusals.end();
   observed_.why_silent = refusal == observed_.refusals.end() ? "" : refusal->second;
@@ -158,14 +159,14 @@ Cause Reporter::cause_known_here(const Leadership& next) const {
   return cause;
 }
 
-void Reporter::note_new_tenure(const Leadership& leadership) {
+void Reporter::record_new_tenure(const Leadership& leadership) {
   const NodeId goose = leadership.leader->id;
   wire::PastTenure tenure{.goose = {.id = goose},
                           .term = leadership.term,
                           .token = engine_.config().token(leadership.term),
-                          .cause = cause_text(observed_, goose, facts_.names),
+                          .cause = cause_text(observed_, goose, inputs_.names),
                           .cause_code = std::string{wire::code_of(observed_.cause)}};
-  if (auto address = facts_.names.address_of(goose); !address.empty())
+  if (auto address = inputs_.names.address_of(goose); !address.empty())
     tenure.goose.address = address;
   const bool is_another = context_.history.began(engine_.record().cluster.id, std::move(tenure),
                                                  has_elected(leadership));
@@ -174,12 +175,12 @@ void Reporter::note_new_tenure(const Leadership& leadership) {
 }
 
 void Reporter::warn_of_no_goose(Instant now) {
-  const Why why = why_of(facts_, now);
+  const Explanation why = explain_cause(inputs_, now);
   context_.log.warn(
       "no_goose",
       "no goose for " + wire::format_duration(now - observed_.since) + ": " + why.message,
       {{"cause", why.code}});
-  const bool is_there_none = !voter_with_goose(facts_, now);
+  const bool is_there_none = !voter_with_goose(inputs_, now);
   if (is_there_none && !std::exchange(hook_knows_no_goose_, true)) run_change_hook();
 }
 
@@ -187,10 +188,10 @@ void Reporter::warn_of_no_goose(Instant now) {
 /// during a failover.
 void Reporter::run_change_hook() {
   if (!context_.settings.on_change) return;
-  std::vector<std::string> environment = environment_of_work(facts_);
+  std::vector<std::string> environment = workload_environment(inputs_);
   const auto goose = engine_.leadership().leader;
-  environment.push_back("DUCK_GOOSE=" + (goose ? facts_.names.name_of(goose->id) : std::string{}));
-  if (os::tell_change(*context_.settings.on_change, environment)) return;
+  environment.push_back("DUCK_GOOSE=" + (goose ? inputs_.names.name_of(goose->id) : std::string{}));
+  if (os::notify_change(*context_.settings.on_change, environment)) return;
   context_.log.warn(
       "hook", "cannot run the on-change hook: its helper process has exited; restart this node");
 }
@@ -199,39 +200,40 @@ void Reporter::linked(const wire::Hello& theirs) {
   const NodeId who = theirs.incarnation.id;
   observed_.refusals.erase(who);
   observed_.old_copies.erase(who);
-  if (observed_.foreigner && observed_.foreigner->what.address == theirs.address)
-    observed_.foreigner.reset();
+  if (observed_.foreign_cluster && observed_.foreign_cluster->what.address == theirs.address)
+    observed_.foreign_cluster.reset();
   log_.linked(who);
   if (const Member* const voter = engine_.config().find(who)) history_.send_last_turns({*voter});
 }
 
 void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
   log_.link_ended(who, lost, is_stopping);
-  if (engine_.config().has(who)) observed_.heard[who] = lost.heard;
+  if (engine_.config().has(who)) observed_.last_heard[who] = lost.last_heard;
   if (!lost.refused) observed_.old_copies.erase(who);  // The link was to the original.
   // Otherwise an operator would read that the goose "did not respond" and suspect the network.
   if (!lost.refused) return;
-  const std::string other = facts_.names.name_of(who);
+  const std::string other = inputs_.names.name_of(who);
   const bool is_by_us = lost.refused == Refuser::this_node;
   observed_.refusals[who] = (is_by_us ? context_.address : other) + " rejected " +
                             (is_by_us ? other : context_.address) + " (" + lost.why + ")";
 }
 
 void Reporter::received(const Message& message) {
-  metrics_.hears_proof = proves_death(message);
+  metrics_.has_death_proof = proves_death(message);
   const auto* const vote = std::get_if<VoteReply>(&message.body);
   if (vote != nullptr && vote->ballot == Ballot::promised_to_another) {
-    observed_.has_goose = {message.from.id, net::Loop::now()};
+    observed_.last_denial = {message.from.id, net::Loop::now()};
   }
 }
 
-void Reporter::met_foreign(const std::string& who, const wire::Hello& theirs) {
+void Reporter::on_foreign_cluster(const std::string& who, const wire::Hello& theirs) {
   ++metrics_.foreign_clusters;
-  observed_.foreigner = ForeignPeer{.what = {.address = who,
-                                             .cluster = theirs.cluster,
-                                             .theirs = theirs.cluster_id.value_or(ClusterId{}),
-                                             .mine = engine_.record().cluster.id},
-                                    .met = net::Loop::now()};
+  observed_.foreign_cluster =
+      ForeignPeer{.what = {.address = who,
+                           .cluster = theirs.cluster,
+                           .theirs = theirs.cluster_id.value_or(ClusterId{}),
+                           .mine = engine_.record().cluster.id},
+                  .met = net::Loop::now()};
 }
 
 }  // namespace duckduckgoose::node

@@ -10,9 +10,9 @@ namespace duckduckgoose::node {
 /// forwards them to the EventLog and HistorySync. None of the node's decisions depend on it.
 class Reporter {
  public:
-  /// `observed` and `metrics` are mutable references to the objects in `facts`. `on_cause` is
+  /// `observed` and `metrics` are mutable references to the objects in `inputs`. `on_cause` is
   /// called when another node has reported why the last goose was lost.
-  Reporter(const StatusInputs& facts, Observed& observed, Metrics& metrics, HistorySync& history,
+  Reporter(const StatusInputs& inputs, Observed& observed, Metrics& metrics, HistorySync& history,
            std::function<void()> on_cause);
 
   /// Sends a status line to the service manager through the keeper. It gives this node's role, or
@@ -25,7 +25,7 @@ class Reporter {
   void config_changed(const Configuration& before);
   /// Updates Observed::goose_until and Observed::is_ready, and polls the name history. Call after
   /// each step of the core, once all other components have been notified.
-  void note_present();
+  void update_observed();
   /// Warns that there has been no goose for a long time. Call with backoff while that persists.
   void warn_of_no_goose(Instant now);
   /// Logs that this node is still waiting to join or bootstrap a cluster. `message` says which
@@ -37,24 +37,24 @@ class Reporter {
   /// Call before passing the message to the core.
   void received(const Message& message);
   /// The node at address `who` is in a different cluster with the same name.
-  void met_foreign(const std::string& who, const wire::Hello& theirs);
+  void on_foreign_cluster(const std::string& who, const wire::Hello& theirs);
 
  private:
-  void note_previous_tenure(const Leadership& next);
+  void record_previous_tenure(const Leadership& next);
   [[nodiscard]] Cause cause_known_here(const Leadership& next) const;
   [[nodiscard]] bool has_elected(const Leadership& goose) const;
-  void note_new_tenure(const Leadership& leadership);
+  void record_new_tenure(const Leadership& leadership);
   void learn_cause(const wire::PastTenure& tenure);
   void run_change_hook();
 
-  const StatusInputs& facts_;
-  const Context& context_ = facts_.context;
-  const Engine& engine_ = facts_.engine;
+  const StatusInputs& inputs_;
+  const Context& context_ = inputs_.context;
+  const Engine& engine_ = inputs_.engine;
   Observed& observed_;
   Metrics& metrics_;
   HistorySync& history_;
   std::function<void()> on_cause_;
-  EventLog log_{facts_};
+  EventLog log_{inputs_};
   bool hook_knows_no_goose_ = false;  ///< The on-change hook was last told that there is no goose.
 };
 

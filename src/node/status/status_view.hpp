@@ -23,7 +23,7 @@ struct ForeignPeer {
   Instant met;
 
   /// How long the status keeps mentioning the other cluster after the encounter.
-  static constexpr Duration kept = std::chrono::minutes{1};
+  static constexpr Duration ttl = std::chrono::minutes{1};
 };
 
 /// What this node remembers in order to answer operators' questions, such as how long the current
@@ -38,7 +38,7 @@ struct Observed {
   Cause cause{};
   /// A sentence that overrides `cause`. A node that was elected just after starting does not know
   /// the cause, and gets this sentence from one of its voters. None: `cause` is shown.
-  std::optional<std::string> told_cause{};
+  std::optional<std::string> reported_cause{};
   /// The last goose's term, and why it was elected. Used to restore `cause` if this node loses
   /// contact with the goose and then regains it.
   std::pair<Term, Cause> explained{};
@@ -52,13 +52,13 @@ struct Observed {
   std::map<NodeId, std::string> refusals{};
   /// The voters that this node rejects because they are clones or run on an old copy of their data.
   std::set<NodeId> old_copies{};
-  std::optional<NodeId> last_goose{};  ///< The current goose, or else the most recent one.
-  std::map<NodeId, Instant> heard{};   ///< When each disconnected voter was last heard from.
+  std::optional<NodeId> last_goose{};      ///< The current goose, or else the most recent one.
+  std::map<NodeId, Instant> last_heard{};  ///< When each disconnected voter was last heard from.
   /// The last voter that denied this node its vote because it still follows a goose, and when it
   /// did so.
-  std::pair<NodeId, Instant> has_goose{};
+  std::pair<NodeId, Instant> last_denial{};
   /// Another cluster with the same name, if this node has encountered one.
-  std::optional<ForeignPeer> foreigner{};
+  std::optional<ForeignPeer> foreign_cluster{};
   /// Why the state file could not be saved. The node exits soon afterwards, but might still serve
   /// requests until then. Empty: no save has failed.
   std::string disk_failure{};
@@ -100,34 +100,34 @@ struct StatusInputs {
 };
 
 /// The body of GET /status as of `now`.
-[[nodiscard]] wire::Status status_of(const StatusInputs& facts, Instant now);
+[[nodiscard]] wire::Status status_of(const StatusInputs& inputs, Instant now);
 /// The environment variables for the command and hooks, as NAME=VALUE. See docs/services.md.
-[[nodiscard]] std::vector<std::string> environment_of_work(const StatusInputs& facts);
+[[nodiscard]] std::vector<std::string> workload_environment(const StatusInputs& inputs);
 /// A status with only the keys that describe this node. Every name's status shares these values.
-[[nodiscard]] wire::Status about_this_node(const StatusInputs& facts);
+[[nodiscard]] wire::Status node_status(const StatusInputs& inputs);
 
 /// The first `limit` known nodes with an ID greater than `after`, in ascending order. The known
 /// nodes include this one if it is in a cluster.
-[[nodiscard]] wire::MembersPage members_of(const StatusInputs& facts, NodeId after,
+[[nodiscard]] wire::MembersPage members_of(const StatusInputs& inputs, NodeId after,
                                            std::size_t limit, Instant now);
 
 /// This node's display address. A node that listens on all addresses learns its real address from
 /// its first link, and reports "localhost:PORT" until then.
-[[nodiscard]] std::string shown_address(const StatusInputs& facts);
+[[nodiscard]] std::string display_address(const StatusInputs& inputs);
 
 /// The display address of any node. None: its address is unknown.
-[[nodiscard]] std::optional<std::string> shown_address_of(const StatusInputs& facts, NodeId id);
+[[nodiscard]] std::optional<std::string> display_address_of(const StatusInputs& inputs, NodeId id);
 
 /// The `role` in this node's status.
-[[nodiscard]] wire::ShownRole role_of(const StatusInputs& facts, Instant now);
+[[nodiscard]] wire::NodeRole role_of(const StatusInputs& inputs, Instant now);
 
 /// Why there is no goose, or why the current one was elected.
-struct Why {
+struct Explanation {
   std::string message;       ///< The sentence for `cause` in the status.
   std::string code;          ///< The word for `cause_code`.
   wire::CauseParts parts{};  ///< The parts of the sentence, for `cause_parts`.
 };
-[[nodiscard]] Why why_of(const StatusInputs& facts, Instant now);
+[[nodiscard]] Explanation explain_cause(const StatusInputs& inputs, Instant now);
 
 /// A sentence that explains why `goose` was elected or, if it is none, why the last one was lost.
 [[nodiscard]] std::string cause_text(const Observed& observed, std::optional<NodeId> goose,
@@ -135,51 +135,54 @@ struct Why {
 
 /// The error text if the goose runs an old version that does not support names. It includes how to
 /// fix the problem.
-[[nodiscard]] std::string why_no_names(const StatusInputs& facts);
+[[nodiscard]] std::string why_no_names(const StatusInputs& inputs);
 
 /// Why GET /readyz must not report this node as ready yet, as a sentence. None: the node is ready.
 /// Once ready, a node stays ready.
-[[nodiscard]] std::optional<std::string> why_not_ready(const StatusInputs& facts, Instant now);
+[[nodiscard]] std::optional<std::string> why_not_ready(const StatusInputs& inputs, Instant now);
 
 /// A voter that is in contact with a goose although this node sees none. None: no voter has
 /// reported one.
-[[nodiscard]] std::optional<NodeId> voter_with_goose(const StatusInputs& facts, Instant now);
+[[nodiscard]] std::optional<NodeId> voter_with_goose(const StatusInputs& inputs, Instant now);
 
 /// The work (command, hooks, virtual IPs) that other nodes do as the goose but `node` is not
 /// configured for. None: `node` can do all of it, or has no entry in `profiles`.
-[[nodiscard]] std::optional<std::vector<std::string>> undone_by(
+[[nodiscard]] std::optional<std::vector<std::string>> missing_work(
     const membership::Profiles& profiles, NodeId node);
 
 /// A sentence that lists the unresponsive voters. Empty: all voters are responding.
-[[nodiscard]] std::string silent_voters_text(const StatusInputs& facts, Instant now);
+[[nodiscard]] std::string silent_voters_text(const StatusInputs& inputs, Instant now);
 
 /// The deadline after which this node must not claim to be the goose. None: it is not the goose.
-[[nodiscard]] std::optional<Instant> claim_ends(const Engine& engine, Instant now);
+[[nodiscard]] std::optional<Instant> claim_deadline(const Engine& engine, Instant now);
 
 // This node's view of the cluster's names. Defined in names_view.cpp.
 
 /// True if this node has a runner, or is the goose of a cluster with names.
-[[nodiscard]] bool knows_names(const StatusInputs& facts, Instant now);
+[[nodiscard]] bool knows_names(const StatusInputs& inputs, Instant now);
 
 /// A name as seen by this goose. `view` comes from the NameAllocator.
-[[nodiscard]] wire::ServiceStatus shown_name(const StatusInputs& facts,
-                                             const names::NameAllocator::View& view, Instant now);
+[[nodiscard]] wire::ServiceStatus service_status(const StatusInputs& inputs,
+                                                 const names::NameAllocator::View& view,
+                                                 Instant now);
 
 /// The status entry for a name that no machine holds or is waiting for, built from the states that
 /// the nodes have reported to this goose. None: no machine has reported a reason.
-[[nodiscard]] std::optional<wire::ServiceStatus> untaken_name(const StatusInputs& facts,
-                                                              const std::string& name, Instant now);
+[[nodiscard]] std::optional<wire::ServiceStatus> unclaimed_service(const StatusInputs& inputs,
+                                                                   const std::string& name,
+                                                                   Instant now);
 
 /// The status entry for a name that a local runner is waiting for but this machine cannot take, for
 /// example because it is cordoned. The entry's `cause` says why, and its `runners` is 0. None: no
 /// local runner is waiting, or nothing is blocking it.
-[[nodiscard]] std::optional<wire::ServiceStatus> not_taken_here(const StatusInputs& facts,
-                                                                const std::string& name);
+[[nodiscard]] std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
+                                                                 const std::string& name);
 
 /// The status entries for the names that have a local runner, for use while no goose is granting
 /// names. `cause` says why none are being granted.
-[[nodiscard]] std::vector<wire::ServiceStatus> names_here(const StatusInputs& facts,
-                                                          const std::string& cause, Instant now);
+[[nodiscard]] std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
+                                                              const std::string& cause,
+                                                              Instant now);
 
 /// The entry in `agent` for a name that this machine currently holds. Null: it does not hold it.
 [[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
@@ -187,11 +190,12 @@ struct Why {
 
 /// The status of a name that this machine holds. It is built from local state, so no goose is
 /// needed. None: this machine does not currently hold the name.
-[[nodiscard]] std::optional<wire::NameStatus> status_here(const StatusInputs& facts,
-                                                          const std::string& name, Instant now);
+[[nodiscard]] std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
+                                                                const std::string& name,
+                                                                Instant now);
 
 /// The status of a name that this machine does not hold, built from the goose's entry for it.
-[[nodiscard]] wire::NameStatus status_elsewhere(const StatusInputs& facts,
-                                                const wire::ServiceStatus& entry, Instant now);
+[[nodiscard]] wire::NameStatus remote_name_status(const StatusInputs& inputs,
+                                                  const wire::ServiceStatus& entry, Instant now);
 
 }  // namespace duckduckgoose::node

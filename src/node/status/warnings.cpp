@@ -27,9 +27,9 @@ bool Warnings::Reminder::is_due(bool lasts, Instant now) {
 /// over within milliseconds to a node that can, so if this persists, no node can.
 void Warnings::check(Instant now) {
   const bool leads = engine_.raft().leader() != nullptr;
-  const std::string missing = leads ? silent_voters_text(facts_, now) : std::string{};
+  const std::string missing = leads ? silent_voters_text(inputs_, now) : std::string{};
   if (voters_reminder_.is_due(!missing.empty(), now)) log_.warn("voters", missing);
-  const auto undone = leads ? undone_by(engine_.profiles(), engine_.id()) : std::nullopt;
+  const auto undone = leads ? missing_work(engine_.profiles(), engine_.id()) : std::nullopt;
   if (work_reminder_.is_due(undone.has_value(), now)) {
     log_.warn("work",
               "the workload is not running: this node is the goose but was started without " +
@@ -45,13 +45,13 @@ void Warnings::check_observers() {
   const Configuration& config = engine_.config();
   const auto peers = view ? view->peers : std::vector<membership::PeerView>{};
   const auto is_observer = [](const membership::PeerView& it) {
-    return it.linked && !it.voter && !it.only_watches;
+    return it.linked && !it.voter && !it.observer_only;
   };
   const bool could_vote =
       config.members.size() + 2 <= static_cast<std::size_t>(config.limits.voters) &&
       std::ranges::count_if(peers, is_observer) >= 2;
   // The last heartbeat might have only just been sent.
-  const Duration late = membership::prompt_within(config.promise) + config.promise / 10;
+  const Duration late = membership::promote_within(config.promise) + config.promise / 10;
   std::map<NodeId, int> slow;
   for (const membership::PeerView& it : peers) {
     const bool is_slow = could_vote && is_observer(it) && it.acknowledged && it.silent >= late &&
@@ -61,7 +61,7 @@ void Warnings::check_observers() {
   slow_observers_ = std::move(slow);
   for (const auto& [id, checks] : slow_observers_) {
     if (checks < checks_until_slow) continue;
-    const std::string name = facts_.names.name_of(id);
+    const std::string name = inputs_.names.name_of(id);
     log_.repeat(LogLevel::warn, "slow", "slow " + name,
                 name + " responds too slowly to be a voter with an election timeout of " +
                     wire::to_text(config.promise) +

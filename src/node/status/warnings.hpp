@@ -9,7 +9,7 @@ namespace duckduckgoose::node {
 /// become voters.
 class Warnings {
  public:
-  explicit Warnings(const StatusInputs& facts) : facts_{facts} {}
+  explicit Warnings(const StatusInputs& inputs) : inputs_{inputs} {}
 
   /// Call about twice per promise.
   void check(Instant now);
@@ -24,9 +24,9 @@ class Warnings {
   };
   void check_observers();
 
-  const StatusInputs& facts_;
-  const Engine& engine_ = facts_.engine;
-  Log& log_ = facts_.context.log;
+  const StatusInputs& inputs_;
+  const Engine& engine_ = inputs_.engine;
+  Log& log_ = inputs_.context.log;
   Reminder voters_reminder_;
   Reminder work_reminder_;
   /// For each slow observer, the number of consecutive checks at which it was late.

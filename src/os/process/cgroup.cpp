@@ -29,7 +29,7 @@ constexpr std::string_view prefix = "duckduckgoose-";
 
 /// The cgroup v2 mount point, from the first matching line of mountinfo. Empty: not mounted.
 std::string mount_point() {
-  std::istringstream lines{contents_of("/proc/self/mountinfo")};
+  std::istringstream lines{read_pseudo_file("/proc/self/mountinfo")};
   for (std::string line; std::getline(lines, line);) {
     if (line.find(" - cgroup2 ") == std::string::npos) continue;
     std::istringstream fields{line};
@@ -43,7 +43,7 @@ std::string mount_point() {
 /// The path in the line "0::/path" of /proc/PID/cgroup.
 std::string path_of(const std::string& process) {
   constexpr std::string_view mark = "0::";
-  std::istringstream lines{contents_of("/proc/" + process + "/cgroup")};
+  std::istringstream lines{read_pseudo_file("/proc/" + process + "/cgroup")};
   for (std::string line; std::getline(lines, line);) {
     if (line.starts_with(mark)) return line.substr(mark.size());
   }
@@ -52,9 +52,9 @@ std::string path_of(const std::string& process) {
 
 /// Removes groups left behind by killed keepers. rmdir(2) succeeds only on empty ones.
 void remove_stale(const std::string& parent) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> folder{opendir(parent.c_str()), closedir};
-  if (!folder) return;
-  while (const dirent* const entry = readdir(folder.get())) {  // NOLINT(concurrency-mt-unsafe)
+  const std::unique_ptr<DIR, int (*)(DIR*)> directory{opendir(parent.c_str()), closedir};
+  if (!directory) return;
+  while (const dirent* const entry = readdir(directory.get())) {  // NOLINT(concurrency-mt-unsafe)
     const std::string_view name{entry->d_name};
     if (!name.starts_with(prefix)) continue;
     const std::string_view rest = name.substr(prefix.size());
@@ -101,7 +101,7 @@ std::expected<Cgroup, std::string> Cgroup::make(const std::string& run_id) {
   return cgroup;
 }
 
-std::optional<Cgroup> Cgroup::of_run(const std::string& path, const std::string& run_id) {
+std::optional<Cgroup> Cgroup::for_run(const std::string& path, const std::string& run_id) {
   const std::string_view name = std::string_view{path}.substr(path.rfind('/') + 1);
   const bool is_its = name.starts_with(prefix) && name.ends_with("-" + run_id);
   if (!is_its || access((path + "/cgroup.kill").c_str(), W_OK) != 0) return std::nullopt;
@@ -110,8 +110,8 @@ std::optional<Cgroup> Cgroup::of_run(const std::string& path, const std::string&
 
 /// systemd itself runs in init.scope, directly under the root of the hierarchy that it manages.
 /// Slices nest: "a-b.slice" is at a.slice/a-b.slice.
-Cgroup Cgroup::of_unit(std::string_view slice, const std::string& unit,
-                       const std::function<int()>& systemd_version) {
+Cgroup Cgroup::for_unit(std::string_view slice, const std::string& unit,
+                        const std::function<int()>& systemd_version) {
   const std::string first = path_of("1");
   std::string path = mount_point() + first.substr(0, first.rfind('/')) + "/";
   const std::string_view words = slice.substr(0, slice.rfind('.'));
@@ -143,12 +143,12 @@ std::optional<pid_t> Cgroup::fork_into() const {
 /// considered the group stale and removed it.
 bool Cgroup::enter() const {
   mkdir(path_.c_str(), S_IRWXU);
-  return write_to(path_ + "/cgroup.procs", "0");
+  return write_pseudo_file(path_ + "/cgroup.procs", "0");
 }
 
 std::vector<pid_t> Cgroup::processes() const {
   std::vector<pid_t> found;
-  std::istringstream ids{contents_of(path_ + "/cgroup.procs")};
+  std::istringstream ids{read_pseudo_file(path_ + "/cgroup.procs")};
   for (pid_t id = 0; ids >> id;) {
     if (id != 0) found.push_back(id);
   }
@@ -160,7 +160,7 @@ bool Cgroup::lacks_this_process() const {
   return !mounted.empty() && !(mounted + path_of("self") + "/").starts_with(path_ + "/");
 }
 
-void Cgroup::kill() const { static_cast<void>(write_to(path_ + "/cgroup.kill", "1")); }
+void Cgroup::kill() const { static_cast<void>(write_pseudo_file(path_ + "/cgroup.kill", "1")); }
 
 /// systemd can stall while starting a unit, and resume after the service has moved to another
 /// machine. Up to version 254, systemd forks and then moves the child into this group, which
@@ -168,10 +168,10 @@ void Cgroup::kill() const { static_cast<void>(write_to(path_ + "/cgroup.kill", "
 /// frozen, so their fork must be made to fail. If that is impossible, the group is not frozen.
 /// Those later versions are the ones that have systemd-executor.
 bool Cgroup::freeze_and_kill() const {
-  const bool can_freeze = write_to(path_ + "/pids.max", "0") ||
+  const bool can_freeze = write_pseudo_file(path_ + "/pids.max", "0") ||
                           (access("/usr/lib/systemd/systemd-executor", F_OK) != 0 &&
                            access("/lib/systemd/systemd-executor", F_OK) != 0);
-  if (can_freeze) static_cast<void>(write_to(path_ + "/cgroup.freeze", "1"));
+  if (can_freeze) static_cast<void>(write_pseudo_file(path_ + "/cgroup.freeze", "1"));
   const bool is_any = !is_empty();
   if (is_any) kill();
   return is_any;
@@ -179,11 +179,11 @@ bool Cgroup::freeze_and_kill() const {
 
 /// In this order, systemd can never fork into a group that is still frozen.
 void Cgroup::thaw() const {
-  static_cast<void>(write_to(path_ + "/cgroup.freeze", "0"));
-  static_cast<void>(write_to(path_ + "/pids.max", "max"));
+  static_cast<void>(write_pseudo_file(path_ + "/cgroup.freeze", "0"));
+  static_cast<void>(write_pseudo_file(path_ + "/pids.max", "max"));
 }
 
-void Cgroup::await_end_of_any(std::span<const Cgroup> groups, Duration limit) {
+void Cgroup::await_any_empty(std::span<const Cgroup> groups, Duration limit) {
   std::vector<Descriptor> files;
   std::vector<pollfd> changes;
   for (const Cgroup& group : groups) {
@@ -201,7 +201,7 @@ void Cgroup::await_end_of_any(std::span<const Cgroup> groups, Duration limit) {
 bool Cgroup::is_empty() const {
   const std::string events = path_ + "/cgroup.events";
   const bool is_gone = access(events.c_str(), F_OK) != 0 && errno == ENOENT;
-  return is_gone || contents_of(events).find("populated 0") != std::string::npos;
+  return is_gone || read_pseudo_file(events).find("populated 0") != std::string::npos;
 }
 
 void Cgroup::remove() const { rmdir(path_.c_str()); }

@@ -26,13 +26,13 @@ class Cgroup {
 
   /// Returns the cgroup that an earlier run with `run_id` created at `path`. None: it no longer
   /// exists, or has a different run id.
-  [[nodiscard]] static std::optional<Cgroup> of_run(const std::string& path,
-                                                    const std::string& run_id);
+  [[nodiscard]] static std::optional<Cgroup> for_run(const std::string& path,
+                                                     const std::string& run_id);
 
   /// The group in which systemd starts `unit`. The group need not exist yet. `systemd_version` is
   /// called only for the rare names whose path depends on it.
-  [[nodiscard]] static Cgroup of_unit(std::string_view slice, const std::string& unit,
-                                      const std::function<int()>& systemd_version);
+  [[nodiscard]] static Cgroup for_unit(std::string_view slice, const std::string& unit,
+                                       const std::function<int()>& systemd_version);
   [[nodiscard]] static Cgroup at(std::string path) { return Cgroup{std::move(path)}; }
 
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -56,9 +56,9 @@ class Cgroup {
   [[nodiscard]] bool freeze_and_kill() const;
   void thaw() const;
   /// Blocks until the group is empty, a signal arrives, or `limit` elapses.
-  void await_end(Duration limit) const { await_end_of_any({this, 1}, limit); }
-  /// Like await_end(), but returns as soon as any of the groups is empty.
-  static void await_end_of_any(std::span<const Cgroup> groups, Duration limit);
+  void await_empty(Duration limit) const { await_any_empty({this, 1}, limit); }
+  /// Like await_empty(), but returns as soon as any of the groups is empty.
+  static void await_any_empty(std::span<const Cgroup> groups, Duration limit);
   /// Removes the group if it is empty.
   void remove() const;
 

@@ -12,43 +12,43 @@
 namespace duckduckgoose::os {
 
 std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook) {
-  const auto say = [&hook](const ProgramReport& report) {
+  const auto on_error = [&hook](const ProgramReport& report) {
     if (report.exit_code == "late") {
-      hook.say("the on-change hook took too long and was killed");
+      hook.on_error("the on-change hook took too long and was killed");
     } else if (report.exit_code == "left") {
-      hook.say("killing a background process of the on-change hook, because it took too long");
+      hook.on_error("killing a background process of the on-change hook, because it took too long");
     } else if (report.exit_code == "cut") {
-      hook.say("killed the on-change hook or its background processes in order to exit");
+      hook.on_error("killed the on-change hook or its background processes in order to exit");
     } else if (report.exit_code == "dropped") {
-      hook.say("skipping the oldest call of the on-change hook, because too many are waiting");
+      hook.on_error("skipping the oldest call of the on-change hook, because too many are waiting");
     } else if (!report.error.empty()) {
-      hook.say("cannot run the on-change hook: " + report.error);
+      hook.on_error("cannot run the on-change hook: " + report.error);
     } else if (report.exit_code != "0") {
-      hook.say("the on-change hook failed: " + how_ended(std::stoi(report.exit_code)));
+      hook.on_error("the on-change hook failed: " + describe_exit(std::stoi(report.exit_code)));
     }
   };
   return start({.name = "ddg-on-change",
                 .run_id = hook.run_id,
-                .main_words = hook.main_words,
+                .main_args = hook.main_args,
                 .limit = hook.limit,
                 .program =
                     [&hook](const std::vector<std::string>& environment) {
-                      return Program{.words = by_shell(hook.command),
+                      return Program{.argv = shell_argv(hook.command),
                                      .environment = environment_with(environment)};
                     },
-                .on_report = say,
-                .backlog_max = hook.keeps_all ? ChangeHook::changes_max : 0,
+                .on_report = on_error,
+                .backlog_max = hook.queues_all ? ChangeHook::changes_max : 0,
                 .spares_leftovers = true});
 }
 
-bool tell_change(int channel, const std::vector<std::string>& environment) {
-  const std::string packet = request_of({}, environment);
+bool notify_change(int channel, const std::vector<std::string>& environment) {
+  const std::string packet = encode_request({}, environment);
   const ssize_t sent = send(channel, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   return sent >= 0 || errno == EAGAIN;
 }
 
 void finish_changes(int channel, Duration limit) {
-  const std::string packet = request_of(std::string{SideProcess::last_request}, {});
+  const std::string packet = encode_request(std::string{SideProcess::last_request}, {});
   static_cast<void>(send(channel, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   pollfd exit{.fd = channel, .events = POLLIN, .revents = 0};
   poll(&exit, 1, static_cast<int>(limit / std::chrono::milliseconds{1}));

@@ -20,19 +20,19 @@ struct ChangeHook {
   /// Identifies all of the hook's processes: see Containment::choose().
   std::string run_id;
   /// Receives an error message whenever the hook fails.
-  std::function<void(const std::string& message)> say;
-  std::span<char* const> main_words{};  ///< The arguments of main(), for show_as().
+  std::function<void(const std::string& message)> on_error;
+  std::span<char* const> main_args{};  ///< The arguments of main(), for set_title().
   /// The time that a run and its background processes, such as a mail delivery, can take.
   Duration limit = std::chrono::seconds{30};
   /// False: changes that arrive while the hook is running are coalesced into one run for the latest
   /// change. True: the hook runs for each change in order, with up to `changes_max` queued.
-  bool keeps_all = false;
+  bool queues_all = false;
 
   static constexpr std::size_t changes_max = 64;
 };
 
-/// Starts the process that runs the hook, and returns the socket for tell_change(). Once all copies
-/// of the socket are closed, the process kills any running hook and exits.
+/// Starts the process that runs the hook, and returns the socket for notify_change(). Once all
+/// copies of the socket are closed, the process kills any running hook and exits.
 ///
 /// Call this before starting any thread, and before Containment::choose() for the goose's command,
 /// so that the Containment ignores this process. Otherwise a hook that survives SIGKILL would delay
@@ -41,9 +41,9 @@ struct ChangeHook {
 
 /// Requests a run of the hook with these "NAME=value" entries in its environment. Never blocks.
 /// False: the process from start_change_hook() has exited.
-[[nodiscard]] bool tell_change(int channel, const std::vector<std::string>& environment);
+[[nodiscard]] bool notify_change(int channel, const std::vector<std::string>& environment);
 
-/// Waits up to `limit` for a hook with `keeps_all` to process all queued changes, then kills it.
+/// Waits up to `limit` for a hook with `queues_all` to process all queued changes, then kills it.
 void finish_changes(int channel, Duration limit);
 
 }  // namespace duckduckgoose::os

@@ -13,14 +13,14 @@ namespace {
 
 /// The kernel stores argv as contiguous null-terminated strings. If a loader has moved some of
 /// them, only the contiguous part is returned.
-std::span<char> memory_of(std::span<char* const> words) {
-  if (words.empty() || words.front() == nullptr) return {};
+std::span<char> memory_of(std::span<char* const> argv) {
+  if (argv.empty() || argv.front() == nullptr) return {};
   std::size_t bytes = 0;
-  for (const char* const word : words) {
-    if (word != words.front() + bytes) break;
+  for (const char* const word : argv) {
+    if (word != argv.front() + bytes) break;
     bytes += std::strlen(word) + 1;
   }
-  return {words.front(), bytes};
+  return {argv.front(), bytes};
 }
 
 /// True for characters that are literal in every shell, in any position, even when unquoted.
@@ -48,10 +48,10 @@ bool is_for_shell(const std::string& word) {
 
 }  // namespace
 
-void show_as(std::string_view name, std::span<char* const> words) {
+void set_title(std::string_view name, std::span<char* const> argv) {
   std::string text{name};
   prctl(PR_SET_NAME, text.c_str());
-  const std::span<char> memory = memory_of(words);
+  const std::span<char> memory = memory_of(argv);
   if (memory.empty()) return;
   const std::size_t first = std::strlen(memory.data());
   text.append(memory.data() + first, memory.size() - first);
@@ -61,16 +61,16 @@ void show_as(std::string_view name, std::span<char* const> words) {
   std::ranges::copy(text, memory.begin());
 }
 
-void show_only_as(std::string_view name, std::span<char* const> words) {
-  const std::span<char> memory = memory_of(words);
-  show_as(name, words);
+void set_bare_title(std::string_view name, std::span<char* const> argv) {
+  const std::span<char> memory = memory_of(argv);
+  set_title(name, argv);
   std::ranges::fill(memory.subspan(std::min(name.size(), memory.size())), '\0');
 }
 
-std::vector<std::string> by_shell(const std::string& text) { return {"/bin/sh", "-c", text}; }
+std::vector<std::string> shell_argv(const std::string& text) { return {"/bin/sh", "-c", text}; }
 
 std::optional<std::vector<std::string>> simple_command(std::string_view text) {
-  std::vector<std::string> words;
+  std::vector<std::string> argv;
   bool is_in_word = false;
   while (!text.empty()) {
     const char first = text.front();
@@ -83,11 +83,11 @@ std::optional<std::vector<std::string>> simple_command(std::string_view text) {
     const bool has_more = is_quoted ? first == '"' && part.find_first_of("$`\\") != part.npos
                                     : !is_blank && !is_plain(first);
     if (has_more) return std::nullopt;
-    if (!std::exchange(is_in_word, !is_blank) && !is_blank) words.emplace_back();
-    if (!is_blank) words.back() += part;
+    if (!std::exchange(is_in_word, !is_blank) && !is_blank) argv.emplace_back();
+    if (!is_blank) argv.back() += part;
   }
-  if (words.empty() || is_for_shell(words.front())) return std::nullopt;
-  return words;
+  if (argv.empty() || is_for_shell(argv.front())) return std::nullopt;
+  return argv;
 }
 
 }  // namespace duckduckgoose::os

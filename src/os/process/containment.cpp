@@ -52,15 +52,15 @@ void mark_this_process(std::string_view run_id) {
 
 /// Reading a process's environment can block indefinitely while the kernel has its memory locked,
 /// so this check lets us skip processes that predate the run.
-bool may_be_of_run(pid_t process, std::uint64_t began) {
+bool may_belong_to_run(pid_t process, std::uint64_t began) {
   const auto it = find_process(process);
   return it && it->started >= began;
 }
 
 bool is_hidden(pid_t process) { return !find_process(process) && ::kill(process, 0) == 0; }
 
-bool is_of_run(pid_t process, const std::string& run_id) {
-  if (limit_of_locks(process) == number_of(run_id)) return true;
+bool belongs_to_run(pid_t process, const std::string& run_id) {
+  if (file_lock_limit(process) == number_of(run_id)) return true;
   return has_in_environment(process, std::string{mark_name} + "=" + run_id);
 }
 
@@ -109,7 +109,7 @@ std::expected<Containment, std::string> Containment::choose(std::optional<Level>
 pid_t Containment::living_chooser() const {
   if (getppid() != chooser_) return 0;
   const auto chooser = find_process(chooser_);
-  return chooser && !chooser->is_ending ? chooser_ : 0;
+  return chooser && !chooser->is_exiting ? chooser_ : 0;
 }
 
 std::expected<pid_t, std::string> Containment::start(const Program& program) const {
@@ -125,7 +125,7 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
       return may_start();
     };
     return start_in_pid_namespace(marked, mask_, prepare,
-                                  [this](pid_t first) { shared_->left_others = first; });
+                                  [this](pid_t first) { shared_->left_orphans = first; });
   }
   const auto in_group = cgroup_ ? cgroup_->fork_into() : std::nullopt;
   const pid_t child = in_group ? *in_group : fork();
@@ -137,11 +137,11 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != starter || !may_start()) _exit(exit_code::not_executable);
   if (cgroup_ && !in_group && !cgroup_->enter()) {
-    say(last_error("moving the command into its cgroup"));
+    print_error(last_error("moving the command into its cgroup"));
     _exit(exit_code::not_executable);
   }
   mark_this_process(run_id_);
-  become(marked, mask_);
+  exec_program(marked, mask_);
 }
 
 void Containment::signal(pid_t program, int number) {
@@ -157,7 +157,7 @@ std::optional<int> Containment::reap(pid_t program) {
   return ended > 0 ? exit_code_of(status) : exit_code::signalled + SIGKILL;
 }
 
-bool Containment::has_others(const std::vector<pid_t>& known) const {
+bool Containment::has_orphans(const std::vector<pid_t>& known) const {
   return std::ranges::any_of(children_of(getpid()), [&](pid_t child) {
     if (std::ranges::find(known, child) != known.end() || is_spared(child)) return false;
     return is_alive(child);
@@ -165,8 +165,8 @@ bool Containment::has_others(const std::vector<pid_t>& known) const {
 }
 
 /// Clears the stored PID, because the kernel can reuse the PID.
-bool Containment::left_others(pid_t program) const {
-  return program != 0 && shared_->left_others.compare_exchange_strong(program, 0);
+bool Containment::left_orphans(pid_t program) const {
+  return program != 0 && shared_->left_orphans.compare_exchange_strong(program, 0);
 }
 
 void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
@@ -177,7 +177,7 @@ bool Containment::forbids(pid_t starter) const { return shared_->forbidden == st
 
 bool Containment::is_spared(pid_t child) const {
   const auto spared = std::ranges::find(spared_, child, &Process::id);
-  return spared != spared_.end() && is_still(*spared);
+  return spared != spared_.end() && still_exists(*spared);
 }
 
 /// Kills by PID without inspecting each process, so that even if there are hundreds, none of them
@@ -186,7 +186,8 @@ bool Containment::kill_own(pid_t except) const {
   auto seen = try_children_of(getpid());
   if (!seen) return true;  // unknown, so assume that some are left
   std::vector<pid_t> found = *std::move(seen);
-  std::erase_if(found, [&](pid_t it) { return it == except || holds_memory(it) || is_spared(it); });
+  std::erase_if(found,
+                [&](pid_t it) { return it == except || is_memory_holder(it) || is_spared(it); });
   for (const pid_t it : found) ::kill(it, SIGKILL);
   return !found.empty();
 }
@@ -209,14 +210,14 @@ bool Containment::kill(pid_t starter, pid_t except) const {
 /// Opens the process before inspecting it, because with thousands of processes the PID could
 /// be reused in between. Ignores zombie children of `starter`, which only `starter` can reap.
 bool Containment::kill_if_ours(pid_t id, pid_t starter) const {
-  const Descriptor held = descriptor_of(id);
+  const Descriptor held = open_process(id);
   if ((!held.is_open() && errno == ESRCH) || is_spared(id)) return false;
   if (starter != 0) {
     const auto child = find_process(id);
     if (!child || child->has_ended || child->parent != starter) return false;
   } else if (is_hidden(id)) {
     return true;  // retry on the next sweep
-  } else if (!may_be_of_run(id, began_) || !is_of_run(id, run_id_)) {
+  } else if (!may_belong_to_run(id, began_) || !belongs_to_run(id, run_id_)) {
     return false;
   }
   kill_process(held);

@@ -37,7 +37,7 @@ enum class Level {
 
 /// False if `process` started before a run's keeper, and so cannot belong to that run. `began` is
 /// the keeper's start time, in the unit of Process::started.
-[[nodiscard]] bool may_be_of_run(pid_t process, std::uint64_t began);
+[[nodiscard]] bool may_belong_to_run(pid_t process, std::uint64_t began);
 
 /// True if `process` exists and we are allowed to kill it, but its /proc entry is unreadable
 /// because we have run out of file descriptors.
@@ -46,7 +46,7 @@ enum class Level {
 /// True if `process` or one of its ancestors was started by the Containment with this run id. The
 /// id is inherited in two places: the environment and the otherwise unused RLIMIT_LOCKS. A process
 /// that changes both, as `su` does, is not recognised.
-[[nodiscard]] bool is_of_run(pid_t process, const std::string& run_id);
+[[nodiscard]] bool belongs_to_run(pid_t process, const std::string& run_id);
 
 /// Starts programs in such a way that they and all their descendants can be found and killed. The
 /// process that calls choose() and starts the programs is called the chooser; it is usually the
@@ -66,7 +66,7 @@ class Containment {
   /// Extends kill() to `group`, the cgroup of a systemd unit that one of our programs starts and
   /// stops. Groups are killed in the reverse of the order in which they were added.
   void add_service(Cgroup group) { services_.insert(services_.begin(), std::move(group)); }
-  /// Exempts a child of the caller from kill() and has_others().
+  /// Exempts a child of the caller from kill() and has_orphans().
   void spare(pid_t child) {
     if (const auto it = find_process(child)) spared_.push_back(*it);
   }
@@ -92,10 +92,10 @@ class Containment {
 
   /// True if a program has left an orphan behind: a live child of the caller that is not in `known`
   /// and did not exist before choose().
-  [[nodiscard]] bool has_others(const std::vector<pid_t>& known) const;
+  [[nodiscard]] bool has_orphans(const std::vector<pid_t>& known) const;
   /// True if `program` left processes running when it exited. The kernel has since killed them.
   /// Only Level::pidns reports this.
-  [[nodiscard]] bool left_others(pid_t program) const;
+  [[nodiscard]] bool left_orphans(pid_t program) const;
 
   /// Prevents `starter` from starting programs, so that no new ones appear while the existing ones
   /// are being killed: any child that it forks from now on exits immediately. The flag is in shared
@@ -138,8 +138,8 @@ class Containment {
   std::vector<Cgroup> services_;  ///< From add_service(), most recent first.
   /// Shared between the chooser and every process that it forks.
   struct Shared {
-    std::atomic<pid_t> forbidden = 0;    ///< The process barred from starting programs. 0: none.
-    std::atomic<pid_t> left_others = 0;  ///< The last program that left processes behind.
+    std::atomic<pid_t> forbidden = 0;     ///< The process barred from starting programs. 0: none.
+    std::atomic<pid_t> left_orphans = 0;  ///< The last program that left processes behind.
   };
   std::shared_ptr<Shared> shared_;
   /// The chooser's signal mask at the time of choose(). Programs start with this mask.

@@ -56,7 +56,7 @@ bool ControllingTerminal::lend() {
 }
 
 /// A caller that has redirected both streams is not interactive, and expects an exit code.
-void ControllingTerminal::pass_on_interrupt() const {
+void ControllingTerminal::forward_interrupt() const {
   if (!interrupt_target_ || (isatty(STDIN_FILENO) == 0 && isatty(STDERR_FILENO) == 0)) return;
   sigset_t interrupt;
   sigemptyset(&interrupt);

@@ -32,14 +32,14 @@ class ControllingTerminal {
   bool lend();
   /// If Ctrl-C has reached this process or killed a child, kills this process with SIGINT too. A
   /// shell would otherwise continue its loop or script.
-  void pass_on_interrupt() const;
+  void forward_interrupt() const;
 
  private:
   [[nodiscard]] bool is_abandoned() const;
 
   Descriptor terminal_;
   pid_t waiting_ = 0;  ///< The stopped process group. 0: none.
-  /// The argument for kill(2) in pass_on_interrupt(). None: there was no interrupt.
+  /// The argument for kill(2) in forward_interrupt(). None: there was no interrupt.
   std::optional<pid_t> interrupt_target_;
   termios settings_{};  ///< The terminal's settings before it was lent.
 };

@@ -33,28 +33,28 @@ std::optional<ProcessSample> ProcessInspector::sample() {
   if (!stat_.is_open()) return std::nullopt;
   std::array<char, 1024> text;  // NOLINT(*-member-init): pread() fills it
   const ssize_t length = pread(stat_.get(), text.data(), text.size(), 0);
-  timespec on_core{};
-  if (length <= 0 || clock_gettime(cpu_clock_, &on_core) != 0) return std::nullopt;
-  const auto stat = read_stat({text.data(), static_cast<std::size_t>(length)});
+  timespec cpu_time{};
+  if (length <= 0 || clock_gettime(cpu_clock_, &cpu_time) != 0) return std::nullopt;
+  const auto stat = parse_stat({text.data(), static_cast<std::size_t>(length)});
   if (!stat) return std::nullopt;
-  seen_ = {.state = stat->state,
-           .on_core = std::chrono::seconds{on_core.tv_sec} +
-                      std::chrono::floor<Duration>(std::chrono::nanoseconds{on_core.tv_nsec}),
-           .pages_read = stat->pages_read};
-  return ProcessSample{.state = meaning_of(seen_.state).first, .on_core = seen_.on_core};
+  last_ = {.state = stat->state,
+           .cpu_time = std::chrono::seconds{cpu_time.tv_sec} +
+                       std::chrono::floor<Duration>(std::chrono::nanoseconds{cpu_time.tv_nsec}),
+           .major_faults = stat->major_faults};
+  return ProcessSample{.state = meaning_of(last_.state).first, .cpu_time = last_.cpu_time};
 }
 
-std::string ProcessInspector::tell() const {
+std::string ProcessInspector::describe() const {
   if (!stat_.is_open()) return "no details are available in /proc";
   // wchan reads "0" if the process is running or we lack permission to see it.
-  const std::string place = contents_of(proc_path(process_, "wchan"));
-  std::string text{meaning_of(seen_.state).second};
-  text += std::string{" (state "} + seen_.state;
+  const std::string place = read_pseudo_file(proc_path(process_, "wchan"));
+  std::string text{meaning_of(last_.state).second};
+  text += std::string{" (state "} + last_.state;
   if (!place.empty() && place != "0") text += ", in " + place;
   text += "); since it last responded, it used " +
-          std::to_string((seen_.on_core - marked_.on_core) / std::chrono::milliseconds{1}) +
-          " ms of CPU time and read " + std::to_string(seen_.pages_read - marked_.pages_read) +
-          " memory pages from disk";
+          std::to_string((last_.cpu_time - baseline_.cpu_time) / std::chrono::milliseconds{1}) +
+          " ms of CPU time and read " +
+          std::to_string(last_.major_faults - baseline_.major_faults) + " memory pages from disk";
   return text;
 }
 

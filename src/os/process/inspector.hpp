@@ -21,25 +21,25 @@ class ProcessInspector {
   /// Takes a sample. None: the process is gone, or /proc does not show it.
   [[nodiscard]] std::optional<ProcessSample> sample();
 
-  /// Makes the last sample the baseline from which tell() counts CPU time and page faults.
-  void mark() { marked_ = seen_; }
+  /// Makes the last sample the baseline from which describe() counts CPU time and page faults.
+  void mark() { baseline_ = last_; }
 
   /// Describes the last sample in words: "it was stopped (state T, in do_signal_stop); since it
   /// last responded, it used 0 ms of CPU time and read 0 memory pages from disk".
-  [[nodiscard]] std::string tell() const;
+  [[nodiscard]] std::string describe() const;
 
  private:
-  struct Seen {
+  struct Sample {
     char state = '?';  ///< The process state, as a letter such as R, S or T: see proc(5).
-    Duration on_core{0};
-    std::uint64_t pages_read = 0;  ///< Major page faults.
+    Duration cpu_time{0};
+    std::uint64_t major_faults = 0;
   };
 
   pid_t process_;
   Descriptor stat_;
   clockid_t cpu_clock_{};
-  Seen seen_;    ///< The last sample.
-  Seen marked_;  ///< The baseline for tell(), set by mark().
+  Sample last_;      ///< The last sample.
+  Sample baseline_;  ///< The baseline for describe(), set by mark().
 };
 
 }  // namespace duckduckgoose::os

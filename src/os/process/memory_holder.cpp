@@ -43,10 +43,10 @@ int hold(void* given) {
 
 }  // namespace
 
-void hold_memory_beyond_death() {
+void start_memory_holder() {
   if (!has_pidfd() || !has_close_range()) return;
   static Holding holding;
-  const Descriptor self = descriptor_of(getpid());
+  const Descriptor self = open_process(getpid());
   if (!self.is_open()) return;
   holding.parent = {.fd = self.get(), .events = POLLIN, .revents = 0};
   holding.rest = {.tv_sec = 0, .tv_nsec = rest_ns};
@@ -60,6 +60,6 @@ void hold_memory_beyond_death() {
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
-bool holds_memory(pid_t child) { return child == holder; }
+bool is_memory_holder(pid_t child) { return child == holder; }
 
 }  // namespace duckduckgoose::os

@@ -14,10 +14,10 @@ namespace duckduckgoose::os {
 /// notified later.
 ///
 /// Source: clone(2), CLONE_VM; pidfd_open(2).
-void hold_memory_beyond_death();
+void start_memory_holder();
 
-/// True for the child from hold_memory_beyond_death(), which must not be killed along with the
+/// True for the child from start_memory_holder(), which must not be killed along with the
 /// goose's processes.
-[[nodiscard]] bool holds_memory(pid_t child);
+[[nodiscard]] bool is_memory_holder(pid_t child);
 
 }  // namespace duckduckgoose::os

@@ -30,7 +30,7 @@ constexpr Duration keeper_poll_interval = std::chrono::milliseconds{100};
 constexpr int empty_sweeps_needed = 4;
 
 std::string this_world() {
-  std::string boot = contents_of("/proc/sys/kernel/random/boot_id");
+  std::string boot = read_pseudo_file("/proc/sys/kernel/random/boot_id");
   std::erase(boot, '\n');
   std::array<char, 64> name{};
   const ssize_t bytes = readlink("/proc/self/ns/pid", name.data(), name.size());
@@ -59,7 +59,7 @@ std::vector<pid_t> self_and_ancestors() {
 }
 
 std::string name_of(pid_t process) {
-  std::string name = contents_of(proc_path(process, "comm"));
+  std::string name = read_pseudo_file(proc_path(process, "comm"));
   std::erase(name, '\n');
   return name + " (" + std::to_string(process) + ")";
 }
@@ -68,18 +68,18 @@ std::string name_of(pid_t process) {
 /// directory.
 bool lives(const Process& process) {
   const auto now = find_process(process.id);
-  return now && now->started == process.started && !now->is_ending;
+  return now && now->started == process.started && !now->is_exiting;
 }
 
 void await_keeper(const RunMarker& marker, Duration timeout) {
-  const Descriptor held = descriptor_of(marker.keeper.id);
+  const Descriptor held = open_process(marker.keeper.id);
   if (!held.is_open() || !lives(marker.keeper)) return;
-  const auto ms = (marker.teller ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
+  const auto ms = (marker.sender ? keeper_poll_interval : timeout) / std::chrono::milliseconds{1};
   while (!await_exit(held, static_cast<int>(ms))) {
-    if (!marker.teller) return kill_process(held);
+    if (!marker.sender) return kill_process(held);
     // The keeper might still be running its last hook. If it is stopped, though, only we can kill
     // the remaining processes.
-    const auto now = read_stat(contents_of(proc_path(marker.keeper.id, "stat")));
+    const auto now = parse_stat(read_pseudo_file(proc_path(marker.keeper.id, "stat")));
     if (!now || now->state == 'T') return;
   }
 }
@@ -87,7 +87,7 @@ void await_keeper(const RunMarker& marker, Duration timeout) {
 /// Our cgroup names end with the run id. This finds processes that have lost the run id from both
 /// their environment and RLIMIT_LOCKS, as happens under `su`.
 bool is_in_group_of(pid_t process, const std::string& run_id) {
-  if (!contents_of(proc_path(process, "cgroup")).contains("-" + run_id)) return false;
+  if (!read_pseudo_file(proc_path(process, "cgroup")).contains("-" + run_id)) return false;
   const auto now = find_process(process);  // a zombie stays in its group
   return now && !now->has_ended;
 }
@@ -95,14 +95,14 @@ bool is_in_group_of(pid_t process, const std::string& run_id) {
 /// True if the user who sent the marker would be allowed to kill this process directly.
 bool may_be_killed(pid_t process, const RunMarker& marker) {
   struct stat its{};
-  const std::string folder = "/proc/" + std::to_string(process);
-  return marker.teller.value_or(0) == 0 ||
-         (stat(folder.c_str(), &its) == 0 && its.st_uid == *marker.teller);
+  const std::string directory = "/proc/" + std::to_string(process);
+  return marker.sender.value_or(0) == 0 ||
+         (stat(directory.c_str(), &its) == 0 && its.st_uid == *marker.sender);
 }
 
 }  // namespace
 
-RunMarker marker_of_this_run(const Containment& containment) {
+RunMarker current_run_marker(const Containment& containment) {
   return {.run_id = containment.run_id(),
           .world = this_world(),
           .node = find_process(getpid()).value_or(Process{}),
@@ -137,13 +137,13 @@ std::optional<RunMarker> parse_marker(std::string_view text) {
 
 }  // namespace
 
-std::optional<RunMarker> marker_of_earlier_run(std::string_view text) {
+std::optional<RunMarker> parse_earlier_marker(std::string_view text) {
   auto marker = parse_marker(text);
   if (marker && (marker->world != this_world() || lives(marker->node))) marker.reset();
   return marker;
 }
 
-std::string last_run_in(std::string_view text) {
+std::string finished_run_id(std::string_view text) {
   const auto marker = parse_marker(text);
   if (!marker || (marker->world == this_world() && lives(marker->node))) return {};
   const auto boot_of = [](const std::string& world) { return world.substr(0, world.find('/')); };
@@ -159,9 +159,9 @@ struct OrphanReaper::Progress {
 
   /// Like run(), but makes at most one sweep and never sleeps.
   void step(const RunMarker& marker) {
-    const auto keeper = read_stat(contents_of(proc_path(marker.keeper.id, "stat")));
+    const auto keeper = parse_stat(read_pseudo_file(proc_path(marker.keeper.id, "stat")));
     if (keeper && keeper->state != 'T' && lives(marker.keeper)) return;
-    const auto group = Cgroup::of_run(marker.cgroup, marker.run_id);
+    const auto group = Cgroup::for_run(marker.cgroup, marker.run_id);
     empty_steps = kill_all(marker, self_and_ancestors(), group) ? 0 : empty_steps + 1;
     is_done = empty_steps >= empty_sweeps_needed;
   }
@@ -169,7 +169,7 @@ struct OrphanReaper::Progress {
   void run(const RunMarker& marker, Duration keeper_timeout) {
     await_keeper(marker, keeper_timeout);
     const std::vector<pid_t> spared = self_and_ancestors();
-    const auto group = Cgroup::of_run(marker.cgroup, marker.run_id);
+    const auto group = Cgroup::for_run(marker.cgroup, marker.run_id);
     auto backoff = backoff_min;
     for (int empty_sweeps = 0; empty_sweeps < empty_sweeps_needed;) {
       const bool found = kill_all(marker, spared, group);
@@ -195,10 +195,10 @@ struct OrphanReaper::Progress {
     if (!seen) return true;  // unknown, so assume that some are left
     for (const pid_t id : *seen) {
       if (std::ranges::find(spared, id) != spared.end()) continue;
-      const Descriptor held = descriptor_of(id);
+      const Descriptor held = open_process(id);
       found = found || is_hidden(id);
-      if (!held.is_open() || !may_be_of_run(id, marker.keeper.started)) continue;
-      if (!is_of_run(id, marker.run_id) && !is_in_group_of(id, marker.run_id)) continue;
+      if (!held.is_open() || !may_belong_to_run(id, marker.keeper.started)) continue;
+      if (!belongs_to_run(id, marker.run_id) && !is_in_group_of(id, marker.run_id)) continue;
       found = true;
       record_killed(id);
       if (may_be_killed(id, marker)) kill_process(held);
@@ -228,7 +228,7 @@ OrphanReaper::OrphanReaper(const RunMarker& marker, Duration keeper_timeout)
   if (start_thread(work)) return;
   // The thread could not be created. At startup, the node can afford to block and do the work
   // itself. Later it must not block, so it works in steps.
-  if (marker.teller) {
+  if (marker.sender) {
     progress_->without_thread = marker;
   } else {
     work();

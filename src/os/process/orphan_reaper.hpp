@@ -25,11 +25,11 @@ struct RunMarker {
   /// The user whose runner sent this marker over the node's local socket. Any user can start a
   /// runner, so such a marker is untrusted: OrphanReaper spares the keeper and, unless the user is
   /// root, kills only that user's processes. None: the marker comes from the node's own disk.
-  std::optional<uid_t> teller{};
+  std::optional<uid_t> sender{};
 };
 
 /// The marker of the calling process, which must be a node whose parent is the keeper.
-[[nodiscard]] RunMarker marker_of_this_run(const Containment& containment);
+[[nodiscard]] RunMarker current_run_marker(const Containment& containment);
 
 /// Encodes the marker as text, with one line for each value: "run_id 9f3c1a7be204d856".
 [[nodiscard]] std::string to_text(const RunMarker& marker);
@@ -39,12 +39,12 @@ struct RunMarker {
 /// - The machine or container has since restarted, so none of that run's processes is alive.
 /// - The marker's node is still running. This data directory must then be a copy, and the processes
 ///   belong to that other node.
-[[nodiscard]] std::optional<RunMarker> marker_of_earlier_run(std::string_view text);
+[[nodiscard]] std::optional<RunMarker> parse_earlier_marker(std::string_view text);
 
 /// Returns the run id from the marker `text` if that run is known to be over: its node is dead and
 /// the marker is from the current boot (restarting a container is not a reboot). Otherwise returns
 /// an empty string, because a marker from another boot might have been copied from another machine.
-[[nodiscard]] std::string last_run_in(std::string_view text);
+[[nodiscard]] std::string finished_run_id(std::string_view text);
 
 /// Kills the processes left behind by an earlier run of the node. It works in a thread, because
 /// reading another process's /proc entry can block for a long time.

@@ -17,9 +17,9 @@ class OutputPipe {
   /// Creates the pipe, and redirects this process's descriptor `replaced` into it.
   void replace(int replaced);
 
-  /// Reads the available output, and keeps at most `kept` bytes: the last ones if `keeps_last` is
-  /// true, and otherwise the first ones.
-  void read(std::size_t kept, bool keeps_last);
+  /// Reads the available output, and keeps at most `bytes_max` bytes: the last ones if `keeps_last`
+  /// is true, and otherwise the first ones.
+  void read(std::size_t bytes_max, bool keeps_last);
   /// Returns and clears the buffered output.
   [[nodiscard]] std::string take() { return std::exchange(text_, {}); }
 

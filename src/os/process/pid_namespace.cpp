@@ -24,8 +24,9 @@ namespace {
 bool stay_who_we_are(uid_t user, gid_t group) {
   const std::string users = std::to_string(user) + " " + std::to_string(user) + " 1";
   const std::string groups = std::to_string(group) + " " + std::to_string(group) + " 1";
-  return write_to("/proc/self/setgroups", "deny") && write_to("/proc/self/uid_map", users) &&
-         write_to("/proc/self/gid_map", groups);
+  return write_pseudo_file("/proc/self/setgroups", "deny") &&
+         write_pseudo_file("/proc/self/uid_map", users) &&
+         write_pseudo_file("/proc/self/gid_map", groups);
 }
 
 /// Mounts a /proc for the new namespace. The mount is not visible outside it.
@@ -51,14 +52,14 @@ Forked fork_into_namespace() {
   forked.id = static_cast<pid_t>(syscall(SYS_clone, flags | SIGCHLD, nullptr, nullptr, nullptr, 0));
   if (forked.id != 0) return forked;
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  forked.outer_id = own_id_in_proc();  // before /proc is remounted
+  forked.outer_id = own_pid_in_proc();  // before /proc is remounted
   forked.is_ready = (may_already || stay_who_we_are(user, group)) && mount_proc();
   return forked;
 }
 
 /// The init process's main loop. It forwards signals, reaps zombies, and exits with the program.
 [[noreturn]] void be_first(pid_t program, const Program& settings, const sigset_t& awaited,
-                           const std::function<void()>& left_others) {
+                           const std::function<void()>& left_orphans) {
   closefrom(STDERR_FILENO + 1);  // or readers of inherited pipes would never see EOF
   prctl(PR_SET_NAME, "ddg-init");
   const bool ends_group = settings.kill_mode == KillMode::group;
@@ -87,8 +88,8 @@ Forked fork_into_namespace() {
       }
     }
   }
-  const bool has_others = std::ranges::any_of(children_of(getpid()), is_alive);
-  if (has_others && !is_stopping) left_others();
+  const bool has_orphans = std::ranges::any_of(children_of(getpid()), is_alive);
+  if (has_orphans && !is_stopping) left_orphans();
   _exit(*exit_code);
 }
 
@@ -108,13 +109,13 @@ std::expected<void, std::string> try_pid_namespace() {
 
 std::expected<pid_t, std::string> start_in_pid_namespace(
     const Program& program, const sigset_t& mask, const std::function<bool()>& may_start,
-    const std::function<void(pid_t)>& left_others) {
-  const Descriptor starter = descriptor_of(getpid());
+    const std::function<void(pid_t)>& left_orphans) {
+  const Descriptor starter = open_process(getpid());
   if (!starter.is_open()) return std::unexpected(last_error("pidfd_open"));
   sigset_t awaited;
   sigemptyset(&awaited);
   sigaddset(&awaited, SIGCHLD);
-  for (const int signal : passed_on) sigaddset(&awaited, signal);
+  for (const int signal : forwarded_signals) sigaddset(&awaited, signal);
   const Forked forked = fork_into_namespace();
   if (forked.id < 0) return std::unexpected(last_error("clone with CLONE_NEWPID"));
   if (forked.id > 0) {
@@ -128,10 +129,10 @@ std::expected<pid_t, std::string> start_in_pid_namespace(
   // The starter might have died before PR_SET_PDEATHSIG was set.
   if (!forked.is_ready || has_ended(starter) || !may_start()) _exit(exit_code::not_executable);
   const pid_t inner = fork();
-  if (inner == 0) become(program, mask);
+  if (inner == 0) exec_program(program, mask);
   if (inner < 0) _exit(exit_code::not_executable);
   setpgid(inner, inner);
-  be_first(inner, program, awaited, [&] { left_others(forked.outer_id); });
+  be_first(inner, program, awaited, [&] { left_orphans(forked.outer_id); });
 }
 
 }  // namespace duckduckgoose::os

@@ -45,9 +45,9 @@ std::optional<T> number_in(std::string_view text) {
 /// The numerically named entries of a directory. None: it cannot be read.
 std::optional<std::vector<pid_t>> numbers_in(const std::string& path) {
   std::vector<pid_t> found;
-  const std::unique_ptr<DIR, int (*)(DIR*)> folder{opendir(path.c_str()), closedir};
-  if (!folder) return std::nullopt;
-  while (const dirent* const entry = readdir(folder.get())) {  // NOLINT(concurrency-mt-unsafe)
+  const std::unique_ptr<DIR, int (*)(DIR*)> directory{opendir(path.c_str()), closedir};
+  if (!directory) return std::nullopt;
+  while (const dirent* const entry = readdir(directory.get())) {  // NOLINT(concurrency-mt-unsafe)
     if (const auto number = number_in<pid_t>(std::string_view{entry->d_name})) {
       found.push_back(*number);
     }
@@ -89,7 +89,7 @@ std::optional<pid_t> id_through(const Descriptor& file) {
   const ssize_t got = pread(file.get(), bytes.data(), bytes.size(), 0);
   if (got < 0) return errno == ESRCH ? std::optional{0} : std::nullopt;
   const std::string_view text{bytes.data(), static_cast<std::size_t>(got)};
-  const auto stat = read_stat(text);
+  const auto stat = parse_stat(text);
   return stat && is_zombie(*stat) ? 0 : number_in<pid_t>(text.substr(0, text.find(' ')));
 }
 
@@ -100,11 +100,11 @@ std::string proc_path(pid_t process, std::string_view name) {
   return path.append(name);
 }
 
-std::string contents_of(const std::string& path) {
+std::string read_pseudo_file(const std::string& path) {
   return rest_of(Descriptor{open(path.c_str(), O_RDONLY | O_CLOEXEC)});
 }
 
-bool write_to(const std::string& path, std::string_view text) {
+bool write_pseudo_file(const std::string& path, std::string_view text) {
   const Descriptor file{open(path.c_str(), O_WRONLY | O_CLOEXEC)};
   return file.is_open() &&
          write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size());
@@ -112,7 +112,7 @@ bool write_to(const std::string& path, std::string_view text) {
 
 /// Starts parsing after the last ')', because the name in parentheses can contain any character,
 /// including spaces and parentheses.
-std::optional<Stat> read_stat(std::string_view text) {
+std::optional<Stat> parse_stat(std::string_view text) {
   const std::size_t name_end = text.rfind(')');
   if (name_end == std::string_view::npos) return std::nullopt;
   std::array<std::string_view, started_field + 1> fields;
@@ -124,42 +124,42 @@ std::optional<Stat> read_stat(std::string_view text) {
   }
   const auto parent = number_in<pid_t>(fields[parent_field]);
   const auto flags = number_in<std::uint32_t>(fields[flags_field]);
-  const auto pages_read = number_in<std::uint64_t>(fields[major_faults_field]);
+  const auto major_faults = number_in<std::uint64_t>(fields[major_faults_field]);
   const auto threads = number_in<unsigned>(fields[threads_field]);
   const auto started = number_in<std::uint64_t>(fields[started_field]);
-  const bool has_all = parent && flags && pages_read && threads && started;
+  const bool has_all = parent && flags && major_faults && threads && started;
   if (fields[0].size() != 1 || !has_all) return std::nullopt;
   return Stat{.state = fields[0].front(),
               .parent = *parent,
               .flags = *flags,
-              .pages_read = *pages_read,
+              .major_faults = *major_faults,
               .threads = *threads,
               .started = *started};
 }
 
-pid_t own_id_in_proc() {
+pid_t own_pid_in_proc() {
   std::array<char, 16> self{};
   const ssize_t length = readlink("/proc/self", self.data(), self.size());
   if (length <= 0) return 0;
   return number_in<pid_t>({self.data(), static_cast<std::size_t>(length)}).value_or(0);
 }
 
-bool proc_shows_us() { return own_id_in_proc() == getpid(); }
+bool proc_shows_us() { return own_pid_in_proc() == getpid(); }
 
 std::optional<Process> find_process(pid_t id) {
-  const auto stat = read_stat(contents_of(proc_path(id, "stat")));
+  const auto stat = parse_stat(read_pseudo_file(proc_path(id, "stat")));
   if (!stat) return std::nullopt;
   constexpr std::uint32_t exiting = 4;  // PF_EXITING
   return Process{.id = id,
                  .parent = stat->parent,
                  .started = stat->started,
-                 .is_ending = (stat->flags & exiting) != 0,
+                 .is_exiting = (stat->flags & exiting) != 0,
                  .has_ended = is_zombie(*stat)};
 }
 
 bool is_alive(pid_t id) {
   const auto process = find_process(id);
-  return process && !process->is_ending && !process->has_ended;
+  return process && !process->is_exiting && !process->has_ended;
 }
 
 std::optional<std::vector<pid_t>> try_all_processes() { return numbers_in("/proc"); }
@@ -183,11 +183,12 @@ std::optional<std::vector<pid_t>> try_children_of(pid_t parent) {
 
 /// Once the main thread has exited, the environment is visible only through the other threads.
 bool has_in_environment(pid_t process, std::string_view entry) {
-  std::string variables = contents_of(proc_path(process, "environ"));
+  std::string variables = read_pseudo_file(proc_path(process, "environ"));
   if (variables.empty()) {
     const auto threads = numbers_in(proc_path(process, "task")).value_or(std::vector<pid_t>{});
     for (const pid_t thread : threads) {
-      variables += contents_of(proc_path(process, "task/" + std::to_string(thread) + "/environ"));
+      variables +=
+          read_pseudo_file(proc_path(process, "task/" + std::to_string(thread) + "/environ"));
     }
   }
   variables.insert(variables.begin(), '\0');
@@ -196,9 +197,9 @@ bool has_in_environment(pid_t process, std::string_view entry) {
   return variables.find(wanted) != std::string::npos;
 }
 
-std::optional<std::uint64_t> limit_of_locks(pid_t process) {
+std::optional<std::uint64_t> file_lock_limit(pid_t process) {
   constexpr std::string_view name = "Max file locks";
-  const std::string limits = contents_of(proc_path(process, "limits"));
+  const std::string limits = read_pseudo_file(proc_path(process, "limits"));
   const std::size_t line = limits.find(name);
   if (line == std::string::npos) return std::nullopt;
   std::istringstream soft{limits.substr(line + name.size())};
@@ -208,12 +209,12 @@ std::optional<std::uint64_t> limit_of_locks(pid_t process) {
   return now && !now->has_ended ? std::optional{limit} : std::nullopt;
 }
 
-bool is_still(const Process& process) {
+bool still_exists(const Process& process) {
   const auto now = find_process(process.id);
   return now && now->started == process.started;
 }
 
-Descriptor descriptor_of(pid_t process) {
+Descriptor open_process(pid_t process) {
   if (has_pidfd()) return Descriptor{static_cast<int>(syscall(SYS_pidfd_open, process, 0))};
   return Descriptor{open(proc_path(process, "stat").c_str(), O_RDONLY | O_CLOEXEC)};
 }

@@ -21,25 +21,25 @@ struct Process {
   pid_t parent = 0;
   /// The start time in clock ticks since boot, which distinguishes processes that share a PID.
   std::uint64_t started = 0;
-  bool is_ending = false;  ///< It is exiting or has exited, so it no longer adopts orphans.
-  bool has_ended = false;  ///< The process is a zombie: its parent has not reaped it yet.
+  bool is_exiting = false;  ///< It is exiting or has exited, so it no longer adopts orphans.
+  bool has_ended = false;   ///< The process is a zombie: its parent has not reaped it yet.
 };
 
 /// The fields of /proc/PID/stat that this program uses.
 struct Stat {
   char state = '?';  ///< The state as a letter: see proc(5).
   pid_t parent = 0;
-  std::uint32_t flags = 0;       ///< PF_* of the kernel's sched.h.
-  std::uint64_t pages_read = 0;  ///< Major faults: pages that had to be read from a disk.
+  std::uint32_t flags = 0;         ///< PF_* of the kernel's sched.h.
+  std::uint64_t major_faults = 0;  ///< Pages that had to be read from a disk.
   unsigned threads = 0;
   std::uint64_t started = 0;
 };
 /// Parses the contents of /proc/PID/stat. None: `text` is malformed.
-[[nodiscard]] std::optional<Stat> read_stat(std::string_view text);
+[[nodiscard]] std::optional<Stat> parse_stat(std::string_view text);
 
 /// Returns the PID under which /proc shows this process. That PID differs from getpid() if /proc
 /// belongs to another PID namespace. 0: /proc is not mounted, or does not show this process.
-[[nodiscard]] pid_t own_id_in_proc();
+[[nodiscard]] pid_t own_pid_in_proc();
 
 /// True if /proc shows this process under its own PID. False: /proc is missing, or belongs to
 /// another PID namespace, where the same PID refers to a different process.
@@ -69,27 +69,27 @@ struct Stat {
 
 /// True if a process with the same PID and start time still exists. False: it has been reaped, and
 /// its PID might have been reused.
-[[nodiscard]] bool is_still(const Process& process);
+[[nodiscard]] bool still_exists(const Process& process);
 
 /// True if `process` was started with `entry` ("NAME=value") in its environment. False if we lack
 /// permission to read the environment.
 [[nodiscard]] bool has_in_environment(pid_t process, std::string_view entry);
 
 /// A live process's soft RLIMIT_LOCKS. None: unlimited.
-[[nodiscard]] std::optional<std::uint64_t> limit_of_locks(pid_t process);
+[[nodiscard]] std::optional<std::uint64_t> file_lock_limit(pid_t process);
 
 /// Opens a handle that is immune to PID reuse: a pidfd or, if the kernel has none, /proc/PID/stat.
 /// Only a pidfd works with poll(2), so wait with await_exit(). The result is not open if there is
 /// no such process, or if file descriptors have run out. Source: pidfd_open(2).
-[[nodiscard]] Descriptor descriptor_of(pid_t process);
+[[nodiscard]] Descriptor open_process(pid_t process);
 
-/// True if all threads of a process from descriptor_of() have exited.
+/// True if all threads of a process from open_process() have exited.
 [[nodiscard]] bool has_ended(const Descriptor& process);
 
 /// Like poll(2) on `others`, but also returns when `process` has exited. Returns has_ended().
 bool await_exit(const Descriptor& process, int timeout_ms, std::span<pollfd> others = {});
 
-/// Sends SIGKILL to a process from descriptor_of(). To guard against PID reuse, open the descriptor
+/// Sends SIGKILL to a process from open_process(). To guard against PID reuse, open the descriptor
 /// first, then inspect the process by PID, then call this. If the process is still alive, its PID
 /// cannot have been reused in between.
 void kill_process(const Descriptor& process);
@@ -100,8 +100,8 @@ void adopt_orphans();
 /// Returns "/proc/PID/NAME".
 [[nodiscard]] std::string proc_path(pid_t process, std::string_view name);
 /// Reads a small pseudo-file, as in /proc. Empty: it cannot be read.
-[[nodiscard]] std::string contents_of(const std::string& path);
+[[nodiscard]] std::string read_pseudo_file(const std::string& path);
 /// Writes a pseudo-file in a single call. On failure, returns false and sets errno.
-[[nodiscard]] bool write_to(const std::string& path, std::string_view text);
+[[nodiscard]] bool write_pseudo_file(const std::string& path, std::string_view text);
 
 }  // namespace duckduckgoose::os

@@ -40,7 +40,7 @@ void restore_signals(const sigset_t& mask) {
 }
 
 /// Updates PWD, as a shell would for the programs that it starts.
-void correct_folder(std::vector<std::string>& environment) {
+void update_pwd(std::vector<std::string>& environment) {
   constexpr std::string_view name = "PWD=";
   std::error_code error;
   const auto known = std::ranges::find_if(
@@ -56,12 +56,13 @@ void correct_folder(std::vector<std::string>& environment) {
 /// survive if that shell and its parent were killed. Returns only if the shell is still needed, for
 /// example to report why the program cannot be started.
 void skip_shell(const Program& program) {
-  if (program.words != by_shell(program.words.back())) return;
-  const auto direct = simple_command(program.words.back());
+  if (program.argv != shell_argv(program.argv.back())) return;
+  const auto direct = simple_command(program.argv.back());
   if (!direct) return;
   std::vector<std::string> environment = program.environment;
-  correct_folder(environment);
-  execvpe(direct->front().c_str(), pointers_to(*direct).data(), pointers_to(environment).data());
+  update_pwd(environment);
+  execvpe(direct->front().c_str(), to_exec_array(*direct).data(),
+          to_exec_array(environment).data());
 }
 
 Descriptor open_terminal() { return Descriptor{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)}; }
@@ -72,7 +73,7 @@ int exit_code_of(int status) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : exit_code::signalled + WTERMSIG(status);
 }
 
-std::string how_ended(int exit_code) {
+std::string describe_exit(int exit_code) {
   return exit_code > exit_code::signalled
              ? "signal " + std::to_string(exit_code - exit_code::signalled)
              : "exit code " + std::to_string(exit_code);
@@ -89,10 +90,10 @@ std::vector<std::string> environment_with(const std::vector<std::string>& more) 
   return all;
 }
 
-std::vector<char*> pointers_to(const std::vector<std::string>& words) {
+std::vector<char*> to_exec_array(const std::vector<std::string>& argv) {
   std::vector<char*> pointers;
-  pointers.reserve(words.size() + 1);
-  for (const std::string& word : words) {
+  pointers.reserve(argv.size() + 1);
+  for (const std::string& word : argv) {
     pointers.push_back(const_cast<char*>(word.c_str()));  // NOLINT(*-const-cast): as exec(3) has it
   }
   pointers.push_back(nullptr);
@@ -122,7 +123,7 @@ bool has_terminal_to_itself() {
          !is_pipe(STDERR_FILENO);
 }
 
-void become(const Program& program, const sigset_t& mask) {
+void exec_program(const Program& program, const sigset_t& mask) {
   setpgid(0, 0);
   // This has to happen while SIGTTOU is still ignored.
   if (program.takes_terminal) tcsetpgrp(open_terminal().get(), getpid());
@@ -132,8 +133,8 @@ void become(const Program& program, const sigset_t& mask) {
     dup2(nothing, STDIN_FILENO);
     close(nothing);
   }
-  if (program.words.size() == by_shell("").size() && program.words[1] == by_shell("")[1]) {
-    explain_command(program.words.back());
+  if (program.argv.size() == shell_argv("").size() && program.argv[1] == shell_argv("")[1]) {
+    explain_command(program.argv.back());
   }
   if (program.output >= 0) {
     dup2(program.output, STDOUT_FILENO);
@@ -141,12 +142,12 @@ void become(const Program& program, const sigset_t& mask) {
   }
   if (!program.keeps_descriptors) closefrom(STDERR_FILENO + 1);
   skip_shell(program);
-  const std::vector<char*> words = pointers_to(program.words);
-  const std::vector<char*> variables = pointers_to(program.environment);
-  execvpe(words.front(), words.data(), variables.data());
+  const std::vector<char*> argv = to_exec_array(program.argv);
+  const std::vector<char*> variables = to_exec_array(program.environment);
+  execvpe(argv.front(), argv.data(), variables.data());
   const int exit_code = errno == ENOENT ? exit_code::not_found : exit_code::not_executable;
-  const std::string error = last_error("running \"" + program.words.front() + "\"");
-  say(why_not_run(program.words).value_or(error));
+  const std::string error = last_error("running \"" + program.argv.front() + "\"");
+  print_error(diagnose_exec(program.argv).value_or(error));
   _exit(exit_code);
 }
 

@@ -21,7 +21,7 @@ enum class KillMode : std::uint8_t {
 /// A program to start. The arguments are passed unchanged, without a shell.
 struct Program {
   /// The program, which is looked up in PATH, and its arguments.
-  std::vector<std::string> words;
+  std::vector<std::string> argv;
   /// The complete environment, as "NAME=value" entries.
   std::vector<std::string> environment;
   /// The program inherits the descriptors above 2 that are not close-on-exec.
@@ -39,13 +39,14 @@ struct Program {
 [[nodiscard]] int exit_code_of(int status);
 
 /// Describes a result of exit_code_of(): "exit code 3", "signal 9".
-[[nodiscard]] std::string how_ended(int exit_code);
+[[nodiscard]] std::string describe_exit(int exit_code);
 
 /// The signals that are forwarded to a running program.
-inline constexpr std::array passed_on{SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
+inline constexpr std::array forwarded_signals{SIGHUP,  SIGINT,  SIGTERM, SIGQUIT,
+                                              SIGUSR1, SIGUSR2, SIGWINCH};
 
 /// The signals that logrotate and similar tools send to make a service reopen its log.
-inline constexpr std::array for_services{SIGHUP, SIGUSR1};
+inline constexpr std::array reopen_signals{SIGHUP, SIGUSR1};
 
 /// Sets the variable `name` in `entries`, replacing any existing value.
 void set_variable(std::vector<std::string>& entries, const std::string& name,
@@ -55,8 +56,8 @@ void set_variable(std::vector<std::string>& entries, const std::string& name,
 /// access to the service manager. Entries in `more` override variables of the same name.
 [[nodiscard]] std::vector<std::string> environment_with(const std::vector<std::string>& more);
 
-/// Returns a null-terminated array for exec(3). The pointers point into `words`.
-[[nodiscard]] std::vector<char*> pointers_to(const std::vector<std::string>& words);
+/// Returns a null-terminated array for exec(3). The pointers point into `argv`.
+[[nodiscard]] std::vector<char*> to_exec_array(const std::vector<std::string>& argv);
 
 /// Adds `signal` to `set`, unless this process was started with the signal ignored. Such a signal
 /// must stay ignored. For example, nohup(1) ignores SIGHUP, and a shell ignores SIGINT for
@@ -69,6 +70,6 @@ void add_unless_ignored(int signal, sigset_t& set);
 /// Executes `program` in the calling process, which must be freshly forked. The program gets its
 /// own process group, default signal handlers, and the signal mask `mask`. If exec fails, prints
 /// the reason to standard error and exits.
-[[noreturn]] void become(const Program& program, const sigset_t& mask);
+[[noreturn]] void exec_program(const Program& program, const sigset_t& mask);
 
 }  // namespace duckduckgoose::os

@@ -18,7 +18,7 @@
 namespace duckduckgoose::os {
 namespace {
 
-bool is_folder(const std::string& path) {
+bool is_directory(const std::string& path) {
   struct stat here{};
   return stat(path.c_str(), &here) == 0 && S_ISDIR(here.st_mode);
 }
@@ -31,8 +31,8 @@ std::vector<std::string> candidates(const std::string& word) {
   std::vector<std::string> found;
   for (;;) {
     const std::size_t end = std::min(rest.find(':'), rest.size());
-    const std::string folder{rest.substr(0, end)};
-    found.push_back((folder.empty() ? "." : folder) + "/" + word);
+    const std::string directory{rest.substr(0, end)};
+    found.push_back((directory.empty() ? "." : directory) + "/" + word);
     if (end == rest.size()) return found;
     rest.remove_prefix(end + 1);
   }
@@ -41,14 +41,15 @@ std::vector<std::string> candidates(const std::string& word) {
 /// The file that a shell would run for `word`. Empty: no executable was found.
 std::string executable(const std::string& word) {
   const std::vector<std::string> paths = candidates(word);
-  const auto found = std::ranges::find_if(
-      paths, [](const std::string& it) { return !is_folder(it) && access(it.c_str(), X_OK) == 0; });
+  const auto found = std::ranges::find_if(paths, [](const std::string& it) {
+    return !is_directory(it) && access(it.c_str(), X_OK) == 0;
+  });
   return found == paths.end() ? std::string{} : *found;
 }
 
 /// Explains why the kernel cannot run a script that exists and is executable. Empty: the script can
 /// be run, or the file is not a script. Source: execve(2), "Interpreter scripts".
-std::string flaw_in_script(const std::string& path) {
+std::string validate_script(const std::string& path) {
   constexpr std::string_view blanks = " \t";
   constexpr std::size_t line_max = 256;  // the kernel's limit for this line
   std::array<char, line_max> bytes{};
@@ -132,10 +133,9 @@ std::string advice_about(const std::string& word) {
 
 }  // namespace
 
-bool stays_in_shell(const std::vector<std::string>& words) {
-  if (words.empty() || words != by_shell(words.back()) || simple_command(words.back()))
-    return false;
-  std::istringstream text{words.back()};
+bool stays_in_shell(const std::vector<std::string>& argv) {
+  if (argv.empty() || argv != shell_argv(argv.back()) || simple_command(argv.back())) return false;
+  std::istringstream text{argv.back()};
   bool is_replaced = false;
   for (std::string word, before; text >> word; before = word) {
     // `exec 2>&1` starts nothing, and in a pipeline or background job `exec` replaces a subshell.
@@ -147,16 +147,16 @@ bool stays_in_shell(const std::vector<std::string>& words) {
 
 std::expected<void, CannotRun> check_program(const std::string& word) {
   const bool is_path = word.find('/') != std::string::npos;
-  if (is_path && is_folder(word)) {
+  if (is_path && is_directory(word)) {
     return std::unexpected(CannotRun{exit_code::not_executable, "\"" + word + "\" is a directory"});
   }
   if (const std::string path = executable(word); !path.empty()) {
-    const std::string flaw = flaw_in_script(path);
+    const std::string flaw = validate_script(path);
     if (flaw.empty()) return {};
     return std::unexpected(CannotRun{exit_code::not_found, message_of(word, flaw)});
   }
   const bool is_there = std::ranges::any_of(candidates(word), [](const std::string& it) {
-    return !is_folder(it) && access(it.c_str(), F_OK) == 0;
+    return !is_directory(it) && access(it.c_str(), F_OK) == 0;
   });
   if (is_there) {
     return std::unexpected(
@@ -169,29 +169,31 @@ std::expected<void, CannotRun> check_program(const std::string& word) {
 
 void explain_command(const std::string& text) {
   if (text.contains('\r')) {
-    say("a command contains a carriage return, which the shell does not treat as a line ending; "
+    print_error(
+        "a command contains a carriage return, which the shell does not treat as a line ending; "
         "convert the file that defines it from Windows line endings to Unix line endings");
   }
   if (const std::string path = split_path_in(text); !path.empty()) {
-    say(message_of(path,
+    print_error(
+        message_of(path,
                    "contains a space, so the shell splits it into separate words; quotes around "
                    "the entire command do not prevent this, so change the command to: exec \"" +
                        path + "\"" + text.substr(path.size())));
   }
   for (const std::string& word : programs_in(text)) {
     const std::string path = executable(word);
-    const std::string flaw = path.empty() ? path : flaw_in_script(path);
-    if (!flaw.empty()) say(message_of(path, flaw));
+    const std::string flaw = path.empty() ? path : validate_script(path);
+    if (!flaw.empty()) print_error(message_of(path, flaw));
   }
 }
 
 /// A container image might have no shell. In that case, the error message names the user's command,
 /// not just /bin/sh.
-std::optional<std::string> why_not_run(const std::vector<std::string>& words) {
-  const auto can = check_program(words.front());
+std::optional<std::string> diagnose_exec(const std::vector<std::string>& argv) {
+  const auto can = check_program(argv.front());
   if (can) return std::nullopt;
-  const std::string& text = words.back();
-  if (words != by_shell(text)) return can.error().message;
+  const std::string& text = argv.back();
+  if (argv != shell_argv(text)) return can.error().message;
   if (const auto direct = simple_command(text)) {
     const auto can_without_shell = check_program(direct->front());
     if (!can_without_shell) return can_without_shell.error().message;

@@ -6,7 +6,7 @@
 /// The packets that a SideProcess exchanges with its parent.
 namespace duckduckgoose::os {
 
-std::vector<std::string> words_in(std::string_view packet, std::size_t most) {
+std::vector<std::string> split_packet(std::string_view packet, std::size_t most) {
   std::vector<std::string> words;
   while (!packet.empty()) {
     const std::size_t next = words.size() + 1 < most ? packet.find('\0') : packet.size();
@@ -17,7 +17,7 @@ std::vector<std::string> words_in(std::string_view packet, std::size_t most) {
   return words;
 }
 
-std::string request_of(std::string number, const std::vector<std::string>& words) {
+std::string encode_request(std::string number, const std::vector<std::string>& words) {
   std::string packet = std::move(number);
   packet.push_back('\0');
   for (const std::string& word : words) packet.append(word).push_back('\0');
@@ -25,7 +25,7 @@ std::string request_of(std::string number, const std::vector<std::string>& words
 }
 
 ProgramReport parse_report(std::string_view packet) {
-  std::vector<std::string> words = words_in(packet, 4);
+  std::vector<std::string> words = split_packet(packet, 4);
   words.resize(4);
   return {std::move(words[0]), std::move(words[1]), std::move(words[2]), std::move(words[3])};
 }

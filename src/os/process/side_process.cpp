@@ -59,7 +59,7 @@ class RequestLoop {
     // mask that choose() saved.
     sigset_t blocked;
     sigemptyset(&blocked);
-    for (const int it : for_services) sigaddset(&blocked, it);
+    for (const int it : reopen_signals) sigaddset(&blocked, it);
     pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
     if (!side_.on_report) {
       output_.replace(STDOUT_FILENO);
@@ -76,7 +76,7 @@ class RequestLoop {
       if (is_finishing_ && running_ == 0 && leftovers_.empty()) break;
       wait();
     }
-    const bool cuts = side_.spares_leftovers && containment_->has_others({});
+    const bool cuts = side_.spares_leftovers && containment_->has_orphans({});
     static_cast<void>(containment_->kill_all(getpid(), 0, kill_time));
     if (cuts) report("cut", "");
   }
@@ -88,7 +88,7 @@ class RequestLoop {
     for (;;) {
       const ssize_t got = recv(channel_.get(), packet.data(), packet.size(), MSG_DONTWAIT);
       if (got > 0) {
-        queue(words_in({packet.data(), static_cast<std::size_t>(got)}, packet.size()));
+        queue(split_packet({packet.data(), static_cast<std::size_t>(got)}, packet.size()));
       } else if (got == 0 || errno != EINTR) {
         return got < 0 && errno == EAGAIN;
       }
@@ -114,7 +114,7 @@ class RequestLoop {
     const auto started = containment_->start(program);
     if (!started) return report(std::to_string(exit_code::not_executable), started.error());
     running_ = *started;
-    ended_ = descriptor_of(running_);
+    ended_ = open_process(running_);
     until_ = side_.limit ? now() + *side_.limit : Instant::max();
   }
 
@@ -158,7 +158,7 @@ class RequestLoop {
 
   void report(const std::string& exit_code, const std::string& error) {
     if (side_.on_report) return side_.on_report({number_, exit_code, error, {}});
-    const std::string packet = request_of(number_, {exit_code, error, output_.take()});
+    const std::string packet = encode_request(number_, {exit_code, error, output_.take()});
     static_cast<void>(
         send(channel_.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   }
@@ -183,7 +183,7 @@ class RequestLoop {
   bool is_finishing_ = false;                 ///< No more requests will arrive.
   std::string number_;                        ///< The number of the last request started.
   pid_t running_ = 0;                         ///< 0: no program is running.
-  Descriptor ended_;                          ///< The program, from descriptor_of().
+  Descriptor ended_;                          ///< The program, from open_process().
   std::map<pid_t, Instant> leftovers_;        ///< When to kill each adopted process.
   Instant until_;
 };
@@ -205,7 +205,7 @@ std::expected<Descriptor, std::string> start(const SideProcess& side, int other)
   setpgid(0, 0);             // must survive Ctrl-C, because the parent might still need it
   signal(SIGTTOU, SIG_IGN);  // with `stty tostop`, writing a log line would stop it
   signal(SIGCHLD, SIG_DFL);  // if SIGCHLD were ignored, the exit codes would be lost
-  show_as(side.name, side.main_words);
+  set_title(side.name, side.main_args);
   adopt_orphans();
   RequestLoop{side, std::move(child_end)}.run();
   _exit(0);

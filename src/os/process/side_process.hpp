@@ -36,7 +36,7 @@ struct SideProcess {
   std::string name;  ///< The name of the process in `ps`.
   /// Identifies the processes of all programs: see Containment::choose().
   std::string run_id;
-  std::span<char* const> main_words{};  ///< The arguments of main(), for show_as().
+  std::span<char* const> main_args{};  ///< The arguments of main(), for set_title().
   /// The timeout after which a program is killed. None: it can run indefinitely, and a report is
   /// sent whenever it prints something. The output itself is discarded.
   std::optional<Duration> limit{};
@@ -66,10 +66,10 @@ struct SideProcess {
 [[nodiscard]] std::expected<Descriptor, std::string> start(const SideProcess& side, int other = -1);
 
 /// Encodes a request to a SideProcess.
-[[nodiscard]] std::string request_of(std::string number, const std::vector<std::string>& words);
+[[nodiscard]] std::string encode_request(std::string number, const std::vector<std::string>& words);
 /// Splits a packet into at most `most` null-terminated words. The last word can itself contain null
 /// bytes.
-[[nodiscard]] std::vector<std::string> words_in(std::string_view packet, std::size_t most);
+[[nodiscard]] std::vector<std::string> split_packet(std::string_view packet, std::size_t most);
 [[nodiscard]] ProgramReport parse_report(std::string_view packet);
 
 }  // namespace duckduckgoose::os

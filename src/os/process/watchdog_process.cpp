@@ -32,7 +32,7 @@ void close_all() {
 /// Rereads the deadline on every wake-up, because the parent might have extended it. This keeps a
 /// watchdog that was itself delayed from killing too early.
 [[noreturn]] void run_watchdog(const Containment& containment, const std::atomic<Instant>& last) {
-  const Descriptor parent = descriptor_of(containment.living_chooser());
+  const Descriptor parent = open_process(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < last.load()) {
     const Duration left =
         std::clamp<Duration>(last.load() - now(), Duration{0}, std::chrono::hours{1});
@@ -48,19 +48,19 @@ void close_all() {
 }  // namespace
 
 WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
-                                 std::span<char* const> main_words)
+                                 std::span<char* const> main_args)
     : last_{make_shared_memory<std::atomic<Instant>>()} {
   if (!last_) return;
-  put_off(last);
+  postpone(last);
   id_ = fork();
-  if (id_ > 0) process_ = descriptor_of(id_);
+  if (id_ > 0) process_ = open_process(id_);
   if (id_ != 0) return;
   // Signals that are meant for the parent must not reach this process, however they are aimed.
   setsid();
   sigset_t all;
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, nullptr);
-  show_only_as("ddg-standby", main_words);
+  set_bare_title("ddg-standby", main_args);
   close_all();
   run_watchdog(containment, *last_);
 }
@@ -69,7 +69,7 @@ WatchdogProcess::~WatchdogProcess() {
   if (process_.is_open()) kill_process(process_);
 }
 
-void WatchdogProcess::put_off(Instant last) const {
+void WatchdogProcess::postpone(Instant last) const {
   if (last_) last_->store(last);
 }
 

@@ -18,9 +18,9 @@ namespace duckduckgoose::os {
 class WatchdogProcess {
  public:
   /// Forks the watchdog, which kills the containment's processes when the caller dies or at the
-  /// deadline `last`. The caller must have created `containment`. `main_words` is main()'s argv. If
+  /// deadline `last`. The caller must have created `containment`. `main_args` is main()'s argv. If
   /// the process cannot be created, there is no watchdog and no error is reported.
-  WatchdogProcess(const Containment& containment, Instant last, std::span<char* const> main_words);
+  WatchdogProcess(const Containment& containment, Instant last, std::span<char* const> main_args);
   /// Kills the watchdog. The caller reaps it like any other child.
   ~WatchdogProcess();
   WatchdogProcess(const WatchdogProcess&) = delete;
@@ -30,7 +30,7 @@ class WatchdogProcess {
   [[nodiscard]] pid_t id() const { return id_; }
 
   /// Postpones the deadline to `last`.
-  void put_off(Instant last) const;
+  void postpone(Instant last) const;
 
  private:
   /// The deadline, in memory shared with the watchdog.

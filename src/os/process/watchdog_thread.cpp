@@ -23,7 +23,7 @@ constexpr Duration attempt = std::chrono::milliseconds{5};
 WatchdogThread::WatchdogThread(const Containment& containment)
     : containment_{containment},
       alarm_{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)},
-      chooser_{descriptor_of(containment.living_chooser())} {
+      chooser_{open_process(containment.living_chooser())} {
   if (!alarm_.is_open()) return;
   if (auto thread = make_thread([this](const std::stop_token& stop) { watch(stop); })) {
     thread_ = *std::move(thread);
@@ -35,7 +35,7 @@ WatchdogThread::WatchdogThread(const Containment& containment)
 WatchdogThread::~WatchdogThread() {
   thread_.request_stop();
   const std::scoped_lock lock{mutex_};
-  ring_at(Instant{});
+  set_alarm(Instant{});
 }
 
 void WatchdogThread::arm(Instant last) {
@@ -85,7 +85,7 @@ void WatchdogThread::chooser_died() {
 void WatchdogThread::kill_if_due() {
   std::unique_lock lock{mutex_};
   if (!due_) return;
-  if (now() < *due_) return ring_at(*due_);  // the timer can fire slightly early
+  if (now() < *due_) return set_alarm(*due_);  // the timer can fire slightly early
   has_killed_ = true;
   kill_while_unlocked(lock);
 }
@@ -104,10 +104,10 @@ void WatchdogThread::kill_while_unlocked(std::unique_lock<std::mutex>& lock) {
 
 void WatchdogThread::set_due(Instant at) {
   due_ = at;
-  ring_at(at);
+  set_alarm(at);
 }
 
-void WatchdogThread::ring_at(Instant at) const {
+void WatchdogThread::set_alarm(Instant at) const {
   const itimerspec when = alarm_at(at);
   timerfd_settime(alarm_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
 }

@@ -51,7 +51,7 @@ class WatchdogThread {
   void kill_if_due();
   void kill_while_unlocked(std::unique_lock<std::mutex>& lock);
   void set_due(Instant at);
-  void ring_at(Instant at) const;
+  void set_alarm(Instant at) const;
 
   const Containment& containment_;
   Descriptor alarm_;          ///< A timerfd that wakes the thread.

@@ -92,13 +92,13 @@ std::string name_of(const VirtualAddress& address) {
 /// Restoring a saved firewall can bring back rules for a different promise, which would open the
 /// address for the wrong duration. The duration is therefore encoded in each opening frame's source
 /// address and in the chain's name, so that stale rules match no frame and is_set() ignores them.
-std::string sender_for(Duration opens_for, std::size_t size) {
-  const auto milliseconds = static_cast<std::uint32_t>(opens_for / std::chrono::milliseconds{1});
+std::string sender_for(Duration open_time, std::size_t size) {
+  const auto milliseconds = static_cast<std::uint32_t>(open_time / std::chrono::milliseconds{1});
   return std::string(size - sizeof milliseconds, '\0')
       .append(NetlinkRequest::bytes_of(htonl(milliseconds)));
 }
-std::string chain_for(Duration opens_for) {
-  return "in_" + std::to_string(opens_for / std::chrono::milliseconds{1}) + "ms";
+std::string chain_for(Duration open_time) {
+  return "in_" + std::to_string(open_time / std::chrono::milliseconds{1}) + "ms";
 }
 
 /// `address` is the expression that loads the address. nft(8) expects it before each use.
@@ -106,20 +106,20 @@ std::string is_closed(const std::string& address) {
   return address + nft::is_in("guarded") + address + nft::is_not_in("open");
 }
 
-std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
+std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Duration open_time) {
   const std::size_t size = address.bytes.size();
   const std::string to = nft::network_header(its.to, size);
   const std::string is_our_frame =
       nft::is_from_loopback() + to + nft::is(address.bytes) + nft::network_header(its.from, size) +
-      nft::is(sender_for(opens_for, size)) + nft::network_header(its.mark, its.own_mark.size()) +
+      nft::is(sender_for(open_time, size)) + nft::network_header(its.mark, its.own_mark.size()) +
       nft::is(its.own_mark);
-  return is_our_frame + to + nft::put_into("guarded", guarded_for) + to +
-         nft::put_into("open", opens_for) + nft::drop();
+  return is_our_frame + to + nft::update_set("guarded", guarded_for) + to +
+         nft::update_set("open", open_time) + nft::drop();
 }
 
-nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const std::string& name) {
+nft::Batch rules_for(const VirtualAddress& address, Duration open_time, const std::string& name) {
   const std::size_t size = address.bytes.size();
-  const std::string in = chain_for(opens_for);
+  const std::string in = chain_for(open_time);
   const bool is_here = is_set(address);
   nft::Batch batch{name};
   for (const Layout& its : layouts_of(address)) {
@@ -130,9 +130,9 @@ nft::Batch rules_for(const VirtualAddress& address, Duration opens_for, const st
     batch.add_set("open", size);
     // If an earlier run left the address on this machine, guard it immediately. Otherwise the
     // address is not ours to guard until open() is called.
-    if (is_here) batch.put(address.bytes, "guarded", guarded_for);
+    if (is_here) batch.add_element(address.bytes, "guarded", guarded_for);
     batch.add_chain(in, nft::Hook::in);
-    batch.add_rule(in, rule_that_opens(address, its, opens_for));
+    batch.add_rule(in, rule_that_opens(address, its, open_time));
     if (its.family != nft::Family::arp) {
       batch.add_rule(in, is_closed(to) + nft::is_for_this_machine() + nft::drop());
     }
@@ -167,10 +167,10 @@ void add_checksum(std::string& header) {
 }
 
 /// A header with no payload. The kernel validates some of its fields before any rule sees it.
-std::string frame_that_opens(const VirtualAddress& address, const Layout& its, Duration opens_for) {
+std::string frame_that_opens(const VirtualAddress& address, const Layout& its, Duration open_time) {
   std::string frame(its.to + address.bytes.size(), '\0');
   frame.replace(its.to, address.bytes.size(), address.bytes);
-  frame.replace(its.from, address.bytes.size(), sender_for(opens_for, address.bytes.size()));
+  frame.replace(its.from, address.bytes.size(), sender_for(open_time, address.bytes.size()));
   frame.replace(its.mark, its.own_mark.size(), its.own_mark);
   if (its.family == nft::Family::arp) {
     frame.at(offsetof(arphdr, ar_hln)) = ETH_ALEN;
@@ -187,9 +187,9 @@ std::string frame_that_opens(const VirtualAddress& address, const Layout& its, D
 
 }  // namespace
 
-AddressGuard::AddressGuard(VirtualAddress address, Duration opens_for)
+AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
     : address_{std::move(address)},
-      opens_for_{opens_for},
+      open_time_{open_time},
       frames_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
 
 bool AddressGuard::works_for(const VirtualAddress& address) {
@@ -197,7 +197,7 @@ bool AddressGuard::works_for(const VirtualAddress& address) {
   // If IPv6 is disabled on lo, the kernel accepts the rules but then drops every frame that opens
   // the address.
   const bool has_lo_without_six =
-      contents_of("/proc/sys/net/ipv6/conf/lo/disable_ipv6").starts_with('1');
+      read_pseudo_file("/proc/sys/net/ipv6/conf/lo/disable_ipv6").starts_with('1');
   if (address.family == AF_INET6 && has_lo_without_six) return false;
   const std::string trial = "duckduckgoose_trial";
   const bool works = rules_for(address, guarded_for, trial).commit();
@@ -207,7 +207,7 @@ bool AddressGuard::works_for(const VirtualAddress& address) {
 
 bool AddressGuard::set() const {
   const std::string name = name_of(address_);
-  nft::Batch batch = rules_for(address_, opens_for_, name);
+  nft::Batch batch = rules_for(address_, open_time_, name);
   // An earlier release used a netdev table, which a saved firewall might have restored.
   if (nft::has_table(nft::Family::netdev, name)) batch.remove_table(nft::Family::netdev);
   return batch.commit();
@@ -215,7 +215,7 @@ bool AddressGuard::set() const {
 
 bool AddressGuard::is_set() const {
   return std::ranges::all_of(layouts_of(address_), [this](const Layout& its) {
-    return nft::has_chain(its.family, name_of(address_), chain_for(opens_for_));
+    return nft::has_chain(its.family, name_of(address_), chain_for(open_time_));
   });
 }
 
@@ -223,7 +223,7 @@ void AddressGuard::remove() const { remove_rules(address_, name_of(address_)); }
 
 void AddressGuard::open() const {
   for (const Layout& its : layouts_of(address_)) {
-    const std::string frame = frame_that_opens(address_, its, opens_for_);
+    const std::string frame = frame_that_opens(address_, its, open_time_);
     sockaddr_ll place{};
     place.sll_family = AF_PACKET;
     place.sll_protocol = htons(its.type);

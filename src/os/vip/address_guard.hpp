@@ -13,8 +13,8 @@ namespace duckduckgoose::os {
 /// This needs no process or timer, because the kernel checks the expiry time for each packet.
 class AddressGuard {
  public:
-  /// Each open() lets packets through for `opens_for`.
-  AddressGuard(VirtualAddress address, Duration opens_for);
+  /// Each open() lets packets through for `open_time`.
+  AddressGuard(VirtualAddress address, Duration open_time);
 
   /// True if set() can succeed here: the kernel supports the rules, and the address is not on the
   /// loopback interface. A router reaches a loopback address without ARP or NDP, so the rules could
@@ -25,7 +25,7 @@ class AddressGuard {
   /// its packets are dropped until the first open(). The rules lapse 10 s after the last open().
   [[nodiscard]] bool set() const;
   /// True if the rules are installed. False: they have been removed, for example by `nft flush
-  /// ruleset`, or replaced by saved rules with a different `opens_for`.
+  /// ruleset`, or replaced by saved rules with a different `open_time`.
   [[nodiscard]] bool is_set() const;
   void remove() const;
 
@@ -33,7 +33,7 @@ class AddressGuard {
 
  private:
   VirtualAddress address_;
-  Duration opens_for_;
+  Duration open_time_;
   /// The socket on which open() sends the frames that open the address.
   Descriptor frames_;
 };

@@ -37,7 +37,7 @@ NetlinkRequest request_for_route(std::uint16_t type, std::uint16_t flags,
                                  const VirtualAddress& address) {
   NetlinkRequest made{type, static_cast<std::uint16_t>(NLM_F_ACK | flags),
                       head_of(address, std::size_t(*address.prefix))};
-  made.add(RTA_DST, std::string_view{network_of(address.bytes, *address.prefix)});
+  made.add(RTA_DST, std::string_view{network_address(address.bytes, *address.prefix)});
   made.add(RTA_OIF, if_nametoindex(address.interface.c_str()));
   made.add(RTA_PRIORITY, metric);
   return made;
@@ -50,11 +50,11 @@ bool is_link_local(const VirtualAddress& address) {
          (address.bytes[1] & 0xc0) == 0x80;
 }
 
-std::string group_of(const VirtualAddress& address) {
+std::string multicast_group(const VirtualAddress& address) {
   return std::string{"\xff\x02\0\0\0\0\0\0\0\0\0\x01\xff", 13} + address.bytes.substr(13);
 }
 
-std::string network_of(std::string bytes, int prefix) {
+std::string network_address(std::string bytes, int prefix) {
   for (auto bit = static_cast<std::size_t>(prefix); bit < bytes.size() * 8; ++bit) {
     bytes[bit / 8] = static_cast<char>(bytes[bit / 8] & ~(0x80 >> (bit % 8)));
   }
@@ -63,7 +63,7 @@ std::string network_of(std::string bytes, int prefix) {
 
 /// For IPv6 the kernel keeps the route when the address is removed, so the route needs its own
 /// lifetime. Adding the route again resets the lifetime, even though the kernel returns EEXIST.
-KernelAnswer keep_route(const VirtualAddress& address, std::chrono::seconds lifetime) {
+KernelResponse renew_route(const VirtualAddress& address, std::chrono::seconds lifetime) {
   if (!has_network(address)) return {};
   NetlinkRequest add = request_for_route(RTM_NEWROUTE, NLM_F_CREATE, address);
   add.add(RTA_PREFSRC, std::string_view{address.bytes});
@@ -78,7 +78,7 @@ void remove_route(const VirtualAddress& address) {
   static_cast<void>(change(NETLINK_ROUTE, request_for_route(RTM_DELROUTE, 0, address)));
 }
 
-KernelAnswer remove_local_route(const VirtualAddress& address) {
+KernelResponse remove_local_route(const VirtualAddress& address) {
   rtmsg head = head_of(address, address.bytes.size() * 8);
   head.rtm_table = RT_TABLE_LOCAL;
   head.rtm_protocol = RTPROT_UNSPEC;
@@ -99,7 +99,7 @@ unsigned interface_to_neighbours(const VirtualAddress& address) {
   head.rtm_scope = RT_SCOPE_UNIVERSE;
   NetlinkRequest question{RTM_GETROUTE, 0, head};
   question.add(RTA_DST, std::string_view{neighbour});
-  const auto answer = ask(NETLINK_ROUTE, question);
+  const auto answer = query(NETLINK_ROUTE, question);
   if (!answer || answer->empty()) return 0;
   if (!attribute(answer->front(), sizeof(rtmsg), RTA_GATEWAY).empty()) return 0;
   const std::string_view found = attribute(answer->front(), sizeof(rtmsg), RTA_OIF);

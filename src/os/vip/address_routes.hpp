@@ -15,20 +15,21 @@ namespace duckduckgoose::os {
 
 /// Returns the solicited-node multicast group of an IPv6 address: ff02::1:ff00:0/104 plus its last
 /// 24 bits. A packet to this group reaches every machine that might have the address.
-[[nodiscard]] std::string group_of(const VirtualAddress& address);
+[[nodiscard]] std::string multicast_group(const VirtualAddress& address);
 
 /// Returns the network address of `bytes`: all bits after the first `prefix` bits are zero.
-[[nodiscard]] std::string network_of(std::string bytes, int prefix);
+[[nodiscard]] std::string network_address(std::string bytes, int prefix);
 
 /// Adds or renews the route to the subnet given by `address.prefix`, expiring after `lifetime`. It
 /// lets the machine reach its neighbours over an interface that has no other address.
-[[nodiscard]] KernelAnswer keep_route(const VirtualAddress& address, std::chrono::seconds lifetime);
+[[nodiscard]] KernelResponse renew_route(const VirtualAddress& address,
+                                         std::chrono::seconds lifetime);
 
-/// Undoes keep_route(). For IPv4, the kernel removes the route along with the address anyway.
+/// Undoes renew_route(). For IPv4, the kernel removes the route along with the address anyway.
 void remove_route(const VirtualAddress& address);
 
 /// Removes the local route, which the kernel adds with the address to deliver its packets here.
-[[nodiscard]] KernelAnswer remove_local_route(const VirtualAddress& address);
+[[nodiscard]] KernelResponse remove_local_route(const VirtualAddress& address);
 
 /// Returns the index of the interface on which the address's subnet is directly reachable. 0: there
 /// is no route to it, or only one through a gateway.

@@ -178,7 +178,8 @@ Filter claims_of(const VirtualAddress& address) {
 /// single advertisement without the flag makes them drop their default route immediately (RFC 4861,
 /// section 7.2.5).
 bool is_router(const std::string& interface) {
-  const std::string forwards = contents_of("/proc/sys/net/ipv6/conf/" + interface + "/forwarding");
+  const std::string forwards =
+      read_pseudo_file("/proc/sys/net/ipv6/conf/" + interface + "/forwarding");
   return !forwards.empty() && forwards.front() != '0';
 }
 
@@ -208,14 +209,14 @@ ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {
 
 /// The request's source address is either unspecified or unique to this machine, so it does not
 /// change any neighbour's view of the virtual IP.
-void ArpNdpProbe::ask() const {
+void ArpNdpProbe::send_request() const {
   const auto here = hardware_address(address_.interface);
   if (!here) return;
   if (address_.family == AF_INET) {
     return send_arp(address_, *here, std::string(sizeof(in_addr), '\0'));
   }
   in6_addr all_who_may_have{};
-  std::ranges::copy(group_of(address_), all_who_may_have.s6_addr);
+  std::ranges::copy(multicast_group(address_), all_who_may_have.s6_addr);
   send_icmp(address_, message_about(address_, *here, ND_NEIGHBOR_SOLICIT, ND_OPT_SOURCE_LINKADDR),
             all_who_may_have, std::nullopt);
 }

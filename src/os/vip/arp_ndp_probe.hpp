@@ -21,7 +21,7 @@ class ArpNdpProbe {
   explicit ArpNdpProbe(const VirtualAddress& address);
 
   /// Sends a request to the whole link. Any machine that has the address replies immediately.
-  void ask() const;
+  void send_request() const;
 
   /// Returns the MAC address from the next announcement by another machine, without blocking. None:
   /// no more announcements have arrived.

@@ -51,7 +51,7 @@ ListState read_list(std::string_view messages, std::vector<std::string>& list) {
   return ListState::goes_on;
 }
 
-KernelAnswer read_answer(std::string_view answer) {
+KernelResponse read_answer(std::string_view answer) {
   nlmsghdr head{};
   nlmsgerr result{};
   if (!read_head(answer, head) || !read_head(answer.substr(sizeof head), result)) {
@@ -76,19 +76,19 @@ std::string NetlinkRequest::bytes() const {
 /// The kernel applies the changes and queues its responses before send(2) returns. Each request
 /// gets its own response, and the earlier responses report success even if a later error rolls back
 /// the batch.
-KernelAnswer change(int protocol, const std::string& requests) {
+KernelResponse change(int protocol, const std::string& requests) {
   const Descriptor kernel = open_and_send(protocol, requests);
   if (!kernel.is_open()) return {.error = errno};
   std::array<char, 1024> bytes{};
   for (bool is_first = true;; is_first = false) {
     const ssize_t got = recv(kernel.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (got < 0) return {.error = errno == EAGAIN && !is_first ? 0 : errno};
-    KernelAnswer answer = read_answer({bytes.data(), static_cast<std::size_t>(got)});
+    KernelResponse answer = read_answer({bytes.data(), static_cast<std::size_t>(got)});
     if (answer.error != 0) return answer;
   }
 }
 
-std::optional<std::vector<std::string>> ask(int protocol, const NetlinkRequest& request) {
+std::optional<std::vector<std::string>> query(int protocol, const NetlinkRequest& request) {
   std::array<char, 32768> bytes{};
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     const Descriptor kernel = open_and_send(protocol, request.bytes());

@@ -20,17 +20,18 @@ class NetlinkRequest {
   /// such as `ifaddrmsg`. See rtnetlink(7).
   template <class Head>
   NetlinkRequest(std::uint16_t type, std::uint16_t flags, const Head& head) {
-    put(nlmsghdr{.nlmsg_len = 0,
-                 .nlmsg_type = type,
-                 .nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | flags),
-                 .nlmsg_seq = 0,
-                 .nlmsg_pid = 0});
-    put(head);
+    append_raw(nlmsghdr{.nlmsg_len = 0,
+                        .nlmsg_type = type,
+                        .nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | flags),
+                        .nlmsg_seq = 0,
+                        .nlmsg_pid = 0});
+    append_raw(head);
   }
 
   /// Adds an attribute. The length of `value` must be a multiple of four.
   void add(std::uint16_t type, std::string_view value) {
-    put(rtattr{.rta_len = static_cast<std::uint16_t>(RTA_LENGTH(value.size())), .rta_type = type});
+    append_raw(
+        rtattr{.rta_len = static_cast<std::uint16_t>(RTA_LENGTH(value.size())), .rta_type = type});
     bytes_ += value;
   }
   template <class Value>
@@ -51,7 +52,7 @@ class NetlinkRequest {
 
  private:
   template <class Value>
-  void put(const Value& value) {
+  void append_raw(const Value& value) {
     bytes_ += bytes_of(value);
   }
 
@@ -59,22 +60,22 @@ class NetlinkRequest {
 };
 
 /// The kernel's response to a change request.
-struct KernelAnswer {
+struct KernelResponse {
   int error = 0;       ///< An errno. 0: success.
   std::string text{};  ///< The kernel's error message, if any.
 };
 
 /// Sends one or more change requests, each of which needs NLM_F_ACK. If one fails, returns the
 /// response to that request.
-[[nodiscard]] KernelAnswer change(int protocol, const std::string& requests);
-[[nodiscard]] inline KernelAnswer change(int protocol, const NetlinkRequest& request) {
+[[nodiscard]] KernelResponse change(int protocol, const std::string& requests);
+[[nodiscard]] inline KernelResponse change(int protocol, const NetlinkRequest& request) {
   return change(protocol, request.bytes());
 }
 
 /// Sends a query and returns the payload of each response message. None: the kernel rejected the
 /// query, or concurrent changes interrupted the dump too many times.
-[[nodiscard]] std::optional<std::vector<std::string>> ask(int protocol,
-                                                          const NetlinkRequest& request);
+[[nodiscard]] std::optional<std::vector<std::string>> query(int protocol,
+                                                            const NetlinkRequest& request);
 
 /// Returns the value of the first attribute of this `type` in `content`, or an empty view if there
 /// is none. `content` is the payload of a netlink message. The attributes follow a fixed structure

@@ -72,7 +72,7 @@ bool exists(std::uint8_t question, Family family, const std::string& attributes)
   NetlinkRequest made{static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | question), 0,
                       head_of(family)};
   made.append(attributes);
-  return ask(NETLINK_NETFILTER, made).has_value();
+  return query(NETLINK_NETFILTER, made).has_value();
 }
 
 }  // namespace
@@ -90,7 +90,7 @@ std::string is(std::string_view value) {
 std::string is_in(const char* set) { return look_up(set, 0); }
 std::string is_not_in(const char* set) { return look_up(set, NFT_LOOKUP_F_INV); }
 
-std::string put_into(const char* set, Duration time) {
+std::string update_set(const char* set, Duration time) {
   return expression("dynset", text(NFTA_DYNSET_SET_NAME, set) +
                                   number(NFTA_DYNSET_OP, NFT_DYNSET_OP_UPDATE) +
                                   number(NFTA_DYNSET_SREG_KEY, NFT_REG_1) +
@@ -143,7 +143,7 @@ void Batch::add_set(const char* name, std::size_t size) {
           number(NFTA_SET_KEY_LEN, static_cast<std::uint32_t>(size)));
 }
 
-void Batch::put(std::string_view address, const char* set, Duration time) {
+void Batch::add_element(std::string_view address, const char* set, Duration time) {
   const std::string entry = nested(NFTA_SET_ELEM_KEY, bytes(NFTA_DATA_VALUE, address)) +
                             milliseconds(NFTA_SET_ELEM_TIMEOUT, time);
   add(NFT_MSG_NEWSETELEM, NFTA_SET_ELEM_LIST_TABLE,

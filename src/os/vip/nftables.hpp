@@ -30,7 +30,7 @@ inline constexpr std::int32_t loopback_index = 1;
 [[nodiscard]] std::string is_not_in(const char* set);
 /// Adds the bytes from network_header() to `set` with the timeout `time`, or resets the timeout if
 /// they are already in it.
-[[nodiscard]] std::string put_into(const char* set, Duration time);
+[[nodiscard]] std::string update_set(const char* set, Duration time);
 
 /// Matches a packet that arrived on lo.
 [[nodiscard]] std::string is_from_loopback();
@@ -57,13 +57,13 @@ class Batch {
 
   /// Removes the table of this family, if there is one.
   void remove_table(Family family);
-  /// Replaces this family's table with an empty one, which subsequent calls to add_set(), put(),
-  /// add_chain() and add_rule() populate.
+  /// Replaces this family's table with an empty one, which subsequent calls to add_set(),
+  /// add_element(), add_chain() and add_rule() populate.
   void add_table(Family family);
 
   /// Adds a set whose elements are addresses of `size` bytes.
   void add_set(const char* name, std::size_t size);
-  void put(std::string_view address, const char* set, Duration time);
+  void add_element(std::string_view address, const char* set, Duration time);
   void add_chain(const std::string& name, Hook hook);
   void add_rule(const std::string& chain, const std::string& parts);
 

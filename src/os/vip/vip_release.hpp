@@ -31,8 +31,8 @@ class VipRelease {
   /// might be starved of CPU. For IPv4, resets stop working once the address expires, after 1 to 2
   /// seconds.
   static constexpr Duration reset_time = os::reset_time;
-  /// The interval at which the owner must call resume() while is_going_on() is true.
-  static constexpr Duration every = std::chrono::milliseconds{1};
+  /// The interval at which the owner must call resume() while is_in_progress() is true.
+  static constexpr Duration poll_interval = std::chrono::milliseconds{1};
 
   explicit VipRelease(std::vector<VirtualAddress> addresses) : addresses_{std::move(addresses)} {}
 
@@ -41,7 +41,7 @@ class VipRelease {
   [[nodiscard]] bool begin(Instant now);
 
   void resume(Instant now);
-  [[nodiscard]] bool is_going_on() const { return !leaving_.empty(); }
+  [[nodiscard]] bool is_in_progress() const { return !leaving_.empty(); }
 
   /// Removes the addresses immediately, skipping any remaining steps. False: at least one address
   /// is still present.

@@ -45,7 +45,7 @@ struct AddressHere {
   std::string bytes;
   unsigned interface = 0;
   int prefix = 0;
-  /// True if the address has the combination of settings that only keep_address() uses: a host
+  /// True if the address has the combination of settings that only renew_address() uses: a host
   /// prefix, and a finite lifetime with a preferred lifetime of zero.
   bool is_ours = false;
   /// IPv4 only: true if the kernel can pick this as a source address, regardless of its lifetime.
@@ -73,7 +73,7 @@ AddressHere read_address(std::string_view content) {
 std::optional<std::vector<AddressHere>> addresses_here(int family) {
   ifaddrmsg head{};
   head.ifa_family = static_cast<std::uint8_t>(family);
-  const auto answer = ask(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
+  const auto answer = query(NETLINK_ROUTE, NetlinkRequest{RTM_GETADDR, NLM_F_DUMP, head});
   if (!answer) return std::nullopt;
   std::vector<AddressHere> all;
   for (const std::string& it : *answer) all.push_back(read_address(it));
@@ -95,7 +95,7 @@ bool comes_before_own_one(const VirtualAddress& address) {
   return false;
 }
 
-std::unexpected<std::string> refusal(const VirtualAddress& address, const KernelAnswer& answer) {
+std::unexpected<std::string> refusal(const VirtualAddress& address, const KernelResponse& answer) {
   const std::string text = answer.text.empty() ? "" : " (" + answer.text + ")";
   return std::unexpected("cannot add " + address.text + " to " + address.interface + ": " +
                          std::generic_category().message(answer.error) + text);
@@ -142,7 +142,7 @@ std::expected<void, std::string> check_that_a_machine_can_have(const VirtualAddr
        addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
     const bool is_of_network =
         it.interface == interface &&
-        network_of(it.bytes, it.prefix) == network_of(address.bytes, it.prefix);
+        network_address(it.bytes, it.prefix) == network_address(address.bytes, it.prefix);
     if (is_of_network) prefixes.push_back(it.prefix);
   }
   for (const int prefix : prefixes) {
@@ -240,10 +240,10 @@ std::expected<void, std::string> check_virtual_address(const VirtualAddress& add
 
 std::expected<void, std::string> check_address_is_free(const VirtualAddress& address) {
   if (auto can = check_that_a_machine_can_have(address); !can) return can;
-  return check_that_none_else_has_set(address);
+  return check_no_local_conflict(address);
 }
 
-std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddress& address) {
+std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& address) {
   const unsigned interface = if_nametoindex(address.interface.c_str());
   for (const AddressHere& it :
        addresses_here(address.family).value_or(std::vector<AddressHere>{})) {
@@ -259,9 +259,9 @@ std::expected<void, std::string> check_that_none_else_has_set(const VirtualAddre
 
 /// Checks ownership on every call, because the request would otherwise put an expiry on an address
 /// that another program has configured permanently.
-std::expected<void, std::string> keep_address(const VirtualAddress& address,
-                                              std::chrono::seconds lifetime) {
-  if (auto free = check_that_none_else_has_set(address); !free) return free;
+std::expected<void, std::string> renew_address(const VirtualAddress& address,
+                                               std::chrono::seconds lifetime) {
+  if (auto free = check_no_local_conflict(address); !free) return free;
   // Re-adding the address moves it to the end of the interface's list.
   if (comes_before_own_one(address)) {
     static_cast<void>(change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
@@ -276,10 +276,10 @@ std::expected<void, std::string> keep_address(const VirtualAddress& address,
   if (address.family == AF_INET6) {
     add.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD | IFA_F_NOPREFIXROUTE});
   }
-  if (const KernelAnswer answer = change(NETLINK_ROUTE, add); answer.error != 0) {
+  if (const KernelResponse answer = change(NETLINK_ROUTE, add); answer.error != 0) {
     return refusal(address, answer);
   }
-  const KernelAnswer route = keep_route(address, lifetime + reset_time);
+  const KernelResponse route = renew_route(address, lifetime + reset_time);
   // An interface that is down accepts an address but not a route. The next renewal retries.
   const bool is_fine = route.error == 0 || route.error == EEXIST || route.error == ENETDOWN;
   if (!is_fine) return refusal(address, route);
@@ -313,11 +313,11 @@ bool remove_address(const VirtualAddress& address) {
   return true;
 }
 
-Reach reach_of(const VirtualAddress& address) {
+Reachability reachability(const VirtualAddress& address) {
   const auto flags = flags_of_interface(address);
-  if (address.prefix || is_link_local(address) || !flags) return Reach::network;
-  if ((*flags & IFF_LOOPBACK) != 0) return Reach::only_here;
-  if (lacks_arp(address)) return Reach::network;
+  if (address.prefix || is_link_local(address) || !flags) return Reachability::network;
+  if ((*flags & IFF_LOOPBACK) != 0) return Reachability::local_only;
+  if (lacks_arp(address)) return Reachability::network;
   const unsigned interface = if_nametoindex(address.interface.c_str());
   bool has_other = false;
   for (const AddressHere& it :
@@ -325,12 +325,12 @@ Reach reach_of(const VirtualAddress& address) {
     const bool is_link_local_one = is_link_local({.family = address.family, .bytes = it.bytes});
     if (it.interface != interface || it.is_ours || is_link_local_one) continue;
     has_other = true;
-    if (network_of(it.bytes, it.prefix) == network_of(address.bytes, it.prefix)) {
-      return Reach::network;
+    if (network_address(it.bytes, it.prefix) == network_address(address.bytes, it.prefix)) {
+      return Reachability::network;
     }
   }
-  if (interface_to_neighbours(address) == interface) return Reach::network;
-  return has_other ? Reach::other_network : Reach::no_network;
+  if (interface_to_neighbours(address) == interface) return Reachability::network;
+  return has_other ? Reachability::other_network : Reachability::no_network;
 }
 
 }  // namespace duckduckgoose::os

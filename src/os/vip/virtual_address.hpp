@@ -46,7 +46,7 @@ struct VirtualAddress {
 [[nodiscard]] std::expected<void, std::string> check_address_is_free(const VirtualAddress& address);
 
 /// Checks only that no other program has configured the address on this machine.
-[[nodiscard]] std::expected<void, std::string> check_that_none_else_has_set(
+[[nodiscard]] std::expected<void, std::string> check_no_local_conflict(
     const VirtualAddress& address);
 
 /// The timeout for resetting a released address's TCP connections. An IPv6 address's route outlives
@@ -55,10 +55,10 @@ inline constexpr std::chrono::seconds reset_time{5};
 
 /// Adds or renews the address and its route, both expiring after `lifetime`. Fails if the kernel
 /// rejects the request, or if another program has configured the address on this machine.
-[[nodiscard]] std::expected<void, std::string> keep_address(const VirtualAddress& address,
-                                                            std::chrono::seconds lifetime);
+[[nodiscard]] std::expected<void, std::string> renew_address(const VirtualAddress& address,
+                                                             std::chrono::seconds lifetime);
 
-/// True if this machine has the address and keep_address() added it. Also true if the query fails.
+/// True if this machine has the address and renew_address() added it. Also true if the query fails.
 [[nodiscard]] bool is_set(const VirtualAddress& address);
 
 /// Stops receiving packets and answering ARP or NDP for the address, so that another machine can
@@ -66,7 +66,7 @@ inline constexpr std::chrono::seconds reset_time{5};
 /// remove_address(). Returns false on failure.
 [[nodiscard]] bool close_address(const VirtualAddress& address);
 
-/// Removes the address and its route if keep_address() added them. False: the address is still
+/// Removes the address and its route if renew_address() added them. False: the address is still
 /// present.
 [[nodiscard]] bool remove_address(const VirtualAddress& address);
 
@@ -75,15 +75,15 @@ inline constexpr std::chrono::seconds reset_time{5};
 void announce_address(const VirtualAddress& address);
 
 /// Which machines can reach an address on its interface.
-enum class Reach : std::uint8_t {
+enum class Reachability : std::uint8_t {
   /// Reachable from its subnet. This always applies to an address with a prefix.
   network,
-  only_here,  ///< Reachable only locally, because it is on the loopback interface.
+  local_only,  ///< Reachable only locally, because it is on the loopback interface.
   /// Unreachable from other machines: its interface has no other address and no route to a network.
   no_network,
   /// Unreachable from most machines, because it is outside all of its interface's subnets.
   other_network,
 };
-[[nodiscard]] Reach reach_of(const VirtualAddress& address);
+[[nodiscard]] Reachability reachability(const VirtualAddress& address);
 
 }  // namespace duckduckgoose::os

@@ -16,12 +16,12 @@ class EndpointPublisher {
  public:
   virtual ~EndpointPublisher() = default;
 
-  /// The state of the job while it is active on this machine.
+  /// The state of the workload while it is active on this machine.
   struct Turn {
     Token token{};       ///< The fencing token of the lease.
-    bool is_up = false;  ///< The job is running, and its health check has passed.
+    bool is_up = false;  ///< The workload is running, and its health check has passed.
   };
-  /// Call this after each supervisor step. None: the job is not active here.
+  /// Call this after each supervisor step. None: the workload is not active here.
   virtual void follow(const std::optional<Turn>& turn) = 0;
 
   /// Stops sending clients to this machine, unless another machine has published itself since. Call

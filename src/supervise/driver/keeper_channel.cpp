@@ -22,13 +22,13 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
                              .on_end =
                                  [this] {
                                    timer_.cancel();
-                                   heard_ = liveness_->keeper_passes;  // its last pass is stale
+                                   last_ticks_ = liveness_->keeper_ticks;  // its last pass is stale
                                    silent_ = true;
                                    listener_.on_dead();
                                  }});
 }
 
-bool KeeperChannel::tell(const keeper::FromNode& message) {
+bool KeeperChannel::send(const keeper::FromNode& message) {
   return socket_ && socket_->send(keeper::encode(message));
 }
 
@@ -40,8 +40,8 @@ void KeeperChannel::beat() {
   is_goose_ = beat.lease_end.has_value();
   promise_ = beat.promise;
   if (!is_goose_) os::Liveness::set(liveness_->goose, {});
-  tell(beat);
-  if (!is_proof_sent_) is_proof_sent_ = tell(proof_);
+  send(beat);
+  if (!is_proof_sent_) is_proof_sent_ = send(proof_);
   show_liveness(beat);
 }
 
@@ -65,7 +65,7 @@ void KeeperChannel::show_liveness(const keeper::Beat& beat) {
   if (beat.lease_end) share_lease(now, *beat.lease_end);
   check_keeper(now, beat);
   const bool polls_often = is_goose_ || silent_;
-  const Duration delay = polls_often ? keeper::beat_every(promise_) : keeper::beat_every_as_duck;
+  const Duration delay = polls_often ? keeper::beat_interval(promise_) : keeper::duck_beat_interval;
   timer_at_ = now + delay;
   keep_alive_after_ = now + delay / 2;
   timer_ = loop_.timer_at(timer_at_, [this] {
@@ -82,38 +82,38 @@ void KeeperChannel::leader_changed() {
 void KeeperChannel::saving(std::optional<Instant> lease_end) {
   const bool has_beaten = net::Loop::now() < timer_at_;
   if (!is_goose_ && !lease_end && has_beaten) return;
-  is_saving_ = tell(keeper::Saving{lease_end});
+  is_saving_ = send(keeper::Saving{lease_end});
 }
 
 void KeeperChannel::saved() {
-  if (std::exchange(is_saving_, false)) tell(keeper::Saved{});
+  if (std::exchange(is_saving_, false)) send(keeper::Saved{});
 }
 
 void KeeperChannel::report(const std::string& message) {
-  if (has_service_manager_) tell(keeper::StatusText{message});
+  if (has_service_manager_) send(keeper::StatusText{message});
 }
 
 /// Detects a hung keeper. If this node was stalled itself, it cannot tell whether the keeper was
 /// silent, so it restarts the measurement. Time that the keeper spends waiting for a CPU does not
 /// count either (docs/safety.md).
 void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
-  const std::uint64_t heard = liveness_->keeper_passes;
-  if (std::exchange(heard_, heard) != heard) {
+  const std::uint64_t heard = liveness_->keeper_ticks;
+  if (std::exchange(last_ticks_, heard) != heard) {
     silence_.emplace(now);
     if (!std::exchange(silent_, false)) return;
     // The keeper of a duck sleeps until it gets a message. Without this message, it would seem
     // silent again as soon as this node becomes the goose.
-    tell(beat);
+    send(beat);
     if (listener_.on_alive) listener_.on_alive();
     return;
   }
   if (silent_) return;
-  const bool was_held_up = now > timer_at_ + keeper::late_after(beat.promise);
+  const bool was_held_up = now > timer_at_ + keeper::stall_threshold(beat.promise);
   if (!silence_ || was_held_up) silence_.emplace(now);
   silence_->advance(now, inspector_->sample());
   const Duration timeout =
       beat.lease_end ? keeper::leader_hang_timeout(beat.promise) : keeper::follower_hang_timeout;
-  if (now < silence_->counts_at(timeout)) return;
+  if (now < silence_->reaches_at(timeout)) return;
   silent_ = true;
   listener_.on_silent();
 }
@@ -128,7 +128,7 @@ void KeeperChannel::on_packet(std::string_view packet) const {
 void KeeperChannel::arm(keeper::Proof proof) {
   if (!socket_ || proof == proof_) return;
   proof_ = std::move(proof);
-  is_proof_sent_ = tell(proof_);
+  is_proof_sent_ = send(proof_);
 }
 
 }  // namespace duckduckgoose::supervise

@@ -69,12 +69,12 @@ class KeeperChannel {
   void report(const std::string& message);
 
   /// Returns false if the message could not be sent or there is no keeper.
-  bool tell(const keeper::FromNode& message);
+  bool send(const keeper::FromNode& message);
 
   /// Tells the keeper about a hold: a guarantee that the lease is not released before `until`, even
   /// if the node dies. Returns false if the keeper could not be told, in which case the node must
   /// not grant the hold.
-  bool tell_hold(Instant until) { return !socket_ || tell(keeper::Held{until}); }
+  bool send_hold(Instant until) { return !socket_ || send(keeper::Held{until}); }
 
   /// Gives the keeper the request to send to the voters if this process dies. An unchanged request
   /// is not resent.
@@ -94,9 +94,9 @@ class KeeperChannel {
   Instant timer_at_;                               ///< When `timer_` is due.
   Instant keep_alive_after_;                       ///< The earliest time for the next sign of life.
   std::optional<os::ProcessInspector> inspector_;  ///< Samples the keeper's process.
-  /// The last value read from the keeper's liveness counter (os::Liveness::keeper_passes).
-  std::uint64_t heard_ = 0;
-  /// Measures the keeper's silence since `heard_` last changed.
+  /// The last value read from the keeper's liveness counter (os::Liveness::keeper_ticks).
+  std::uint64_t last_ticks_ = 0;
+  /// Measures the keeper's silence since `last_ticks_` last changed.
   std::optional<keeper::Silence> silence_;
   bool silent_ = false;                 ///< The keeper has exceeded its timeout, or is dead.
   bool has_service_manager_;            ///< $NOTIFY_SOCKET is set.

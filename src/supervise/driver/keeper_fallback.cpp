@@ -14,20 +14,20 @@ namespace duckduckgoose::supervise {
 
 constexpr Duration poll_interval_max = std::chrono::milliseconds{20};
 
-KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& job,
+KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& workload,
                                std::string owner,
                                std::function<void(const Supervisor::Event&)> on_event)
     : loop_{loop},
       log_{log},
-      job_{job},
+      workload_{workload},
       owner_{std::move(owner)},
       on_event_{std::move(on_event)},
-      watchdog_{job.programs.containment},
-      vip_release_{job.programs.addresses} {}
+      watchdog_{workload.programs.containment},
+      vip_release_{workload.programs.addresses} {}
 
 void KeeperFallback::disarm() {
   watchdog_.disarm();
-  kills_since_.reset();
+  killing_since_.reset();
   timer_.cancel();
 }
 
@@ -35,10 +35,10 @@ void KeeperFallback::kill() {
   const Instant now = net::Loop::now();
   if (watchdog_.kill() && vip_release_.begin(now)) {
     close_addresses();
-    return on_event_(Supervisor::AllKilled{job_.programs.containment.living_chooser() == 0});
+    return on_event_(Supervisor::AllKilled{workload_.programs.containment.living_chooser() == 0});
   }
-  if (!kills_since_) kills_since_ = now;
-  const Duration since = now - *kills_since_;
+  if (!killing_since_) killing_since_ = now;
+  const Duration since = now - *killing_since_;
   if (since >= keeper::kill_timeout) on_event_(keeper::WorkUnkillable{});
   if (since >= std::chrono::seconds{1}) {
     log_.repeat(LogLevel::warn, "keeper", "takes over",
@@ -55,19 +55,21 @@ void KeeperFallback::kill() {
 void KeeperFallback::close_addresses() {
   const Instant now = net::Loop::now();
   vip_release_.resume(now);
-  if (!vip_release_.is_going_on()) return;
-  leaving_timer_ = loop_.timer_at(now + os::VipRelease::every, [this] { close_addresses(); });
+  if (!vip_release_.is_in_progress()) return;
+  release_timer_ =
+      loop_.timer_at(now + os::VipRelease::poll_interval, [this] { close_addresses(); });
 }
 
 void KeeperFallback::run_hook(const std::vector<std::string>& variables) {
   os::adopt_orphans();
-  const auto hook = job_.programs.containment.start({.words = os::by_shell(job_.programs.on_duck),
-                                                     .environment = os::environment_with(variables),
-                                                     .keeps_descriptors = false});
+  const auto hook =
+      workload_.programs.containment.start({.argv = os::shell_argv(workload_.programs.on_duck),
+                                            .environment = os::environment_with(variables),
+                                            .keeps_descriptors = false});
   if (!hook) return hook_ended(hook.error());
   hook_ = *hook;
   on_event_(keeper::LastHookBegan{});
-  watch_hook(net::Loop::now() + job_.stop_timeout);
+  watch_hook(net::Loop::now() + workload_.stop_timeout);
 }
 
 void KeeperFallback::watch_hook(Instant limit) {
@@ -82,7 +84,7 @@ void KeeperFallback::watch_hook(Instant limit) {
 
 /// On a busy machine, a killed process can take longer to exit than the event loop can wait.
 void KeeperFallback::clean_up_after_hook(std::optional<int> ended, Instant limit) {
-  const os::Containment& containment = job_.programs.containment;
+  const os::Containment& containment = workload_.programs.containment;
   if (!containment.kill_all(getpid(), 0, poll_interval_max)) {
     const Instant now = net::Loop::now();
     if (now >= limit) return hook_ended("it could not be killed");
@@ -94,16 +96,17 @@ void KeeperFallback::clean_up_after_hook(std::optional<int> ended, Instant limit
   // If the keeper wakes up, it kills every process in the control group, including this hook.
   const bool by_keeper =
       ended && exit_code == exit_code::signalled + SIGKILL && containment.living_chooser() != 0;
-  hook_ended(failure_of_hook(exit_code, ended ? std::nullopt : std::optional{job_.stop_timeout}),
-             by_keeper);
+  hook_ended(
+      to_hook_failure(exit_code, ended ? std::nullopt : std::optional{workload_.stop_timeout}),
+      by_keeper);
 }
 
 void KeeperFallback::hook_ended(const HookFailure& failure, bool was_interrupted) {
   hook_ = 0;
-  on_event_(
-      Supervisor::HookExited{.failure = failure,
-                             .was_interrupted = was_interrupted,
-                             .keeper_is_dead = job_.programs.containment.living_chooser() == 0});
+  on_event_(Supervisor::HookExited{
+      .failure = failure,
+      .was_interrupted = was_interrupted,
+      .keeper_is_dead = workload_.programs.containment.living_chooser() == 0});
 }
 
 }  // namespace duckduckgoose::supervise

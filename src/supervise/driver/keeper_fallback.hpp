@@ -20,8 +20,8 @@ namespace duckduckgoose::supervise {
 /// this blocks the event loop, so the lease continues to be renewed.
 class KeeperFallback {
  public:
-  /// `job` must outlive this object. `on_event` receives the results as Supervisor events.
-  KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& job, std::string owner,
+  /// `workload` must outlive this object. `on_event` receives the results as Supervisor events.
+  KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings& workload, std::string owner,
                  std::function<void(const Supervisor::Event&)> on_event);
 
   /// Makes the watchdog thread kill all processes at `at`, even if the loop is blocked on the disk.
@@ -40,13 +40,13 @@ class KeeperFallback {
 
   /// Immediately completes any pending removal of the virtual IPs. Call it before the keeper adds
   /// them again, or this process would remove them afterwards.
-  void leave_addresses() {
-    if (vip_release_.is_going_on()) static_cast<void>(vip_release_.finish());
+  void finish_vip_release() {
+    if (vip_release_.is_in_progress()) static_cast<void>(vip_release_.finish());
   }
 
   /// True while connections to the virtual IPs have yet to be reset. This process must not exit
   /// during that time.
-  [[nodiscard]] bool releases_addresses() const { return vip_release_.is_going_on(); }
+  [[nodiscard]] bool is_releasing_vips() const { return vip_release_.is_in_progress(); }
 
   /// The delay between SIGKILL and the first check for survivors. It is short because most
   /// processes die immediately.
@@ -60,15 +60,15 @@ class KeeperFallback {
 
   net::Loop& loop_;
   Log& log_;
-  const WorkloadSettings& job_;
+  const WorkloadSettings& workload_;
   std::string owner_;  ///< See LogVocabulary::owner.
   std::function<void(const Supervisor::Event&)> on_event_;
   os::WatchdogThread watchdog_;
   os::VipRelease vip_release_;
-  std::optional<Instant> kills_since_;  ///< When kill() first found a surviving process.
+  std::optional<Instant> killing_since_;  ///< When kill() first found a surviving process.
   pid_t hook_ = 0;            ///< The PID of the last hook. 0: this process is not running one.
   net::Timer timer_;          ///< Polls the killed processes, or the hook.
-  net::Timer leaving_timer_;  ///< Drives `vip_release_`.
+  net::Timer release_timer_;  ///< Drives `vip_release_`.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -31,19 +31,19 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
     : context_{std::move(context)},
       lease_source_{lease_source},
       listener_{std::move(listener)},
-      supervisor_{context_.job ? &*context_.job : nullptr, context_.words} {
-  if (!context_.job) return;
-  fallback_.emplace(context_.loop, context_.log, *context_.job, context_.words.owner,
+      supervisor_{context_.workload ? &*context_.workload : nullptr, context_.phrases} {
+  if (!context_.workload) return;
+  fallback_.emplace(context_.loop, context_.log, *context_.workload, context_.phrases.owner,
                     [this](const Supervisor::Event& event) { post(event); });
-  if (os::OutputPipe* const pipe = context_.job->programs.health_output.get()) {
+  if (os::OutputPipe* const pipe = context_.workload->programs.health_output.get()) {
     check_watch_.emplace(context_.loop, pipe->read_end(),
                          [pipe] { pipe->read(os::OutputPipe::tail_bytes, true); });
   }
   if (context_.make_publisher) {
     publisher_ = context_.make_publisher(context_.loop, context_.log, listener_.on_change);
   }
-  if (context_.job->programs.addresses.empty()) return;
-  addresses_.emplace(context_.loop, context_.log, *context_.job,
+  if (context_.workload->programs.addresses.empty()) return;
+  addresses_.emplace(context_.loop, context_.log, *context_.workload,
                      VipMonitor::Listener{
                          .has_addresses = [this] { return supervisor_.service().has_addresses(); },
                          .on_free = [this] { post(Supervisor::AddressesFree{}); },
@@ -53,18 +53,18 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
 void SupervisorDriver::start() {
   const auto marker = context_.directory.run_marker();
   if (!marker) context_.log.warn("earlier_run", marker.error().message);
-  const auto earlier = os::marker_of_earlier_run(marker.value_or(""));
+  const auto earlier = os::parse_earlier_marker(marker.value_or(""));
   if (earlier) {
     orphans_.emplace(*earlier);
     orphans_timer_ = context_.loop.timer_at(net::Loop::now(), [this] { poll_orphans(); });
-  } else if (context_.job) {
+  } else if (context_.workload) {
     mark_this_run();
   }
-  if (context_.job) {
-    for (const std::string& it : context_.job->warnings) context_.log.warn("setting", it);
+  if (context_.workload) {
+    for (const std::string& it : context_.workload->warnings) context_.log.warn("setting", it);
   }
   if (addresses_) {
-    if (!os::frees_addresses(context_.job->programs)) {
+    if (!os::frees_addresses(context_.workload->programs)) {
       context_.log.warn(
           "address",
           "virtual IP failover will take up to 1.5 s longer if this machine becomes unreachable: "
@@ -79,9 +79,9 @@ void SupervisorDriver::start() {
 /// run's processes are dead, because otherwise the next run would not know about them if this
 /// process exited while they were still alive.
 void SupervisorDriver::mark_this_run() {
-  const auto& job = context_.job;
+  const auto& workload = context_.workload;
   const std::string marker =
-      job ? os::to_text(os::marker_of_this_run(job->programs.containment)) : "";
+      workload ? os::to_text(os::current_run_marker(workload->programs.containment)) : "";
   const auto written = context_.directory.write_run_marker(marker);
   if (!written) context_.log.warn("earlier_run", written.error().message);
 }
@@ -92,14 +92,14 @@ void SupervisorDriver::poll_orphans() {
   if (!killed) {
     if (now - context_.began > std::chrono::seconds{1}) {
       context_.log.repeat(LogLevel::warn, "earlier_run", "earlier run",
-                          context_.words.self + " " + cleanup_text(), now);
+                          context_.phrases.self + " " + cleanup_text(), now);
     }
     orphans_timer_ = context_.loop.timer_at(now + orphan_poll_interval, [this] { poll_orphans(); });
     return;
   }
   if (!killed->empty()) {
     context_.log.warn("earlier_run", "killed processes left over from a previous run of " +
-                                         context_.words.self + ": " + joined(*killed));
+                                         context_.phrases.self + ": " + joined(*killed));
   }
   orphans_.reset();
   mark_this_run();
@@ -125,7 +125,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   const Inputs inputs{.now = net::Loop::now(),
                       .lease = lease_source_.lease(),
                       .promise = lease_source_.promise(),
-                      .keeper_answers = keeper.guards(),
+                      .keeper_responds = keeper.guards(),
                       .keeper_is_silent = keeper.is_silent(),
                       .watchdog_has_killed = fallback_ && fallback_->has_killed(),
                       .check_output = check_output_};
@@ -143,10 +143,10 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   if (effects.disarm_watchdog) fallback_->disarm();
   if (effects.arm_watchdog) fallback_->arm(*effects.arm_watchdog);
   if (effects.kill_all) fallback_->kill();
-  if (effects.remove_containment) context_.job->programs.containment.end();
+  if (effects.remove_containment) context_.workload->programs.containment.end();
   if (effects.run_hook) {
     std::vector<std::string> variables = environment_;
-    os::set_variable(variables, "DUCK_CAUSE", lease_source_.why_it_ends(*effects.run_hook));
+    os::set_variable(variables, "DUCK_CAUSE", lease_source_.end_cause(*effects.run_hook));
     fallback_->run_hook(variables);
   }
   if (effects.aside_until) lease_source_.stand_aside(*effects.aside_until);
@@ -154,11 +154,11 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
     const bool ok = send(*request, effects);
     events_.emplace_front(Supervisor::Response{*request, ok});
   }
-  if (effects.kill) keeper.tell(keeper::KillProgram{*effects.kill});
+  if (effects.kill) keeper.send(keeper::KillProgram{*effects.kill});
   if (effects.work_ended) lease_source_.work_ended(*effects.work_ended);
   if (const auto& stop = effects.stop) {
-    const std::string why = stop->why ? lease_source_.why_it_ends(*stop->why) : why_it_ends_;
-    keeper.tell(keeper::StopWork{{stop->deadline}, why});
+    const std::string why = stop->why ? lease_source_.end_cause(*stop->why) : end_cause_;
+    keeper.send(keeper::StopWork{{stop->deadline}, why});
   }
   if (effects.give_back) lease_source_.give_back(*effects.give_back, {});
   if (const auto cause = effects.offer) {
@@ -184,8 +184,8 @@ void SupervisorDriver::withdraw_endpoint(std::function<void()> done) {
 
 bool SupervisorDriver::is_up() const {
   const Service& service = supervisor_.service();
-  return service.is_active() &&
-         service.condition(net::Loop::now(), *context_.job).state == names::ServiceState::running;
+  return service.is_active() && service.condition(net::Loop::now(), *context_.workload).state ==
+                                    names::ServiceState::running;
 }
 
 std::string SupervisorDriver::address_trouble() const {
@@ -216,21 +216,21 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
     case Request::acquire_for_hook:
       return acquire(request);
     case Request::begin:
-      why_it_ends_ = effects.begin->why_it_ends;
-      context_.job->programs.containment.permit_all();
-      return keeper.tell(keeper::BeginWork{effects.begin->work, why_it_ends_, environment_});
+      end_cause_ = effects.begin->end_cause;
+      context_.workload->programs.containment.permit_all();
+      return keeper.send(keeper::BeginWork{effects.begin->work, end_cause_, environment_});
     case Request::take_addresses:
       return take_addresses();
     case Request::start_hook:
-      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::on_goose});
+      return keeper.send(keeper::StartProgram{keeper::ProgramKind::on_goose});
     case Request::start_command:
-      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::command});
+      return keeper.send(keeper::StartProgram{keeper::ProgramKind::command});
     case Request::start_check:
       static_cast<void>(take_check_output());  // left by a check whose exit was not reported
-      return keeper.tell(keeper::StartProgram{keeper::ProgramKind::health});
+      return keeper.send(keeper::StartProgram{keeper::ProgramKind::health});
     case Request::start_warm_command:
-      context_.job->programs.containment.permit_all();
-      return keeper.tell(keeper::StartWarmCommand{environment_without_lease()});
+      context_.workload->programs.containment.permit_all();
+      return keeper.send(keeper::StartWarmCommand{environment_without_lease()});
   }
   std::unreachable();
 }
@@ -259,9 +259,9 @@ std::vector<std::string> SupervisorDriver::environment_without_lease() const {
 
 /// The keeper adds the addresses once no other machine can still have them.
 bool SupervisorDriver::take_addresses() {
-  fallback_->leave_addresses();
+  fallback_->finish_vip_release();
   const keeper::TakeAddresses take = lease_source_.addresses_free();
-  if (!context_.keeper.tell(take)) return false;
+  if (!context_.keeper.send(take)) return false;
   const Duration wait = take.free_at - net::Loop::now();
   if (wait > Duration{0}) {
     context_.log.info(
@@ -274,21 +274,21 @@ bool SupervisorDriver::take_addresses() {
 
 std::string SupervisorDriver::take_check_output() const {
   if (!check_watch_) return {};
-  os::OutputPipe& pipe = *context_.job->programs.health_output;
+  os::OutputPipe& pipe = *context_.workload->programs.health_output;
   pipe.read(os::OutputPipe::tail_bytes, true);
   return pipe.take();
 }
 
 void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
-  if (exit && exit->part == keeper::ProgramKind::health) {
+  if (exit && exit->kind == keeper::ProgramKind::health) {
     check_output_ = take_check_output();
-    note_redirect("DUCK_HEALTH", context_.job->programs.health, check_output_);
+    note_redirect("DUCK_HEALTH", context_.workload->programs.health, check_output_);
   }
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
     if (!result->ok) addresses_->poll_now();  // needed to determine the cause
     post(Supervisor::AddressResult{result->ok, addresses_->are_set_by_others()});
-    if (supervisor_.service().has_addresses()) addresses_->taken();
+    if (supervisor_.service().has_addresses()) addresses_->on_added();
   }
   if (const auto* const probe = std::get_if<keeper::AddressProbed>(&message))
     addresses_->on_probe(*probe);
@@ -324,8 +324,8 @@ bool SupervisorDriver::is_healthy() const {
 
 std::string SupervisorDriver::cleanup_text() const {
   if (!orphans_) {
-    return "is waiting for " + context_.words.last_hook + " to finish before it can " +
-           context_.words.begin;
+    return "is waiting for " + context_.phrases.last_hook + " to finish before it can " +
+           context_.phrases.begin;
   }
   const std::vector<std::string> found = orphans_->found();
   return "is waiting for leftover processes from a previous run to exit" +

@@ -27,11 +27,11 @@ struct DriverContext {
   net::Loop& loop;
   Log& log;
   KeeperChannel& keeper;
-  const std::optional<WorkloadSettings>& job;  ///< None: this process runs no programs.
-  const MakePublisher& make_publisher;         ///< Empty: there is no --kubernetes-service.
-  const datadir::Directory& directory;         ///< The directory that holds the os::RunMarker.
-  Instant began;                               ///< When this process started.
-  LogVocabulary words;
+  const std::optional<WorkloadSettings>& workload;  ///< None: this process runs no programs.
+  const MakePublisher& make_publisher;              ///< Empty: there is no --kubernetes-service.
+  const datadir::Directory& directory;              ///< The directory that holds the os::RunMarker.
+  Instant began;                                    ///< When this process started.
+  LogVocabulary phrases;
 };
 
 /// Runs a Supervisor on the event loop, feeding it one event at a time and performing the effects.
@@ -43,7 +43,7 @@ class SupervisorDriver {
     std::function<std::vector<std::string>()> environment;
     /// Tells the process to shut down and exit with this code.
     std::function<void(int exit_code, ReleaseReason why)> on_done;
-    /// The state of supervisor(), address_trouble(), link_state() or notes() has changed.
+    /// The state of supervisor(), address_trouble(), carrier_state() or notes() has changed.
     std::function<void()> on_change;
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
@@ -61,7 +61,7 @@ class SupervisorDriver {
   /// queue, which is safe because it affects only the watchdog.
   void follow_lease() { step(Supervisor::AboutToSave{}); }
   /// Lets this machine take a lease again if it was standing aside after failed health checks.
-  void forgive_health() { post(Supervisor::HealthyAgain{}); }
+  void clear_health_failure() { post(Supervisor::HealthyAgain{}); }
   void on_keeper_message(const keeper::FromKeeper& message);
   /// Looks for a redirect in the output of `check`, which is the value of the setting `variable`.
   void note_redirect(const std::string& variable, std::string_view check, std::string_view output);
@@ -75,8 +75,8 @@ class SupervisorDriver {
   [[nodiscard]] bool is_healthy() const;
   /// True while this process is cleaning up on the keeper's behalf: killing the programs, running
   /// the on-duck hook or releasing the virtual IPs. The process must not exit during that time.
-  [[nodiscard]] bool is_busy_alone() const {
-    return supervisor_.is_falling_back() || (fallback_ && fallback_->releases_addresses());
+  [[nodiscard]] bool is_cleaning_up() const {
+    return supervisor_.is_falling_back() || (fallback_ && fallback_->is_releasing_vips());
   }
   /// Whether this machine has the virtual IPs. None: there is no --vip.
   [[nodiscard]] std::optional<bool> has_addresses() const {
@@ -85,12 +85,12 @@ class SupervisorDriver {
   /// A sentence on why clients might not reach this machine at a virtual IP or through the
   /// Kubernetes Service (--kubernetes-service). Empty: no known reason.
   [[nodiscard]] std::string address_trouble() const;
-  [[nodiscard]] names::CarrierState link_state() const {
-    return addresses_ ? addresses_->link_state() : names::CarrierState::up;
+  [[nodiscard]] names::CarrierState carrier_state() const {
+    return addresses_ ? addresses_->carrier_state() : names::CarrierState::up;
   }
   /// The risks that the checks have revealed, each as a sentence that says what to change.
   [[nodiscard]] std::vector<std::string> notes() const;
-  /// True if the job is running under a lease and its health check has passed.
+  /// True if the workload is running under a lease and its health check has passed.
   [[nodiscard]] bool is_up() const;
   /// Why this machine cannot take a lease yet, such as a pending on-duck hook. The text completes a
   /// sentence that begins with "this node ".
@@ -115,12 +115,12 @@ class SupervisorDriver {
   Supervisor supervisor_;
   std::deque<Supervisor::Event> events_;
   bool is_processing_ = false;                    ///< A call to post() is draining `events_`.
-  std::optional<KeeperFallback> fallback_;        ///< None: there is no job.
-  std::optional<VipMonitor> addresses_;           ///< None: the job has no addresses.
+  std::optional<KeeperFallback> fallback_;        ///< None: there is no workload.
+  std::optional<VipMonitor> addresses_;           ///< None: the workload has no addresses.
   std::unique_ptr<EndpointPublisher> publisher_;  ///< Null: there is no --kubernetes-service.
   std::optional<os::OrphanReaper> orphans_;  ///< Set while an earlier run might have survivors.
   std::vector<std::string> environment_;     ///< The variables of the current or most recent work.
-  std::string why_it_ends_;                  ///< The reason in the last keeper::BeginWork.
+  std::string end_cause_;                    ///< The reason in the last keeper::BeginWork.
   std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
   std::string check_output_;                   ///< See Inputs::check_output.
   /// The checks that have ever received a redirect, keyed by variable name. The value is true if

@@ -20,21 +20,21 @@ const std::string topic = "address elsewhere";
 std::string why_unreachable(const os::VirtualAddress& it) {
   const int usual = it.family == AF_INET ? 24 : 64;
   const int whole = it.family == AF_INET ? 32 : 128;
-  switch (os::reach_of(it)) {
-    case os::Reach::network:
+  switch (os::reachability(it)) {
+    case os::Reachability::network:
       return {};
-    case os::Reach::only_here:
+    case os::Reachability::local_only:
       return fmt::format(
           "{0} is a loopback interface, so other machines cannot reach {1}; use a network "
           "interface, as in --vip {1}@eth0; if a router forwards the address to this machine, use "
           "{1}/{2}@{0}",
           it.interface, it.text, whole);
-    case os::Reach::no_network:
+    case os::Reachability::no_network:
       return fmt::format(
           "other machines cannot reach {1}, because {0} has no route and no address of its own; "
           "add the network's prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
-    case os::Reach::other_network:
+    case os::Reachability::other_network:
       // A shorter prefix adds an on-link route, which cuts off clients that are behind a router.
       return fmt::format(
           "{1} is outside the subnet of {0}, so other machines probably cannot reach it; choose an "
@@ -56,7 +56,7 @@ struct VipMonitor::KernelReport {
 
   void query(const std::vector<os::VirtualAddress>& addresses) {
     for (const os::VirtualAddress& it : addresses) {
-      const auto free = os::check_that_none_else_has_set(it);
+      const auto free = os::check_no_local_conflict(it);
       if (!free && set_by_others.empty()) set_by_others = free.error();
       if (os::is_link_down(it))
         link_down =
@@ -68,55 +68,56 @@ struct VipMonitor::KernelReport {
   }
 };
 
-VipMonitor::VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& job, Listener listener)
+VipMonitor::VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& workload,
+                       Listener listener)
     : loop_{loop},
       log_{log},
-      settings_{job},
+      settings_{workload},
       listener_{std::move(listener)},
       link_since_{net::Loop::now()} {
   // A runner asks for its service before the first poll has finished.
-  if (std::ranges::any_of(job.programs.addresses, os::is_link_down))
-    link_state_ = names::CarrierState::just_down;
+  if (std::ranges::any_of(workload.programs.addresses, os::is_link_down))
+    carrier_state_ = names::CarrierState::just_down;
 }
 
 /// Polling is needed because another program can add a virtual IP to this machine at any time.
 void VipMonitor::poll() {
-  if (!answer_) {
-    answer_ = std::make_shared<KernelReport>();
-    const auto query = [answer = answer_, addresses = settings_.programs.addresses] {
-      answer->query(addresses);
+  if (!report_) {
+    report_ = std::make_shared<KernelReport>();
+    const auto query = [report = report_, addresses = settings_.programs.addresses] {
+      report->query(addresses);
     };
-    if (!net::Loop::run_beside(query)) query();
+    if (!net::Loop::run_detached(query)) query();
   }
-  const bool is_complete = answer_->is_complete;
-  timer_ = loop_.timer_at(net::Loop::now() + (is_complete ? poll_interval : answer_poll_interval),
+  const bool is_complete = report_->is_complete;
+  timer_ = loop_.timer_at(net::Loop::now() + (is_complete ? poll_interval : report_poll_interval),
                           [this] { poll(); });
-  if (is_complete) apply(*std::exchange(answer_, nullptr));
+  if (is_complete) apply(*std::exchange(report_, nullptr));
 }
 
 void VipMonitor::poll_now() {
-  answer_.reset();  // discard any query in progress, which is now stale
-  KernelReport answer;
-  answer.query(settings_.programs.addresses);
-  apply(answer);
+  report_.reset();  // discard any query in progress, which is now stale
+  KernelReport report;
+  report.query(settings_.programs.addresses);
+  apply(report);
 }
 
-void VipMonitor::taken() {
-  answer_.reset();  // discard any query in progress, which is now stale
+void VipMonitor::on_added() {
+  report_.reset();  // discard any query in progress, which is now stale
   elsewhere_.clear();
   is_reach_logged_ = false;
   poll();
 }
 
-void VipMonitor::apply(const KernelReport& answer) {
-  const std::string before = std::exchange(set_by_others_, answer.set_by_others);
+void VipMonitor::apply(const KernelReport& report) {
+  const std::string before = std::exchange(set_by_others_, report.set_by_others);
   const bool is_here = listener_.has_addresses();
-  unreachable_ = is_here && !answer.unreachable.empty() ? answer.unreachable.front() : "";
+  unreachable_ = is_here && !report.unreachable.empty() ? report.unreachable.front() : "";
   if (is_here && !std::exchange(is_reach_logged_, true)) {
-    for (const std::string& why : answer.unreachable) log_.warn("address", why);
+    for (const std::string& why : report.unreachable) log_.warn("address", why);
   }
-  const bool is_new_state = update_link_state(!answer.link_down.empty());
-  const bool is_other_link = std::exchange(link_down_, answer.link_down) != answer.link_down;
+  const bool is_new_state = update_carrier_state(!report.link_down.empty());
+  const bool is_other_link = std::exchange(link_down_, report.link_down) != report.link_down;
   if (is_other_link) log_links();
   if (is_other_link || is_new_state) listener_.on_change();
   if (set_by_others_ == before) return;
@@ -142,13 +143,13 @@ void VipMonitor::log_links() {
 
 /// Returns true if the state changed. Only this function marks the state as settled, based on a
 /// fresh report from the kernel.
-bool VipMonitor::update_link_state(bool is_link_down) {
+bool VipMonitor::update_carrier_state(bool is_link_down) {
   using enum names::CarrierState;
   const Instant now = net::Loop::now();
-  if (is_link_down != is_down(link_state_)) link_since_ = now;
+  if (is_link_down != is_down(carrier_state_)) link_since_ = now;
   names::CarrierState state = is_link_down ? just_down : just_up;
   if (now - link_since_ >= names::link_settle_time) state = is_link_down ? down : up;
-  return std::exchange(link_state_, state) != state;
+  return std::exchange(carrier_state_, state) != state;
 }
 
 /// If another machine also has a virtual IP, both machines respond at that address, and a client

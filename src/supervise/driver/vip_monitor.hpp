@@ -19,10 +19,10 @@ class VipMonitor {
   struct Listener {
     std::function<bool()> has_addresses;  ///< Whether this machine currently has the addresses.
     std::function<void()> on_free;    ///< Another program's conflicting address has been removed.
-    std::function<void()> on_change;  ///< trouble() or link_state() has changed.
+    std::function<void()> on_change;  ///< trouble() or carrier_state() has changed.
   };
-  /// `job` must outlive this object.
-  VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& job, Listener listener);
+  /// `workload` must outlive this object.
+  VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& workload, Listener listener);
 
   /// Queries the kernel about the addresses, now and then every `poll_interval`. The query runs on
   /// a separate thread, because it can take seconds while a driver restarts or a container shuts
@@ -32,7 +32,7 @@ class VipMonitor {
   void poll_now();
 
   /// Call this when the addresses have been added to this machine.
-  void taken();
+  void on_added();
   /// Handles the result of the keeper's probe for other machines with one of the addresses.
   void on_probe(const keeper::AddressProbed& probe);
 
@@ -41,17 +41,17 @@ class VipMonitor {
   /// A sentence on why clients might not reach this machine at an address. Empty: no known reason.
   [[nodiscard]] const std::string& trouble() const;
   /// The state of the links that carry the addresses, as of the last poll.
-  [[nodiscard]] names::CarrierState link_state() const { return link_state_; }
+  [[nodiscard]] names::CarrierState carrier_state() const { return carrier_state_; }
 
   static constexpr Duration poll_interval = std::chrono::seconds{2};
   /// How often poll() checks whether the query thread has finished.
-  static constexpr Duration answer_poll_interval = std::chrono::milliseconds{20};
+  static constexpr Duration report_poll_interval = std::chrono::milliseconds{20};
 
  private:
   struct KernelReport;
-  void apply(const KernelReport& answer);
+  void apply(const KernelReport& report);
   void log_links();
-  [[nodiscard]] bool update_link_state(bool is_link_down);
+  [[nodiscard]] bool update_carrier_state(bool is_link_down);
 
   net::Loop& loop_;
   Log& log_;
@@ -62,11 +62,11 @@ class VipMonitor {
   std::string set_by_others_;    ///< Another program has added an address to this machine.
   std::string unreachable_;      ///< Other machines have no route to an address.
   std::string link_down_;        ///< An interface is down.
-  bool is_reach_logged_ = true;  ///< Reachability has been logged since the last taken().
+  bool is_reach_logged_ = true;  ///< Reachability has been logged since the last on_added().
   /// The report that the thread fills in. Null: no query is in progress.
-  std::shared_ptr<KernelReport> answer_;
+  std::shared_ptr<KernelReport> report_;
   net::Timer timer_;
-  names::CarrierState link_state_ = names::CarrierState::just_up;
+  names::CarrierState carrier_state_ = names::CarrierState::just_up;
   Instant link_since_;  ///< When the links last changed between up and down.
 };
 

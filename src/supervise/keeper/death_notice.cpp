@@ -33,24 +33,24 @@ Descriptor connected_to(const std::string& place) {
 }  // namespace
 
 void DeathNotice::set(Proof proof) {
-  std::erase_if(proof.voters, [](const auto& places) { return places.empty(); });
+  std::erase_if(proof.voters, [](const auto& addresses) { return addresses.empty(); });
   proof_ = std::move(proof);
 }
 
 /// If a connection is established immediately, its request is sent without waiting for the others.
 void DeathNotice::send() {
-  for (std::vector<std::string>& places : std::exchange(proof_.voters, {})) {
-    voters_.push_back({.places = std::move(places), .next_at = {}, .attempts = {}});
+  for (std::vector<std::string>& addresses : std::exchange(proof_.voters, {})) {
+    voters_.push_back({.addresses = std::move(addresses), .next_at = {}, .attempts = {}});
     try_next(voters_.back());
   }
 }
 
 void DeathNotice::try_next(Voter& voter) const {
   while (voter.attempts.empty() || os::now() >= voter.next_at) {
-    if (voter.tried == voter.places.size()) return;
-    Attempt attempt{.socket = connected_to(voter.places[voter.tried++]),
+    if (voter.tried == voter.addresses.size()) return;
+    Attempt attempt{.socket = connected_to(voter.addresses[voter.tried++]),
                     .to_send = proof_.request,
-                    .answer = {}};
+                    .response = {}};
     static_cast<void>(resume(attempt));
     if (!attempt.socket.is_open()) continue;
     voter.attempts.push_back(std::move(attempt));
@@ -75,12 +75,12 @@ std::optional<Instant> DeathNotice::wake_at() const {
   return wake;
 }
 
-Host::Told DeathNotice::resume() {
-  Host::Told done;
+Host::Progress DeathNotice::resume() {
+  Host::Progress done;
   for (Voter& it : voters_) {
     if (it.is_settled) continue;
     const bool is_taken = resume(it);
-    if (is_taken) ++done.taken;
+    if (is_taken) ++done.accepted;
     it.is_settled = is_taken || (it.attempts.empty() && !has_more(it));
     if (!it.is_settled) continue;
     it.attempts.clear();
@@ -110,11 +110,11 @@ bool DeathNotice::resume(Attempt& attempt) const {
     if (sent > 0) attempt.to_send.erase(0, static_cast<std::size_t>(sent));
     if (!attempt.to_send.empty()) return false;
   }
-  std::array<char, answer_bytes_max> part;  // NOLINT(*-member-init): recv() fills it
+  std::array<char, response_bytes_max> part;  // NOLINT(*-member-init): recv() fills it
   const ssize_t received = recv(attempt.socket.get(), part.data(), part.size(), 0);
-  if (received > 0) attempt.answer.append(part.data(), static_cast<std::size_t>(received));
-  const bool is_too_long = attempt.answer.size() > answer_bytes_max;
-  const bool is_taken = attempt.answer.find(proof_.answer) != std::string::npos;
+  if (received > 0) attempt.response.append(part.data(), static_cast<std::size_t>(received));
+  const bool is_too_long = attempt.response.size() > response_bytes_max;
+  const bool is_taken = attempt.response.find(proof_.response) != std::string::npos;
   if (is_over(received) || is_too_long) attempt.socket.close();
   return is_taken;
 }

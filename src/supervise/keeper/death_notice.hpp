@@ -36,28 +36,29 @@ class DeathNotice {
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
   /// Sends and receives as much as possible without blocking.
-  [[nodiscard]] Host::Told resume();
+  [[nodiscard]] Host::Progress resume();
 
   /// An attempt fails if the response exceeds this size.
-  static constexpr std::size_t answer_bytes_max = 4096;
+  static constexpr std::size_t response_bytes_max = 4096;
 
  private:
   /// One connection to one address of a voter. A closed socket means that the attempt is over.
   struct Attempt {
     Descriptor socket;
-    std::string to_send;  ///< The unsent part of the request.
-    std::string answer;   ///< The response so far.
+    std::string to_send;   ///< The unsent part of the request.
+    std::string response;  ///< The response so far.
   };
   struct Voter {
-    std::vector<std::string> places;  ///< The voter's sockaddrs, in the order in which to try them.
-    std::size_t tried = 0;            ///< How many of `places` were tried.
+    std::vector<std::string>
+        addresses;          ///< The voter's sockaddrs, in the order in which to try them.
+    std::size_t tried = 0;  ///< How many of `addresses` were tried.
     /// When to try the next address. It is tried sooner if all attempts so far have failed.
     Instant next_at;
     std::vector<Attempt> attempts;
     bool is_settled = false;  ///< The voter has accepted the proof, or cannot be reached.
   };
   [[nodiscard]] static bool has_more(const Voter& voter) {
-    return !voter.is_settled && voter.tried < voter.places.size();
+    return !voter.is_settled && voter.tried < voter.addresses.size();
   }
   void try_next(Voter& voter) const;
   [[nodiscard]] bool resume(Voter& voter) const;

@@ -44,11 +44,11 @@ class Host {
   [[nodiscard]] virtual os::Liveness& liveness() = 0;
 
   /// Sends a message to the node, if it is still reading.
-  virtual void tell(const FromKeeper& message) = 0;
+  virtual void notify(const FromKeeper& message) = 0;
   virtual void kill_node() = 0;
 
   /// Writes one sentence to the log.
-  virtual void say(const std::string& message) = 0;
+  virtual void log_error(const std::string& message) = 0;
   /// Logs one of the keeper's state changes.
   virtual void trace(const Transition& /*transition*/) {}
 
@@ -57,13 +57,13 @@ class Host {
   virtual std::size_t prepare(Proof proof) = 0;
   /// Starts sending the proof to the voters.
   virtual void release() = 0;
-  /// The progress made in sending the proof since the last call to told().
-  struct Told {
-    std::size_t taken = 0;    ///< The voters that have accepted the proof.
-    std::size_t settled = 0;  ///< The voters that have accepted the proof or cannot be reached.
+  /// The progress made in sending the proof since the last call to resume_release().
+  struct Progress {
+    std::size_t accepted = 0;  ///< The voters that have accepted the proof.
+    std::size_t settled = 0;   ///< The voters that have accepted the proof or cannot be reached.
   };
   /// Continues sending the proof as far as possible without blocking.
-  [[nodiscard]] virtual Told told() = 0;
+  [[nodiscard]] virtual Progress resume_release() = 0;
 
   /// Schedules Keeper::run_once() for this time, or earlier if an event arrives. None: run it only
   /// when an event arrives.

@@ -29,12 +29,12 @@ std::string advice_after(const std::optional<Beat>& last) {
 
 }  // namespace
 
-Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> job, LogNames words)
-    : host_{host}, words_{std::move(words)}, node_{node}, inspector_{node} {
-  if (!job) return;
-  if (job->containment.level() == os::Level::pidns) kill_timer_.emplace();
-  addresses_.emplace(host_, *job);
-  workload_processes_.emplace(*std::move(job));
+Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, LogPhrases phrases)
+    : host_{host}, phrases_{std::move(phrases)}, node_{node}, inspector_{node} {
+  if (!workload) return;
+  if (workload->containment.level() == os::Level::pidns) kill_timer_.emplace();
+  addresses_.emplace(host_, *workload);
+  workload_processes_.emplace(*std::move(workload));
 }
 
 void Keeper::run_once() {
@@ -44,7 +44,7 @@ void Keeper::run_once() {
   read_signals();
   read_messages();
   reap();
-  if (node_ == 0 && !std::exchange(node_was_over_, true)) {
+  if (node_ == 0 && !std::exchange(node_end_reported_, true)) {
     read_messages();  // pick up what it sent before it died
     step(NodeEnded{});
   }
@@ -75,14 +75,14 @@ void Keeper::read_signals() {
     const bool is_foreground = has_command && workload_processes_->is_foreground();
     if (is_foreground && workload_processes_->pass_on(*number)) continue;
     if (has_command && !is_foreground &&
-        std::ranges::find(signals_of_the_command, *number) != signals_of_the_command.end()) {
+        std::ranges::find(command_signals, *number) != command_signals.end()) {
       workload_processes_->signal(*number);
     } else if (std::exchange(stop_requested_, true) && *number == SIGINT) {
       forced_by_signal_ = number;
       step(EndNow{});
     } else {
-      service_manager_.tell_stopping();
-      host_.tell(StopRequested{});
+      service_manager_.send_stopping();
+      host_.notify(StopRequested{});
     }
   }
 }
@@ -91,7 +91,7 @@ void Keeper::read_signals() {
 /// changes.
 std::optional<Instant> Keeper::read_liveness() {
   os::Liveness& liveness = host_.liveness();
-  ++liveness.keeper_passes;
+  ++liveness.keeper_ticks;
   const Instant at = os::Liveness::get(liveness.goose);
   if (at <= liveness_at_) return std::nullopt;
   liveness_at_ = at;
@@ -125,7 +125,7 @@ void Keeper::read_messages() {
   for (FromNode& message : messages) {
     std::visit([this](auto& it) { on(it); }, message);
   }
-  start_what_is_due();
+  start_due_programs();
   keep_addresses();
 }
 
@@ -135,16 +135,16 @@ void Keeper::on(const Beat& beat) {
 }
 void Keeper::on(Proof& proof) { step(Voters{host_.prepare(std::move(proof))}); }
 void Keeper::on(StopWork& stop) {
-  why_it_ends_ = std::move(stop.why);
+  end_cause_ = std::move(stop.why);
   step(stop.work);
 }
-void Keeper::on(StatusText& status) { service_manager_.tell_status(std::move(status.message)); }
+void Keeper::on(StatusText& status) { service_manager_.send_status(std::move(status.message)); }
 
 void Keeper::poll_release() {
-  const Host::Told told = host_.told();
-  acks_ += told.taken;
-  for (std::size_t i = 0; i < told.taken; ++i) step(VoterAcked{});
-  for (std::size_t i = 0; i < told.settled; ++i) step(VoterSettled{});
+  const Host::Progress progress = host_.resume_release();
+  acks_ += progress.accepted;
+  for (std::size_t i = 0; i < progress.accepted; ++i) step(VoterAcked{});
+  for (std::size_t i = 0; i < progress.settled; ++i) step(VoterSettled{});
 }
 
 void Keeper::reap() {
@@ -153,16 +153,16 @@ void Keeper::reap() {
       node_ = 0;
       exit_code_ = dead->exit_code;
       node_signal_ = dead->signal;
-    } else if (const auto part = workload_processes_ ? workload_processes_->reaped(dead->process)
+    } else if (const auto kind = workload_processes_ ? workload_processes_->reaped(dead->process)
                                                      : std::nullopt) {
-      on_program_exit(*part, dead->exit_code);
+      on_program_exit(*kind, dead->exit_code);
     }
   }
 }
 
 void Keeper::on(const BeginWork& begin) {
   if (!workload_processes_ || node_ == 0 || core_.has_work()) return;
-  why_it_ends_ = begin.why_it_ends;
+  end_cause_ = begin.end_cause;
   hook_time_ = begin.work.last_hook;
   due_.clear();  // left over from the previous tenure
   workload_processes_->set_environment(begin.environment);
@@ -171,9 +171,9 @@ void Keeper::on(const BeginWork& begin) {
 void Keeper::on(const TakeAddresses& request) {
   if (may_start()) addresses_->want(request);
 }
-void Keeper::on(const StartProgram& start) { due_.push_back(start.part); }
+void Keeper::on(const StartProgram& start) { due_.push_back(start.kind); }
 void Keeper::on(const KillProgram& request) {
-  if (workload_processes_) workload_processes_->kill_program(request.part);
+  if (workload_processes_) workload_processes_->kill_program(request.kind);
 }
 
 /// Until the first Beat arrives, an earlier run of the node might still be working on this machine.
@@ -182,18 +182,18 @@ void Keeper::keep_addresses() {
   if (!addresses_ || !last_beat_) return;
   const bool were_here = addresses_->are_here();
   const auto kept = addresses_->maintain(*last_beat_);
-  if (!kept) host_.say(kept.error());
+  if (!kept) host_.log_error(kept.error());
   const bool has_changed = !kept || (!were_here && addresses_->are_here());
-  if (has_changed) host_.tell(AddressResult{kept.has_value()});
-  if (const auto probe = addresses_->probe_result()) host_.tell(*probe);
+  if (has_changed) host_.notify(AddressResult{kept.has_value()});
+  if (const auto probe = addresses_->probe_result()) host_.notify(*probe);
 }
 
 /// Runs after all messages have been read, because a later one might stop the work. This avoids
 /// starting a program only to kill it.
-void Keeper::start_what_is_due() {
-  for (const ProgramKind part : std::exchange(due_, {})) {
-    const bool would_be_swept = is_killing() && part == ProgramKind::health;
-    if (may_start() && !would_be_swept) start(part);
+void Keeper::start_due_programs() {
+  for (const ProgramKind kind : std::exchange(due_, {})) {
+    const bool would_be_swept = is_killing() && kind == ProgramKind::health;
+    if (may_start() && !would_be_swept) start(kind);
   }
   start_standby();
 }
@@ -204,7 +204,7 @@ void Keeper::start_standby() {
   const auto started =
       workload_processes_->start_standby(std::exchange(standby_due_, {})->environment);
   if (started) return;
-  host_.say(started.error());
+  host_.log_error(started.error());
   on_program_exit(ProgramKind::command, exit_code::not_executable);
 }
 
@@ -221,52 +221,54 @@ void Keeper::end_standby() {
   set_cleanup(Cleanup::killing);
 }
 
-void Keeper::start(ProgramKind part) {
-  const auto started = workload_processes_->start(part);
+void Keeper::start(ProgramKind kind) {
+  const auto started = workload_processes_->start(kind);
   if (started) return;
-  host_.say(started.error());
-  on_program_exit(part, exit_code::not_executable);
+  host_.log_error(started.error());
+  on_program_exit(kind, exit_code::not_executable);
 }
 
 /// Kills the program's leftover processes before reporting its exit to the node.
-void Keeper::on_program_exit(ProgramKind part, int exit_code) {
+void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
   // A check that was killed along with the command says nothing about the service's health.
-  if (part == ProgramKind::health && is_killing()) return;
-  if (part == ProgramKind::health) {
-    const bool was_last = core_.ends_work() && !pending_exit_ && !workload_processes_->runs_any();
+  if (kind == ProgramKind::health && is_killing()) return;
+  if (kind == ProgramKind::health) {
+    const bool was_last =
+        core_.is_stopping_work() && !pending_exit_ && !workload_processes_->runs_any();
     if (was_last) set_cleanup(Cleanup::killing);
     // If the check was killed, the other processes in its group were killed too, but might not have
     // exited yet.
     const bool was_killed = exit_code == exit_code::signalled + SIGKILL;
-    const bool left_others = workload_processes_->kill_rest(node_) && !was_killed;
-    return host_.tell(ProgramExited{part, exit_code, left_others});
+    const bool left_orphans = workload_processes_->kill_group(node_) && !was_killed;
+    return host_.notify(ProgramExited{kind, exit_code, left_orphans});
   }
   // The node must learn of the command's exit, so don't let a hook's exit overwrite that report.
-  if (pending_exit_ && pending_exit_->part == ProgramKind::command) return;
+  if (pending_exit_ && pending_exit_->kind == ProgramKind::command) return;
   const bool has_standby = workload_processes_->has_standby();
-  if (part == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
+  if (kind == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command might not know that this machine has lost the work, so it must be stopped.
-    host_.tell(ProgramExited{part, exit_code});
+    host_.notify(ProgramExited{kind, exit_code});
     static_cast<void>(workload_processes_->end_standby());
     return;
   }
-  if (part == ProgramKind::command && workload_processes_->runs(ProgramKind::on_duck) &&
+  if (kind == ProgramKind::command && workload_processes_->runs(ProgramKind::on_duck) &&
       !is_killing()) {
-    return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
+    return host_.notify(ProgramExited{.kind = kind, .exit_code = exit_code, .at = host_.now()});
   }
-  if (!core_.ends_work() && !is_killing() && workload_processes_->has_leftovers(node_)) {
+  if (!core_.is_stopping_work() && !is_killing() && workload_processes_->has_leftovers(node_)) {
     leftovers_until_ = host_.now() + leftovers_time;
     set_cleanup(Cleanup::draining);
-    return host_.tell(ProgramExited{.part = part, .exit_code = exit_code, .at = host_.now()});
+    return host_.notify(ProgramExited{.kind = kind, .exit_code = exit_code, .at = host_.now()});
   }
-  const bool left_others = has_standby
-                               ? workload_processes_->kill_rest(node_)
-                               : !core_.ends_work() && workload_processes_->has_others(node_);
-  pending_exit_ = ProgramExited{part, exit_code, left_others};
+  const bool left_orphans =
+      has_standby ? workload_processes_->kill_group(node_)
+                  : !core_.is_stopping_work() && workload_processes_->has_orphans(node_);
+  pending_exit_ = ProgramExited{kind, exit_code, left_orphans};
   // Nothing else is running by the time of the last hook, so only a timeout can have killed it.
-  const bool was_late = part == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
+  const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
   if (was_late) pending_exit_->killed_after = hook_time_;
-  const bool may_finish = part == ProgramKind::command && (core_.ends_work() || standby_killed_at_);
+  const bool may_finish =
+      kind == ProgramKind::command && (core_.is_stopping_work() || standby_killed_at_);
   set_cleanup(may_finish && !is_killing() ? Cleanup::draining : Cleanup::killing);
 }
 
@@ -276,49 +278,49 @@ void Keeper::kill_leftovers() {
   const bool has_leftovers = leftovers_until_ && workload_processes_->has_leftovers(node_);
   const bool has_drained = cleanup_.is(Cleanup::draining) &&
                            (leftovers_until_ ? !has_leftovers || host_.now() >= *leftovers_until_
-                                             : !workload_processes_->has_stopping_rest());
+                                             : !workload_processes_->is_group_stopping());
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
   leftovers_until_.reset();
-  if (has_leftovers) host_.tell(LeftoversKilled{});
-  if (!clears_since_) clears_since_ = host_.now();
-  if (!workload_processes_->clear(node_) || (core_.ends_work() && !addresses_->leave()))
+  if (has_leftovers) host_.notify(LeftoversKilled{});
+  if (!killing_since_) killing_since_ = host_.now();
+  if (!workload_processes_->clear(node_) || (core_.is_stopping_work() && !addresses_->leave()))
     return report_unkillable();
   set_cleanup(Cleanup::watching);
-  clears_since_.reset();
+  killing_since_.reset();
   unkillable_sent_at_.reset();
   auto over = std::exchange(pending_exit_, std::nullopt);
   if (over) over->at = host_.now();
   // A failure of the hook does not matter if the standby is dead.
-  const bool has_failed = over && over->part == ProgramKind::on_duck && over->exit_code != 0 &&
+  const bool has_failed = over && over->kind == ProgramKind::on_duck && over->exit_code != 0 &&
                           workload_processes_->is_warm() == workload_processes_->has_standby();
-  if (over) host_.tell(*over);
+  if (over) host_.notify(*over);
   if (has_failed && node_ == 0) {
-    host_.say("the on-duck hook failed (" +
-              os::why_hook_failed(over->exit_code, over->killed_after) +
-              "), so the workload might not have stopped completely; check this machine");
+    host_.log_error("the on-duck hook failed (" +
+                    os::why_hook_failed(over->exit_code, over->killed_after) +
+                    "), so the workload might not have stopped completely; check this machine");
   }
-  if (core_.ends_work()) step(WorkEnded{!has_failed});
+  if (core_.is_stopping_work()) step(WorkEnded{!has_failed});
 }
 
 /// Tells the node that a process cannot be killed or an address cannot be removed. The message is
 /// repeated, because the condition can last indefinitely and the node might miss a message.
 void Keeper::report_unkillable() {
   const Instant now = host_.now();
-  if (now < *clears_since_ + kill_timeout) return;
+  if (now < *killing_since_ + kill_timeout) return;
   if (unkillable_sent_at_ && now < *unkillable_sent_at_ + unkillable_resend_interval) return;
   if (!std::exchange(unkillable_sent_at_, now)) {
-    host_.say("cannot release the lease for " + words_.owner +
-              " yet: a process survived SIGKILL or a virtual IP cannot be removed");
+    host_.log_error("cannot release the lease for " + phrases_.owner +
+                    " yet: a process survived SIGKILL or a virtual IP cannot be removed");
   }
-  host_.tell(WorkUnkillable{});
+  host_.notify(WorkUnkillable{});
 }
 
 void Keeper::step(const Event& event) {
   const Effects effects = core_.step(host_.now(), event);
   if (effects.kill_node && node_ != 0) kill_node();
   if (effects.end_work) {
-    host_.tell(WorkStopping{});
+    host_.notify(WorkStopping{});
     workload_processes_->end();
     if (!workload_processes_->runs_any() && !leftovers_until_) set_cleanup(Cleanup::killing);
   }
@@ -334,11 +336,11 @@ void Keeper::step(const Event& event) {
   const bool skips_hook =
       effects.last_hook && workload_processes_->is_warm() && !workload_processes_->has_standby();
   if (effects.last_hook && !skips_hook) {
-    host_.tell(LastHookBegan{});
-    workload_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : why_it_ends_);
+    host_.notify(LastHookBegan{});
+    workload_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : end_cause_);
     start(ProgramKind::on_duck);
   }
-  if (effects.over) host_.tell(*effects.over);
+  if (effects.over) host_.notify(*effects.over);
   if (effects.release) {
     released_at_ = host_.now();
     host_.release();
@@ -351,11 +353,11 @@ void Keeper::step(const Event& event) {
 
 void Keeper::kill_node() {
   hung_ = !forced_by_signal_;
-  const std::string why = hung_ ? inspector_.tell() : std::string{};
+  const std::string why = hung_ ? inspector_.describe() : std::string{};
   host_.kill_node();
   if (!hung_) return;
-  host_.say("killing " + words_.child + " because it is not responding: " + why +
-            advice_after(last_beat_));
+  host_.log_error("killing " + phrases_.child + " because it is not responding: " + why +
+                  advice_after(last_beat_));
 }
 
 void Keeper::schedule_wakeup(std::optional<Instant> at) {
@@ -372,28 +374,28 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
 
 void Keeper::log_exit() {
   if (is_killing()) {
-    host_.say("exiting without releasing the lease for " + words_.owner +
-              ": a process survived SIGKILL or a virtual IP could not be removed");
+    host_.log_error("exiting without releasing the lease for " + phrases_.owner +
+                    ": a process survived SIGKILL or a virtual IP could not be removed");
   }
   if (!node_signal_) return;
-  std::string text = words_.child;
+  std::string text = phrases_.child;
   text += hung_ ? " stopped responding and was killed" : " was killed";
   text += " (signal " + std::to_string(*node_signal_) + ")";
   if (released_at_) {
     const auto milliseconds = [](Duration time) {
       return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
     };
-    text += "; " + (acks_ > 0 ? words_.told + " within " : words_.not_told + " in ");
+    text += "; " + (acks_ > 0 ? phrases_.notified + " within " : phrases_.not_notified + " in ");
     text += milliseconds(ended_at_.value_or(host_.now()) - *released_at_);
     const Instant lease_end =
         last_beat_ ? last_beat_->lease_end.value_or(Instant::max()) : Instant::max();
     if (*released_at_ > lease_end) {
-      text += "; the cleanup for " + words_.owner + " finished " +
+      text += "; the cleanup for " + phrases_.owner + " finished " +
               milliseconds(*released_at_ - lease_end) +
               " after the lease expired, so the workload might have run on two machines at once";
     }
   }
-  host_.say(text);
+  host_.log_error(text);
 }
 
 }  // namespace duckduckgoose::keeper

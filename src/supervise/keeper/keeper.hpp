@@ -21,11 +21,11 @@
 namespace duckduckgoose::keeper {
 
 /// The keeper's log phrases that differ between a node and a runner.
-struct LogNames {
-  std::string child = "the node";                     ///< The process that the keeper watches.
-  std::string owner = "the goose";                    ///< The owner of the programs.
-  std::string told = "other voters were notified";    ///< The Release was accepted.
-  std::string not_told = "no other voter responded";  ///< The Release reached nobody.
+struct LogPhrases {
+  std::string child = "the node";                         ///< The process that the keeper watches.
+  std::string owner = "the goose";                        ///< The owner of the programs.
+  std::string notified = "other voters were notified";    ///< The Release was accepted.
+  std::string not_notified = "no other voter responded";  ///< The Release reached nobody.
 };
 
 /// A Keeper's progress in cleaning up the processes that its programs leave behind.
@@ -39,7 +39,8 @@ struct CleanupStates {
       // The command has exited after SIGTERM or in the foreground, and its children have time to
       // finish.
       {draining, "draining", {killing}},
-      // All processes of the job are killed repeatedly. When none is left, the exit is reported.
+      // All processes of the workload are killed repeatedly. When none is left, the exit is
+      // reported.
       {killing, "killing", {watching}},
   });
 };
@@ -51,13 +52,13 @@ class Keeper {
  public:
   /// The signals that the keeper forwards to the command. Without a command, SIGHUP and SIGQUIT
   /// stop the node.
-  static constexpr std::array signals_of_the_command{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
+  static constexpr std::array command_signals{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
 
   /// How long processes can outlive a foreground command, such as the `tee` that writes its log.
   static constexpr Duration leftovers_time = std::chrono::seconds{2};
 
-  /// `job` defines the programs that the node can start while it is the goose, if any.
-  Keeper(Host& host, pid_t node, std::optional<os::Workload> job, LogNames words = {});
+  /// `workload` defines the programs that the node can start while it is the goose, if any.
+  Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, LogPhrases phrases = {});
 
   /// Does everything that is due. Call it after any event, and at the time last passed to
   /// Host::wake_at().
@@ -67,12 +68,12 @@ class Keeper {
   /// to exit and for connections to the virtual IPs to be reset. A second stop signal (SIGINT)
   /// skips both waits.
   [[nodiscard]] bool has_ended() const {
-    const bool are_leaving = addresses_ && addresses_->are_leaving();
+    const bool is_releasing = addresses_ && addresses_->is_releasing();
     const bool ends_standby =
         workload_processes_ && workload_processes_->is_warm() &&
         (workload_processes_->has_standby() || !cleanup_.is(Cleanup::watching)) &&
         !unkillable_sent_at_;
-    return ended_at_ && ((!are_leaving && !ends_standby) || forced_by_signal_);
+    return ended_at_ && ((!is_releasing && !ends_standby) || forced_by_signal_);
   }
 
   /// Call this last. Returns the exit code for this process.
@@ -101,11 +102,11 @@ class Keeper {
   [[nodiscard]] bool may_start() const { return node_ != 0 && core_.may_start(host_.now()); }
   void poll_release();
   void keep_addresses();
-  void start_what_is_due();
-  void start(ProgramKind part);
+  void start_due_programs();
+  void start(ProgramKind kind);
   void start_standby();
   void end_standby();
-  void on_program_exit(ProgramKind part, int exit_code);
+  void on_program_exit(ProgramKind kind, int exit_code);
   void kill_leftovers();
   void report_unkillable();
   void step(const Event& event);
@@ -114,11 +115,11 @@ class Keeper {
   void log_exit();
 
   Host& host_;
-  LogNames words_;
-  pid_t node_;                  ///< The node's PID. 0: the node is dead.
-  bool node_was_over_ = false;  ///< NodeEnded has been delivered to the core.
-  std::optional<WorkloadProcesses> workload_processes_;  ///< None: the node has no job.
-  /// Holds the virtual IPs. None: the node has no job.
+  LogPhrases phrases_;
+  pid_t node_;                      ///< The node's PID. 0: the node is dead.
+  bool node_end_reported_ = false;  ///< NodeEnded has been delivered to the core.
+  std::optional<WorkloadProcesses> workload_processes_;  ///< None: the node has no workload.
+  /// Holds the virtual IPs. None: the node has no workload.
   std::optional<VipHolder> addresses_;
   std::optional<Beat> last_beat_;  ///< None: the node has not sent a Beat yet.
   /// The time of the goose's last sign of life, as last read from the shared memory.
@@ -130,13 +131,13 @@ class Keeper {
   /// When to send SIGKILL to the warm command. Set when the node has died and the command has been
   /// sent SIGTERM.
   std::optional<Instant> standby_killed_at_;
-  std::string why_it_ends_;  ///< DUCK_CAUSE for the last hook, from BeginWork or StopWork.
+  std::string end_cause_;  ///< DUCK_CAUSE for the last hook, from BeginWork or StopWork.
   /// The time limit of the last hook. None: there is no such hook.
   std::optional<Duration> hook_time_;
   StateMachine<CleanupStates> cleanup_;
   /// When to kill the processes that have outlived a foreground command. None: there are none.
   std::optional<Instant> leftovers_until_;
-  std::optional<Instant> clears_since_;  ///< When Cleanup::killing began. None: not in that state.
+  std::optional<Instant> killing_since_;  ///< When Cleanup::killing began. None: not in that state.
   /// Makes the kernel kill the keeper, and with it all programs, at Effects::dead_by. Set only with
   /// --contain pidns.
   std::optional<os::KillTimer> kill_timer_;

@@ -35,25 +35,25 @@ ServiceManager::ServiceManager() : address_{address_of_service_manager()} {
   socket_ = Descriptor{::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
 }
 
-void ServiceManager::tell_status(std::string message) {
+void ServiceManager::send_status(std::string message) {
   if (is_stopping_) return;
   is_ready_pending_ = is_ready_pending_ || !std::exchange(is_ready_, true);
   pending_status_ = std::move(message);
-  flush_anew();
+  restart_flush();
 }
 
-void ServiceManager::tell_stopping() {
+void ServiceManager::send_stopping() {
   if (std::exchange(is_stopping_, true)) return;
   is_stopping_pending_ = true;
   pending_status_.reset();
-  flush_anew();
+  restart_flush();
 }
 
 void ServiceManager::resume() {
   if (retry_at_ && *retry_at_ <= os::now()) flush();
 }
 
-void ServiceManager::flush_anew() {
+void ServiceManager::restart_flush() {
   if (!socket_.is_open()) return;
   tries_ = 0;
   flush();

@@ -20,9 +20,9 @@ class ServiceManager {
   ServiceManager();
 
   /// Sends the node's one-sentence status as STATUS=. The first call also sends READY=1.
-  void tell_status(std::string message);
+  void send_status(std::string message);
   /// Sends STOPPING=1. No status is sent after that.
-  void tell_stopping();
+  void send_stopping();
 
   /// Retries the messages that could not be sent because the socket was full.
   void resume();
@@ -36,7 +36,7 @@ class ServiceManager {
   static constexpr int tries_max = 300;
 
  private:
-  void flush_anew();
+  void restart_flush();
   void flush();
   void schedule_retry();
   /// False if the socket is full.

@@ -42,10 +42,10 @@ sigset_t own_signals(bool has_command, bool ignores) {
   for (const int signal : {SIGCHLD, SIGTERM}) sigaddset(&set, signal);
   for (const int signal : {SIGINT, SIGHUP, SIGQUIT}) os::add_unless_ignored(signal, set);
   if (ignores) {
-    for (const int signal : os::for_services) os::add_unless_ignored(signal, set);
+    for (const int signal : os::reopen_signals) os::add_unless_ignored(signal, set);
   }
   if (!has_command) return set;
-  for (const int signal : Keeper::signals_of_the_command) os::add_unless_ignored(signal, set);
+  for (const int signal : Keeper::command_signals) os::add_unless_ignored(signal, set);
   return set;
 }
 
@@ -69,8 +69,8 @@ class SystemHost final : public Host {
     if (!terminal_.emplace().exists()) terminal_.reset();
   }
 
-  void pass_on_interrupt() const {
-    if (terminal_) terminal_->pass_on_interrupt();
+  void forward_interrupt() const {
+    if (terminal_) terminal_->forward_interrupt();
   }
 
   /// Blocks until an event arrives, or until the time last passed to wake_at().
@@ -104,7 +104,7 @@ class SystemHost final : public Host {
       }
       if (number == SIGINT && terminal_) terminal_->on_interrupt();
       const bool is_ignored =
-          ignore_ && std::ranges::find(os::for_services, number) != os::for_services.end();
+          ignore_ && std::ranges::find(os::reopen_signals, number) != os::reopen_signals.end();
       if (!is_ignored) return number;
       ignore_(number);
     }
@@ -145,13 +145,13 @@ class SystemHost final : public Host {
 
   [[nodiscard]] os::Liveness& liveness() override { return liveness_; }
 
-  void tell(const FromKeeper& message) override {
+  void notify(const FromKeeper& message) override {
     const std::string bytes = encode(message);
     static_cast<void>(send(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   }
 
   void kill_node() override { kill(node_, SIGKILL); }
-  void say(const std::string& message) override { log_.error("keeper", message); }
+  void log_error(const std::string& message) override { log_.error("keeper", message); }
   void trace(const Transition& transition) override { log_.transition(transition); }
 
   std::size_t prepare(Proof proof) override {
@@ -159,7 +159,7 @@ class SystemHost final : public Host {
     return death_notice_.size();
   }
   void release() override { death_notice_.send(); }
-  [[nodiscard]] Told told() override { return death_notice_.resume(); }
+  [[nodiscard]] Progress resume_release() override { return death_notice_.resume(); }
 
   void wake_at(std::optional<Instant> at) override {
     if (const auto next = death_notice_.wake_at()) at = std::min(at.value_or(*next), *next);
@@ -202,8 +202,8 @@ int refused(Log& log, const char* call) {
 
 }  // namespace
 
-int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node, const Ignore& ignore,
-         LogNames words) {
+int keep(std::optional<os::Workload> workload, Log& log, const NodeMain& node_main,
+         const Ignore& ignore, LogPhrases phrases) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return refused(log, "socketpair");
@@ -215,14 +215,14 @@ int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node, const
   // If SIGCHLD was ignored when this process was started, the kernel would reap the node itself,
   // and this keeper could not prove the node's death.
   signal(SIGCHLD, SIG_DFL);
-  const sigset_t signals = own_signals(job && !job->command.empty(), ignore != nullptr);
+  const sigset_t signals = own_signals(workload && !workload->command.empty(), ignore != nullptr);
   sigset_t before;
   pthread_sigmask(SIG_BLOCK, &signals, &before);
   Descriptor signal_fd{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
   Descriptor clock{timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)};
   if (!signal_fd.is_open() || !clock.is_open()) return refused(log, "signalfd or timerfd_create");
 
-  if (job) os::adopt_orphans();
+  if (workload) os::adopt_orphans();
   const pid_t node = fork();
   if (node < 0) return refused(log, "fork");
   if (node == 0) {
@@ -234,24 +234,24 @@ int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node, const
     signal(SIGTTOU, SIG_IGN);  // with `stty tostop`, its first log line would stop it
     // The kernel sends SIGHUP, and then SIGCONT, if the keeper dies while this process is stopped.
     // `systemctl kill` sends a signal to all processes of the service.
-    for (const int it : os::for_services) signal(it, SIG_IGN);
-    os::hold_memory_beyond_death();
-    const int exit_code = be_node(node_end.release(), liveness);
+    for (const int it : os::reopen_signals) signal(it, SIG_IGN);
+    os::start_memory_holder();
+    const int exit_code = node_main(node_end.release(), liveness);
     std::exit(exit_code);  // NOLINT(concurrency-mt-unsafe): there is one thread
   }
   node_end.close();
-  static_cast<void>(os::keep_code_in_memory(false));  // the node reports it if this fails
+  static_cast<void>(os::lock_code_in_memory(false));  // the node reports it if this fails
   signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
   SystemHost system{
       node, log, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
-  if (job && job->is_foreground) system.share_terminal();
-  Keeper keeper{system, node, std::move(job), std::move(words)};
+  if (workload && workload->is_foreground) system.share_terminal();
+  Keeper keeper{system, node, std::move(workload), std::move(phrases)};
   while (!keeper.has_ended()) {
     system.wait();
     keeper.run_once();
   }
   const int exit_code = keeper.end();
-  if (exit_code > exit_code::signalled) system.pass_on_interrupt();
+  if (exit_code > exit_code::signalled) system.forward_interrupt();
   return exit_code;
 }
 

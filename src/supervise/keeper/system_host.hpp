@@ -15,15 +15,15 @@
 namespace duckduckgoose::keeper {
 
 /// The main function of the child process. `socket` is its end of the socketpair to the keeper.
-using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
+using NodeMain = std::function<int(int socket, os::SharedLiveness liveness)>;
 
-/// Starts a node in a child process and becomes its keeper. The child calls `be_node` with its end
-/// of the socketpair, and exits with the result. The parent returns once the node and everything
-/// that the goose started are dead, and the voters have been told. It returns the node's exit code,
-/// or 128 plus the number of the signal that killed it.
+/// Starts a node in a child process and becomes its keeper. The child calls `node_main` with its
+/// end of the socketpair, and exits with the result. The parent returns once the node and
+/// everything that the goose started are dead, and the voters have been told. It returns the node's
+/// exit code, or 128 plus the number of the signal that killed it.
 ///
-/// `job` defines the programs that the node can start while it is the goose. If it has a command,
-/// the keeper forwards SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH to that command.
+/// `workload` defines the programs that the node can start while it is the goose. If it has a
+/// command, the keeper forwards SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH to that command.
 ///
 /// `log` must neither start a thread nor block on its reader.
 ///
@@ -33,7 +33,7 @@ using BeNode = std::function<int(int socket, os::SharedLiveness liveness)>;
 ///
 /// Call this before starting any thread. If a process or descriptor cannot be created, it prints
 /// the reason to standard error and returns 71.
-[[nodiscard]] int keep(std::optional<os::Workload> job, Log& log, const BeNode& be_node,
-                       const std::function<void(int signal)>& ignore = {}, LogNames words = {});
+[[nodiscard]] int keep(std::optional<os::Workload> workload, Log& log, const NodeMain& node_main,
+                       const std::function<void(int signal)>& ignore = {}, LogPhrases phrases = {});
 
 }  // namespace duckduckgoose::keeper

@@ -31,16 +31,16 @@ constexpr Duration quick_probe_timeout = std::chrono::milliseconds{20};
 
 }  // namespace
 
-VipHolder::VipHolder(const Host& host, const os::Workload& job)
+VipHolder::VipHolder(const Host& host, const os::Workload& workload)
     : host_{host},
-      addresses_{job.addresses},
-      containment_{job.containment},
-      are_guarded_{os::frees_addresses(job)},
-      vip_release_{job.addresses},
-      links_down_(job.addresses.size()) {}
+      addresses_{workload.addresses},
+      containment_{workload.containment},
+      are_guarded_{os::frees_addresses(workload)},
+      vip_release_{workload.addresses},
+      links_down_(workload.addresses.size()) {}
 
 void VipHolder::end() const {
-  if (may_be_here_ || are_leaving()) return;
+  if (may_be_here_ || is_releasing()) return;
   for (const os::AddressGuard& it : guards_) it.remove();
 }
 
@@ -67,7 +67,7 @@ void VipHolder::set_guards(Duration promise) {
   guards_.clear();
   if (!are_guarded_) return;
   for (const os::VirtualAddress& it : addresses_) {
-    static_cast<void>(guards_.emplace_back(it, address_open_for(promise)).set());
+    static_cast<void>(guards_.emplace_back(it, address_open_time(promise)).set());
   }
 }
 
@@ -89,7 +89,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
   last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
   if (here_since_ && now < open_at_ && !is_last) return {};
-  open_at_ = now + open_address_every(beat.promise);
+  open_at_ = now + address_open_interval(beat.promise);
   if (left < lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
   const bool is_due = now >= renew_at_ || is_last;
   // Adding an address that is still being released would renew its lifetime, but this machine would
@@ -115,7 +115,7 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   }
   if (is_due) {
     if (auto kept = renew_lifetime(left); !kept) return kept;
-    renew_at_ = now + renew_address_after(are_guarded_);
+    renew_at_ = now + address_renew_interval(are_guarded_);
     watch_links(now);
   }
   if (!here_since_) {
@@ -133,7 +133,7 @@ std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
   may_be_here_ = true;
   const auto lifetime = address_lifetime(left, are_guarded_);
   for (const os::VirtualAddress& it : addresses_) {
-    if (auto kept = os::keep_address(it, lifetime); !kept) {
+    if (auto kept = os::renew_address(it, lifetime); !kept) {
       static_cast<void>(leave());
       return kept;
     }
@@ -173,7 +173,7 @@ std::optional<Instant> VipHolder::announce_at() const {
 void VipHolder::send_probes(Instant now, Duration time) {
   probe_deadline_ = now + time;
   probes_.clear();
-  for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).ask();
+  for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).send_request();
 }
 
 std::optional<AddressElsewhere> VipHolder::read_probes() {
@@ -192,7 +192,7 @@ std::optional<AddressProbed> VipHolder::probe_result() {
 }
 
 std::optional<Instant> VipHolder::wake_at() const {
-  if (are_leaving()) return host_.now() + os::VipRelease::every;
+  if (is_releasing()) return host_.now() + os::VipRelease::poll_interval;
   if (!wanted_) return std::nullopt;
   const Instant probed_at = probes_.empty() ? probe_at_ : probe_deadline_;
   const Instant renewed_at = std::min(std::max(renew_at_, open_at_), last_renewal_at_);

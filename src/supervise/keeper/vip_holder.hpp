@@ -21,7 +21,7 @@ namespace duckduckgoose::keeper {
 /// time, so the addresses are given up even if every process dies.
 class VipHolder {
  public:
-  VipHolder(const Host& host, const os::Workload& job);
+  VipHolder(const Host& host, const os::Workload& workload);
 
   /// Makes maintain() add the addresses as soon as `when` allows, and keep them until leave().
   void want(const TakeAddresses& when) { wanted_ = when; }
@@ -43,7 +43,7 @@ class VipHolder {
 
   /// True while the addresses are blocked but their connections have not been reset yet. This
   /// process must not exit during that time.
-  [[nodiscard]] bool are_leaving() const { return vip_release_.is_going_on(); }
+  [[nodiscard]] bool is_releasing() const { return vip_release_.is_in_progress(); }
 
   /// Removes the guards (the addresses' nftables rules) before the keeper exits. If this process is
   /// killed instead, the rules remain, but have no effect after 10 s.

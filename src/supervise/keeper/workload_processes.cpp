@@ -33,33 +33,33 @@ void interrupt(pid_t command, int number) {
 
 }  // namespace
 
-std::vector<std::string> WorkloadProcesses::argv_of(ProgramKind part) const {
-  switch (part) {
+std::vector<std::string> WorkloadProcesses::argv_of(ProgramKind kind) const {
+  switch (kind) {
     case ProgramKind::on_goose:
-      return os::by_shell(job_.on_goose);
+      return os::shell_argv(workload_.on_goose);
     case ProgramKind::command:
-      return job_.command;
+      return workload_.command;
     case ProgramKind::on_duck:
-      return os::by_shell(job_.on_duck);
+      return os::shell_argv(workload_.on_duck);
     case ProgramKind::health:
-      return os::check_command(job_.health);
+      return os::check_command(workload_.health);
   }
   std::unreachable();
 }
 
-std::expected<void, std::string> WorkloadProcesses::start(ProgramKind part) {
-  if (process(part) != 0) return {};
-  const bool is_captured = part == ProgramKind::health && job_.health_output;
-  const auto started = job_.containment.start(
-      {.words = argv_of(part),
+std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
+  if (process(kind) != 0) return {};
+  const bool is_captured = kind == ProgramKind::health && workload_.health_output;
+  const auto started = workload_.containment.start(
+      {.argv = argv_of(kind),
        .environment = os::environment_with(environment_),
-       .keeps_input = job_.is_foreground,
-       .takes_terminal = job_.is_foreground && os::has_terminal_to_itself(),
-       .kill_mode = part == ProgramKind::command ? job_.kill_mode : os::KillMode::group,
-       .output = is_captured ? job_.health_output->write_end() : -1});
+       .keeps_input = workload_.is_foreground,
+       .takes_terminal = workload_.is_foreground && os::has_terminal_to_itself(),
+       .kill_mode = kind == ProgramKind::command ? workload_.kill_mode : os::KillMode::group,
+       .output = is_captured ? workload_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
-  process(part) = *started;
-  if (part == ProgramKind::command) last_command_ = *started;
+  process(kind) = *started;
+  if (kind == ProgramKind::command) last_command_ = *started;
   return {};
 }
 
@@ -74,17 +74,17 @@ std::expected<void, std::string> WorkloadProcesses::start_standby(
 
 void WorkloadProcesses::terminate(pid_t program) const {
   const bool is_command = program == process(ProgramKind::command);
-  if (is_command && job_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
+  if (is_command && workload_.kill_mode == os::KillMode::mixed) return signal(SIGTERM);
   os::Containment::signal(program, SIGTERM);
 }
 
 Duration WorkloadProcesses::end_standby() const {
   terminate(process(ProgramKind::command));
-  return *job_.warm;
+  return *workload_.warm;
 }
 
-void WorkloadProcesses::kill_program(ProgramKind part) const {
-  const pid_t running = process(part);
+void WorkloadProcesses::kill_program(ProgramKind kind) const {
+  const pid_t running = process(kind);
   if (running != 0) os::Containment::signal(running, SIGKILL);
 }
 
@@ -118,32 +118,33 @@ bool WorkloadProcesses::runs_any() const {
   return std::ranges::any_of(processes_, [this](pid_t it) { return it != 0 && it != spared(); });
 }
 
-bool WorkloadProcesses::has_rest_of_command() const {
+bool WorkloadProcesses::has_command_group() const {
   return last_command_ != 0 && process(ProgramKind::command) == 0 &&
          os::Containment::has_group(last_command_);
 }
 
-bool WorkloadProcesses::has_stopping_rest() const {
-  return job_.kill_mode == os::KillMode::group && has_rest_of_command();
+bool WorkloadProcesses::is_group_stopping() const {
+  return workload_.kill_mode == os::KillMode::group && has_command_group();
 }
 
-bool WorkloadProcesses::has_others(pid_t node) const {
+bool WorkloadProcesses::has_orphans(pid_t node) const {
   std::vector<pid_t> known{processes_.begin(), processes_.end()};
   known.push_back(node);
-  return job_.containment.has_others(known) || job_.containment.left_others(last_reaped_);
+  return workload_.containment.has_orphans(known) ||
+         workload_.containment.left_orphans(last_reaped_);
 }
 
 /// One look can miss a process whose parent is just exiting.
 bool WorkloadProcesses::has_leftovers(pid_t node) const {
-  if (!job_.is_foreground || job_.containment.level() == os::Level::pidns) return false;
-  if (has_others(node)) return true;
-  return has_others(node);
+  if (!workload_.is_foreground || workload_.containment.level() == os::Level::pidns) return false;
+  if (has_orphans(node)) return true;
+  return has_orphans(node);
 }
 
-bool WorkloadProcesses::kill_rest(pid_t node) const {
-  const bool has_rest = os::Containment::has_group(last_reaped_) && has_others(node);
+bool WorkloadProcesses::kill_group(pid_t node) const {
+  const bool has_rest = os::Containment::has_group(last_reaped_) && has_orphans(node);
   if (has_rest) os::Containment::signal(last_reaped_, SIGKILL);
-  return has_rest || job_.containment.left_others(last_reaped_);
+  return has_rest || workload_.containment.left_orphans(last_reaped_);
 }
 
 bool WorkloadProcesses::clear(pid_t node) {
@@ -151,14 +152,14 @@ bool WorkloadProcesses::clear(pid_t node) {
   for (const pid_t it : processes_) {
     if (it != 0 && it != spared()) os::Containment::signal(it, SIGKILL);
   }
-  if (has_rest_of_command()) {
+  if (has_command_group()) {
     os::Containment::signal(last_command_, SIGKILL);
   } else if (process(ProgramKind::command) == 0) {
     // The kernel can reuse the ID, even while another process survives SIGKILL for hours.
     last_command_ = 0;
   }
   // Other children of this process might belong to the standby.
-  return (spared() != 0 || !job_.containment.kill(getpid(), node)) && !runs_any();
+  return (spared() != 0 || !workload_.containment.kill(getpid(), node)) && !runs_any();
 }
 
 }  // namespace duckduckgoose::keeper

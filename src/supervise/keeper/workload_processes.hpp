@@ -14,16 +14,17 @@
 
 namespace duckduckgoose::keeper {
 
-/// The processes that a keeper has started for a job: the command, the hooks and the health check.
+/// The processes that a keeper has started for a workload: the command, the hooks and the health
+/// check.
 class WorkloadProcesses {
  public:
-  explicit WorkloadProcesses(os::Workload job) : job_{std::move(job)} {}
+  explicit WorkloadProcesses(os::Workload workload) : workload_{std::move(workload)} {}
 
-  [[nodiscard]] bool has_command() const { return !job_.command.empty(); }
+  [[nodiscard]] bool has_command() const { return !workload_.command.empty(); }
 
   // The standby is the warm command (--warm), which keeps running when there is no work. Only
   // kill_standby() and end_standby() stop it; end(), clear() and runs_any() ignore it.
-  [[nodiscard]] bool is_warm() const { return job_.warm.has_value(); }
+  [[nodiscard]] bool is_warm() const { return workload_.warm.has_value(); }
   [[nodiscard]] bool has_standby() const { return is_warm() && runs(ProgramKind::command); }
   [[nodiscard]] std::expected<void, std::string> start_standby(
       std::vector<std::string> environment);
@@ -39,58 +40,58 @@ class WorkloadProcesses {
   }
 
   /// Starts a program unless it is already running. The error says why it could not be started.
-  [[nodiscard]] std::expected<void, std::string> start(ProgramKind part);
+  [[nodiscard]] std::expected<void, std::string> start(ProgramKind kind);
   /// Sends SIGKILL to the program and its group.
-  void kill_program(ProgramKind part) const;
+  void kill_program(ProgramKind kind) const;
 
   /// Sends SIGTERM to all running programs, according to their os::KillMode.
   void end();
   /// Sends a signal to the command's main process only.
   void signal(int number) const;
-  [[nodiscard]] bool is_foreground() const { return job_.is_foreground; }
+  [[nodiscard]] bool is_foreground() const { return workload_.is_foreground; }
   /// Forwards a signal to a foreground command. Returns false if the signal should stop the runner
   /// instead. SIGINT and SIGQUIT go to all of the command's processes.
   [[nodiscard]] bool pass_on(int number) const;
 
   /// Records that a child has exited, and returns which program it was. None: it was not one of the
-  /// job's programs.
+  /// workload's programs.
   [[nodiscard]] std::optional<ProgramKind> reaped(pid_t child);
-  [[nodiscard]] bool runs(ProgramKind part) const { return process(part) != 0; }
+  [[nodiscard]] bool runs(ProgramKind kind) const { return process(kind) != 0; }
   [[nodiscard]] bool runs_any() const;
   /// True if the command has exited, but processes in its group are still shutting down. Always
   /// false with os::KillMode::mixed, where those processes are not sent SIGTERM.
-  [[nodiscard]] bool has_stopping_rest() const;
+  [[nodiscard]] bool is_group_stopping() const;
 
-  /// True if the last program to exit (see reaped()) left processes running. The job's other
+  /// True if the last program to exit (see reaped()) left processes running. The workload's other
   /// programs and the process `node` are ignored.
-  [[nodiscard]] bool has_others(pid_t node) const;
+  [[nodiscard]] bool has_orphans(pid_t node) const;
   /// True if a foreground command has left processes that can still finish. With os::Level::pidns,
   /// the kernel has already killed them.
   [[nodiscard]] bool has_leftovers(pid_t node) const;
   /// Kills whatever the last program to exit left in its process group, and returns true if there
   /// was anything. Call it after a health check, or after a hook while a warm command is running,
   /// because in those cases clear() is not called until much later.
-  [[nodiscard]] bool kill_rest(pid_t node) const;
+  [[nodiscard]] bool kill_group(pid_t node) const;
 
   /// Sends SIGKILL to all processes that the goose has started, but not to `node`. Returns true if
   /// none is left and no new ones can appear. Otherwise call it again shortly.
   [[nodiscard]] bool clear(pid_t node);
 
   /// Removes the containment, such as the control group. Call it once all programs are dead.
-  void remove_containment() const { job_.containment.end(); }
+  void remove_containment() const { workload_.containment.end(); }
 
  private:
   void terminate(pid_t program) const;
-  [[nodiscard]] bool has_rest_of_command() const;
-  [[nodiscard]] std::vector<std::string> argv_of(ProgramKind part) const;
-  [[nodiscard]] pid_t& process(ProgramKind part) { return processes_.at(std::size_t(part)); }
-  [[nodiscard]] pid_t process(ProgramKind part) const { return processes_.at(std::size_t(part)); }
+  [[nodiscard]] bool has_command_group() const;
+  [[nodiscard]] std::vector<std::string> argv_of(ProgramKind kind) const;
+  [[nodiscard]] pid_t& process(ProgramKind kind) { return processes_.at(std::size_t(kind)); }
+  [[nodiscard]] pid_t process(ProgramKind kind) const { return processes_.at(std::size_t(kind)); }
   /// The PID of the warm command, which end() and clear() leave running. 0: nothing is spared.
   [[nodiscard]] pid_t spared() const {
     return has_standby() && !kills_standby_ ? process(ProgramKind::command) : 0;
   }
 
-  os::Workload job_;
+  os::Workload workload_;
   std::vector<std::string> environment_;
   /// The PID of each ProgramKind. 0: that program is not running.
   std::array<pid_t, program_kinds> processes_{};

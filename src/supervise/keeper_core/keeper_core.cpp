@@ -12,7 +12,7 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   now_ = now;
   // A keeper that was stalled itself cannot know whether its node was silent, so it restarts the
   // measurement (docs/safety.md).
-  const bool was_late = wake_at_ && now_ > *wake_at_ + late_after(promise_);
+  const bool was_late = wake_at_ && now_ > *wake_at_ + stall_threshold(promise_);
   if (was_late && silence_) silence_.emplace(now_);
   std::visit([this](const auto& it) { on(it); }, event);
   watch_work();
@@ -21,7 +21,7 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   wake_at_ = effects.end ? std::nullopt : wake_at();
   effects.wake_at = wake_at_;
   effects.drop_addresses = now_ >= addresses_end_at().value_or(Instant::max());
-  effects.dead_by = work_is_dead_by();
+  effects.dead_by = work_dead_by();
   return effects;
 }
 
@@ -60,7 +60,7 @@ void KeeperCore::on(const WorkBegan& began) {
   hook_reserve_ = began.hook_reserve;
   last_hook_ = began.last_hook;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease, it has no work to stop
-  makes_room_ = false;
+  killed_early_ = false;
 }
 
 /// The last hook runs even if the lease has expired, because running late is better than not
@@ -119,7 +119,7 @@ std::optional<Instant> KeeperCore::node_hangs_at() const {
   if (!silence_ || node_killed_ || node_ended_) return {};
   const bool has_long_timeout = saving_ || !lease_end_ || voters_ == 0;
   const Duration timeout = has_long_timeout ? follower_hang_timeout : leader_hang_timeout(promise_);
-  const Instant last = silence_->counts_at(timeout);
+  const Instant last = silence_->reaches_at(timeout);
   return saving_ && lease_end_ ? std::max(last, *lease_end_) : last;
 }
 
@@ -152,17 +152,17 @@ std::optional<Instant> KeeperCore::addresses_end_at() const {
 /// When to send SIGKILL. If a last hook has to run, the command and the hook each get half of the
 /// grace period. If the node is gone, the command gets no grace period: the next goose has to wait
 /// for it to exit, and if the keeper died too, no process would be left to kill it.
-std::optional<Instant> KeeperCore::work_is_killed_at() const {
+std::optional<Instant> KeeperCore::sigkill_at() const {
   if (work_.is(Stage::none, Stage::is_killed)) return {};
   if (is_warm_ && node_is_gone()) return now_;
   if (work_.is(Stage::last_hook)) return is_warm_ ? work_limit() : work_limit_;
-  if (work_.is(Stage::runs) || makes_room_) return work_limit();
+  if (work_.is(Stage::runs) || killed_early_) return work_limit();
   if (node_is_gone()) return now_;
   return work_limit() - (last_hook_ ? grace_ / 2 + hook_reserve_ : Duration{0});
 }
 
-std::optional<Instant> KeeperCore::work_is_dead_by() const {
-  const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !makes_room_);
+std::optional<Instant> KeeperCore::work_dead_by() const {
+  const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !killed_early_);
   if (!must_die) return std::nullopt;
   return KillDeadlines{work_may_live_until_ + takeover_delay_, promise_}.kernel_timer;
 }
@@ -173,10 +173,10 @@ void KeeperCore::watch_work() {
   if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
   if (is_warm_ && node_is_gone()) last_hook_.reset();  // the standby dies with its node
   if (work_.is(Stage::runs) && !may_start(now_)) end_work(work_limit());
-  if (work_.is(Stage::runs) || !work_is_killed_at() || now_ < *work_is_killed_at()) return;
+  if (work_.is(Stage::runs) || !sigkill_at() || now_ < *sigkill_at()) return;
   out_.kill_work = true;
   if (last_hook_ && now_ < work_limit()) {
-    makes_room_ = true;
+    killed_early_ = true;
   } else {
     work_.set(Stage::is_killed, out_.transitions);
     work_killed_at_ = now_;
@@ -192,7 +192,7 @@ void KeeperCore::release_when_free() {
   if (!node_ended_ || !work_.is(Stage::none)) return;
   const bool is_acked = acks_ > 0 && settled_ >= voters_;
   const bool is_held = !release_began_ && held_until_ > now_;
-  const bool is_too_late = release_began_ && now_ >= *release_began_ + release_time(promise_);
+  const bool is_too_late = release_began_ && now_ >= *release_began_ + release_timeout(promise_);
   const bool has_no_release = !needs_release_ || voters_ == 0 || is_unconfirmed_;
   if (has_no_release || is_acked || is_too_late || (is_held && is_forced_)) {
     out_.end = true;
@@ -206,14 +206,14 @@ std::optional<Instant> KeeperCore::wake_at() const {
   std::optional<Instant> wake = node_hangs_at();
   const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
   if (wake && lease_end_ && !saving_) also_at(now_ + poll_interval(promise_));
-  if (const auto kill_at = work_is_killed_at()) {
+  if (const auto kill_at = sigkill_at()) {
     also_at(work_.is(Stage::runs) ? sigterm_at() : *kill_at);
   }
   if (const auto at = addresses_end_at(); at && now_ < *at) also_at(*at);
   if (node_ended_ && work_.is(Stage::is_killed)) also_at(work_killed_at_ + kill_timeout);
   if (node_ended_ && work_.is(Stage::none)) {
     if (release_began_) {
-      also_at(*release_began_ + release_time(promise_));
+      also_at(*release_began_ + release_timeout(promise_));
     } else if (held_until_ > now_) {
       also_at(held_until_);
     }

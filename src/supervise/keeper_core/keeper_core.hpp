@@ -15,7 +15,7 @@
 /// command, and when it is safe to tell the voters that the node has died. See docs/safety.md.
 namespace duckduckgoose::keeper {
 
-/// A sign of life from the node. A goose sends one every few milliseconds (see beat_every()).
+/// A sign of life from the node. A goose sends one every few milliseconds (see beat_interval()).
 struct Beat {
   Duration promise = promise_default;
   /// When the node's lease expires, as far as the node knows. None: the node is not the goose.
@@ -107,8 +107,8 @@ struct Effects {
 
 /// How often a goose gives its keeper a sign of life: twice per heartbeat interval. This lets the
 /// keeper detect a hung goose within a quarter of a promise, even if beats are late.
-[[nodiscard]] constexpr Duration beat_every(Duration promise) { return promise / 20; }
-inline constexpr Duration beat_every_as_duck = std::chrono::seconds{2};
+[[nodiscard]] constexpr Duration beat_interval(Duration promise) { return promise / 20; }
+inline constexpr Duration duck_beat_interval = std::chrono::seconds{2};
 
 /// The keeper kills a goose that has been silent for this long, as measured by Silence. On a busy
 /// machine a process can wait 25 ms for a CPU, so the timeout is never shorter than that.
@@ -127,10 +127,10 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 
 /// If a wake-up is later than this, the keeper assumes that it was stalled. The node might have
 /// been stalled too, so the keeper restarts its measurement of the node's silence.
-[[nodiscard]] constexpr Duration late_after(Duration promise) { return promise / 20; }
+[[nodiscard]] constexpr Duration stall_threshold(Duration promise) { return promise / 20; }
 
 /// How long the keeper tries to send the Release: enough for several round trips and a lost packet.
-[[nodiscard]] constexpr Duration release_time(Duration promise) {
+[[nodiscard]] constexpr Duration release_timeout(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{50};
   constexpr Duration longest = std::chrono::seconds{1};
   return std::clamp<Duration>(promise / 2, shortest, longest);
@@ -177,7 +177,7 @@ class KeeperCore {
   /// True from WorkBegan until Effects::over, while the goose's programs might be running.
   [[nodiscard]] bool has_work() const { return !work_.is(Stage::none); }
   /// True while the goose's programs are being stopped or the last hook is running.
-  [[nodiscard]] bool ends_work() const { return has_work() && !work_.is(Stage::runs); }
+  [[nodiscard]] bool is_stopping_work() const { return has_work() && !work_.is(Stage::runs); }
   /// True if a program can start at `now`: the work is running, and SIGTERM is not due yet. The
   /// keeper must check this before each start, because the lease might have expired while it was
   /// stalled.
@@ -216,9 +216,9 @@ class KeeperCore {
   [[nodiscard]] Instant work_limit() const;
   [[nodiscard]] Instant sigterm_at() const;
   [[nodiscard]] std::optional<Instant> addresses_end_at() const;
-  [[nodiscard]] std::optional<Instant> work_is_killed_at() const;
+  [[nodiscard]] std::optional<Instant> sigkill_at() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;
-  [[nodiscard]] std::optional<Instant> work_is_dead_by() const;
+  [[nodiscard]] std::optional<Instant> work_dead_by() const;
 
   Instant now_;  ///< The time of the current step.
   /// The last Effects::wake_at. If the next step comes much later, the keeper was stalled.
@@ -246,9 +246,9 @@ class KeeperCore {
   std::optional<Duration> last_hook_;
   /// WorkBegan::is_warm: the command outlives the work if the on-duck hook succeeds in time.
   bool is_warm_ = false;
-  bool makes_room_ = false;  ///< The command was killed early, to leave time for the last hook.
-  Instant work_limit_;       ///< When to kill a stopping command or the last hook.
-  Instant work_killed_at_;   ///< When SIGKILL was last sent.
+  bool killed_early_ = false;  ///< The command was killed early, to leave time for the last hook.
+  Instant work_limit_;         ///< When to kill a stopping command or the last hook.
+  Instant work_killed_at_;     ///< When SIGKILL was last sent.
   /// The expiry time of the last lease that the node reported. Unlike `lease_end_`, it is kept when
   /// the node becomes a duck.
   Instant work_may_live_until_;

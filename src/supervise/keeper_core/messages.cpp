@@ -16,40 +16,42 @@ template <class T>
 concept Plain = std::is_trivially_copyable_v<T>;
 
 template <Plain T>
-void put(std::string& to, const T& value) {
+void append_value(std::string& to, const T& value) {
   to.append(reinterpret_cast<const char*>(&value), sizeof value);
 }
 
-void put(std::string& to, std::string_view text) {
-  put(to, text.size());
+void append_value(std::string& to, std::string_view text) {
+  append_value(to, text.size());
   to += text;
 }
 
-void put(std::string& to, const Proof& proof) {
-  put(to, std::string_view{proof.request});
-  put(to, std::string_view{proof.answer});
-  for (const std::vector<std::string>& places : proof.voters) {
-    put(to, places.size());
-    for (const std::string& place : places) put(to, std::string_view{place});
+void append_value(std::string& to, const Proof& proof) {
+  append_value(to, std::string_view{proof.request});
+  append_value(to, std::string_view{proof.response});
+  for (const std::vector<std::string>& addresses : proof.voters) {
+    append_value(to, addresses.size());
+    for (const std::string& place : addresses) append_value(to, std::string_view{place});
   }
 }
 
-void put(std::string& to, const StartWarmCommand& standby) {
-  for (const std::string& entry : standby.environment) put(to, std::string_view{entry});
+void append_value(std::string& to, const StartWarmCommand& standby) {
+  for (const std::string& entry : standby.environment) append_value(to, std::string_view{entry});
 }
 
-void put(std::string& to, const BeginWork& begin) {
-  put(to, begin.work);
-  put(to, std::string_view{begin.why_it_ends});
-  put(to, StartWarmCommand{begin.environment});
+void append_value(std::string& to, const BeginWork& begin) {
+  append_value(to, begin.work);
+  append_value(to, std::string_view{begin.end_cause});
+  append_value(to, StartWarmCommand{begin.environment});
 }
 
-void put(std::string& to, const StopWork& end) {
-  put(to, end.work);
-  put(to, std::string_view{end.why});
+void append_value(std::string& to, const StopWork& end) {
+  append_value(to, end.work);
+  append_value(to, std::string_view{end.why});
 }
 
-void put(std::string& to, const StatusText& status) { put(to, std::string_view{status.message}); }
+void append_value(std::string& to, const StatusText& status) {
+  append_value(to, std::string_view{status.message});
+}
 
 template <Plain T>
 bool get(std::string_view& from, T& value) {
@@ -68,13 +70,13 @@ bool get(std::string_view& from, std::string& text) {
 }
 
 bool get(std::string_view& from, Proof& proof) {
-  if (!get(from, proof.request) || !get(from, proof.answer)) return false;
+  if (!get(from, proof.request) || !get(from, proof.response)) return false;
   while (!from.empty()) {
-    std::vector<std::string>& places = proof.voters.emplace_back();
+    std::vector<std::string>& addresses = proof.voters.emplace_back();
     std::size_t count = 0;
     if (!get(from, count)) return false;
-    while (places.size() < count) {
-      if (!get(from, places.emplace_back())) return false;
+    while (addresses.size() < count) {
+      if (!get(from, addresses.emplace_back())) return false;
     }
   }
   return true;
@@ -89,7 +91,7 @@ bool get(std::string_view& from, StartWarmCommand& standby) {
 
 bool get(std::string_view& from, BeginWork& begin) {
   StartWarmCommand rest;
-  const bool ok = get(from, begin.work) && get(from, begin.why_it_ends) && get(from, rest);
+  const bool ok = get(from, begin.work) && get(from, begin.end_cause) && get(from, rest);
   begin.environment = std::move(rest.environment);
   return ok;
 }
@@ -104,7 +106,7 @@ bool get(std::string_view& from, StatusText& status) { return get(from, status.m
 template <class Variant>
 std::string encoded(const Variant& value) {
   std::string bytes(1, static_cast<char>(value.index()));
-  std::visit([&](const auto& it) { put(bytes, it); }, value);
+  std::visit([&](const auto& it) { append_value(bytes, it); }, value);
   ensure(bytes.size() <= message_bytes_max);
   return bytes;
 }

@@ -19,8 +19,8 @@ namespace duckduckgoose::keeper {
 /// resolves host names nor implements a protocol, so the node prepares the exact bytes. A new Proof
 /// replaces the previous one.
 struct Proof {
-  std::string request;  ///< The bytes that are sent to each voter.
-  std::string answer;   ///< A response that contains this text means that the proof was accepted.
+  std::string request;   ///< The bytes that are sent to each voter.
+  std::string response;  ///< A response that contains this text means that the proof was accepted.
   /// Each voter's candidate addresses, as raw sockaddrs for connect(2).
   std::vector<std::vector<std::string>> voters;
   bool operator==(const Proof&) const = default;
@@ -48,12 +48,12 @@ inline constexpr std::size_t program_kinds = 4;
 struct BeginWork {
   WorkBegan work;
   /// Why the work ended, passed to the last hook in DUCK_CAUSE unless a StopWork overrides it.
-  std::string why_it_ends;
+  std::string end_cause;
   std::vector<std::string> environment;  ///< For all programs, each entry as "NAME=value".
 };
 /// Tells the keeper to start this program, unless the work is stopping.
 struct StartProgram {
-  ProgramKind part{};
+  ProgramKind kind{};
 };
 /// Tells the keeper to start the warm command with these variables, even if there is no work.
 struct StartWarmCommand {
@@ -61,7 +61,7 @@ struct StartWarmCommand {
 };
 /// Tells the keeper to kill this program, if it is still running, because it has timed out.
 struct KillProgram {
-  ProgramKind part{};
+  ProgramKind kind{};
 };
 
 /// Tells the keeper to stop the command and then run the on-duck hook.
@@ -95,9 +95,9 @@ struct AddressProbed {
 /// A program has exited, and all its descendants are dead. Only a foreground command's exit is
 /// reported earlier.
 struct ProgramExited {
-  ProgramKind part{};
-  int exit_code = 0;         ///< If killed by a signal: 128 plus the signal number.
-  bool left_others = false;  ///< The program left processes running, which were killed.
+  ProgramKind kind{};
+  int exit_code = 0;          ///< If killed by a signal: 128 plus the signal number.
+  bool left_orphans = false;  ///< The program left processes running, which were killed.
   /// The time limit of the last hook, if that hook was killed for exceeding it. None otherwise.
   std::optional<Duration> killed_after{};
   Instant at{};  ///< When the program and all its descendants were dead.

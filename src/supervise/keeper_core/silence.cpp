@@ -11,13 +11,13 @@ void Silence::advance(Instant now, const std::optional<ProcessSample>& sample) {
                                   sample->state == ProcessSample::State::stopped;
   if (nothing_held_it_up) {
     counted_ += passed;
-  } else if (on_core_) {
-    counted_ += std::min(passed, rivals * (sample->on_core - *on_core_));
+  } else if (cpu_time_) {
+    counted_ += std::min(passed, cpu_time_factor * (sample->cpu_time - *cpu_time_));
   }
-  if (sample) on_core_ = sample->on_core;
+  if (sample) cpu_time_ = sample->cpu_time;
 }
 
-Instant Silence::counts_at(Duration timeout) const {
+Instant Silence::reaches_at(Duration timeout) const {
   const Duration missing = timeout - counted_;
   const Instant at = missing > Duration{0} ? seen_at_ + std::max(missing, delay_min) : seen_at_;
   return std::min(at, began_ + longest);

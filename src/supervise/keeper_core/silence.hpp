@@ -12,8 +12,8 @@ namespace duckduckgoose::keeper {
 /// Only time in which the process could have sent something counts:
 /// - While it is stopped or sleeping, all time counts.
 /// - While it is waiting for a CPU or a disk, no time counts.
-/// - While it is running, its CPU time counts, multiplied by `rivals`. A healthy process sends as
-///   soon as it is scheduled, so one that runs but stays silent is stuck in an infinite loop.
+/// - While it is running, its CPU time counts, multiplied by `cpu_time_factor`. A healthy process
+///   sends as soon as it is scheduled, so one that stays silent is stuck in an infinite loop.
 class Silence {
  public:
   /// Starts measuring at `now`. Create a new Silence on each sign of life, and also after the
@@ -26,11 +26,11 @@ class Silence {
   /// The earliest time at which the counted part of the silence can reach `timeout`. A result in
   /// the future is at least `delay_min` ahead. Once the silence has lasted for `longest`, all of it
   /// counts.
-  [[nodiscard]] Instant counts_at(Duration timeout) const;
+  [[nodiscard]] Instant reaches_at(Duration timeout) const;
 
   /// The multiplier for a silent process's CPU time. If at most this many processes share a core,
   /// an infinite loop is detected as quickly as on an idle machine.
-  static constexpr int rivals = 8;
+  static constexpr int cpu_time_factor = 8;
   /// The minimum interval between samples of a process that is waiting for a CPU.
   static constexpr Duration delay_min = std::chrono::milliseconds{1};
   /// The longest tolerated silence, even if the process is waiting for a CPU or a disk.
@@ -40,7 +40,7 @@ class Silence {
   Instant began_;    ///< When the silence began.
   Instant seen_at_;  ///< The time of the last advance().
   /// The process's CPU time in the last sample. None: there has been no sample.
-  std::optional<Duration> on_core_;
+  std::optional<Duration> cpu_time_;
   Duration counted_{0};  ///< The part of the silence that counts so far.
 };
 

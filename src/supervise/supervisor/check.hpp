@@ -51,8 +51,8 @@ class CheckSchedule {
 /// Describes how a check failed. `exit_code` is none if the check was killed at its `timeout`.
 /// `check` is a shell command or a URL. The text, such as "exit code 7", reveals nothing about the
 /// check or its output, so it can be sent to other machines. Empty: the check passed.
-[[nodiscard]] std::string verdict_of(std::string_view check, std::optional<int> exit_code,
-                                     std::string_view output, Duration timeout);
+[[nodiscard]] std::string check_verdict(std::string_view check, std::optional<int> exit_code,
+                                        std::string_view output, Duration timeout);
 
 /// True if `check` is a URL and `output` shows that the server responded with a redirect.
 [[nodiscard]] bool was_redirected(std::string_view check, std::string_view output);

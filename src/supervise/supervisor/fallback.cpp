@@ -12,11 +12,11 @@ constexpr int passes_to_read_all = 2;
 
 }  // namespace
 
-void Fallback::follow_lease(Step& step, bool is_at_work) {
+void Fallback::follow_lease(Step& step, bool is_working) {
   if (!step.in.lease) return;
-  lease_end_ =
-      step.in.lease->until + (step.job != nullptr ? step.job->safe_takeover_delay() : Duration{0});
-  if (!is_at_work || !command_may_live()) return;
+  lease_end_ = step.in.lease->until +
+               (step.workload != nullptr ? step.workload->safe_takeover_delay() : Duration{0});
+  if (!is_working || !command_may_live()) return;
   const Instant at = keeper::KillDeadlines{lease_end_, step.in.promise}.watchdog_thread;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;
 }

@@ -35,9 +35,9 @@ class Fallback {
  public:
   using State = FallbackStates::State;
 
-  /// Records when the lease expires. If `is_at_work` (programs might be running), also moves the
+  /// Records when the lease expires. If `is_working` (programs might be running), also moves the
   /// watchdog thread's deadline to just before that time.
-  void follow_lease(Step& step, bool is_at_work);
+  void follow_lease(Step& step, bool is_working);
   /// Returns true if the keeper's deadline to kill all programs has passed. Otherwise sets
   /// Timer::fallback and returns false.
   [[nodiscard]] bool is_keeper_late(Step& step);
@@ -60,7 +60,7 @@ class Fallback {
   /// True until the command is known to have exited.
   [[nodiscard]] bool command_may_live() const { return state_.is(State::keeper, State::killing); }
   [[nodiscard]] ReleaseReason reason() const { return reason_; }
-  /// The expiry time of the current or most recent lease, plus the job's takeover delay.
+  /// The expiry time of the current or most recent lease, plus the workload's takeover delay.
   [[nodiscard]] Instant lease_end() const { return lease_end_; }
 
  private:

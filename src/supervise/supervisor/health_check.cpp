@@ -15,10 +15,10 @@ constexpr Duration kill_interval = std::chrono::seconds{2};
 }  // namespace
 
 void HealthCheck::start(Step& step) {
-  if (step.job->programs.health.empty()) return;
+  if (step.workload->programs.health.empty()) return;
   step.set(state_, State::waiting);
   verdict_.reset();
-  schedule_.reset(step.in.now, step.job->health_interval);
+  schedule_.reset(step.in.now, step.workload->health_interval);
   on_timer(step);
 }
 
@@ -34,7 +34,7 @@ void HealthCheck::on_timer(Step& step) {
   if (state_.is(State::waiting)) {
     step.out.request = Request::start_check;
     schedule_.attempt_starts(step.in.now);
-    return step.wake_after(Timer::health, step.job->health_timeout);
+    return step.wake_after(Timer::health, step.workload->health_timeout);
   }
   if (state_.is(State::killed)) {
     failed_at_ = step.in.now;
@@ -51,9 +51,9 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   const Instant now = step.in.now;
   const bool was_too_slow = state_.is(State::killed) && exit_code != 0;
   step.set(state_, State::waiting);
-  const std::string how =
-      verdict_of(step.job->programs.health, was_too_slow ? std::nullopt : std::optional{exit_code},
-                 step.in.check_output, step.job->health_timeout);
+  const std::string how = check_verdict(step.workload->programs.health,
+                                        was_too_slow ? std::nullopt : std::optional{exit_code},
+                                        step.in.check_output, step.workload->health_timeout);
   const bool ok = how.empty();
   step.wake_at(Timer::health, schedule_.attempt_ended(now, ok));
   failed_at_ = ok ? std::nullopt : std::optional{now};

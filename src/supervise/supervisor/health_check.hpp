@@ -29,7 +29,7 @@ struct HealthCheckStates {
 /// Runs the health command repeatedly while the command is running.
 class HealthCheck {
  public:
-  /// Does nothing if the job has no health command.
+  /// Does nothing if the workload has no health command.
   void start(Step& step);
   void stop(Step& step);
   void on_timer(Step& step);

@@ -6,21 +6,21 @@
 
 namespace duckduckgoose::supervise {
 
-HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after) {
+HookFailure to_hook_failure(int exit_code, std::optional<Duration> killed_after) {
   if (exit_code == 0) return std::nullopt;
   return os::why_hook_failed(exit_code, killed_after);
 }
 
 void LastHook::require(Step& step) {
-  if (state_.is(State::done) && step.job != nullptr && step.job->has_last_hook())
+  if (state_.is(State::done) && step.workload != nullptr && step.workload->has_last_hook())
     step.set(state_, State::due);
 }
 
 void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby) {
-  reported_ = failure_of_hook(exit.exit_code, exit.killed_after);
+  reported_ = to_hook_failure(exit.exit_code, exit.killed_after);
   if (!reported_ || stops_standby) warm_failure_ = reported_;
   if (!reported_ || !stops_standby) return;
-  step.warn("hook", step.words.last_hook + " failed (" + *reported_ + "); stopping the command");
+  step.warn("hook", step.phrases.last_hook + " failed (" + *reported_ + "); stopping the command");
 }
 
 void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interrupted) {
@@ -32,17 +32,17 @@ void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interr
   }
   failure_ = failure;
   step.set(state_, failure ? State::due : State::done);
-  const LogVocabulary& words = step.words;
+  const LogVocabulary& phrases = step.phrases;
   if (failure) {
     step.warn("hook",
-              fmt::format("{} failed ({}); {} will not {} until a retry succeeds", words.last_hook,
-                          *failure, words.self, words.begin),
+              fmt::format("{} failed ({}); {} will not {} until a retry succeeds",
+                          phrases.last_hook, *failure, phrases.self, phrases.begin),
               "on-duck");
     step.wake_after(Timer::last_hook, backoff_);
     backoff_ = std::min(2 * backoff_, backoff_max);
     return;
   }
-  step.info("hook", words.last_hook + " succeeded");
+  step.info("hook", phrases.last_hook + " succeeded");
   for (const char* const topic : {"on-duck", "on-duck starts"}) step.info("hook", "", topic);
   backoff_ = backoff_min;
 }

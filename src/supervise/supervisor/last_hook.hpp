@@ -12,7 +12,7 @@ namespace duckduckgoose::supervise {
 using HookFailure = std::optional<std::string>;
 /// Converts the on-duck hook's exit status to a HookFailure. `killed_after` is the hook's timeout,
 /// if it was killed for exceeding it.
-[[nodiscard]] HookFailure failure_of_hook(int exit_code, std::optional<Duration> killed_after);
+[[nodiscard]] HookFailure to_hook_failure(int exit_code, std::optional<Duration> killed_after);
 
 /// The states of a LastHook.
 struct LastHookStates {

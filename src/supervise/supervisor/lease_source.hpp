@@ -61,7 +61,7 @@ class LeaseSource {
   virtual void give_back(ReleaseReason why, OnAnswer on_answer) = 0;
 
   /// A sentence that tells the last hook why the lease is ending.
-  [[nodiscard]] virtual std::string why_it_ends(ReleaseReason why) const = 0;
+  [[nodiscard]] virtual std::string end_cause(ReleaseReason why) const = 0;
 };
 
 }  // namespace duckduckgoose::supervise

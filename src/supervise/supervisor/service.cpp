@@ -14,26 +14,27 @@ constexpr Duration long_run = std::chrono::minutes{2};
 
 /// Without a command or an on-goose hook, the check monitors something external, such as a cable or
 /// another process, so it needs no start timeout.
-RestartPolicy restart_policy_of(const WorkloadSettings* job) {
-  if (job == nullptr) return {false, Duration{0}};
-  const bool starts = job->has_command() || !job->programs.on_goose.empty();
-  return {!job->programs.health.empty(), starts ? job->start_timeout : Duration{0},
-          job->health_retries};
+RestartPolicy restart_policy_of(const WorkloadSettings* workload) {
+  if (workload == nullptr) return {false, Duration{0}};
+  const bool starts = workload->has_command() || !workload->programs.on_goose.empty();
+  return {!workload->programs.health.empty(), starts ? workload->start_timeout : Duration{0},
+          workload->health_retries};
 }
 
 }  // namespace
 
-Service::Service(const WorkloadSettings* job)
-    : has_command_{job != nullptr && job->has_command()},
-      is_warm_{job != nullptr && job->programs.warm},
-      policy_{restart_policy_of(job)} {}
+Service::Service(const WorkloadSettings* workload)
+    : has_command_{workload != nullptr && workload->has_command()},
+      is_warm_{workload != nullptr && workload->programs.warm},
+      policy_{restart_policy_of(workload)} {}
 
 void Service::start(Step& step) {
   policy_.turn_begins();
   if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
-  has_addresses_ = step.job->programs.addresses.empty();
-  step.set(state_, step.job->programs.on_goose.empty() ? State::start_command : State::start_hook);
+  has_addresses_ = step.workload->programs.addresses.empty();
+  step.set(state_,
+           step.workload->programs.on_goose.empty() ? State::start_command : State::start_hook);
   start_next(step);
 }
 
@@ -54,7 +55,7 @@ void Service::start_next(Step& step) {
 }
 
 void Service::retry(Step& step) {
-  policy_.stayed();
+  policy_.on_stayed();
   const bool is_complete = state_.is(State::running) && command_runs() && has_addresses_;
   if (!is_complete) step.wake_after(Timer::start, policy_.backoff());
 }
@@ -75,8 +76,8 @@ void Service::reset(Step& step) {
 }
 
 void Service::on_addresses_removed(Step& step) {
-  if (!std::exchange(has_addresses_, false) || step.job->programs.addresses.empty()) return;
-  step.info("address", "removed " + step.job->addresses_text() + " from this machine");
+  if (!std::exchange(has_addresses_, false) || step.workload->programs.addresses.empty()) return;
+  step.info("address", "removed " + step.workload->addresses_text() + " from this machine");
 }
 
 void Service::on_response(Step& step, Request request, bool ok) {
@@ -103,13 +104,13 @@ void Service::on_addresses(Step& step, bool ok, bool are_in_use) {
     return;
   }
   step.recovered = GiveUpCause::address_refused;
-  step.info("address", "added " + step.job->addresses_text() + " to this machine");
+  step.info("address", "added " + step.workload->addresses_text() + " to this machine");
   step.out.status_changed = true;
   start_next(step);
 }
 
 Duration Service::hook_timeout(const Step& step) const {
-  return std::max(step.job->stop_timeout, policy_.start_time());
+  return std::max(step.workload->stop_timeout, policy_.start_time());
 }
 
 void Service::on_hook_timeout(Step& step) const {
@@ -123,7 +124,7 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   if (!state_.is(State::start_hook)) return;
   step.cancel(Timer::start_timeout);
   if (exit_code != 0) {
-    step.warn("hook", "the on-goose hook failed: " + os::how_ended(exit_code));
+    step.warn("hook", "the on-goose hook failed: " + os::describe_exit(exit_code));
     policy_.hook_failed(step.in.now);
     step.out.offer = GiveUpCause::hook_failed;
     return;
@@ -150,7 +151,7 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
   const int exit_code = exit.exit_code;
   if (is_active() || is_warm_) note_exit(step, exit);
   ++counts_.exits[!is_active() ? "stopped" : exit_code == 0 ? "success" : "failure"];
-  step.info("command", "the command exited (" + os::how_ended(exit_code) + ")");
+  step.info("command", "the command exited (" + os::describe_exit(exit_code) + ")");
   step.out.log.back().exit_code = exit_code;
   if (is_warm_) return on_warm_command_lost(step, exit_code);
   health_.stop(step);
@@ -161,23 +162,23 @@ void Service::on_command_exit(Step& step, const keeper::ProgramExited& exit) {
 /// A command that exits with 0 might still not be doing its job: a daemon that forks into the
 /// background is killed, and a command such as `systemctl start` returns immediately.
 void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
-  const WorkloadSettings& job = *step.job;
-  const bool should_stay = job.on_exit == OnExit::restart && !job.once;
+  const WorkloadSettings& workload = *step.workload;
+  const bool should_stay = workload.on_exit == OnExit::restart && !workload.once;
   const bool was_brief = policy_.uptime(step.in.now) < RestartPolicy::backoff_min;
-  const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_others));
+  const bool is_bad = exit.exit_code != 0 || (should_stay && (was_brief || exit.left_orphans));
   if (!is_bad || is_stable(step.in.now)) bad_exits_ = 0;
   last_uptime_ = policy_.uptime(step.in.now);
   short_runs_ = is_bad && last_uptime_ < long_run ? std::min(short_runs_ + 1, 2) : 0;
   step.out.status_changed = true;
   if (!is_bad) return;
   bad_exits_ = std::min(bad_exits_ + 1, RestartPolicy::failures_max);
-  if (!job.unit.empty()) {
-    last_exit_ = job.unit + (exit.exit_code == 0 ? " exited immediately" : " failed");
+  if (!workload.unit.empty()) {
+    last_exit_ = workload.unit + (exit.exit_code == 0 ? " exited immediately" : " failed");
   } else if (exit.exit_code != 0) {
-    last_exit_ = "its command failed with " + os::how_ended(exit.exit_code);
+    last_exit_ = "its command failed with " + os::describe_exit(exit.exit_code);
   } else {
-    last_exit_ = exit.left_others ? "its command forked into the background"
-                                  : "its command exited immediately";
+    last_exit_ = exit.left_orphans ? "its command forked into the background"
+                                   : "its command exited immediately";
   }
 }
 
@@ -195,7 +196,7 @@ bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
   return cause == GiveUpCause::unhealthy && policy_.check_gets_more_time(now, is_active());
 }
 
-Condition Service::condition(Instant now, const WorkloadSettings& job) const {
+Condition Service::condition(Instant now, const WorkloadSettings& workload) const {
   using enum names::ServiceState;
   const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
   if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};
@@ -203,7 +204,7 @@ Condition Service::condition(Instant now, const WorkloadSettings& job) const {
   if (state_.is(State::start_hook)) return {starting, "its on-goose hook is running"};
   if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
-  if (job.programs.health.empty() || verdict == "") return {running};
+  if (workload.programs.health.empty() || verdict == "") return {running};
   const std::string hint = output_hint(health_.last_line());
   if (!verdict || policy_.is_starting(now))
     return {starting, "its health check has not passed yet" + hint};
@@ -221,15 +222,15 @@ void Service::on_warm_command_lost(Step& step, int exit_code) {
 }
 
 void Service::restart_or_offer(Step& step, int exit_code) {
-  if (step.job->once || step.job->on_exit == OnExit::stop) {
+  if (step.workload->once || step.workload->on_exit == OnExit::stop) {
     step.out.exit = {exit_code, ReleaseReason::command_ended};
     return;
   }
   // A unit that exits successfully right after starting is somehow disabled on this machine.
-  const bool is_idle_unit = !step.job->unit.empty() && bad_exits_ > 0;
+  const bool is_idle_unit = !step.workload->unit.empty() && bad_exits_ > 0;
   const bool is_crash_loop =
       policy_.command_ended(step.in.now, is_idle_unit ? exit_code::no : exit_code);
-  if (step.job->on_exit == OnExit::handover) {
+  if (step.workload->on_exit == OnExit::handover) {
     step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
   } else if (is_crash_loop) {
     step.out.offer = GiveUpCause::crash_loop;

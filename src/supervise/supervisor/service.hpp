@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::supervise {
 
-/// The state of a job, as shown to the user.
+/// The state of a workload, as shown to the user.
 struct Condition {
   names::ServiceState state{};
   std::string why{};  ///< The reason for `state`, as a clause. Empty: none is needed.
@@ -25,7 +25,7 @@ struct ServiceStates {
   using enum State;
   static constexpr std::string_view machine = "service";
   static constexpr auto table = std::to_array<StateRow<State>>({
-      // The job has not been started. start() skips the on-goose hook if there is none.
+      // The workload has not been started. start() skips the on-goose hook if there is none.
       {inactive, "inactive", {start_hook, start_command}},
       // The on-goose hook is due or running, until it succeeds.
       {start_hook, "start_hook", {start_command, inactive}},
@@ -40,18 +40,18 @@ struct ServiceStates {
   });
 };
 
-/// Starts the parts of a job in order while this machine holds the lease, and restarts the command
-/// when it exits. The parts are the virtual IPs, the on-goose hook, the command and the health
-/// checks.
+/// Starts the parts of a workload in order while this machine holds the lease, and restarts the
+/// command when it exits. The parts are the virtual IPs, the on-goose hook, the command and the
+/// health checks.
 ///
 /// If the hook or the health checks fail, the state does not change and an offer is made. A hook
 /// that was killed at its timeout counts as failed once it has exited. If a request for the
 /// addresses, the hook or the command cannot be sent to the keeper, the state does not change and
 /// the request is retried after 1 s.
 ///
-/// The addresses are added first: in `start_hook`, or in `start_command` if the job has no hook. If
-/// an address cannot be added or is lost later, the state does not change and an offer is made. The
-/// addresses are added again after retry().
+/// The addresses are added first: in `start_hook`, or in `start_command` if the workload has no
+/// hook. If an address cannot be added or is lost later, the state does not change and an offer is
+/// made. The addresses are added again after retry().
 ///
 /// An offer (Effects::offer) asks another machine to take over the work. If one accepts, the lease
 /// is revoked and stop() is called. Otherwise retry() is called.
@@ -60,16 +60,17 @@ struct ServiceStates {
 /// With --on-exit `handover` or in a crash loop, an offer is made first.
 ///
 /// A warm command (--warm, also called a standby) can run in any state, and the state table treats
-/// its job as having no command. If a warm command dies, the state does not change and no offer is
-/// made. Instead, an active service gives up the lease, and the command restarts after a backoff.
+/// its workload as having no command. If a warm command dies, the state does not change and no
+/// offer is made. Instead, an active service gives up the lease, and the command restarts after a
+/// backoff.
 class Service {
  public:
   using State = ServiceStates::State;
 
-  explicit Service(const WorkloadSettings* job);
+  explicit Service(const WorkloadSettings* workload);
 
-  /// Starts the first part of the job. Call it after telling the keeper that programs are about to
-  /// start (Request::begin).
+  /// Starts the first part of the workload. Call it after telling the keeper that programs are
+  /// about to start (Request::begin).
   void start(Step& step);
   /// Starts the part that is due. Call it when Timer::start expires.
   void start_next(Step& step);
@@ -99,11 +100,12 @@ class Service {
     return is_warm_ ? warm_command_runs_
                     : has_command_ && state_.is(State::running, State::stopping);
   }
-  /// True if this machine has the virtual IPs. Without --vip, true once the job has been started.
+  /// True if this machine has the virtual IPs. Without --vip, true once the workload has been
+  /// started.
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
   /// True if the command has been running long enough for earlier failures to be disregarded.
   [[nodiscard]] bool is_stable(Instant now) const {
-    return command_runs() && policy_.uptime(now) >= RestartPolicy::soon;
+    return command_runs() && policy_.uptime(now) >= RestartPolicy::stable_uptime;
   }
   /// A clause that describes how the command keeps exiting. Empty: it has not exited prematurely
   /// twice in a row, or has since become stable.
@@ -115,8 +117,8 @@ class Service {
   /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
   /// progress or still to come.
   [[nodiscard]] bool might_be_slow_start(GiveUpCause cause, Instant now) const;
-  /// Whether the job is starting, running or failing. Meaningful only while is_active().
-  [[nodiscard]] Condition condition(Instant now, const WorkloadSettings& job) const;
+  /// Whether the workload is starting, running or failing. Meaningful only while is_active().
+  [[nodiscard]] Condition condition(Instant now, const WorkloadSettings& workload) const;
   [[nodiscard]] const HealthCheck& health() const { return health_; }
   [[nodiscard]] RestartPolicy& restart_policy() { return policy_; }
 

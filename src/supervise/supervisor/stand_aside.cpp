@@ -22,25 +22,25 @@ std::string RecentFailure::why() const {
 }
 
 void StandAside::on_moved(Step& step, GiveUpCause cause) {
-  kept_ = {};
+  stayed_ = {};
   if (cause == GiveUpCause::command_ended) return;
   moved_ = {step.in.now + aside_time, cause};
-  step.warn("aside", step.words.stays_away + " for 1 min, because " + moved_.why());
+  step.warn("aside", step.phrases.stands_aside + " for 1 min, because " + moved_.why());
   step.out.status_changed = true;
 }
 
-void StandAside::on_kept(Step& step, GiveUpCause cause) {
-  const RecentFailure failure{step.in.now + kept_time, cause};
-  if (cause != GiveUpCause::command_ended) kept_ = failure;
+void StandAside::on_stayed(Step& step, GiveUpCause cause) {
+  const RecentFailure failure{step.in.now + stayed_time, cause};
+  if (cause != GiveUpCause::command_ended) stayed_ = failure;
   step.out.status_changed = true;
   step.warn("aside",
-            step.words.nobody_else + ", so " + step.words.self + " is retrying even though " +
+            step.phrases.no_successor + ", so " + step.phrases.self + " is retrying even though " +
                 failure.why(),
             "nobody else");
 }
 
 void StandAside::forget(GiveUpCause cause) {
-  if (kept_.cause == cause) kept_ = {};
+  if (stayed_.cause == cause) stayed_ = {};
   if (moved_.cause == cause) moved_ = {};
 }
 

@@ -26,13 +26,13 @@ class StandAside {
   static constexpr Duration aside_time = std::chrono::minutes{1};
   /// How long a failure is remembered if no other machine takes over. It can take this long for the
   /// work to fail here again.
-  static constexpr Duration kept_time = std::chrono::minutes{2};
+  static constexpr Duration stayed_time = std::chrono::minutes{2};
 
   /// How long other machines are preferred after a failure has moved the work away from this one.
   static constexpr Duration distrust_time = std::chrono::minutes{10};
 
   void on_moved(Step& step, GiveUpCause cause);
-  void on_kept(Step& step, GiveUpCause cause);
+  void on_stayed(Step& step, GiveUpCause cause);
   /// Forgets a remembered failure with this cause, because the cause has gone away.
   void forget(GiveUpCause cause);
   /// Call this when the work starts here again. Forgets a failure whose `aside_time` has elapsed.
@@ -50,8 +50,8 @@ class StandAside {
   }
   /// The recent failure after which the work stayed here because no other machine took it. Null:
   /// there is none.
-  [[nodiscard]] const RecentFailure* kept(Instant now) const {
-    return now < kept_.until ? &kept_ : nullptr;
+  [[nodiscard]] const RecentFailure* stayed(Instant now) const {
+    return now < stayed_.until ? &stayed_ : nullptr;
   }
 
   /// The last failure that moved the work away. Other machines are preferred until
@@ -65,7 +65,7 @@ class StandAside {
 
  private:
   RecentFailure moved_;
-  RecentFailure kept_;
+  RecentFailure stayed_;
   /// The last value of Effects::aside_until that was sent to the lease source.
   Instant announced_;
 };

@@ -22,13 +22,13 @@ struct LogVocabulary {
   std::string owner;  ///< The owner of the programs: "the goose".
   std::string begin;  ///< The phrase for taking the lease: "become the goose".
   /// The phrase for refusing the lease after a failure: "this node stays a duck".
-  std::string stays_away;
-  std::string nobody_else;  ///< There is no successor: "no other node can be the goose".
+  std::string stands_aside;
+  std::string no_successor;  ///< There is no successor: "no other node can be the goose".
   /// DUCK_CAUSE for the on-duck hook when it runs at process startup: "its node starts".
-  std::string has_started;
+  std::string startup_cause;
   /// DUCK_CAUSE for the on-duck hook when the keeper stops the work on its own initiative: "its
   /// node could not stay the goose".
-  std::string was_late;
+  std::string late_cause;
   /// What the log calls the on-duck hook. A command that uses the library (docs/library.md) needs a
   /// different name, because its hook is built in rather than configured by the user.
   std::string last_hook = "the on-duck hook";
@@ -40,7 +40,7 @@ struct Inputs {
   /// The current lease. None: this machine does not hold one.
   std::optional<LeaseSource::WorkLease> lease{};
   Duration promise{};  ///< See LeaseSource::promise().
-  bool keeper_answers = false;
+  bool keeper_responds = false;
   bool keeper_is_silent = false;     ///< There is a keeper, but it is not responding.
   bool watchdog_has_killed = false;  ///< The watchdog thread has started killing all programs.
   std::string_view check_output{};   ///< The tail of the output of the last finished health check.
@@ -154,9 +154,9 @@ struct Effects {
 
 /// A Supervisor step in progress: its inputs, and the effects collected so far.
 struct Step {
-  /// Null: this process has no job, and only waits for the programs of an earlier run to die.
-  const WorkloadSettings* job = nullptr;
-  const LogVocabulary& words;
+  /// Null: this process has no workload, and only waits for the programs of an earlier run to die.
+  const WorkloadSettings* workload = nullptr;
+  const LogVocabulary& phrases;
   const Inputs& in;
   Effects out{};
   /// The kind of failure that this step has shown to be resolved, such as `unhealthy` after a

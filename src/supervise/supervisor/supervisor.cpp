@@ -14,9 +14,10 @@ namespace {
 constexpr int exit_of_killed = exit_code::signalled + SIGKILL;
 
 /// Describes the first step in stopping the work, for the log.
-std::string_view how_it_stops(const WorkloadSettings& job) {
-  if (job.has_command()) return "stopping the command";
-  return job.programs.addresses.empty() ? "running the on-duck hook" : "removing the virtual IP";
+std::string_view how_it_stops(const WorkloadSettings& workload) {
+  if (workload.has_command()) return "stopping the command";
+  return workload.programs.addresses.empty() ? "running the on-duck hook"
+                                             : "removing the virtual IP";
 }
 
 void warn_of_leftovers(Step& step, keeper::ProgramKind kind) {
@@ -39,7 +40,7 @@ void warn_of_leftovers(Step& step, keeper::ProgramKind kind) {
 /// A machine that is running the work keeps its lease even though its last hook is due, because
 /// that hook runs when the work stops.
 Effects Supervisor::step(const Inputs& inputs, const Event& event) {
-  Step step{job_, words_, inputs};
+  Step step{workload_, phrases_, inputs};
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
   if (step.recovered) aside_.forget(*step.recovered);
@@ -48,10 +49,10 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
     aside_.forget(GiveUpCause::command_failed);
   }
   // A scheduled job can make another attempt, which its lease source has to permit.
-  has_exited_ = has_exited_ || (step.out.exit && !job_->programs.is_foreground);
-  const bool cannot_begin = !is_clean() || (job_ != nullptr && inputs.keeper_is_silent);
-  const bool is_at_work = inputs.lease && holds_lease_;
-  aside_.update(step, is_shutting_down_ || (cannot_begin && !is_at_work));
+  has_exited_ = has_exited_ || (step.out.exit && !workload_->programs.is_foreground);
+  const bool cannot_begin = !is_clean() || (workload_ != nullptr && inputs.keeper_is_silent);
+  const bool is_working = inputs.lease && holds_lease_;
+  aside_.update(step, is_shutting_down_ || (cannot_begin && !is_working));
   // An idle machine that still has to clean up could never use its lease, because the last hook
   // runs only while the machine has no lease.
   if (state_.is(State::idle) && !is_clean() && inputs.may_run()) {
@@ -66,7 +67,7 @@ bool Supervisor::is_healthy(Instant now) const {
   const bool is_ill =
       failed_at && (!state_.is(State::idle) || now < *failed_at + StandAside::aside_time);
   return !is_ill && !is_unkillable_ && !last_hook_.failure() && !last_hook_.is_interrupted() &&
-         aside_.moved(now) == nullptr && aside_.kept(now) == nullptr;
+         aside_.moved(now) == nullptr && aside_.stayed(now) == nullptr;
 }
 
 Condition Supervisor::condition(Instant now) const {
@@ -75,9 +76,9 @@ Condition Supervisor::condition(Instant now) const {
     return {stopping, is_unkillable_ ? "a process cannot be killed" : ""};
   }
   if (!state_.is(State::active)) return {starting};
-  Condition it = service_.condition(now, *job_);
-  const RecentFailure* const kept = aside_.kept(now);
-  return kept == nullptr || it.state == failing ? it : Condition{failing, kept->why()};
+  Condition it = service_.condition(now, *workload_);
+  const RecentFailure* const stayed = aside_.stayed(now);
+  return stayed == nullptr || it.state == failing ? it : Condition{failing, stayed->why()};
 }
 
 void Supervisor::on(Step& step, Timer timer) {
@@ -123,7 +124,7 @@ void Supervisor::on(Step& step, const OrphansReaped& /*reaped*/) {
 /// that it should be working.
 void Supervisor::start_warm_command(Step& step) const {
   if (!is_warm() || service_.command_runs() || is_shutting_down_) return;
-  if (step.in.keeper_answers && state_.is(State::idle)) {
+  if (step.in.keeper_responds && state_.is(State::idle)) {
     step.out.request = Request::start_warm_command;
   } else {
     step.wake_after(Timer::warm_restart, RestartPolicy::backoff_min);
@@ -133,11 +134,11 @@ void Supervisor::start_warm_command(Step& step) const {
 /// Starting the work is deferred to the event loop, because the lease source might be in the middle
 /// of its own step, where it cannot save its state.
 void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
-  if (job_ == nullptr) return;
+  if (workload_ == nullptr) return;
   const Inputs& in = step.in;
   fallback_.follow_lease(step, holds_lease_);
   if (!in.may_run()) short_lease_.reset();
-  const bool may_begin = in.may_run() && in.keeper_answers && is_clean() && !has_exited_;
+  const bool may_begin = in.may_run() && in.keeper_responds && is_clean() && !has_exited_;
   if (state_.is(State::idle) && may_begin && is_lease_long_enough(step)) {
     step.set(state_, State::scheduled);
     step.wake_after(Timer::start, Duration{0});
@@ -145,11 +146,12 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
   if (!state_.is(State::active) || !in.lease || !in.lease->end) return;
   const LeaseSource::Revocation& revocation = *in.lease->end;
   if (in.now < revocation.at) return step.wake_at(Timer::hold, revocation.at);
-  if (const RecentFailure* const kept = aside_.kept(in.now); kept && revocation.is_for_failure) {
-    on(step, OfferAnswered{.cause = kept->cause, .is_taken = true});
+  if (const RecentFailure* const stayed = aside_.stayed(in.now);
+      stayed && revocation.is_for_failure) {
+    on(step, OfferAnswered{.cause = stayed->cause, .is_taken = true});
   }
   stop(step);
-  send_stop(step, {in.now + job_->stop_time(in.promise), revocation.why});
+  send_stop(step, {in.now + workload_->stop_time(in.promise), revocation.why});
 }
 
 /// If too little of the lease is left, the command would have to stop again immediately, so the
@@ -158,8 +160,8 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
 bool Supervisor::is_lease_long_enough(Step& step) {
   const Inputs& in = step.in;
   const Instant until = in.lease->until;
-  const Duration needed = job_->grace_for(in.promise) + keeper::kill_margin(in.promise) +
-                          keeper::beat_every(in.promise);
+  const Duration needed = workload_->grace_for(in.promise) + keeper::kill_margin(in.promise) +
+                          keeper::beat_interval(in.promise);
   if (until - in.now > needed || (short_lease_ && until > *short_lease_)) return true;
   if (std::exchange(short_lease_, until) == until) return false;
   step.info("lease",
@@ -188,16 +190,17 @@ void Supervisor::on(Step& step, const Response& response) {
 /// lease might have expired or the keeper might have stopped responding.
 void Supervisor::on_acquired(Step& step, bool ok) {
   const bool is_work = state_.is(State::opening);
-  if (!ok || !step.in.keeper_answers) return abort_opening(step);
+  if (!ok || !step.in.keeper_responds) return abort_opening(step);
   if (is_work && !(step.in.may_run() && is_lease_long_enough(step))) return abort_opening(step);
   last_hook_.expect_run();
   const bool is_first = std::exchange(is_first_run_, false);
-  const std::string why_hook = is_first ? words_.has_started : "the hook is being retried";
-  const auto hook_time = job_->has_last_hook() ? std::optional{job_->stop_timeout} : std::nullopt;
+  const std::string why_hook = is_first ? phrases_.startup_cause : "the hook is being retried";
+  const auto hook_time =
+      workload_->has_last_hook() ? std::optional{workload_->stop_timeout} : std::nullopt;
   step.out.request = Request::begin;
-  step.out.begin = {.work = {job_->grace_for(step.in.promise), hook_time, is_warm(),
-                             job_->safe_takeover_delay(), job_->hook_reserve()},
-                    .why_it_ends = is_work ? words_.was_late : why_hook,
+  step.out.begin = {.work = {workload_->grace_for(step.in.promise), hook_time, is_warm(),
+                             workload_->safe_takeover_delay(), workload_->hook_reserve()},
+                    .end_cause = is_work ? phrases_.late_cause : why_hook,
                     .environment = {}};
 }
 
@@ -232,12 +235,12 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   // The exit code is meaningless if the watchdog killed the program.
   const bool was_killed = exit.exit_code == exit_of_killed && step.in.watchdog_has_killed;
   if (was_killed && state_.is(State::active)) return watch_keeper(step);
-  if (exit.part != health) set_unkillable(step, false);
-  if (exit.left_others) warn_of_leftovers(step, exit.part);
-  if (exit.part == on_goose) service_.on_hook_exit(step, exit.exit_code);
-  if (exit.part == health) service_.on_check_exit(step, exit.exit_code);
-  if (exit.part == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
-  if (exit.part != command || !service_.command_runs()) return;
+  if (exit.kind != health) set_unkillable(step, false);
+  if (exit.left_orphans) warn_of_leftovers(step, exit.kind);
+  if (exit.kind == on_goose) service_.on_hook_exit(step, exit.exit_code);
+  if (exit.kind == health) service_.on_check_exit(step, exit.exit_code);
+  if (exit.kind == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
+  if (exit.kind != command || !service_.command_runs()) return;
   if (fallback_.command_may_live()) warn_if_outlived(step, exit.at);
   service_.on_command_exit(step, exit);
   if (is_warm()) last_hook_.require(step);  // the next standby must be told its role
@@ -250,7 +253,7 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
     service_.restart_policy().moved();
     aside_.on_moved(step, answer.cause);
   } else if (state_.is(State::active)) {
-    aside_.on_kept(step, answer.cause);
+    aside_.on_stayed(step, answer.cause);
     service_.retry(step);
   }
 }
@@ -280,7 +283,8 @@ void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
   const bool is_unasked = state_.is(State::active) && step.in.may_run();
   stop(step);
   if (!is_unasked) return;
-  step.warn("lease", fmt::format("the lease was not renewed in time; {}", how_it_stops(*job_)));
+  step.warn("lease",
+            fmt::format("the lease was not renewed in time; {}", how_it_stops(*workload_)));
   step.out.give_back = ReleaseReason::lease_ran_low;
 }
 
@@ -288,7 +292,7 @@ void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
 void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
   const bool is_by_keeper = fallback_.state() == Fallback::State::keeper;
   if (!is_by_keeper && fallback_.state() != Fallback::State::own_hook) return;
-  step.info("hook", "starting " + words_.last_hook, "on-duck starts");
+  step.info("hook", "starting " + phrases_.last_hook, "on-duck starts");
   if (is_by_keeper && !(is_warm() && holds_lease_)) fallback_.on_keeper_hook(step);
 }
 
@@ -326,7 +330,7 @@ void Supervisor::release_lease(Step& step, bool ok) {
 /// before it could finish.
 void Supervisor::close(Step& step, bool ok) {
   release_lease(step, ok);
-  const bool was_cut_short = job_->once && service_.counts().starts > 0 && !has_exited_;
+  const bool was_cut_short = workload_->once && service_.counts().starts > 0 && !has_exited_;
   if (was_cut_short) step.out.exit = {exit_code::try_again, ReleaseReason::lease_ran_low};
   step.out.reconcile = !was_cut_short;
 }
@@ -346,7 +350,7 @@ bool Supervisor::open_for_hook(Step& step) {
   const bool has_time =
       in.lease && in.now < keeper::KillDeadlines{in.lease->until, in.promise}.keeper;
   const bool uses_lease = has_time && last_hook_.is_interrupted();
-  if (!state_.is(State::idle) || !in.keeper_answers || (in.lease && !uses_lease)) return false;
+  if (!state_.is(State::idle) || !in.keeper_responds || (in.lease && !uses_lease)) return false;
   step.set(state_, uses_lease ? State::reopening : State::opening_hook);
   const bool acquires = uses_lease && !std::exchange(holds_lease_, true);
   step.out.request = acquires ? Request::acquire_for_hook : Request::prepare_hook;
@@ -359,7 +363,7 @@ void Supervisor::watch_keeper(Step& step) {
   if (!holds_lease_ || !fallback_.is_keeper_late(step)) return;
   step.warn("lease", fmt::format("the lease was not renewed in time; {} is {} because the keeper "
                                  "(watchdog process) has not done so",
-                                 words_.self, how_it_stops(*job_)));
+                                 phrases_.self, how_it_stops(*workload_)));
   on(step, KeeperLost{ReleaseReason::lease_ran_low});
   if (step.in.may_run()) step.out.give_back = ReleaseReason::lease_ran_low;
 }
@@ -381,7 +385,7 @@ void Supervisor::on(Step& step, const AllKilled& killed) {
   service_.on_addresses_removed(step);
   step.warn("keeper", fmt::format("{} killed all of the workload's processes because the keeper "
                                   "(watchdog process) had not done so",
-                                  words_.self));
+                                  phrases_.self));
   if (is_warm() && service_.command_runs()) {
     service_.on_warm_command_lost(step, exit_of_killed);
     last_hook_.require(step);
@@ -418,7 +422,7 @@ void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
       fmt::format("the command kept running for up to {} after its lease expired because {} and "
                   "its keeper both stalled; check whether the command also ran on another "
                   "machine during that time",
-                  wire::format_duration(dead - fallback_.lease_end()), words_.self));
+                  wire::format_duration(dead - fallback_.lease_end()), phrases_.self));
 }
 
 }  // namespace duckduckgoose::supervise

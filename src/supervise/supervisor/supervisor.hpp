@@ -36,8 +36,8 @@ struct SupervisorStates {
   });
 };
 
-/// Decides when this machine's job runs. The keeper starts the programs, and stops them in time
-/// even without being told to (docs/safety.md).
+/// Decides when this machine's workload runs. The keeper starts the programs, and stops them in
+/// time even without being told to (docs/safety.md).
 ///
 /// The supervisor does no I/O: each event produces one Effects. The "last hook" is the on-duck
 /// hook, and a "warm command" (--warm) also runs without a lease. Four smaller state machines hold
@@ -93,10 +93,10 @@ class Supervisor {
                    HookExited, keeper::WorkStopping, keeper::LastHookBegan, keeper::WorkUnkillable,
                    keeper::WorkEnded, keeper::ProgramExited>;
 
-  /// `job` must outlive this object. If it is null, the supervisor starts nothing and only waits
-  /// for the programs of an earlier run to die.
-  Supervisor(const WorkloadSettings* job, LogVocabulary words)
-      : job_{job}, words_{std::move(words)}, service_{job} {}
+  /// `workload` must outlive this object. If it is null, the supervisor starts nothing and only
+  /// waits for the programs of an earlier run to die.
+  Supervisor(const WorkloadSettings* workload, LogVocabulary phrases)
+      : workload_{workload}, phrases_{std::move(phrases)}, service_{workload} {}
 
   [[nodiscard]] Effects step(const Inputs& inputs, const Event& event);
 
@@ -107,12 +107,13 @@ class Supervisor {
   }
   /// True with --warm: the command runs all the time, and the hooks tell it when this machine has
   /// the lease.
-  [[nodiscard]] bool is_warm() const { return job_ != nullptr && job_->programs.warm; }
+  [[nodiscard]] bool is_warm() const { return workload_ != nullptr && workload_->programs.warm; }
   /// False if the last health check or the last run of the on-duck hook failed, if a program has
   /// survived SIGKILL, or if the work failed on this machine recently (StandAside). On an idle
   /// machine, a failed check expires after StandAside::aside_time.
   [[nodiscard]] bool is_healthy(Instant now) const;
-  /// The job's state, as shown to the user. Meaningful only while this machine holds the lease.
+  /// The workload's state, as shown to the user. Meaningful only while this machine holds the
+  /// lease.
   [[nodiscard]] Condition condition(Instant now) const;
   /// True if a program has survived SIGKILL for keeper::kill_timeout.
   [[nodiscard]] bool is_unkillable() const { return is_unkillable_; }
@@ -182,8 +183,8 @@ class Supervisor {
   /// True from sending keeper::BeginWork until that work is reported to have ended.
   [[nodiscard]] bool is_open() const { return state_.is(State::active, State::stopping); }
 
-  const WorkloadSettings* job_;
-  LogVocabulary words_;
+  const WorkloadSettings* workload_;
+  LogVocabulary phrases_;
   StateMachine<SupervisorStates> state_;
   Service service_;
   LastHook last_hook_;

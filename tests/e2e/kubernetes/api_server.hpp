@@ -30,9 +30,9 @@ inline std::string text_of(const std::string& path) {
 class ApiServer {
  public:
   ApiServer() {
-    EXPECT_NE(mkdtemp(folder_.data()), nullptr);
-    std::ofstream{folder_ + "/token"} << "secret-1";
-    std::ofstream{folder_ + "/ca.crt"} << trust::print_certificate(secrets_, trust::Role::node, {});
+    EXPECT_NE(mkdtemp(directory_.data()), nullptr);
+    std::ofstream{directory_ + "/token"} << "secret-1";
+    std::ofstream{directory_ + "/ca.crt"} << trust::issue_pem(secrets_, trust::Role::node, {});
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -42,14 +42,14 @@ class ApiServer {
     getsockname(door_.get(), reinterpret_cast<sockaddr*>(&address), &size);
     port_ = ntohs(address.sin_port);
   }
-  ~ApiServer() { std::filesystem::remove_all(folder_); }
+  ~ApiServer() { std::filesystem::remove_all(directory_); }
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
 
   [[nodiscard]] ApiAccess access(const std::string& host = "127.0.0.1") const {
-    return {.server = wire::Address{host, port_}, .account = folder_};
+    return {.server = wire::Address{host, port_}, .account = directory_};
   }
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] const std::string& request() const { return request_; }
 
   /// Gives the next client this answer, while `ask` runs.
@@ -62,10 +62,10 @@ class ApiServer {
  private:
   void serve(const std::string& answer) {
     const Descriptor client{accept(door_.get(), nullptr, nullptr)};
-    const auto credentials = trust::Credentials::of_node(secrets_, NodeId{1}, {});
+    const auto credentials = trust::Credentials::for_node(secrets_, NodeId{1}, {});
     trust::Tls tls{credentials, client.get(), trust::Tls::Side::server};
     for (;;) {
-      const auto greeted = tls.shake_hands();
+      const auto greeted = tls.do_handshake();
       if (!greeted) return;  // the client refuses the certificate
       if (greeted->need == trust::Tls::Need::none) break;
     }
@@ -81,8 +81,8 @@ class ApiServer {
     tls.finish();
   }
 
-  trust::Secrets secrets_ = *trust::Secrets::parse(trust::Secret::draw().text());
-  std::string folder_ = testing::TempDir() + "ddg-account-XXXXXX";
+  trust::Secrets secrets_ = *trust::Secrets::parse(trust::Secret::generate().text());
+  std::string directory_ = testing::TempDir() + "ddg-account-XXXXXX";
   Descriptor door_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   std::uint16_t port_ = 0;
   std::string request_;

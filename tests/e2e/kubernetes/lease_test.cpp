@@ -144,10 +144,10 @@ TEST_F(Lease, reports_changes_until_the_server_stops_it) {
 }
 
 TEST_F(Lease, is_asked_with_the_present_token) {
-  std::ofstream{server_.folder() + "/token"} << "secret-2\n";
+  std::ofstream{server_.directory() + "/token"} << "secret-2\n";
   ASSERT_TRUE(read(recorded("held")));
   EXPECT_THAT(server_.request(), HasSubstr("Bearer secret-2\r\n"));
-  std::filesystem::remove(server_.folder() + "/token");
+  std::filesystem::remove(server_.directory() + "/token");
   EXPECT_EQ(read_lease(server_.access(), {"default", "mail"}).error().exit_code,
             exit_code::configuration);
 }
@@ -164,7 +164,7 @@ TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
   };
   EXPECT_THAT(why("localhost"),
               HasSubstr("presented a certificate that failed verification: hostname mismatch"));
-  std::filesystem::copy_file(ApiServer{}.folder() + "/ca.crt", server_.folder() + "/ca.crt",
+  std::filesystem::copy_file(ApiServer{}.directory() + "/ca.crt", server_.directory() + "/ca.crt",
                              std::filesystem::copy_options::overwrite_existing);
   EXPECT_THAT(why("127.0.0.1"), HasSubstr("presented a certificate that failed verification: "));
 }

@@ -18,7 +18,7 @@ namespace {
 /// It speaks only in lines, so this also shows that both sides understand them.
 struct OfLibrary final : Holder {
   std::unique_ptr<rules, decltype(&rules_free)> its{rules_for("mail", 8'000'000), rules_free};
-  RunnerRequest ask(Instant now) override {
+  RunnerRequest request(Instant now) override {
     std::array<char, 4096> line{};
     rules_ask(its.get(), now.time_since_epoch() / 1us, line.data());
     std::string text = line.data();
@@ -31,7 +31,7 @@ struct OfLibrary final : Holder {
     ask.stop = {};
     return ask;
   }
-  void read(const RunnerResponse& told) override {
+  void on_response(const RunnerResponse& told) override {
     rules_read(its.get(), start.time_since_epoch() / 1us, wire::encode_line(told).c_str(), 0);
   }
   void stopped() override { rules_stopped(its.get()); }
@@ -62,11 +62,11 @@ struct LibraryAlone : testing::Test {
 
   /// The last question said this about the name.
   bool said(const std::string& is) { return std::string{line.data()}.contains("\"" + is + "\""); }
-  void ask(std::int64_t now) { rules_ask(its.get(), now, line.data()); }
+  void request(std::int64_t now) { rules_ask(its.get(), now, line.data()); }
 };
 
 TEST_F(LibraryAlone, has_a_quarter_of_a_promise_to_end_its_work_if_no_node_answers) {
-  ask(0);
+  request(0);
   rules_read(its.get(), 1 * ms, given, 0);
   EXPECT_EQ(rules_good_until(its.get()), (1979 - 250) * ms);
   EXPECT_EQ(rules_over_at(its.get()), 1979 * ms);
@@ -77,9 +77,9 @@ TEST_F(LibraryAlone, has_a_quarter_of_a_promise_to_end_its_work_if_no_node_answe
 }
 
 TEST_F(LibraryAlone, has_its_own_time_to_end_its_work_if_the_name_moves) {
-  ask(0);
+  request(0);
   rules_read(its.get(), 1 * ms, given, 0);
-  ask(100 * ms);
+  request(100 * ms);
   std::string end = given;
   end.replace(end.find("\"number\":1"), 10, "\"number\":2,\"end\":true");
   rules_read(its.get(), 101 * ms, end.c_str(), 0);
@@ -88,18 +88,18 @@ TEST_F(LibraryAlone, has_its_own_time_to_end_its_work_if_the_name_moves) {
 }
 
 TEST_F(LibraryAlone, gives_a_turn_back_that_the_program_does_not_fetch) {
-  ask(0);
+  request(0);
   rules_read(its.get(), 1 * ms, given, 1);
   rules_lapse(its.get(), 300 * ms);
   EXPECT_NE(rules_until(its.get()), 0);
   rules_lapse(its.get(), 301 * ms);
   EXPECT_EQ(rules_until(its.get()), 0);
-  ask(302 * ms);
+  request(302 * ms);
   EXPECT_TRUE(said("over")) << line.data();
 }
 
 TEST_F(LibraryAlone, reads_lines_with_texts_and_keys_that_it_does_not_know) {
-  ask(0);
+  request(0);
   const std::string more = R"({ "new" : {"token": 1, "list": ["}", "\"type\":", "\\"]}, "type" : )"
                            R"("answer" , "number" : 1 , "goose": "b:4001", "why": "\"\u001b b\\"})";
   rules_read(its.get(), 1 * ms, more.c_str(), 0);

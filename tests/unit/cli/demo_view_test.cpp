@@ -21,7 +21,7 @@ DemoNode node(int number) {
   one.process = 100 + number;
   one.state = NodeState::running;
   one.status = wire::Status{};
-  one.status->role = wire::ShownRole::follower;
+  one.status->role = wire::NodeRole::follower;
   one.status->term = Term{2};
   one.status->goose = wire::GooseStatus{};
   return one;
@@ -29,7 +29,7 @@ DemoNode node(int number) {
 
 void make_goose(DemoNode& one, Term term) {
   one.status->mode = wire::Mode::goose;
-  one.status->role = wire::ShownRole::leader;
+  one.status->role = wire::NodeRole::leader;
   one.status->term = term;
   one.status->voters = 3;
   one.status->voters_connected = 3;
@@ -44,8 +44,8 @@ std::vector<DemoNode> cluster(int count) {
 
 TEST(Names, take_the_place_of_relay_addresses) {
   const auto nodes = cluster(2);
-  EXPECT_EQ(with_names("127.0.0.1:5001 beat 127.0.0.1:5002.", nodes), "node 1 beat node 2.");
-  EXPECT_EQ(with_names("127.0.0.1:50019", nodes), "127.0.0.1:50019");
+  EXPECT_EQ(with_node_names("127.0.0.1:5001 beat 127.0.0.1:5002.", nodes), "node 1 beat node 2.");
+  EXPECT_EQ(with_node_names("127.0.0.1:50019", nodes), "127.0.0.1:50019");
 }
 
 TEST(Goose, is_the_one_in_the_highest_term) {
@@ -82,7 +82,7 @@ TEST(Picture, fits_into_80_by_24_with_all_nodes_and_many_events) {
   make_goose(nodes[0], Term{2});
   nodes[0].status->cause = std::string(300, 'x');
   const std::vector<std::string> events(100, std::string(200, 'e'));
-  const auto lines = picture(nodes, 1, events, Size{}, plain);
+  const auto lines = render_screen(nodes, 1, events, Size{}, plain);
   EXPECT_EQ(lines.size(), 24U);
   for (const std::string& line : lines) EXPECT_LE(line.size(), 80U) << line;
   EXPECT_THAT(lines.front(), HasSubstr("the goose is node 1, term 2"));
@@ -93,7 +93,7 @@ TEST(Picture, shows_the_newest_events) {
   const auto nodes = cluster(1);
   std::vector<std::string> events;
   for (int i = 0; i < 50; ++i) events.push_back("event " + std::to_string(i));
-  const auto lines = picture(nodes, 1, events, Size{}, plain);
+  const auto lines = render_screen(nodes, 1, events, Size{}, plain);
   EXPECT_EQ(lines[lines.size() - 3], "event 49");
 }
 

@@ -1,17 +1,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "answers_example.hpp"
 #include "cli/doctor/findings.hpp"
+#include "results_example.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
 
 using ::testing::StartsWith;
 
-std::vector<std::string> codes_and_texts(const Answers& answers) {
+std::vector<std::string> codes_and_texts(const ProbeResults& results) {
   std::vector<std::string> texts;
-  for (const wire::Finding& it : findings_in(answers)) texts.push_back(it.code + ": " + it.what);
+  for (const wire::Finding& it : diagnose(results)) texts.push_back(it.code + ": " + it.what);
   return texts;
 }
 
@@ -26,12 +26,12 @@ wire::RunnerStatus unit_runner(std::string name, names::ServiceState state, std:
 // The service db has been renamed to pg on a, but not yet on c.
 TEST(Findings, begin_with_a_unit_or_an_address_that_two_services_are_using) {
   using enum names::ServiceState;
-  Answers answers = test::three_nodes();
-  answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
   const auto first_with = [&](wire::RunnerStatus on_a, wire::RunnerStatus on_c) {
-    answers.nodes[0].figures.runners = {std::move(on_a)};
-    answers.nodes[2].figures.runners = {std::move(on_c)};
-    return codes_and_texts(answers).front();
+    results.nodes[0].figures.runners = {std::move(on_a)};
+    results.nodes[2].figures.runners = {std::move(on_c)};
+    return codes_and_texts(results).front();
   };
   const auto db = unit_runner("db", running, "unit=1111", {"cache.service", "postgresql.service"});
   EXPECT_EQ(first_with(unit_runner("pg", running, "unit=2222", {"postgresql.service"}), db),
@@ -48,7 +48,7 @@ TEST(Findings, begin_with_a_unit_or_an_address_that_two_services_are_using) {
       << "equal hashes";
   first_with(unit_runner("pg", waiting, "unit=2222", {"postgresql.service"}), db);
   EXPECT_THAT(
-      codes_and_texts(answers),
+      codes_and_texts(results),
       ::testing::Contains(StartsWith(
           "name_differs: a:4001 uses the systemd unit postgresql.service for both db and pg")));
 }

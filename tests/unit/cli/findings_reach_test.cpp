@@ -1,9 +1,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "answers_example.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
+#include "results_example.hpp"
 
 /// The findings about nodes that do not answer, although others may have links to them, and about
 /// names whose runners wait on cordoned machines.
@@ -16,39 +16,39 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 
 /// "WHAT [on HOSTS] $ COMMAND"
-std::vector<std::string> told(const Answers& answers) {
+std::vector<std::string> told(const ProbeResults& results) {
   std::vector<std::string> texts;
-  for (const wire::Finding& it : findings_in(answers)) {
-    texts.push_back(it.what + (it.on.empty() ? "" : " [on " + few_of(it.on) + "]") +
+  for (const wire::Finding& it : diagnose(results)) {
+    texts.push_back(it.what + (it.on.empty() ? "" : " [on " + short_list(it.on) + "]") +
                     (it.command ? " $ " + *it.command : ""));
   }
   return texts;
 }
 
 /// c does not answer a question from the machine of a.
-Answers asked_on_a(NoAnswer silence, const std::string& error) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].dial_address = "localhost:4001";
-  test::silence(answers.nodes[2], silence, error);
-  return answers;
+ProbeResults asked_on_a(QueryError silence, const std::string& error) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].dial_address = "localhost:4001";
+  test::silence(results.nodes[2], silence, error);
+  return results;
 }
 
 TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_twice) {
-  Answers answers = test::three_nodes();
-  answers.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
-  answers.nodes[0].figures.names = answers.nodes[1].figures.names = {"web"};
+  ProbeResults results = test::three_nodes();
+  results.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
+  results.nodes[0].figures.names = results.nodes[1].figures.names = {"web"};
   const auto finding =
       testing::HasSubstr("c:4001 runs web outside this cluster (with a different DUCK_PORT");
-  answers.nodes[2].figures.foreign_names = {"report"};
-  EXPECT_THAT(told(answers), testing::Not(testing::Contains(testing::HasSubstr("DUCK_PORT"))));
-  answers.nodes[2].figures.foreign_names = {"report", "web"};
-  EXPECT_THAT(told(answers), testing::Contains(finding));
+  results.nodes[2].figures.foreign_names = {"report"};
+  EXPECT_THAT(told(results), testing::Not(testing::Contains(testing::HasSubstr("DUCK_PORT"))));
+  results.nodes[2].figures.foreign_names = {"report", "web"};
+  EXPECT_THAT(told(results), testing::Contains(finding));
 }
 
 TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
   for (const auto& [silence, error] :
-       {std::pair{NoAnswer::silent, "is not responding"},
-        std::pair{NoAnswer::refused, "refused the connection: nobody listens there"}}) {
+       {std::pair{QueryError::silent, "is not responding"},
+        std::pair{QueryError::refused, "refused the connection: nobody listens there"}}) {
     EXPECT_THAT(
         told(asked_on_a(silence, error)),
         ElementsAre(
@@ -57,16 +57,16 @@ TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
             "list ruleset; ss -ltn"));
   }
   EXPECT_THAT(
-      told(asked_on_a(NoAnswer::stuck, "accepts connections but is not responding")),
+      told(asked_on_a(QueryError::stuck, "accepts connections but is not responding")),
       ElementsAre("c:4001 accepts connections but is not responding, although the local node is "
                   "connected to it: the network is slow or is dropping large packets $ ping -s "
                   "1400 c"));
 }
 
 TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
-  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
-  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
-  EXPECT_THAT(told(answers),
+  ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
+  test::silence(results.nodes[1], QueryError::silent, "is not responding");
+  EXPECT_THAT(told(results),
               ElementsAre("b:4001 is connected to the local node, but this machine cannot open new "
                           "connections to it (TCP port 4001) or to any other node; check the local "
                           "firewall first, then the remote ones; the same applies to c:4001 "
@@ -74,129 +74,129 @@ TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
 }
 
 TEST(Reach, of_a_node_whose_name_cannot_be_resolved_is_not_blamed_on_a_firewall) {
-  Answers answers = asked_on_a(NoAnswer::unresolved, "cannot be resolved");
-  EXPECT_THAT(told(answers), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
+  ProbeResults results = asked_on_a(QueryError::unresolved, "cannot be resolved");
+  EXPECT_THAT(told(results), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
                                          "name server and /etc/hosts $ getent hosts c"));
-  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
-  EXPECT_THAT(told(answers), ElementsAre(testing::HasSubstr("unless the node's machine is down")));
-  test::silence(answers.nodes[1], NoAnswer::unresolved, "cannot be resolved");
-  answers.nodes[0].status->members[1].connected = false;
-  EXPECT_THAT(told(answers), testing::Each(testing::HasSubstr("the network, the name server")));
+  for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(told(results), ElementsAre(testing::HasSubstr("unless the node's machine is down")));
+  test::silence(results.nodes[1], QueryError::unresolved, "cannot be resolved");
+  results.nodes[0].status->members[1].connected = false;
+  EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("the network, the name server")));
 }
 
 TEST(Relay, is_the_local_node_or_else_any_that_is_connected) {
-  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
+  ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const auto relay_of_c = [&] {
-    const auto entry = through_relay(answers.nodes[2], answers);
+    const auto entry = choose_relay(results.nodes[2], results);
     return entry ? entry->relay->dial_address : "none";
   };
   EXPECT_EQ(relay_of_c(), "localhost:4001");
-  answers.nodes[0].status->members[2].connected = false;
+  results.nodes[0].status->members[2].connected = false;
   EXPECT_EQ(relay_of_c(), "b:4001");
-  answers.nodes[1].status->members[2].connected = false;
+  results.nodes[1].status->members[2].connected = false;
   EXPECT_EQ(relay_of_c(), "none");
 }
 
 TEST(Relay, does_not_hide_a_node_that_hangs_or_has_another_secret) {
-  for (const NoAnswer silence : {NoAnswer::stuck, NoAnswer::other_secret}) {
-    const Answers answers = asked_on_a(silence, "failed");
-    for (const NodeAnswer& it : answers.nodes) EXPECT_FALSE(through_relay(it, answers));
+  for (const QueryError silence : {QueryError::stuck, QueryError::secret_mismatch}) {
+    const ProbeResults results = asked_on_a(silence, "failed");
+    for (const ProbedNode& it : results.nodes) EXPECT_FALSE(choose_relay(it, results));
   }
 }
 
 TEST(Relay, is_used_if_a_private_address_leads_to_another_member) {
-  Answers answers = test::three_nodes();
-  answers.nodes[2] = answers.nodes[0];
-  answers.nodes[2].address = "c:4001";
-  const auto entry = through_relay(answers.nodes[2], answers);
+  ProbeResults results = test::three_nodes();
+  results.nodes[2] = results.nodes[0];
+  results.nodes[2].address = "c:4001";
+  const auto entry = choose_relay(results.nodes[2], results);
   ASSERT_TRUE(entry);
   EXPECT_EQ(entry->id, c);
-  answers.nodes[2].status->cluster_id = ClusterId{8};
-  EXPECT_FALSE(through_relay(answers.nodes[2], answers)) << "another cluster is a finding";
+  results.nodes[2].status->cluster_id = ClusterId{8};
+  EXPECT_FALSE(choose_relay(results.nodes[2], results)) << "another cluster is a finding";
 }
 
 TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   const wire::MemberStatus successor{.id = NodeId{0xd}, .address = "c:4001", .connected = true};
-  answers.nodes[2] = test::answer(successor.id, "c:4001");
-  for (NodeAnswer& it : answers.nodes) {
+  results.nodes[2] = test::answer(successor.id, "c:4001");
+  for (ProbedNode& it : results.nodes) {
     it.status->members[2].connected = false;
     it.status->members.push_back(successor);
   }
-  EXPECT_THAT(told(answers), ElementsAre(testing::StartsWith("c:4001 has lost its data")));
-  for (NodeAnswer& it : answers.nodes) it.status->members.erase(it.status->members.begin() + 2);
-  EXPECT_THAT(told(answers), IsEmpty());
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("c:4001 has lost its data")));
+  for (ProbedNode& it : results.nodes) it.status->members.erase(it.status->members.begin() + 2);
+  EXPECT_THAT(told(results), IsEmpty());
 }
 
 TEST(Findings, do_not_call_a_service_down_if_the_goose_could_not_be_asked) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].figures.names = {"web"};
-  answers.nodes[0].figures.runners = {{.name = "web", .state = names::ServiceState::waiting}};
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].figures.names = {"web"};
+  results.nodes[0].figures.runners = {{.name = "web", .state = names::ServiceState::waiting}};
   const auto says_down = testing::Contains(testing::HasSubstr("web is not running on any machine"));
-  EXPECT_THAT(told(answers), says_down);
-  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
-  EXPECT_THAT(told(answers), testing::Not(says_down));
+  EXPECT_THAT(told(results), says_down);
+  test::silence(results.nodes[1], QueryError::silent, "is not responding");
+  EXPECT_THAT(told(results), testing::Not(says_down));
 }
 
 TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
-  Answers answers = test::three_nodes();
-  answers.nodes[2].status->goose.reset();
-  wire::MemberStatus& listed = answers.nodes[1].status->members[2];
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].status->goose.reset();
+  wire::MemberStatus& listed = results.nodes[1].status->members[2];
   listed.connected = false;
   listed.trouble_code = wire::old_copy_code;
-  EXPECT_THAT(told(answers),
+  EXPECT_THAT(told(results),
               ElementsAre(testing::EndsWith("[on c] $ systemctl stop duckduckgoose; duckduckgoose "
                                             "reset; systemctl start duckduckgoose")));
 }
 
 TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {
-  Answers answers = test::three_nodes();
-  answers.nodes[2].address = "localhost:4003";
-  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
-  const auto findings = findings_in(answers);
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].address = "localhost:4003";
+  test::silence(results.nodes[2], QueryError::refused, "refused the connection");
+  const auto findings = diagnose(results);
   ASSERT_EQ(findings.size(), 1U);
   EXPECT_EQ(findings.front().code, "unreachable");
   EXPECT_FALSE(findings.front().command.has_value());
   EXPECT_THAT(findings.front().what, testing::HasSubstr("restart it with the same --data option"));
-  answers.nodes[2].silence = NoAnswer::other_secret;
-  EXPECT_THAT(told(answers),
+  results.nodes[2].error_kind = QueryError::secret_mismatch;
+  EXPECT_THAT(told(results),
               ElementsAre(testing::EndsWith("DUCK_PORT=4003 duckduckgoose --data DIR")));
 }
 
 TEST(Reach, of_a_goose_that_hangs_says_that_its_command_may_still_run) {
-  Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::stuck, "accepts connections but is not responding");
+  ProbeResults results = test::three_nodes();
+  test::silence(results.nodes[2], QueryError::stuck, "accepts connections but is not responding");
   const auto tenure = [](NodeId goose, std::string why) {
     return wire::PastTenure{.goose = {.id = goose}, .cause_code = std::move(why)};
   };
-  answers.tenures = {tenure(test::b, "promise_ran_out"), tenure(test::c, "founded")};
-  EXPECT_THAT(told(answers),
+  results.tenures = {tenure(test::b, "promise_ran_out"), tenure(test::c, "founded")};
+  EXPECT_THAT(told(results),
               ElementsAre("c:4001 accepts connections but is not responding; it was the goose, so "
                           "its command might still be running [on c] $ systemctl restart "
                           "duckduckgoose"));
-  answers.tenures[0].cause_code = "proof_of_death";
-  EXPECT_THAT(told(answers),
+  results.tenures[0].cause_code = "proof_of_death";
+  EXPECT_THAT(told(results),
               testing::Not(testing::Contains(testing::HasSubstr("might still be running"))));
 }
 
 // A link to a dead machine looks healthy to a node without a vote, because it asks for no signs of
 // life.
 TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
-  Answers answers = asked_on_a(NoAnswer::silent, "is not responding");
+  ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const std::string dead =
       "c:4001 is not responding: its machine or network is down, or a firewall is blocking it $ "
       "ping c";
-  answers.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
+  results.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
   wire::MemberStatus watcher = test::member(NodeId{0xd}, "d:4001");
   watcher.voter = false;
-  for (const std::size_t i : {0U, 1U, 3U}) answers.nodes[i].status->members.push_back(watcher);
-  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
-  EXPECT_THAT(told(answers), ElementsAre(dead));
+  for (const std::size_t i : {0U, 1U, 3U}) results.nodes[i].status->members.push_back(watcher);
+  for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
+  EXPECT_THAT(told(results), ElementsAre(dead));
   // The goose has not heard it for long, but does not give it up yet.
-  answers.nodes[0].status->members[2].connected = false;
-  answers.nodes[1].status->members[2].connected = true;
-  answers.nodes[1].status->members[2].heard_ms = 1500;
-  EXPECT_THAT(told(answers), ElementsAre(dead));
+  results.nodes[0].status->members[2].connected = false;
+  results.nodes[1].status->members[2].connected = true;
+  results.nodes[1].status->members[2].heard_ms = 1500;
+  EXPECT_THAT(told(results), ElementsAre(dead));
 }
 
 wire::ServiceStatus on_b(std::string name) {
@@ -206,38 +206,38 @@ wire::ServiceStatus on_b(std::string name) {
 }
 
 TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
-  Answers answers = test::three_nodes();
-  answers.names = {on_b("mail"),
+  ProbeResults results = test::three_nodes();
+  results.names = {on_b("mail"),
                    {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
-  answers.nodes[2].figures.ill_names = {"mail", "web"};
-  EXPECT_THAT(told(answers),
+  results.nodes[2].figures.ill_names = {"mail", "web"};
+  EXPECT_THAT(told(results),
               ElementsAre("b:4001 reports that web is down: c:4001: its on-duck hook fails",
                           "c:4001 cannot run mail $ duckduckgoose status "
                           "--name mail c:4001"));
 }
 
 TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
-  Answers answers = test::three_nodes();
-  answers.nodes[2].status->members[2].cordoned = true;
-  answers.names = {on_b("mail"), {.name = "web"}};
-  for (wire::ServiceStatus& it : answers.names) it.waiting = {{.id = c, .address = "c:4001"}};
-  EXPECT_THAT(told(answers), ElementsAre("b:4001 reports that web is down: c:4001 is "
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].status->members[2].cordoned = true;
+  results.names = {on_b("mail"), {.name = "web"}};
+  for (wire::ServiceStatus& it : results.names) it.waiting = {{.id = c, .address = "c:4001"}};
+  EXPECT_THAT(told(results), ElementsAre("b:4001 reports that web is down: c:4001 is "
                                          "cordoned $ duckduckgoose uncordon c:4001",
                                          "b:4001 is the only machine that can run mail because "
                                          "c:4001 is cordoned $ duckduckgoose uncordon c:4001"));
-  answers.nodes[2].status->members[2].cordoned.reset();
-  answers.names.pop_back();
-  EXPECT_THAT(told(answers), IsEmpty());
+  results.nodes[2].status->members[2].cordoned.reset();
+  results.names.pop_back();
+  EXPECT_THAT(told(results), IsEmpty());
 }
 
 // Two builds of one release differ behind the plus sign, which earlier programs do not show.
 TEST(Version, is_older_without_the_time_of_its_build) {
-  Answers answers = test::three_nodes();
-  for (NodeAnswer& it : answers.nodes) it.status->version = "0.1.0+20261223.145539";
+  ProbeResults results = test::three_nodes();
+  for (ProbedNode& it : results.nodes) it.status->version = "0.1.0+20261223.145539";
   for (const std::string old : {"0.1.0", "0.1.0+20261222.235959"}) {
-    answers.nodes[2].status->version = old;
-    ASSERT_EQ(findings_in(answers).size(), 1U);
-    EXPECT_THAT(findings_in(answers).front().nodes, ElementsAre("c:4001")) << old;
+    results.nodes[2].status->version = old;
+    ASSERT_EQ(diagnose(results).size(), 1U);
+    EXPECT_THAT(diagnose(results).front().nodes, ElementsAre("c:4001")) << old;
   }
 }
 

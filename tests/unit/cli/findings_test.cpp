@@ -6,8 +6,8 @@
 #include <chrono>
 #include <functional>
 
-#include "answers_example.hpp"
 #include "cli/client/status_text.hpp"
+#include "results_example.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -23,13 +23,13 @@ using testing::IsEmpty;
 /// "CODE: WHAT [on HOSTS] $ COMMAND"
 std::string text_of_finding(const wire::Finding& it) {
   std::string text = it.code + ": " + it.what;
-  if (!it.on.empty()) text += " [on " + few_of(it.on) + "]";
+  if (!it.on.empty()) text += " [on " + short_list(it.on) + "]";
   return it.command ? text + " $ " + *it.command : text;
 }
 
-std::vector<std::string> texts_in(const Answers& answers) {
+std::vector<std::string> texts_in(const ProbeResults& results) {
   std::vector<std::string> texts;
-  for (const wire::Finding& it : findings_in(answers)) texts.push_back(text_of_finding(it));
+  for (const wire::Finding& it : diagnose(results)) texts.push_back(text_of_finding(it));
   return texts;
 }
 
@@ -53,9 +53,9 @@ void no_goose(wire::Status& status, std::string code, std::string cause) {
 class OneTrouble : public testing::TestWithParam<Trouble> {};
 
 TEST_P(OneTrouble, is_found_with_its_remedy) {
-  Answers answers = test::three_nodes();
-  GetParam().make(*answers.nodes[0].status, *answers.nodes[1].status, *answers.nodes[2].status);
-  EXPECT_THAT(texts_in(answers), ElementsAre(GetParam().finding));
+  ProbeResults results = test::three_nodes();
+  GetParam().make(*results.nodes[0].status, *results.nodes[1].status, *results.nodes[2].status);
+  EXPECT_THAT(texts_in(results), ElementsAre(GetParam().finding));
 }
 
 const std::vector<Trouble> troubles{
@@ -109,7 +109,7 @@ const std::vector<Trouble> troubles{
     {"removed",
      [](auto& /*a*/, auto& /*b*/, auto& of_c) {
        no_goose(of_c, "removed", "an operator has removed it");
-       of_c.role = wire::ShownRole::removed;
+       of_c.role = wire::NodeRole::removed;
      },
      "not_a_member: c:4001 is not a member of any cluster: an operator has removed it [on c] $ "
      "systemctl stop duckduckgoose"},
@@ -127,8 +127,8 @@ const std::vector<Trouble> troubles{
      "disagrees: c:4001 sees a different goose: a:4001 [on c] $ ping b"},
     {"old_secret",
      [](auto& of_a, auto& of_b, auto& of_c) {
-       of_a.members[2].key = of_b.members[2].key = wire::KeyStanding::old;
-       of_c.members[0].key = of_c.members[1].key = wire::KeyStanding::old;
+       of_a.members[2].key = of_b.members[2].key = wire::KeyStatus::old;
+       of_c.members[0].key = of_c.members[1].key = wire::KeyStatus::old;
      },
      "other_secret: c:4001 has a different shared secret from the other nodes $ scp -p "
      "/etc/duckduckgoose/secret c:/etc/duckduckgoose/"},
@@ -159,7 +159,7 @@ const std::vector<Trouble> troubles{
     {"all_ducks_are_cordoned",
      [](auto& of_a, auto& /*b*/, auto& of_c) {
        of_a.members[0].cordoned = true;
-       of_c.role = wire::ShownRole::witness;
+       of_c.role = wire::NodeRole::witness;
        of_c.job.reset();
      },
      "no_successor: a:4001 is cordoned, so no node can take over if the goose fails $ "
@@ -193,106 +193,106 @@ INSTANTIATE_TEST_SUITE_P(Findings, OneTrouble, testing::ValuesIn(troubles),
                          [](const auto& it) { return it.param.name; });
 
 TEST(Findings, are_none_in_a_healthy_cluster) {
-  Answers answers = test::three_nodes();
-  EXPECT_THAT(texts_in(answers), IsEmpty());
-  answers.nodes[0].status->lease_slack_ms = 0;  // it was the goose before
-  answers.nodes[2].status->members[2].cordoned = true;
-  EXPECT_THAT(texts_in(answers), IsEmpty()) << "a can still follow the goose";
-  answers.nodes[2].status->job.reset();  // an earlier program does not tell it
-  EXPECT_THAT(texts_in(answers), IsEmpty());
+  ProbeResults results = test::three_nodes();
+  EXPECT_THAT(texts_in(results), IsEmpty());
+  results.nodes[0].status->lease_slack_ms = 0;  // it was the goose before
+  results.nodes[2].status->members[2].cordoned = true;
+  EXPECT_THAT(texts_in(results), IsEmpty()) << "a can still follow the goose";
+  results.nodes[2].status->job.reset();  // an earlier program does not tell it
+  EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, say_how_to_start_a_node_that_does_not_run) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   for (const std::size_t i : {0U, 2U}) {
-    test::silence(answers.nodes[i], NoAnswer::refused, "refused the connection");
+    test::silence(results.nodes[i], QueryError::refused, "refused the connection");
   }
-  answers.asked = b;
+  results.seed = b;
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre(
           "unreachable: a:4001 refused the connection; the same applies to c:4001 [on a, c] $ "
           "systemctl start duckduckgoose"));
 }
 
 TEST(Findings, know_the_nodes_of_this_machine) {
-  Answers answers = test::three_nodes();
-  answers.nodes[2].address = "localhost:4001";
-  answers.nodes[2].has_default_data = true;
-  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
-  EXPECT_THAT(texts_in(answers),
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].address = "localhost:4001";
+  results.nodes[2].has_default_data = true;
+  test::silence(results.nodes[2], QueryError::refused, "refused the connection");
+  EXPECT_THAT(texts_in(results),
               ElementsAre("unreachable: localhost:4001 refused the connection $ DUCK_PORT=4001 "
                           "duckduckgoose"));
   for (const std::uint16_t port :
        {std::uint16_t{4001}, std::uint16_t{4100}}) {  // the usual one, and that of its settings
-    answers.service_port = port;
-    answers.nodes[2].address = "localhost:" + std::to_string(port);
-    EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: " + answers.nodes[2].address +
+    results.service_port = port;
+    results.nodes[2].address = "localhost:" + std::to_string(port);
+    EXPECT_THAT(texts_in(results), ElementsAre("unreachable: " + results.nodes[2].address +
                                                " refused the connection $ systemctl start "
                                                "duckduckgoose"));
   }
 }
 
 TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
-  Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::silent, "is not responding");
-  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 is not responding; other nodes "
+  ProbeResults results = test::three_nodes();
+  test::silence(results.nodes[2], QueryError::silent, "is not responding");
+  EXPECT_THAT(texts_in(results), ElementsAre("unreachable: c:4001 is not responding; other nodes "
                                              "can reach it, but this machine cannot $ ping c"));
-  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre("unreachable: c:4001 is not responding: its machine or network is down, or "
                   "a firewall is blocking it $ ping c"));
-  answers.nodes[2].silence = NoAnswer::stuck;
-  EXPECT_THAT(texts_in(answers), ElementsAre("unreachable: c:4001 is not responding [on c] $ "
+  results.nodes[2].error_kind = QueryError::stuck;
+  EXPECT_THAT(texts_in(results), ElementsAre("unreachable: c:4001 is not responding [on c] $ "
                                              "systemctl restart duckduckgoose"));
 }
 
 // With two machines nobody knows which of them has lost its network. The other one may be dead.
 TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
-  Answers answers = test::three_nodes();
-  answers.nodes.pop_back();
-  answers.nodes[0].dial_address = "localhost:4001";
-  answers.nodes[0].status->members.pop_back();
-  answers.nodes[0].status->members[1].connected = false;
-  test::silence(answers.nodes[1], NoAnswer::silent, "is not responding");
+  ProbeResults results = test::three_nodes();
+  results.nodes.pop_back();
+  results.nodes[0].dial_address = "localhost:4001";
+  results.nodes[0].status->members.pop_back();
+  results.nodes[0].status->members[1].connected = false;
+  test::silence(results.nodes[1], QueryError::silent, "is not responding");
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       Contains(testing::HasSubstr("b:4001 is not responding: its machine or network is down")));
 }
 
 TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].dial_address = "localhost:4001";
-  answers.nodes[0].status->cause_code = "no_majority";
-  answers.nodes[0].status->goose.reset();
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].dial_address = "localhost:4001";
+  results.nodes[0].status->cause_code = "no_majority";
+  results.nodes[0].status->goose.reset();
   for (const std::size_t i : {1U, 2U}) {
-    test::silence(answers.nodes[i], NoAnswer::silent, "is not responding");
+    test::silence(results.nodes[i], QueryError::silent, "is not responding");
   }
-  EXPECT_THAT(texts_in(answers).back(),
+  EXPECT_THAT(texts_in(results).back(),
               "unreachable: b:4001 is unreachable; this machine cannot reach any other node "
               "either, so check the local network first; the same applies to c:4001 "
               "$ ip -br address; ip route");
 }
 
 TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].dial_address = "localhost:4001";
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].dial_address = "localhost:4001";
   for (const std::size_t i : {1U, 2U}) {
-    test::silence(answers.nodes[i], NoAnswer::other_secret, "shows another certificate");
+    test::silence(results.nodes[i], QueryError::secret_mismatch, "shows another certificate");
   }
-  EXPECT_THAT(texts_in(answers).back(),
+  EXPECT_THAT(texts_in(results).back(),
               "other_secret: b:4001 has a different shared secret from this machine; copy that "
               "node's secret to this machine and restart the local node; the same applies to "
               "c:4001 $ scp -p b:/etc/duckduckgoose/secret /etc/duckduckgoose/");
 }
 
 TEST(Findings, name_a_node_with_another_secret_once) {
-  Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::other_secret, "shows a certificate of another secret");
-  for (const std::size_t i : {0U, 1U}) answers.nodes[i].status->members[2].connected = false;
+  ProbeResults results = test::three_nodes();
+  test::silence(results.nodes[2], QueryError::secret_mismatch, "it uses another secret");
+  for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre(
           "other_secret: c:4001 has a different shared secret from this machine; copy the local "
           "secret to that machine and restart its node $ scp -p /etc/duckduckgoose/secret "
@@ -300,12 +300,12 @@ TEST(Findings, name_a_node_with_another_secret_once) {
 }
 
 TEST(Findings, name_slow_disks_machines_and_networks) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].figures.saves = {.all = 9, .slow = 3};
-  answers.nodes[1].figures.round_trips = {{a, 99ms}, {c, 250ms}};
-  answers.nodes[2].figures.timers = {.all = 20, .slow = 2};
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].figures.saves = {.all = 9, .slow = 3};
+  results.nodes[1].figures.round_trips = {{a, 99ms}, {c, 250ms}};
+  results.nodes[2].figures.timers = {.all = 20, .slow = 2};
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre(
           "slow_disk: a:4001 has a slow disk: since the node started, 3 of 9 writes took more "
           "than 100 ms $ duckduckgoose cordon a:4001",
@@ -313,60 +313,60 @@ TEST(Findings, name_slow_disks_machines_and_networks) {
           "the network is slow $ ping c",
           "busy: c:4001 is on an overloaded machine: since the node started, 2 of 20 internal "
           "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
-  answers.nodes[0].figures.saves = {.all = 9, .slow = 1};
-  answers.nodes[1].figures.round_trips.clear();
-  answers.nodes[2].figures.timers = {.all = 21, .slow = 2};
-  EXPECT_THAT(texts_in(answers), IsEmpty());
+  results.nodes[0].figures.saves = {.all = 9, .slow = 1};
+  results.nodes[1].figures.round_trips.clear();
+  results.nodes[2].figures.timers = {.all = 21, .slow = 2};
+  EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, compare_a_clock_with_most_others) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].clock_ahead = 60s;  // the clock of this machine is the slow one
-  answers.nodes[1].clock_ahead = 61s;
-  answers.nodes[2].clock_ahead = 20s;
-  EXPECT_THAT(texts_in(answers),
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].clock_ahead = 60s;  // the clock of this machine is the slow one
+  results.nodes[1].clock_ahead = 61s;
+  results.nodes[2].clock_ahead = 20s;
+  EXPECT_THAT(texts_in(results),
               ElementsAre("wrong_clock: c:4001 has a clock that is 40 s slow, so its log "
                           "timestamps are wrong [on c] $ timedatectl set-ntp true"));
 }
 
 TEST(Findings, begin_with_the_worst) {
-  Answers answers = test::three_nodes();
-  answers.nodes[0].status->version = "0.1.0";
-  answers.nodes[1].status->undone = {{"command"}};
-  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].status->version = "0.1.0";
+  results.nodes[1].status->undone = {{"command"}};
+  test::silence(results.nodes[2], QueryError::refused, "refused the connection");
   std::vector<std::string> codes;
-  for (const wire::Finding& it : findings_in(answers)) codes.push_back(it.code);
+  for (const wire::Finding& it : diagnose(results)) codes.push_back(it.code);
   EXPECT_THAT(codes, ElementsAre("work_undone", "unreachable", "other_version"));
 }
 
 TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
-  Answers answers = test::three_nodes();
-  answers.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
-  for (NodeAnswer& it : answers.nodes) {
+  ProbeResults results = test::three_nodes();
+  results.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
+  for (ProbedNode& it : results.nodes) {
     it.status->members.push_back(test::member(NodeId{0xd}, "d:4001"));
     if (it.id != NodeId{0xd}) it.status->members[3].connected = false;
   }
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre("cut_off: d:4001 is not connected to a:4001, b:4001, c:4001: no response [on d] "
                   "$ duckduckgoose status a:4001"));
 }
 
 TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   const auto on_c = [](std::string name) {
     return wire::ServiceStatus{.name = std::move(name),
                                .goose = wire::GooseStatus{.id = c, .address = "c:4001"},
                                .runners = 1};
   };
   for (const char* const name : {"mail", "web", "report", "stock"}) {
-    answers.names.push_back(on_c(name));
+    results.names.push_back(on_c(name));
   }
-  answers.names[2].goose.reset();
-  answers.names[2].free_in_ms = 900;
-  answers.names[3].free_in_ms = 700;
+  results.names[2].goose.reset();
+  results.names[2].free_in_ms = 900;
+  results.names[3].free_in_ms = 700;
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre("name_nowhere: b:4001 reports that report is down: waiting another 900 ms in "
                   "case the service is still running somewhere "
                   "$ duckduckgoose wait --name report",
@@ -374,39 +374,39 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
                   "another machine can take over in 700 ms $ duckduckgoose wait --name stock",
                   "name_alone: c:4001 is the only machine that can run mail, web; start a spare on "
                   "another machine $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
-  for (wire::ServiceStatus& it : answers.names) it = on_c(it.name);
-  for (wire::ServiceStatus& it : answers.names) it.waiting = {{a, "a:4001"}};
-  EXPECT_THAT(texts_in(answers), IsEmpty());
+  for (wire::ServiceStatus& it : results.names) it = on_c(it.name);
+  for (wire::ServiceStatus& it : results.names) it.waiting = {{a, "a:4001"}};
+  EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
-  Answers answers = test::three_nodes();
-  answers.nodes[1].figures.ill_names = {"mail"};
-  EXPECT_THAT(texts_in(answers), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].figures.ill_names = {"mail"};
+  EXPECT_THAT(texts_in(results), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
                                              "duckduckgoose status --name mail b:4001"));
 }
 
 TEST(Findings, name_each_node_that_would_ignore_a_takeover_delay) {
-  Answers answers = test::three_nodes();
-  for (NodeAnswer& it : answers.nodes) it.figures.delays = true;
-  answers.nodes[0].figures.runners = {
+  ProbeResults results = test::three_nodes();
+  for (ProbedNode& it : results.nodes) it.figures.delays = true;
+  results.nodes[0].figures.runners = {
       {.name = "db", .state = names::ServiceState::running, .job = {"delay=20s", "kind=unit"}}};
-  EXPECT_THAT(texts_in(answers), IsEmpty());
-  answers.nodes[2].figures.delays = false;
+  EXPECT_THAT(texts_in(results), IsEmpty());
+  results.nodes[2].figures.delays = false;
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre("name_differs: c:4001 runs an older version that ignores DUCK_TAKEOVER_DELAY, so "
                   "db might run on two machines at the same time; upgrade the node"));
 }
 
 // An operator has typed `recover` on c, although a and b were alive.
 TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
-  Answers answers = test::three_nodes();
-  wire::Status& of_c = *answers.nodes[2].status;
+  ProbeResults results = test::three_nodes();
+  wire::Status& of_c = *results.nodes[2].status;
   of_c.cluster_id = ClusterId{8};
   of_c.mode = wire::Mode::goose;
-  answers.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
-  EXPECT_EQ(texts_in(answers).front(),
+  results.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
+  EXPECT_EQ(texts_in(results).front(),
             "other_cluster: c:4001 is the goose of another cluster (default, ID 0000000000000008), "
             "so it is running the workload at the same time as b:4001; stop c:4001, run "
             "`duckduckgoose reset` on its machine, and start it again [on c] $ systemctl stop "
@@ -415,23 +415,23 @@ TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
 
 // The goose was cut off for a moment.
 TEST(Findings, suggest_no_longer_promise_because_a_lease_was_lost) {
-  Answers answers = test::three_nodes();
-  answers.nodes[1].status->lease_slack_ms = 0;
-  EXPECT_THAT(texts_in(answers), IsEmpty());
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].status->lease_slack_ms = 0;
+  EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 // Each machine has a service for each of two clusters. Nobody knows the name of the second one.
 TEST(Findings, suggest_no_command_for_the_service_of_another_cluster) {
-  Answers answers = test::three_nodes();
-  NodeAnswer& second = answers.nodes[2];
+  ProbeResults results = test::three_nodes();
+  ProbedNode& second = results.nodes[2];
   second.address = second.status->address = "c:4002";
   second.status->cluster_id = ClusterId{8};
   EXPECT_THAT(
-      texts_in(answers),
+      texts_in(results),
       ElementsAre(
           "other_cluster: c:4002 belongs to a different cluster (default, ID 0000000000000008)"));
-  test::silence(second, NoAnswer::stuck, "accepts connections but is not responding");
-  EXPECT_THAT(texts_in(answers),
+  test::silence(second, QueryError::stuck, "accepts connections but is not responding");
+  EXPECT_THAT(texts_in(results),
               ElementsAre("unreachable: c:4002 accepts connections but is not responding"));
 }
 

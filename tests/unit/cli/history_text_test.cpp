@@ -31,7 +31,7 @@ wire::PastTenure tenure(NodeId goose, std::uint64_t term, wire::WallTime from) {
           .cause_code = "handover"};
 }
 
-SeenBy seen_by(NodeId node, std::vector<wire::PastTenure> tenures) {
+NodeHistory seen_by(NodeId node, std::vector<wire::PastTenure> tenures) {
   return {node, {.cluster_id = ClusterId{1}, .tenures = std::move(tenures)}};
 }
 
@@ -48,7 +48,7 @@ TEST(Merged, has_each_tenure_once_with_the_times_of_its_goose) {
   auto late_as_first_saw_it = tenure(n2, 2, midnight + hours{2});
   late_as_first_saw_it.because = "kernel update";
   const auto all =
-      merged({seen_by(n1, {late_as_first_saw_it, early}), seen_by(n2, {late})}, late.token);
+      merge_tenures({seen_by(n1, {late_as_first_saw_it, early}), seen_by(n2, {late})}, late.token);
   ASSERT_EQ(all.size(), 2U);
   EXPECT_EQ(all[0].from, late.from);
   EXPECT_EQ(all[0].because, "kernel update");
@@ -62,25 +62,25 @@ TEST(Merged, never_takes_the_length_of_a_tenure_from_two_clocks) {
   const auto of_other = ended(tenure(n1, 1, midnight + hours{3}), milliseconds{999});
   const auto present = tenure(n2, 2, midnight + hours{3});
   const std::vector both{seen_by(n2, {present, of_other}), seen_by(n1, {of_goose})};
-  const auto first = merged(both, present.token).back();
+  const auto first = merge_tenures(both, present.token).back();
   EXPECT_EQ(first.lasted_ms, 1000U);
   EXPECT_EQ(first.until, midnight + milliseconds{1000});
 
   auto by_old_programs = both;
-  for (SeenBy& it : by_old_programs) it.history.tenures.back().lasted_ms.reset();
-  EXPECT_EQ(merged(by_old_programs, present.token).back().lasted_ms, 1000U);
+  for (NodeHistory& it : by_old_programs) it.history.tenures.back().lasted_ms.reset();
+  EXPECT_EQ(merge_tenures(by_old_programs, present.token).back().lasted_ms, 1000U);
 }
 
 TEST(Merged, shows_all_times_by_the_clock_of_the_reader) {
   wire::History ahead{.cluster_id = ClusterId{1},
                       .tenures = {ended(tenure(n2, 2, midnight + hours{3}), milliseconds{5})},
                       .now = midnight + hours{4}};
-  const auto shown = by_clock_of_reader(ahead, midnight + hours{1});
+  const auto shown = to_local_clock(ahead, midnight + hours{1});
   EXPECT_EQ(shown.tenures.front().from, midnight);
   EXPECT_EQ(shown.tenures.front().until, midnight + milliseconds{5});
   EXPECT_EQ(shown.now, std::nullopt);
   ahead.now = midnight + milliseconds{1500};
-  EXPECT_EQ(by_clock_of_reader(ahead, midnight).tenures, ahead.tenures) << "by NTP, and a moment";
+  EXPECT_EQ(to_local_clock(ahead, midnight).tenures, ahead.tenures) << "by NTP, and a moment";
 }
 
 // n2 was the goose and was cut off. It hears of the next goose only when the network is back.
@@ -88,43 +88,45 @@ TEST(Merged, takes_the_gap_from_the_nodes_that_were_there) {
   auto as_cut_off_saw_it = tenure(n1, 2, midnight + hours{1});
   as_cut_off_saw_it.lasted_ms = 1;
   as_cut_off_saw_it.gap_ms = 300;
-  as_cut_off_saw_it.mark_guess("gap_ms");
+  as_cut_off_saw_it.mark_estimate("gap_ms");
   auto as_witness_saw_it = tenure(n1, 2, midnight);
   as_witness_saw_it.lasted_ms = 5000;
   as_witness_saw_it.gap_ms = 1200;
   auto of_goose = as_witness_saw_it;
   of_goose.gap_ms = 19000;  // it had just started
-  of_goose.mark_guess("gap_ms");
-  const SeenBy cut_off = seen_by(n2, {as_cut_off_saw_it});
-  const SeenBy goose = seen_by(n1, {of_goose});
-  const auto all = merged({cut_off, goose, seen_by(n3, {as_witness_saw_it})}, of_goose.token);
+  of_goose.mark_estimate("gap_ms");
+  const NodeHistory cut_off = seen_by(n2, {as_cut_off_saw_it});
+  const NodeHistory goose = seen_by(n1, {of_goose});
+  const auto all =
+      merge_tenures({cut_off, goose, seen_by(n3, {as_witness_saw_it})}, of_goose.token);
   EXPECT_EQ(all.front().gap_ms, 1200U);
   EXPECT_EQ(all.front().about, std::nullopt);
-  const auto without_witness = merged({goose}, of_goose.token);
+  const auto without_witness = merge_tenures({goose}, of_goose.token);
   EXPECT_EQ(without_witness.front().gap_ms, 19000U);
-  EXPECT_TRUE(without_witness.front().is_guess("gap_ms"));
+  EXPECT_TRUE(without_witness.front().is_estimate("gap_ms"));
 }
 
 TEST(Merged, takes_the_longest_part_of_a_tenure_that_a_node_has_seen) {
   const auto whole = ended(tenure(n1, 1, midnight), hours{1});
   auto part = ended(tenure(n1, 1, midnight), minutes{20});
-  part.mark_guess("until");
-  part.mark_guess("lasted_ms");
+  part.mark_estimate("until");
+  part.mark_estimate("lasted_ms");
   const auto next = tenure(n2, 2, midnight + hours{2});
-  const auto all = merged({seen_by(n2, {next, part}), seen_by(n3, {next, whole})}, next.token);
+  const auto all =
+      merge_tenures({seen_by(n2, {next, part}), seen_by(n3, {next, whole})}, next.token);
   EXPECT_EQ(all.back().lasted_ms, *whole.lasted_ms);
   EXPECT_EQ(all.back().about, std::nullopt);
-  const auto alone = merged({seen_by(n2, {next, part})}, next.token);
+  const auto alone = merge_tenures({seen_by(n2, {next, part})}, next.token);
   EXPECT_EQ(alone.back().lasted_ms, *part.lasted_ms);
-  EXPECT_TRUE(alone.back().is_guess("lasted_ms"));
+  EXPECT_TRUE(alone.back().is_estimate("lasted_ms"));
 }
 
 TEST(Merged, ends_the_tenure_of_a_killed_goose_before_the_next_one) {
   const auto early = tenure(n1, 1, midnight);
   const auto late = tenure(n2, 2, midnight + hours{3});
-  const auto all = merged({seen_by(n1, {late, early})}, late.token);
+  const auto all = merge_tenures({seen_by(n1, {late, early})}, late.token);
   EXPECT_EQ(all[1].until, late.from - milliseconds{2});
-  EXPECT_TRUE(all[1].is_guess("until"));
+  EXPECT_TRUE(all[1].is_estimate("until"));
 }
 
 TEST(Merged, guesses_how_long_all_nodes_were_off) {
@@ -132,9 +134,9 @@ TEST(Merged, guesses_how_long_all_nodes_were_off) {
   early.until = midnight + hours{1};
   auto late = tenure(n2, 2, midnight + hours{3});
   late.gap_ms.reset();
-  const auto all = merged({seen_by(n1, {late, early}), seen_by(n2, {late})}, late.token);
+  const auto all = merge_tenures({seen_by(n1, {late, early}), seen_by(n2, {late})}, late.token);
   EXPECT_EQ(all[0].gap_ms, hours{2} / milliseconds{1});
-  EXPECT_TRUE(all[0].is_guess("gap_ms"));
+  EXPECT_TRUE(all[0].is_estimate("gap_ms"));
   EXPECT_EQ(all[1].until, early.until);
 }
 
@@ -142,8 +144,9 @@ TEST(Merged, ignores_the_end_that_a_cut_off_node_has_seen) {
   const auto present = tenure(n1, 1, midnight);
   const auto cut_off = ended(present, hours{1});
   const std::vector both{seen_by(n1, {present}), seen_by(n3, {cut_off})};
-  EXPECT_EQ(merged(both, present.token).front().until, std::nullopt);
-  EXPECT_EQ(merged(both, std::nullopt).front().until, cut_off.until) << "now there is no goose";
+  EXPECT_EQ(merge_tenures(both, present.token).front().until, std::nullopt);
+  EXPECT_EQ(merge_tenures(both, std::nullopt).front().until, cut_off.until)
+      << "now there is no goose";
 }
 
 TEST(HistoryText, is_the_table_in_the_docs) {
@@ -166,7 +169,7 @@ TEST(HistoryText, is_the_table_in_the_docs) {
   auto guess = now;
   guess.lasted_ms = 61'000;
   guess.gap_ms = 19'000;
-  for (const char* it : {"from", "lasted_ms", "gap_ms"}) guess.mark_guess(it);
+  for (const char* it : {"from", "lasted_ms", "gap_ms"}) guess.mark_estimate(it);
   EXPECT_THAT(history_lines({guess}, std::nullopt, Colorizer{false}).back(),
               testing::HasSubstr("before 2026-11-24 00:07:00  over 61 s  up to 19 s"));
 }

@@ -43,7 +43,7 @@ wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
 }
 
 TEST(NamesText, is_the_table_in_the_docs) {
-  EXPECT_THAT(names_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
+  EXPECT_THAT(service_table_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
               ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
                           "  mail     c:4001  running  1795478400127002  3 h     3",
                           "  report   -       unknown  -                 800 ms  2        a:4001 "
@@ -56,7 +56,7 @@ TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
   web.why = "nginx.service has failed";
   web.vips = {"10.0.0.7"};
   EXPECT_THAT(
-      names_lines({on(c, "mail", {}), web}, plain),
+      service_table_lines({on(c, "mail", {}), web}, plain),
       ElementsAre(
           "  SERVICE  ON      STATE    ADDRESS   TOKEN             FOR  RUNNERS  TROUBLE",
           "  mail     c:4001  running  -         1795478400127002  3 h  1",
@@ -69,27 +69,28 @@ TEST(NamesText, says_why_the_goose_gives_no_names) {
   mail.cause = "the goose b:4001 is of an older release";
   const wire::ServiceStatus web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
   EXPECT_THAT(
-      names_lines({mail, web}, plain),
+      service_table_lines({mail, web}, plain),
       ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR  RUNNERS  TROUBLE",
                   "  mail     c:4001  running  1795478400127002  3 h  1        " + *mail.cause,
                   "  web      -       nowhere  -                 -    1        " + *mail.cause));
-  EXPECT_THAT(staying_lines({mail}, c.id), IsEmpty());
+  EXPECT_THAT(stranded_lines({mail}, c.id), IsEmpty());
 }
 
 TEST(NamesText, of_a_cluster_without_names_is_empty) {
-  EXPECT_THAT(names_lines({}, plain), IsEmpty());
+  EXPECT_THAT(service_table_lines({}, plain), IsEmpty());
 }
 
 TEST(NamesText, says_that_a_machine_has_had_a_name_since_before_the_goose) {
   wire::ServiceStatus mail = on(c, "mail", {});
   mail.longer = true;
-  EXPECT_THAT(names_lines({mail}, plain).back(), EndsWith("  over 3 h  1"));
+  EXPECT_THAT(service_table_lines({mail}, plain).back(), EndsWith("  over 3 h  1"));
 }
 
 TEST(NamesText, shows_no_control_characters_of_another_program) {
   wire::ServiceStatus mail = on(c, "ma\x1b[31mil", {});
   mail.goose->address = "c\n:4001";
-  EXPECT_THAT(names_lines({mail}, plain).back(), testing::StartsWith("  ma?[31mil     c?:4001"));
+  EXPECT_THAT(service_table_lines({mail}, plain).back(),
+              testing::StartsWith("  ma?[31mil     c?:4001"));
 }
 
 TEST(NameText, names_the_machine_and_those_that_wait) {
@@ -101,20 +102,20 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   status.state = names::ServiceState::running;
   status.vips = {"10.0.0.7"};
   const wire::ServiceStatus two = on(c, "mail", {a, b});
-  EXPECT_THAT(name_lines(status, &two, plain),
+  EXPECT_THAT(service_lines(status, &two, plain),
               ElementsAre("mail is on c:4001 (for 48 s), token 1795478400127002",
                           "it is running (virtual IP 10.0.0.7)", "spares: a:4001, b:4001"));
   wire::ServiceStatus moving = on(c, "mail", {a});
   moving.leaves = true;
-  EXPECT_EQ(name_lines(status, &moving, plain)[2],
+  EXPECT_EQ(service_lines(status, &moving, plain)[2],
             "it will move to another machine as soon as it has stopped on c:4001");
-  EXPECT_THAT(names_lines({moving}, plain).back(), EndsWith("as it has stopped on c:4001"));
+  EXPECT_THAT(service_table_lines({moving}, plain).back(), EndsWith("as it has stopped on c:4001"));
   const wire::ServiceStatus none = on(c, "mail", {});
-  EXPECT_EQ(name_lines(status, &none, plain).back(), "no spare is available");
+  EXPECT_EQ(service_lines(status, &none, plain).back(), "no spare is available");
   wire::ServiceStatus many = on(c, "mail", {a});
   many.runners = 70;
-  EXPECT_EQ(name_lines(status, &many, plain).back(), "spares: a:4001 and 68 more");
-  EXPECT_EQ(name_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
+  EXPECT_EQ(service_lines(status, &many, plain).back(), "spares: a:4001 and 68 more");
+  EXPECT_EQ(service_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
 }
 
 TEST(NameText, says_why_no_machine_has_it) {
@@ -122,25 +123,25 @@ TEST(NameText, says_why_no_machine_has_it) {
   status.name = "report";
   status.cause = "a:4001 is not responding; another machine can take over in 1.1 s";
   EXPECT_THAT(
-      name_lines(status, nullptr, plain),
+      service_lines(status, nullptr, plain),
       ElementsAre(
           "report is down: a:4001 is not responding; another machine can take over in 1.1 s"));
   status.cause.clear();
-  EXPECT_THAT(name_lines(status, nullptr, plain), ElementsAre("report is down"));
+  EXPECT_THAT(service_lines(status, nullptr, plain), ElementsAre("report is down"));
 }
 
 TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
   const std::vector names{on(a, "alone", {}), on(a, "mail", {b}), on(b, "web", {})};
-  EXPECT_THAT(staying_lines(names, a.id),
+  EXPECT_THAT(stranded_lines(names, a.id),
               ElementsAre("alone stays on a:4001 because it has no spare"));
-  EXPECT_THAT(staying_lines(names, c.id), IsEmpty());
+  EXPECT_THAT(stranded_lines(names, c.id), IsEmpty());
 }
 
 // The machine that was set up first has all names.
 TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
   std::vector<wire::ServiceStatus> names;
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
-  BarredMoves barred;
+  ForbiddenMoves barred;
   std::vector<std::string> steps;
   while (const auto move = next_move(names, barred)) {
     steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);
@@ -151,7 +152,7 @@ TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
     }
   }
   EXPECT_THAT(steps, ElementsAre("n1 a:4001 b:4001", "n2 a:4001 c:4001", "n3 a:4001 b:4001"));
-  EXPECT_EQ(shares_text(names),
+  EXPECT_EQ(distribution_text(names),
             "a:4001 has 2 services, b:4001 has 2 services, c:4001 has 1 service");
 }
 
@@ -161,7 +162,7 @@ TEST(Spread, moves_a_name_only_to_a_machine_that_waits_for_it) {
   ASSERT_TRUE(move);
   EXPECT_EQ(*move, (Move{"n3", a, b}));
   EXPECT_EQ(next_move(names, {.moved = {"n3"}}), std::nullopt) << "no name moves twice";
-  EXPECT_EQ(next_move(names, {.preferred = {{"n3", b.id}}}), std::nullopt);
+  EXPECT_EQ(next_move(names, {.excluded = {{"n3", b.id}}}), std::nullopt);
 }
 
 TEST(Spread, leaves_names_alone_whose_machine_is_silent) {

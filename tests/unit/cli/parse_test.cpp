@@ -218,7 +218,7 @@ class EveryCommand : public testing::TestWithParam<const Command*> {};
 TEST_P(EveryCommand, has_a_help_with_its_options_and_examples) {
   const Command& command = *GetParam();
   const std::string help = help_text(command, HelpStyle::details);
-  EXPECT_THAT(help, HasSubstr("Usage: " + words_of(command)));
+  EXPECT_THAT(help, HasSubstr("Usage: " + full_name(command)));
   EXPECT_THAT(command.examples, Not(IsEmpty()));
   for (const config::Example& example : command.examples) {
     EXPECT_THAT(example.effect, Not(IsEmpty())) << example.line;
@@ -285,10 +285,10 @@ INSTANTIATE_TEST_SUITE_P(Commands, EveryCommand, testing::ValuesIn(pointers()),
 TEST(Completion, exists_only_for_known_shells) { EXPECT_FALSE(completion_script("csh")); }
 
 TEST(Closest, is_empty_if_no_word_is_similar) {
-  EXPECT_EQ(config::closest("handovre", {"handover", "help"}), "handover");
-  EXPECT_EQ(config::closest("watch", {"wait", "version"}), "");
-  EXPECT_EQ(config::closest("", {"", "demo"}), "");
-  EXPECT_EQ(config::closest(std::string(100000, 'a'), {"wait"}), "");
+  EXPECT_EQ(config::closest_match("handovre", {"handover", "help"}), "handover");
+  EXPECT_EQ(config::closest_match("watch", {"wait", "version"}), "");
+  EXPECT_EQ(config::closest_match("", {"", "demo"}), "");
+  EXPECT_EQ(config::closest_match(std::string(100000, 'a'), {"wait"}), "");
 }
 
 }  // namespace

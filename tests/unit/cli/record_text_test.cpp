@@ -17,7 +17,7 @@ TEST(RecordText, says_where_a_name_is_and_why) {
       {{.holder = "b.1", .wait = 60s, .why = "was-silent", .from = "a.1"},
        "mail is on b (since 1970-01-01 00:00:00) because a stopped responding"},
       {{.why = "was-stopped", .from = "a.1"}, "mail is down because a was stopped"},
-      {{.wait = 5s, .heir = "b.1", .why = "handed-over", .from = "a.1"},
+      {{.wait = 5s, .successor = "b.1", .why = "handed-over", .from = "a.1"},
        "mail is moving to b because a handed over"},
       {{.wait = 60s},
        "the lease record for mail is new, so all machines wait 60 s before starting the service, "

@@ -47,14 +47,14 @@ Descriptor accepted(const Descriptor& listener) {
 class RelayTest : public testing::Test {
  protected:
   void SetUp() override {
-    auto socket = listen_anywhere();
+    auto socket = listen_on_free_port();
     ASSERT_TRUE(socket);
     listener = *std::move(socket);
     const auto port = relay.add(1, port_of(listener));
     ASSERT_TRUE(port);
     relay_port = *port;
     ASSERT_TRUE(relay.add(2, 1));
-    relay.runs_as(2, getpid());
+    relay.set_pid(2, getpid());
   }
 
   Relay relay;
@@ -120,7 +120,7 @@ TEST_F(RelayTest, finds_the_dialling_node_and_cuts_that_one_off_too) {
 }
 
 TEST_F(RelayTest, lets_others_through_while_a_node_is_cut_off) {
-  relay.runs_as(2, 1);  // another process, so this one is not a node
+  relay.set_pid(2, 1);  // another process, so this one is not a node
   relay.cut(2, true);
   const Descriptor dialler = begin_connect(relay_port);
   say(dialler, "quack");
@@ -134,11 +134,11 @@ TEST_F(RelayTest, ends_a_connection_to_a_node_that_does_not_listen) {
 }
 
 TEST(Sockets, know_the_process_of_a_connection) {
-  const Descriptor listener = listen_anywhere().value();
+  const Descriptor listener = listen_on_free_port().value();
   const Descriptor dialler = begin_connect(port_of(listener));
   const std::string socket = socket_between(port_of(dialler), port_of(listener));
-  EXPECT_TRUE(has_open(getpid(), socket)) << socket;
-  EXPECT_FALSE(has_open(getppid(), socket));
+  EXPECT_TRUE(has_open_file(getpid(), socket)) << socket;
+  EXPECT_FALSE(has_open_file(getppid(), socket));
   EXPECT_EQ(socket_between(port_of(dialler), port_of(dialler)), "");
 }
 

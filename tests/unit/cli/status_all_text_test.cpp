@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <chrono>
 
-#include "answers_example.hpp"
 #include "cli/doctor/findings.hpp"
 #include "os/exit_code.hpp"
+#include "results_example.hpp"
 
 namespace duckduckgoose::cli {
 namespace {
@@ -21,10 +21,10 @@ using testing::ResultOf;
 using testing::StartsWith;
 
 constexpr std::uint64_t now_ms = 1'795'478'448'000;
-const Page page{.unix_ms = now_ms};
+const PageFormat page{.unix_ms = now_ms};
 
-std::vector<std::string> lines_for(const Answers& answers) {
-  return status_all_lines(answers, findings_in(answers), page);
+std::vector<std::string> lines_for(const ProbeResults& results) {
+  return status_all_lines(results, diagnose(results), page);
 }
 
 /// The lines between the first two empty ones.
@@ -48,22 +48,22 @@ TEST(StatusAllText, begins_with_the_goose_and_why) {
 
 // Only the link between a and the goose b is cut, and b cannot be asked from here.
 TEST(StatusAllText, says_how_many_may_fail_as_the_node_that_sees_most_trouble) {
-  Answers answers = test::three_nodes();
-  test::silence(answers.nodes[1], NoAnswer::silent, "does not answer");
-  wire::Status& cut = *answers.nodes[0].status;
+  ProbeResults results = test::three_nodes();
+  test::silence(results.nodes[1], QueryError::silent, "does not answer");
+  wire::Status& cut = *results.nodes[0].status;
   cut.goose.reset();
   cut.voters_connected = 2;
   cut.tolerates = 0;
-  EXPECT_EQ(lines_for(answers)[2],
+  EXPECT_EQ(lines_for(results)[2],
             "3 of 3 voters, cannot survive a failure; goose recognised by 1 of 3 nodes");
   cut.voters_connected = 1;
-  EXPECT_EQ(lines_for(answers)[2],
+  EXPECT_EQ(lines_for(results)[2],
             "3 of 3 voters, survives 1 failure; goose recognised by 1 of 3 nodes")
       << "a is cut off, and the others are not";
 }
 
 TEST(StatusAllText, tells_what_happened_since_yesterday) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   const wire::WallTime now{std::chrono::milliseconds{now_ms}};
   const auto began = [&](std::chrono::hours ago, std::uint64_t gap_ms) {
     return wire::PastTenure{.goose = {.id = test::a, .address = "a:4001"},
@@ -73,19 +73,19 @@ TEST(StatusAllText, tells_what_happened_since_yesterday) {
                             .cause_code = ""};
   };
   using std::chrono::hours;
-  answers.tenures = {began(hours{2}, 300), began(hours{23}, 1200), began(hours{25}, 9000)};
-  EXPECT_EQ(lines_for(answers)[3],
+  results.tenures = {began(hours{2}, 300), began(hours{23}, 1200), began(hours{25}, 9000)};
+  EXPECT_EQ(lines_for(results)[3],
             "2 goose changes in 24 h, 1.5 s without a goose; see `duckduckgoose history`");
-  answers.tenures[1].mark_guess("gap_ms");
-  EXPECT_THAT(lines_for(answers)[3], HasSubstr(", up to 1.5 s without a goose"));
-  answers.tenures.erase(answers.tenures.begin(), answers.tenures.begin() + 2);
-  EXPECT_EQ(lines_for(answers)[3], "no goose changes in the last 24 h");
+  results.tenures[1].mark_estimate("gap_ms");
+  EXPECT_THAT(lines_for(results)[3], HasSubstr(", up to 1.5 s without a goose"));
+  results.tenures.erase(results.tenures.begin(), results.tenures.begin() + 2);
+  EXPECT_EQ(lines_for(results)[3], "no goose changes in the last 24 h");
 }
 
 TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
-  Answers answers = test::three_nodes();
-  test::silence(answers.nodes[2], NoAnswer::refused, "refused the connection");
-  const auto lines = lines_for(answers);
+  ProbeResults results = test::three_nodes();
+  test::silence(results.nodes[2], QueryError::refused, "refused the connection");
+  const auto lines = lines_for(results);
   EXPECT_THAT(findings_among(lines),
               testing::ElementsAre("1. c:4001 refused the connection",
                                    "   on c, run: systemctl start duckduckgoose"));
@@ -93,12 +93,12 @@ TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
 }
 
 TEST(StatusAllText, has_at_most_ten_lines_about_findings) {
-  const Answers answers = test::three_nodes();
+  const ProbeResults results = test::three_nodes();
   const std::string long_sentence(79, 'x');
   for (const std::size_t count : {6U, 30U}) {
     for (const std::string& what : {std::string{"trouble"}, "trouble " + long_sentence}) {
       const std::vector<wire::Finding> findings(count, {.what = what, .command = "mend"});
-      const auto lines = findings_among(status_all_lines(answers, findings, page));
+      const auto lines = findings_among(status_all_lines(results, findings, page));
       EXPECT_LE(lines.size(), 10U);
       EXPECT_GE(lines.size(), 7U);
       EXPECT_THAT(lines.back(), StartsWith("and "));
@@ -107,33 +107,33 @@ TEST(StatusAllText, has_at_most_ten_lines_about_findings) {
 }
 
 TEST(StatusAllText, never_hides_just_one_finding_or_note) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   std::vector<wire::Finding> findings;
   for (int i = 0; i < 8; ++i) {
     findings.push_back({.what = "trouble " + std::string(79, 'x'), .command = "mend"});
-    answers.nodes[0].figures.notes.push_back({std::nullopt, "risk " + std::to_string(i)});
-    EXPECT_THAT(status_all_lines(answers, findings, page), Each(Not(StartsWith("and 1 more"))));
+    results.nodes[0].figures.notes.push_back({std::nullopt, "risk " + std::to_string(i)});
+    EXPECT_THAT(status_all_lines(results, findings, page), Each(Not(StartsWith("and 1 more"))));
   }
 }
 
 TEST(StatusAllText, fits_on_the_page) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   std::string words;
   for (int i = 0; i < 99; ++i) words += "word ";
-  answers.nodes[1].status->cause = answers.nodes[0].status->vip_trouble.emplace(words);
-  test::silence(answers.nodes[2], NoAnswer::bad_response, words);
-  const auto lines = lines_for(answers);
-  EXPECT_THAT(lines, Each(ResultOf(width_of, testing::Le(80U))));
+  results.nodes[1].status->cause = results.nodes[0].status->vip_trouble.emplace(words);
+  test::silence(results.nodes[2], QueryError::bad_response, words);
+  const auto lines = lines_for(results);
+  EXPECT_THAT(lines, Each(ResultOf(display_width, testing::Le(80U))));
   EXPECT_THAT(findings_among(lines), Contains(testing::EndsWith(" ...")));
 }
 
 TEST(StatusAllText, shows_only_the_special_ones_of_many_nodes) {
-  Answers answers = test::three_nodes();
+  ProbeResults results = test::three_nodes();
   for (std::uint64_t i = 1; i <= 200; ++i) {
-    answers.nodes.push_back(test::answer(NodeId{i}, "n" + std::to_string(i) + ":4001"));
+    results.nodes.push_back(test::answer(NodeId{i}, "n" + std::to_string(i) + ":4001"));
   }
-  test::silence(answers.nodes.back(), NoAnswer::refused, "refused the connection");
-  const auto lines = lines_for(answers);
+  test::silence(results.nodes.back(), QueryError::refused, "refused the connection");
+  const auto lines = lines_for(results);
   EXPECT_LE(lines.size(), 24U) << "more than a terminal has";
   EXPECT_THAT(lines, Contains(StartsWith("  b:4001")));
   EXPECT_THAT(lines, Contains(StartsWith("* a:4001")));
@@ -143,40 +143,40 @@ TEST(StatusAllText, shows_only_the_special_ones_of_many_nodes) {
 
 // A node that lies may not write lines of its own, or hide others.
 TEST(StatusAllText, keeps_the_words_of_nodes_in_their_place) {
-  Answers answers = test::three_nodes();
-  answers.nodes[1].status->cause = "it\n1. lies\x1b[8m";
-  answers.nodes[0].status->version = "\x1b[2J";
-  answers.nodes[0].status->vip_trouble = "\x1b[1A\r";
-  test::silence(answers.nodes[2], NoAnswer::bad_response, "said \"\n\x9b\"");
-  EXPECT_THAT(lines_for(answers), Each(Not(testing::ContainsRegex("[\n\r\x1b]"))));
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].status->cause = "it\n1. lies\x1b[8m";
+  results.nodes[0].status->version = "\x1b[2J";
+  results.nodes[0].status->vip_trouble = "\x1b[1A\r";
+  test::silence(results.nodes[2], QueryError::bad_response, "said \"\n\x9b\"");
+  EXPECT_THAT(lines_for(results), Each(Not(testing::ContainsRegex("[\n\r\x1b]"))));
 }
 
 TEST(StatusAllText, says_first_that_there_is_no_goose_or_no_answer) {
-  Answers answers = test::three_nodes();
-  for (NodeAnswer& it : answers.nodes) {
+  ProbeResults results = test::three_nodes();
+  for (ProbedNode& it : results.nodes) {
     it.status->goose.reset();
     it.status->mode = wire::Mode::duck;
   }
-  EXPECT_THAT(lines_for(answers).front(), StartsWith("NO GOOSE  since "));
-  EXPECT_EQ(exit_code_of(answers, {}), exit_code::try_again);
-  for (NodeAnswer& it : answers.nodes) test::silence(it, NoAnswer::refused, "refused");
-  EXPECT_EQ(lines_for(answers).front(), "NO ANSWER  from any of 3 nodes");
-  EXPECT_EQ(exit_code_of(answers, {}), exit_code::nobody);
+  EXPECT_THAT(lines_for(results).front(), StartsWith("NO GOOSE  since "));
+  EXPECT_EQ(exit_code_of(results, {}), exit_code::try_again);
+  for (ProbedNode& it : results.nodes) test::silence(it, QueryError::refused, "refused");
+  EXPECT_EQ(lines_for(results).front(), "NO ANSWER  from any of 3 nodes");
+  EXPECT_EQ(exit_code_of(results, {}), exit_code::nobody);
 }
 
 TEST(StatusAllText, has_an_exit_code_for_trouble) {
-  const Answers answers = test::three_nodes();
-  EXPECT_EQ(exit_code_of(answers, {}), exit_code::success);
-  EXPECT_EQ(exit_code_of(answers, {{.code = "other_version"}}), exit_code::no);
+  const ProbeResults results = test::three_nodes();
+  EXPECT_EQ(exit_code_of(results, {}), exit_code::success);
+  EXPECT_EQ(exit_code_of(results, {{.code = "other_version"}}), exit_code::no);
 }
 
 TEST(StatusAllText, is_one_line_of_json_with_the_answers_as_they_came) {
-  Answers answers = test::three_nodes();
-  answers.nodes.erase(answers.nodes.begin());
-  answers.asked = test::b;
-  test::silence(answers.nodes[1], NoAnswer::refused, "refused");
-  answers.nodes[0].body = "{\n}\n";
-  EXPECT_EQ(status_all_json(answers, findings_in(answers)),
+  ProbeResults results = test::three_nodes();
+  results.nodes.erase(results.nodes.begin());
+  results.seed = test::b;
+  test::silence(results.nodes[1], QueryError::refused, "refused");
+  results.nodes[0].body = "{\n}\n";
+  EXPECT_EQ(status_all_json(results, diagnose(results)),
             R"({"goose":{"id":"b1b2c3d4e5f60718","address":"b:4001"},"findings":[{"code":)"
             R"("unreachable","nodes":["c:4001"],"what":"c:4001 refused","on":["c"],"command":)"
             R"("systemctl start duckduckgoose"}],"notes":[],"nodes":[{"address":"b:4001",)"

@@ -34,7 +34,7 @@ wire::MemberStatus member(NodeId id, std::string address, wire::Mode mode,
 wire::Status example() {
   wire::Status status;
   status.mode = wire::Mode::goose;
-  status.role = wire::ShownRole::leader;
+  status.role = wire::NodeRole::leader;
   status.id = first;
   status.address = "localhost:4001";
   status.term = Term{7};
@@ -79,7 +79,7 @@ TEST(StatusText, shortens_only_the_cause_of_a_handover) {
 TEST(StatusText, of_a_duck_names_the_goose) {
   wire::Status status = example();
   status.mode = wire::Mode::duck;
-  status.role = wire::ShownRole::follower;
+  status.role = wire::NodeRole::follower;
   status.id = second;
   status.address = "localhost:4002";
   status.goose->heard_ms = 12;
@@ -91,7 +91,7 @@ TEST(StatusText, of_a_duck_names_the_goose) {
 TEST(StatusText, without_a_goose_says_so_and_why) {
   wire::Status status = example();
   status.mode = wire::Mode::duck;
-  status.role = wire::ShownRole::restarting;
+  status.role = wire::NodeRole::restarting;
   status.goose.reset();
   status.tolerates = 0;
   status.cause = "2 of 3 voters unreachable: localhost:4002 (refused)";
@@ -115,11 +115,11 @@ TEST(StatusText, shows_since_when_a_member_is_silent) {
 
 TEST(StatusText, shows_keys_while_a_member_lacks_the_current_one) {
   wire::Status status = example();
-  for (wire::MemberStatus& it : status.members) it.key = wire::KeyStanding::current;
+  for (wire::MemberStatus& it : status.members) it.key = wire::KeyStatus::current;
   EXPECT_EQ(status_lines(status, plain)[2],
             "  NODE            ID        ROLE   VOTER  HEARD  VERSION");
-  status.members[1].key = wire::KeyStanding::old;
-  status.members[2].key = wire::KeyStanding::none;
+  status.members[1].key = wire::KeyStatus::old;
+  status.members[2].key = wire::KeyStatus::none;
   const auto lines = status_lines(status, plain);
   EXPECT_THAT(lines[2], EndsWith("VERSION  KEY"));
   EXPECT_THAT(lines[3], EndsWith("0.1.0    current"));
@@ -179,7 +179,7 @@ TEST(StatusText, says_how_many_observers_it_leaves_out) {
 
 TEST(StatusText, of_an_observer_does_not_count_the_others) {
   wire::Status status = example();
-  status.role = wire::ShownRole::observer;
+  status.role = wire::NodeRole::observer;
   status.observers = 1;
   const auto lines = status_lines(status, plain);
   EXPECT_THAT(lines.front(), Not(HasSubstr("observers")));
@@ -200,7 +200,7 @@ TEST(StatusText, of_a_node_that_knows_nothing_yet_is_short) {
   wire::Status status;
   status.id = first;
   status.address = "localhost:4001";
-  status.role = wire::ShownRole::joining;
+  status.role = wire::NodeRole::joining;
   EXPECT_THAT(status_lines(status, plain),
               ElementsAre("DUCK   localhost:4001  no goose  joining   cluster default"));
 }
@@ -224,23 +224,23 @@ TEST(StatusText, has_the_same_text_in_colour) {
 TEST(NodeMeant, is_found_by_id_beginning_or_address) {
   auto members = example().members;
   members[2].id = NodeId{0xb1b2ffffe5f60718};
-  EXPECT_EQ(node_meant("9f3c1a7be204d856", members), first);
-  EXPECT_EQ(node_meant("9f3c", members), first);
-  EXPECT_EQ(node_meant("localhost:4002", members), second);
-  EXPECT_EQ(node_meant("b1b2c", members), second);
-  EXPECT_EQ(node_meant("0000000000000001", {}), NodeId{1}) << "a node that is gone";
-  EXPECT_FALSE(node_meant("b", members)) << "it may be the name of a host";
+  EXPECT_EQ(resolve_node("9f3c1a7be204d856", members), first);
+  EXPECT_EQ(resolve_node("9f3c", members), first);
+  EXPECT_EQ(resolve_node("localhost:4002", members), second);
+  EXPECT_EQ(resolve_node("b1b2c", members), second);
+  EXPECT_EQ(resolve_node("0000000000000001", {}), NodeId{1}) << "a node that is gone";
+  EXPECT_FALSE(resolve_node("b", members)) << "it may be the name of a host";
   const std::vector<wire::MemberStatus> hosts{{.id = first, .address = "b1b2:4001"},
                                               {.id = second, .address = "c:4001"},
                                               {.id = NodeId{3}, .address = "c:4002"}};
-  EXPECT_EQ(node_meant("c", hosts), second);
-  EXPECT_EQ(node_meant("b1b2", hosts), first) << "not the other one, whose id begins like that";
+  EXPECT_EQ(resolve_node("c", hosts), second);
+  EXPECT_EQ(resolve_node("b1b2", hosts), first) << "not the other one, whose id begins like that";
 
-  const auto unknown = node_meant("f", members);
+  const auto unknown = resolve_node("f", members);
   ASSERT_FALSE(unknown);
   EXPECT_EQ(unknown.error().exit_code, exit_code::no);
   EXPECT_THAT(unknown.error().message, HasSubstr("localhost:4001 (9f3c1a7b)"));
-  const auto several = node_meant("b1b2", members);
+  const auto several = resolve_node("b1b2", members);
   ASSERT_FALSE(several);
   EXPECT_EQ(several.error().exit_code, exit_code::usage);
   EXPECT_THAT(several.error().message, HasSubstr("localhost:4003"));

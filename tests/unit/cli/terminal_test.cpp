@@ -9,23 +9,23 @@ namespace {
 using testing::ElementsAre;
 
 TEST(Folded, breaks_a_line_between_words) {
-  EXPECT_THAT(folded("one two three", 13, 2), ElementsAre("one two three"));
-  EXPECT_THAT(folded("one two three", 12, 2), ElementsAre("one two", "  three"));
-  EXPECT_THAT(folded("  one  two three four", 7, 3),
+  EXPECT_THAT(wrap_line("one two three", 13, 2), ElementsAre("one two three"));
+  EXPECT_THAT(wrap_line("one two three", 12, 2), ElementsAre("one two", "  three"));
+  EXPECT_THAT(wrap_line("  one  two three four", 7, 3),
               ElementsAre("  one", "   two", "   three", "   four"));
-  EXPECT_THAT(folded("", 12, 2), ElementsAre(""));
+  EXPECT_THAT(wrap_line("", 12, 2), ElementsAre(""));
 }
 
 TEST(Folded, keeps_a_long_word_whole) {
-  EXPECT_THAT(folded("a http://a.example/path b", 10, 1),
+  EXPECT_THAT(wrap_line("a http://a.example/path b", 10, 1),
               ElementsAre("a", " http://a.example/path", " b"));
 }
 
 TEST(Folded, counts_no_colours) {
   const std::string red = Colorizer{true}(Style::red, "two");
-  EXPECT_THAT(folded("one " + red + " three", 7, 0), ElementsAre("one " + red, "three"));
-  EXPECT_EQ(width_of(red), 3U);
-  EXPECT_EQ(width_of("Gänse"), 5U);
+  EXPECT_THAT(wrap_line("one " + red + " three", 7, 0), ElementsAre("one " + red, "three"));
+  EXPECT_EQ(display_width(red), 3U);
+  EXPECT_EQ(display_width("Gänse"), 5U);
 }
 
 TEST(Colorizer, writes_no_control_characters_of_its_words) {
@@ -34,10 +34,10 @@ TEST(Colorizer, writes_no_control_characters_of_its_words) {
 }
 
 TEST(ShellWord, is_text_for_a_shell_whatever_it_has) {
-  EXPECT_EQ(shell_word("localhost:4001"), "localhost:4001");
-  EXPECT_EQ(shell_word("a;b $(c)"), "'a;b $(c)'");
-  EXPECT_EQ(shell_word("it's"), "'it'\\''s'");
-  EXPECT_EQ(shell_word(""), "''");
+  EXPECT_EQ(shell_quote("localhost:4001"), "localhost:4001");
+  EXPECT_EQ(shell_quote("a;b $(c)"), "'a;b $(c)'");
+  EXPECT_EQ(shell_quote("it's"), "'it'\\''s'");
+  EXPECT_EQ(shell_quote(""), "''");
 }
 
 TEST(Table, continues_the_last_cell_in_further_lines) {

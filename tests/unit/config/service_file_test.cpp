@@ -9,7 +9,9 @@
 namespace duckduckgoose::config {
 namespace {
 
-Expected<ServiceFile> parse(std::string_view text) { return parse_name_file(text, "names.d/mail"); }
+Expected<ServiceFile> parse(std::string_view text) {
+  return parse_service_file(text, "names.d/mail");
+}
 
 std::string command_in(std::string_view text) {
   const auto file = parse(text);
@@ -136,12 +138,12 @@ TEST(ServiceFile, may_name_a_service_of_systemd) {
     ASSERT_TRUE(file) << text;
     EXPECT_EQ(file->units, Units{"nginx.service"}) << text;
     EXPECT_EQ(file->command, "") << text;
-    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
+    EXPECT_EQ(units_in_service_file(text), Units{"nginx.service"}) << text;
   }
   EXPECT_EQ(parse("UNIT=postgresql@15-main")->units, Units{"postgresql@15-main.service"});
   for (const std::string_view text : {"UNIT=", "UNIT=,", "UNIT=../a", "UNIT=-a", "UNIT=$(a)"}) {
     EXPECT_FALSE(parse(text)) << text;
-    EXPECT_EQ(units_in_name_file(text), Units{}) << text;
+    EXPECT_EQ(units_in_service_file(text), Units{}) << text;
   }
 }
 
@@ -150,7 +152,7 @@ TEST(ServiceFile, may_name_several_units_in_the_order_of_their_start) {
   for (const std::string_view text : {"UNIT=redis app", "UNIT=redis,app.service # db",
                                       "UNIT=\"redis,\t app\"", "UNIT=redis \\\n app"}) {
     EXPECT_EQ(parse(text).value().units, both) << text;
-    EXPECT_EQ(units_in_name_file(text), both) << text;
+    EXPECT_EQ(units_in_service_file(text), both) << text;
   }
 }
 
@@ -163,7 +165,7 @@ TEST(ServiceFile, refuses_a_wrong_unit_and_still_names_the_others) {
     const auto file = parse(text);
     ASSERT_FALSE(file) << text;
     EXPECT_TRUE(file.error().message.contains(why)) << file.error().message;
-    EXPECT_EQ(units_in_name_file(text), Units{"app.service"}) << text;
+    EXPECT_EQ(units_in_service_file(text), Units{"app.service"}) << text;
   }
 }
 
@@ -179,7 +181,7 @@ TEST(ServiceFile, names_its_service_although_another_line_is_wrong) {
   for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
                                       "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
     EXPECT_FALSE(parse(text)) << text;
-    EXPECT_EQ(units_in_name_file(text), Units{"nginx.service"}) << text;
+    EXPECT_EQ(units_in_service_file(text), Units{"nginx.service"}) << text;
   }
 }
 
@@ -191,7 +193,7 @@ TEST(ServiceFile, with_a_store_has_variables_for_its_script) {
   const Environment::Variables meant{
       {"HTTPS_PROXY", "b"}, {"PGHOST", "db"}, {"PGPASSWORD", "a # b"}, {"https_proxy", "a"}};
   EXPECT_EQ(file->external_store.variables, meant);
-  EXPECT_EQ(file->external_store.place, "script:/pg.sh");
+  EXPECT_EQ(file->external_store.location, "script:/pg.sh");
   EXPECT_EQ(file->settings.size(), 2U);
   EXPECT_EQ(file->warnings, std::vector<std::string>{});
   EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->external_store.variables.empty());
@@ -214,7 +216,7 @@ TEST(ServiceFile, has_only_so_many_warnings) {
 TEST(ServiceFile, must_be_a_file) {
   for (const auto& [name, why] :
        {std::pair{"tmp", "not a regular file"}, {"nosuch", "No such file"}}) {
-    const auto file = read_name_file(name, "/");
+    const auto file = read_service_file_for(name, "/");
     ASSERT_FALSE(file) << name;
     EXPECT_EQ(file.error().exit_code, exit_code::configuration);
     EXPECT_NE(file.error().message.find(why), std::string::npos) << file.error().message;

@@ -13,7 +13,7 @@ std::string flaw_on_small_machine(std::string_view command, bool is_check = true
     if (program == "curl" || program == "/bin/app") return {};
     return refuse(exit_code::not_found, "no " + program);
   };
-  return flaw_in_command(command, is_check, machine);
+  return validate_command(command, is_check, machine);
 }
 
 TEST(ShellWarnings, accept_what_a_shell_can_run) {

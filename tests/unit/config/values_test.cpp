@@ -205,11 +205,11 @@ TEST(DataDirectory, must_be_given_if_no_rule_finds_one) {
 }
 
 TEST(NodeToAsk, is_the_one_given_or_the_one_on_this_port) {
-  EXPECT_EQ(values({}).node_to_ask(), "localhost:4001");
-  EXPECT_EQ(values({}, {{"DUCK_PORT", "4002"}}).node_to_ask(), "localhost:4002");
-  EXPECT_EQ(values({}, {{"DUCK_NODE", "a:1"}, {"DUCK_PORT", "4002"}}).node_to_ask(), "a:1");
-  EXPECT_EQ(values({{Opt::node, "[::1]:2"}}, {{"DUCK_NODE", "a:1"}}).node_to_ask(), "[::1]:2");
-  EXPECT_EQ(values({{Opt::node, "a"}}).node_to_ask().error().exit_code, exit_code::usage);
+  EXPECT_EQ(values({}).node_address(), "localhost:4001");
+  EXPECT_EQ(values({}, {{"DUCK_PORT", "4002"}}).node_address(), "localhost:4002");
+  EXPECT_EQ(values({}, {{"DUCK_NODE", "a:1"}, {"DUCK_PORT", "4002"}}).node_address(), "a:1");
+  EXPECT_EQ(values({{Opt::node, "[::1]:2"}}, {{"DUCK_NODE", "a:1"}}).node_address(), "[::1]:2");
+  EXPECT_EQ(values({{Opt::node, "a"}}).node_address().error().exit_code, exit_code::usage);
 }
 
 TEST(NodeSettings, are_read_with_the_source_of_each) {
@@ -249,7 +249,7 @@ TEST(NodeSettings, listen_on_all_addresses_for_nodes_of_other_hosts) {
     Values::Flags flags{{Opt::data, "d"}, {Opt::join, join}};
     flags.merge(more);
     const auto settings = node_settings(values(flags));
-    return settings->listen + " for " + settings->listens_for.value_or("nobody");
+    return settings->listen + " for " + settings->remote_join_entry.value_or("nobody");
   };
   EXPECT_EQ(listen("localhost:4001,127.0.0.1:4002,[::1]:4003"), "localhost for nobody");
   EXPECT_EQ(listen("localhost:4001,n1:4001"), ":: for n1:4001");
@@ -311,7 +311,7 @@ TEST(Environment, names_unknown_settings_and_similar_known_ones) {
             "ignoring DUCK_JION: this version has no such setting; did you mean DUCK_JOIN?");
   const auto small = Environment{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}}.unknown();
   ASSERT_EQ(small.size(), 1U);
-  EXPECT_EQ(small[0].meant, "DUCK_JOIN");
+  EXPECT_EQ(small[0].suggestion, "DUCK_JOIN");
 }
 
 // Kubernetes sets the first two kinds for a Service named duck. A node sets the others for its
@@ -329,8 +329,8 @@ TEST(Environment, does_not_warn_about_variables_of_other_programs) {
 
 TEST(KeyValueText, is_split_without_trimming) {
   const std::vector<std::string_view> lines{"A = 1\r", "", "B=x=y"};
-  EXPECT_EQ(lines_in("A = 1\r\n\nB=x=y"), lines);
-  EXPECT_EQ(lines_in("A = 1\r\n\nB=x=y\n"), lines);
+  EXPECT_EQ(split_lines("A = 1\r\n\nB=x=y"), lines);
+  EXPECT_EQ(split_lines("A = 1\r\n\nB=x=y\n"), lines);
   using Parts = std::pair<std::string, std::string>;
   EXPECT_EQ(key_and_value(lines[0]), (Parts{"A ", " 1\r"}));
   EXPECT_EQ(key_and_value(lines[1]), std::nullopt);

@@ -35,8 +35,7 @@ int expect_refusal_of_torn_sectors(const FakeDisk& crashed) {
   const auto torn = crashed.after_torn_sector();
   for (const FakeDisk& left : torn) {
     const auto found = load(left);
-    EXPECT_TRUE(!found && found.error().kind == StoreErrorKind::damaged)
-        << "a torn sector was read";
+    EXPECT_TRUE(!found && found.error().kind == ErrorKind::damaged) << "a torn sector was read";
     if (testing::Test::HasFailure()) break;
   }
   return static_cast<int>(torn.size());
@@ -145,7 +144,7 @@ TEST(Crash, does_not_hide_that_the_record_vanishes_later) {
       left.remove_at("/var/lib/duck/record");
       const auto found = load(left);
       ASSERT_FALSE(found) << "a node that had voted started empty";
-      EXPECT_EQ(found.error().kind, StoreErrorKind::vanished);
+      EXPECT_EQ(found.error().kind, ErrorKind::vanished);
     }
   });
 }

@@ -13,13 +13,13 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 /// The error that a node gets if its record has these bytes.
-StoreError refusal_of(const std::string& text) {
+Error refusal_of(const std::string& text) {
   static const FakeDisk whole = disk_after(2);
   FakeDisk disk = whole;
   disk.text_at(record_path) = text;
   const auto loaded = load(disk);
   if (loaded) ADD_FAILURE() << "a damaged record was read";
-  return loaded ? StoreError{} : loaded.error();
+  return loaded ? Error{} : loaded.error();
 }
 
 std::string whole_text() { return to_text(full_record(), "0.1.0"); }
@@ -29,16 +29,16 @@ TEST(Damage, of_any_single_bit_is_refused) {
   for (std::size_t bit = 0; bit < whole.size() * 8; ++bit) {
     std::string flipped = whole;
     flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << bit % 8));
-    ASSERT_EQ(refusal_of(flipped).kind, StoreErrorKind::damaged) << "bit " << bit;
+    ASSERT_EQ(refusal_of(flipped).kind, ErrorKind::damaged) << "bit " << bit;
   }
 }
 
 TEST(Damage, by_any_truncation_is_refused) {
   const std::string whole = whole_text();
   for (std::size_t length = 0; length < whole.size(); ++length) {
-    ASSERT_EQ(refusal_of(whole.substr(0, length)).kind, StoreErrorKind::damaged) << length;
+    ASSERT_EQ(refusal_of(whole.substr(0, length)).kind, ErrorKind::damaged) << length;
     ASSERT_EQ(refusal_of(whole.substr(0, length) + std::string(whole.size() - length, '\0')).kind,
-              StoreErrorKind::damaged)
+              ErrorKind::damaged)
         << length;
   }
 }
@@ -47,10 +47,10 @@ TEST(Damage, by_one_byte_more_is_refused) {
   const std::string whole = whole_text();
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
-    ASSERT_EQ(refusal_of(whole + one).kind, StoreErrorKind::damaged) << byte;
-    ASSERT_EQ(refusal_of(one + whole).kind, StoreErrorKind::damaged) << byte;
+    ASSERT_EQ(refusal_of(whole + one).kind, ErrorKind::damaged) << byte;
+    ASSERT_EQ(refusal_of(one + whole).kind, ErrorKind::damaged) << byte;
   }
-  EXPECT_EQ(refusal_of(whole + whole).kind, StoreErrorKind::damaged);
+  EXPECT_EQ(refusal_of(whole + whole).kind, ErrorKind::damaged);
 }
 
 TEST(Damage, by_any_byte_of_another_value_is_refused) {
@@ -60,7 +60,7 @@ TEST(Damage, by_any_byte_of_another_value_is_refused) {
     for (const char byte : {'\0', ' ', '.', '0', '9', '\n', '\xff'}) {
       if (whole[at] == byte) continue;
       changed[at] = byte;
-      ASSERT_EQ(refusal_of(changed).kind, StoreErrorKind::damaged) << at;
+      ASSERT_EQ(refusal_of(changed).kind, ErrorKind::damaged) << at;
     }
   }
 }
@@ -75,7 +75,7 @@ TEST(Damage, by_parts_of_two_records_is_refused) {
     for (const std::string& mixed :
          {one.substr(0, at) + other.substr(at), other.substr(0, at) + one.substr(at)}) {
       if (mixed == one || mixed == other) continue;
-      ASSERT_EQ(refusal_of(mixed).kind, StoreErrorKind::damaged) << at;
+      ASSERT_EQ(refusal_of(mixed).kind, ErrorKind::damaged) << at;
     }
   }
 }
@@ -85,7 +85,7 @@ TEST(Damage, by_two_lines_exchanged_is_refused) {
   const auto saves = text.find("saves 12");
   const auto starts = text.find("starts 3");
   text.replace(starts, 8, "starts 4").replace(saves, 8, "saves 13");
-  EXPECT_EQ(refusal_of(text).kind, StoreErrorKind::damaged);
+  EXPECT_EQ(refusal_of(text).kind, ErrorKind::damaged);
 }
 
 TEST(Damage, is_said_with_the_path_and_what_to_do) {
@@ -122,9 +122,9 @@ TEST(Damage, leaves_the_damaged_record_as_it_is) {
 }
 
 TEST(Damage, is_told_from_another_format) {
-  const StoreError refusal = refusal_of(
+  const Error refusal = refusal_of(
       sealed("duckduckgoose record format 3\nwritten_by 0.9.0\n", "nothing that format 2 knows\n"));
-  EXPECT_EQ(refusal.kind, StoreErrorKind::unknown_format);
+  EXPECT_EQ(refusal.kind, ErrorKind::unknown_format);
   EXPECT_THAT(refusal.message,
               HasSubstr("it uses format 3 (written by duckduckgoose 0.9.0), but this version "
                         "(0.2.0) only reads formats 1 to 2; use the version that wrote the file, "
@@ -136,7 +136,7 @@ TEST(Damage, by_losing_the_record_is_refused) {
   disk.remove_at(record_path);
   const auto loaded = load(disk);
   ASSERT_FALSE(loaded);
-  EXPECT_EQ(loaded.error().kind, StoreErrorKind::vanished);
+  EXPECT_EQ(loaded.error().kind, ErrorKind::vanished);
   EXPECT_THAT(loaded.error().message,
               StartsWith("the state file /var/lib/duck/record is missing, and the node cannot "
                          "start safely without it (the marker file /var/lib/duck/record.held shows "

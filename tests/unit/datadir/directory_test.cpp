@@ -122,11 +122,11 @@ TEST_F(OnDisk, two_never_share_the_directory) {
   ASSERT_TRUE(first);
   const auto second = open();
   ASSERT_FALSE(second);
-  EXPECT_EQ(second.error().kind, StoreErrorKind::in_use);
+  EXPECT_EQ(second.error().kind, ErrorKind::in_use);
   EXPECT_THAT(second.error().message,
               StartsWith("the data directory " + data_ + " is in use by process " +
                          std::to_string(getpid()) + "; stop the other node, or choose a "));
-  first = std::unexpected(StoreError{});
+  first = std::unexpected(Error{});
   EXPECT_TRUE(open());
 }
 
@@ -146,7 +146,7 @@ TEST_F(OnDisk, a_lock_on_the_file_alone_is_respected) {
   const auto refused = open();
   close(file);
   ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, StoreErrorKind::in_use);
+  EXPECT_EQ(refused.error().kind, ErrorKind::in_use);
   EXPECT_TRUE(open());
 }
 
@@ -210,7 +210,7 @@ TEST_F(OnDisk, a_record_that_is_gone_is_missed) {
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(saved_record(1)));
   fs::remove(data_ + "/record");
-  EXPECT_EQ(directory->load().error().kind, StoreErrorKind::vanished);
+  EXPECT_EQ(directory->load().error().kind, ErrorKind::vanished);
 }
 
 TEST_F(OnDisk, a_save_goes_where_the_lock_is_even_if_the_directory_was_moved) {
@@ -239,7 +239,7 @@ TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {
   std::ofstream(root_ + "/file") << "text";
   const auto directory = Directory::open(files_, root_ + "/file/4001");
   ASSERT_FALSE(directory);
-  EXPECT_EQ(directory.error().kind, StoreErrorKind::disk);
+  EXPECT_EQ(directory.error().kind, ErrorKind::disk);
   EXPECT_EQ(directory.error().message, "cannot open the data directory: open of " + root_ +
                                            "/file/4001 failed: Not a directory; choose another "
                                            "data directory with --data");
@@ -248,7 +248,7 @@ TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {
 TEST_F(OnDisk, a_pipe_in_the_place_of_the_record_does_not_hang_the_node) {
   auto directory = open();
   ASSERT_EQ(mkfifo((data_ + "/record").c_str(), 0600), 0);
-  EXPECT_EQ(directory->load().error().kind, StoreErrorKind::damaged);
+  EXPECT_EQ(directory->load().error().kind, ErrorKind::damaged);
 }
 
 TEST_F(OnDisk, a_directory_in_the_place_of_the_record_is_refused) {
@@ -271,7 +271,7 @@ TEST_F(OnDisk, a_disk_that_is_full_refuses_the_save_and_keeps_the_old_record) {
   EXPECT_THAT(saved.error().message, HasSubstr("write of " + data_ +
                                                "/record.new failed: No space "
                                                "left on device; free up disk space"));
-  directory = std::unexpected(StoreError{});
+  directory = std::unexpected(Error{});
   EXPECT_EQ(open()->load().value(), saved_record(1));
 }
 
@@ -302,7 +302,7 @@ TEST_F(OnDisk, a_record_is_read_while_a_node_runs) {
   EXPECT_THAT(found.text, StartsWith("duckduckgoose record format 2\nwritten_by "));
   EXPECT_THAT(found.text, HasSubstr("\nsaves 12\n"));
   std::ofstream(data_ + "/record", std::ios::app) << "more";
-  EXPECT_EQ(read_record(files_, data_).error().kind, StoreErrorKind::damaged);
+  EXPECT_EQ(read_record(files_, data_).error().kind, ErrorKind::damaged);
 }
 
 using OnDiskDeathTest = OnDisk;

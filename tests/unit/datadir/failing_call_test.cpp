@@ -71,7 +71,7 @@ TEST(FailingCall, is_named_in_a_sentence_that_says_what_to_do) {
   at_every_call(disk_after(1), [&](const FakeDisk&, const NodeInstance& life) {
     if (!life.error) return;  // closing what was only read, or a lock file that is not there
     const std::string& message = life.error->message;
-    EXPECT_THAT(life.error->kind, AnyOf(StoreErrorKind::disk, StoreErrorKind::full));
+    EXPECT_THAT(life.error->kind, AnyOf(ErrorKind::disk, ErrorKind::full));
     EXPECT_THAT(message, StartsWith("cannot "));
     EXPECT_THAT(message, HasSubstr("/var"));
     EXPECT_THAT(message, AnyOf(HasSubstr("Input/output error"), HasSubstr("No space left")));
@@ -153,10 +153,10 @@ TEST(FailingCall, m35_a_failed_fsync_is_never_retried_nor_believed) {
     }
     const auto again = directory->save(saved_record(number));
     ASSERT_FALSE(again);
-    EXPECT_EQ(again.error().kind, StoreErrorKind::must_stop);
+    EXPECT_EQ(again.error().kind, ErrorKind::must_stop);
     EXPECT_THAT(again.error().message, HasSubstr(saved.error().message));
-    EXPECT_EQ(directory->load().error().kind, StoreErrorKind::must_stop);
-    EXPECT_EQ(directory->reset().error().kind, StoreErrorKind::must_stop);
+    EXPECT_EQ(directory->load().error().kind, ErrorKind::must_stop);
+    EXPECT_EQ(directory->reset().error().kind, ErrorKind::must_stop);
     EXPECT_EQ(disk.calls(), calls) << "a call was made after a save had failed";
   }
 }

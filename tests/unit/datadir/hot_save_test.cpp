@@ -68,7 +68,7 @@ TEST(HotSave, goes_on_after_a_refresh_that_found_no_space) {
                .error = std::errc::no_space_on_device});
     const auto refreshed = directory.refresh(learnt);
     ASSERT_FALSE(refreshed) << call;
-    EXPECT_EQ(refreshed.error().kind, StoreErrorKind::full);
+    EXPECT_EQ(refreshed.error().kind, ErrorKind::full);
     EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), is_hot()) << call;
   }
 }
@@ -105,7 +105,7 @@ TEST(HotSave, forgets_no_old_copy_because_there_is_no_space) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record met = saved_record(2);
-  met.seen[0].saves = Seen::old_copy_was_met;
+  met.seen[0].saves = Seen::old_copy_seen;
   ASSERT_TRUE(directory.save(met));
   Record learnt = met;
   ++learnt.saves;
@@ -279,7 +279,7 @@ TEST(HotSave, is_read_again_while_it_is_under_way_but_not_for_ever) {
   disk.looks = 5;
   EXPECT_EQ(read_record(disk, data_path).value().record, saved_record(2));
   disk.looks = 1000;
-  EXPECT_EQ(read_record(disk, data_path).error().kind, StoreErrorKind::damaged);
+  EXPECT_EQ(read_record(disk, data_path).error().kind, ErrorKind::damaged);
   EXPECT_EQ(disk.looks, 1000 - 6);
 }
 
@@ -289,7 +289,7 @@ class HotSaveOnDisk : public testing::Test {
   ~HotSaveOnDisk() override { fs::remove_all(data_); }
 
  protected:
-  static std::string make_folder() {
+  static std::string make_directory() {
     std::string path = testing::TempDir() + "ddg-hot-XXXXXX";
     ensure(mkdtemp(path.data()) != nullptr);
     return path;
@@ -305,7 +305,7 @@ class HotSaveOnDisk : public testing::Test {
   }
 
   SystemFiles files_;
-  std::string data_ = make_folder();
+  std::string data_ = make_directory();
   std::string record_ = data_ + "/record";
 };
 
@@ -371,7 +371,7 @@ TEST_F(HotSaveOnDisk, over_a_file_that_was_changed_in_place_never_gives_an_old_r
   ASSERT_TRUE(directory.save(saved_record(3)));  // whole
   std::fstream(record_, std::ios::in | std::ios::out).seekp(600) << "x";
   ASSERT_TRUE(directory.save(saved_record(4)));
-  EXPECT_EQ(directory.load().error().kind, StoreErrorKind::damaged);
+  EXPECT_EQ(directory.load().error().kind, ErrorKind::damaged);
 }
 
 TEST_F(HotSaveOnDisk, leaves_no_descriptor_open) {

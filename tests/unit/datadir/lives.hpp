@@ -17,7 +17,7 @@ inline constexpr const char* record_path = "/var/lib/duck/record";
 
 /// The results of one process, up to its end.
 struct NodeInstance {
-  std::optional<StoreError> error;  ///< The first error.
+  std::optional<Error> error;  ///< The first error.
   std::optional<Record> loaded;
   std::optional<Record> saved;    ///< The last save that has returned successfully.
   std::vector<Record> attempted;  ///< The saves that were begun after that one.

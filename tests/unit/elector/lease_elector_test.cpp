@@ -36,7 +36,7 @@ class Room : public testing::Test {
   }
   /// What was written. Nothing: this differs from all other records.
   static LeaseRecord in(const std::optional<LeaseRecord>& written) {
-    return written.value_or(LeaseRecord{.holder = "-", .wait = -1s, .asks = "-", .heir = "-"});
+    return written.value_or(LeaseRecord{.holder = "-", .wait = -1s, .asks = "-", .successor = "-"});
   }
   /// One read, and a write if one is due.
   std::optional<LeaseRecord> acts(LeaseElector& claim, Duration now) {
@@ -71,10 +71,10 @@ TEST_F(Room, is_taken_only_if_no_other_command_can_run) {
       {{.holder = "b.1", .token = Token{7}, .wait = 90s}, 60s, false, "b counts on its own wait"},
       {{.holder = "b.1", .token = Token{7}, .wait = 5s}, 5s, true, "b counts on its own wait"},
       {{.token = Token{7}, .wait = 60s}, 59s, false, "an earlier holder may still run"},
-      {{.token = Token{7}, .wait = 5s, .heir = "b.1"}, 4s, false, "b is the heir"},
-      {{.token = Token{7}, .wait = 5s, .heir = "b.1"}, 5s, true, "the heir did not come"},
-      {{.token = Token{7}, .wait = 5s, .heir = "a.2"}, 0s, true, "a is the heir"},
-      {{.holder = "b.1", .token = Token{7}, .wait = 60s, .heir = "a.2"},
+      {{.token = Token{7}, .wait = 5s, .successor = "b.1"}, 4s, false, "b is the heir"},
+      {{.token = Token{7}, .wait = 5s, .successor = "b.1"}, 5s, true, "the heir did not come"},
+      {{.token = Token{7}, .wait = 5s, .successor = "a.2"}, 0s, true, "a is the heir"},
+      {{.holder = "b.1", .token = Token{7}, .wait = 60s, .successor = "a.2"},
        0s,
        false,
        "the command of b has not ended yet"},
@@ -140,7 +140,7 @@ TEST_F(Room, revives_no_turn_whose_time_was_over) {
   a_.read(at(minus_clock_drift(wait)), store_);
   EXPECT_EQ(a_.until(), at(minus_clock_drift(wait)));
   EXPECT_FALSE(writes(a_, minus_clock_drift(wait))) << "the command may not be dead yet";
-  a_.turn_is_over("late");
+  a_.end_turn("late");
   a_.read(at(minus_clock_drift(wait)), store_);
   EXPECT_FALSE(a_.until());
 }
@@ -201,7 +201,7 @@ TEST_F(Room, is_freed_when_all_processes_are_dead) {
   settles(a_, 0s);
   a_.wants(false);
   EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1") << "the command is still ending";
-  a_.turn_is_over("stopped");
+  a_.end_turn("stopped");
   const auto freed = acts(a_, 7s);
   EXPECT_EQ(freed,
             (LeaseRecord{.token = clock_now, .nonce = nonce_, .why = "stopped", .from = "a.1"}));
@@ -215,7 +215,7 @@ TEST_F(Room, is_freed_until_it_does_not_name_the_holder) {
   settles(a_, 0s);
   a_.read(at(6s), store_);
   const auto late = a_.write(at(6s), clock_now, 77);
-  a_.turn_is_over("ended");
+  a_.end_turn("ended");
   a_.read(at(7s), store_);
   EXPECT_TRUE(a_.write(at(7s), clock_now, 78));
   store_ = {.version = "77", .record = late->record};
@@ -254,24 +254,24 @@ TEST_F(Room, is_handed_over) {
   put({});
   settles(a_, 0s);
   settles(b_, 0s);
-  a_.seeks_heir(anybody);
+  a_.seek_successor(anybody);
   EXPECT_EQ(in(acts(a_, 1s)).asks, anybody);
-  EXPECT_FALSE(a_.has_heir());
+  EXPECT_FALSE(a_.has_successor());
   const LeaseRecord asked = *store_.record;
   const auto told = acts(b_, 2s);
   LeaseRecord expected = asked;
   expected.asks = "";
-  expected.heir = "b.1";
+  expected.successor = "b.1";
   expected.nonce = nonce_;
   EXPECT_EQ(*told, expected) << "the heir changes nothing else";
   EXPECT_FALSE(acts(b_, 2s)) << "the command of the holder runs";
   EXPECT_FALSE(acts(a_, 2s));
-  EXPECT_TRUE(a_.has_heir());
-  EXPECT_EQ(in(acts(a_, 7s)).heir, "b.1") << "the holder goes on until its command has ended";
-  a_.turn_is_over("handover");
+  EXPECT_TRUE(a_.has_successor());
+  EXPECT_EQ(in(acts(a_, 7s)).successor, "b.1") << "the holder goes on until its command has ended";
+  a_.end_turn("handover");
   const auto freed = acts(a_, 8s);
-  EXPECT_EQ(freed->heir, "b.1");
-  EXPECT_EQ(freed->wait, heirs_time);
+  EXPECT_EQ(freed->successor, "b.1");
+  EXPECT_EQ(freed->wait, successor_timeout);
   EXPECT_FALSE(acts(a_, 8s)) << "it is for the heir";
   EXPECT_EQ(in(acts(b_, 8s)).holder, "b.1");
   b_.read(at(8s), store_);
@@ -281,19 +281,19 @@ TEST_F(Room, is_handed_over) {
 TEST_F(Room, has_only_the_heir_that_was_asked) {
   put({});
   settles(a_, 0s);
-  a_.seeks_heir("c");
+  a_.seek_successor("c");
   acts(a_, 1s);
   EXPECT_FALSE(acts(b_, 1s));
   LeaseElector c = start("c.1");
-  EXPECT_EQ(in(acts(c, 1s)).heir, "c.1");
+  EXPECT_EQ(in(acts(c, 1s)).successor, "c.1");
 }
 
 TEST_F(Room, stays_with_its_holder_if_nobody_comes) {
   put({});
   settles(a_, 0s);
-  a_.seeks_heir(anybody);
+  a_.seek_successor(anybody);
   acts(a_, 1s);
-  a_.seeks_heir("");
+  a_.seek_successor("");
   EXPECT_EQ(in(acts(a_, 6s)).asks, "");
   EXPECT_FALSE(acts(b_, 6s));
 }
@@ -305,13 +305,13 @@ TEST_F(Room, is_handed_over_if_an_operator_asks_for_it) {
   asked.asks = "b";
   put(asked);
   a_.read(at(1s), store_);
-  EXPECT_EQ(a_.sought_heir(), "b");
-  a_.seeks_heir("");
+  EXPECT_EQ(a_.sought_successor(), "b");
+  a_.seek_successor("");
   a_.read(at(6s), store_);
-  EXPECT_EQ(a_.sought_heir(), "") << "each request is heard once";
+  EXPECT_EQ(a_.sought_successor(), "") << "each request is heard once";
   put(asked);
   a_.read(at(7s), store_);
-  EXPECT_EQ(a_.sought_heir(), "b");
+  EXPECT_EQ(a_.sought_successor(), "b");
 }
 
 TEST_F(Room, is_handed_over_if_the_heir_was_quicker_than_its_holder) {
@@ -322,7 +322,7 @@ TEST_F(Room, is_handed_over_if_the_heir_was_quicker_than_its_holder) {
   put(asked);
   acts(b_, 1s);
   a_.read(at(1s), store_);
-  EXPECT_TRUE(a_.has_heir());
+  EXPECT_TRUE(a_.has_successor());
 }
 
 // E8
@@ -365,7 +365,7 @@ TEST_F(Room, says_if_the_last_holder_fell_silent) {
       {{.why = "stopped", .from = "b.1"}, 0s, false, "stopped"},
       {{.holder = "b.1", .wait = 60s, .why = "stopped", .from = "c.1"}, 60s, true, "was-silent"},
       {{.wait = 60s}, 60s, true, ""},
-      {{.wait = 5s, .heir = "c.1", .why = "handover", .from = "b.1"}, 5s, false, "handover"},
+      {{.wait = 5s, .successor = "c.1", .why = "handover", .from = "b.1"}, 5s, false, "handover"},
       {{.holder = "a.0", .wait = 60s}, 0s, false, "has-restarted"},
   };
   for (const Case& it : cases) {
@@ -421,7 +421,7 @@ TEST_F(Room, is_read_in_time) {
   settles(a_, 0s);
   EXPECT_EQ(a_.read_at(at(1s), false), at(6s)) << "the next write is due";
   EXPECT_EQ(a_.read_at(at(7s), false), at(9s)) << "the store gives no answers";
-  a_.seeks_heir(anybody);
+  a_.seek_successor(anybody);
   EXPECT_EQ(a_.read_at(at(1s), true), at(3s));
 
   settles(b_, 1s);

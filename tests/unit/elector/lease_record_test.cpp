@@ -18,7 +18,7 @@ TEST(RecordText, has_all_that_the_record_has) {
                            .wait = 60s,
                            .nonce = 0x9f3c1a7be204d856,
                            .asks = "any",
-                           .heir = "mail-2.0badcafe",
+                           .successor = "mail-2.0badcafe",
                            .why = "silent",
                            .from = "mail-3.12345678"};
   EXPECT_EQ(to_text(record),
@@ -39,14 +39,14 @@ TEST(RecordText, rounds_the_wait_up) {
 }
 
 TEST(RecordText, is_never_longer_than_the_limit) {
-  const std::string start = name_of_start(std::string(300, 'm'), std::string(32, 'f'));
+  const std::string start = runner_name(std::string(300, 'm'), std::string(32, 'f'));
   const LeaseRecord longest{.holder = start,
                             .token = token_max,
                             .wait = record_wait_max,
                             .nonce = ~std::uint64_t{0},
-                            .asks = word_of(std::string(300, 'm')),
-                            .heir = start,
-                            .why = word_of(std::string(300, 'w')),
+                            .asks = sanitised(std::string(300, 'm')),
+                            .successor = start,
+                            .why = sanitised(std::string(300, 'w')),
                             .from = start};
   const std::string version = ",version=" + std::to_string(~std::uint64_t{0});
   EXPECT_LE(to_text(longest).size() + version.size(), record_bytes_max);
@@ -80,8 +80,8 @@ TEST(RecordText, is_refused_if_it_is_no_record) {
 }
 
 TEST(NameOfStart, differs_for_each_start_and_names_the_machine) {
-  EXPECT_EQ(name_of_start("mail-1", "4f1e9a20c3"), "mail-1.4f1e9a20");
-  EXPECT_EQ(name_of_start("büro 1", "4f1e9a20"), "b--ro-1.4f1e9a20");
+  EXPECT_EQ(runner_name("mail-1", "4f1e9a20c3"), "mail-1.4f1e9a20");
+  EXPECT_EQ(runner_name("büro 1", "4f1e9a20"), "b--ro-1.4f1e9a20");
   EXPECT_EQ(machine_of("a.example.4f1e9a20"), "a.example");
 }
 

@@ -26,22 +26,23 @@ constexpr Duration long_enough = 60s;
 /// A script of the test, for which `$F` is a folder.
 class Scripts : public testing::Test {
  protected:
-  void SetUp() override { ASSERT_NE(mkdtemp(folder_.data()), nullptr); }
+  void SetUp() override { ASSERT_NE(mkdtemp(directory_.data()), nullptr); }
   void TearDown() override {
     script_.reset();
-    std::filesystem::remove_all(folder_);
+    std::filesystem::remove_all(directory_);
   }
 
   void start(const std::string& text, Duration limit = long_enough) {
-    const std::string path = folder_ + "/script";
-    std::ofstream{path} << "#!/bin/sh\nF=" << folder_ << "\n" << text << "\n";
+    const std::string path = directory_ + "/script";
+    std::ofstream{path} << "#!/bin/sh\nF=" << directory_ << "\n" << text << "\n";
     chmod(path.c_str(), S_IRWXU);
-    const ScriptFile file{.words = {path}, .name = "mail", .run_id = "script-test", .limit = limit};
+    const ScriptFile file{.argv = {path}, .name = "mail", .run_id = "script-test", .limit = limit};
     auto lines = start_script(file);
     ASSERT_TRUE(lines) << lines.error();
-    script_.emplace(loop_, *std::move(lines), limit,
-                    StoreListener{.say = [this](const std::string& it) { said_.push_back(it); },
-                                  .on_dead = [this] { loop_.stop(); }});
+    script_.emplace(
+        loop_, *std::move(lines), limit,
+        StoreListener{.on_error = [this](const std::string& it) { said_.push_back(it); },
+                      .on_dead = [this] { loop_.stop(); }});
   }
   std::optional<ReadResult> read() {
     std::optional<ReadResult> shown;
@@ -58,7 +59,7 @@ class Scripts : public testing::Test {
   }
   [[nodiscard]] std::string text_of(const std::string& name) const {
     std::ostringstream text;
-    text << std::ifstream{folder_ + "/" + name}.rdbuf();
+    text << std::ifstream{directory_ + "/" + name}.rdbuf();
     return text.str();
   }
   /// Runs the loop until this is true.
@@ -69,7 +70,7 @@ class Scripts : public testing::Test {
     }
   }
 
-  std::string folder_ = testing::TempDir() + "ddg-script-XXXXXX";
+  std::string directory_ = testing::TempDir() + "ddg-script-XXXXXX";
   net::Loop loop_;
   std::vector<std::string> said_;
   std::optional<Script> script_;
@@ -91,7 +92,7 @@ TEST_F(Scripts, read_and_replace_the_record) {
 TEST_F(Scripts, get_each_version_as_they_have_printed_it) {
   const std::string odd = " it's \"odd\" $(x) \\ \n\n* ";
   start("[ $1 = read ] && exec cat $F/odd; printf %s \"$2\" >$F/old");
-  std::ofstream{folder_ + "/odd"} << odd << "\n";
+  std::ofstream{directory_ + "/odd"} << odd << "\n";
   EXPECT_EQ(read(), ReadResult{.version = odd});
   swap(odd);
   EXPECT_EQ(text_of("old"), odd);
@@ -114,7 +115,7 @@ TEST_F(Scripts, give_no_answer_if_they_fail) {
 
 TEST_F(Scripts, give_no_answer_if_they_cannot_be_run) {
   start("");
-  std::filesystem::remove(folder_ + "/script");
+  std::filesystem::remove(directory_ + "/script");
   EXPECT_FALSE(read());
   EXPECT_NE(said_.back().find("cannot find program"), std::string::npos) << said_.back();
 }
@@ -153,9 +154,9 @@ TEST_F(Scripts, report_changes) {
   script_->watch([&] { ++changes; });
   until([&] { return changes == 1; });
   EXPECT_TRUE(script_->is_watched());
-  std::ofstream{folder_ + "/go"} << "";
+  std::ofstream{directory_ + "/go"} << "";
   until([&] { return changes == 2; });
-  std::ofstream{folder_ + "/end"} << "";
+  std::ofstream{directory_ + "/end"} << "";
   until([&] { return !script_->is_watched(); });
   EXPECT_EQ(changes, 3) << "the loss of the watch must trigger a read";
 }

@@ -81,7 +81,7 @@ TEST_F(Invocation, gives_a_head_start_of_5_s_or_a_quarter_of_the_window) {
 }
 
 TEST_F(Invocation, gives_no_head_start_beside_a_service) {
-  begin(Kind::beside);
+  begin(Kind::with_service);
   respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
   EXPECT_TRUE(effects.compete);
 }
@@ -100,7 +100,7 @@ TEST_F(Invocation, with_now_replaces_a_run_that_it_has_merely_joined) {
 
 TEST_F(Invocation, with_now_does_not_wait_for_the_whole_window) {
   begin(Kind::now);
-  wait_for(JobInvocation::wait_for_now);
+  wait_for(JobInvocation::now_timeout);
   EXPECT_EQ(effects.outcome, JobVerdict::unconfirmed);
 }
 

@@ -58,7 +58,7 @@ TEST_F(Jobs, limit_refuses_only_new_jobs) {
   EXPECT_EQ(send({.name = "other"}).verdict, refused);
   table.advance(24h);
   EXPECT_EQ(send({.name = "job0"}).verdict, waiting);
-  table.advance(kept_min);
+  table.advance(retention_min);
   EXPECT_EQ(send({.name = "other"}).verdict, waiting) << "the unused ones make room";
 }
 
@@ -70,7 +70,7 @@ TEST_F(Jobs, rare_job_is_kept_for_three_periods) {
 
 TEST_F(Jobs, forgotten_job_does_not_reuse_run_numbers) {
   const std::uint64_t run = send({}).run;
-  table.advance(kept_min + 1h);
+  table.advance(retention_min + 1h);
   const std::uint64_t next = send({.after = run}).run;
   EXPECT_EQ(send({.after = run}).run, next) << "the second machine joins";
 }

@@ -55,11 +55,11 @@ Strings addresses_in(const std::vector<DialTarget>& goals) {
 TEST(AddressBook, dials_its_own_address_if_another_node_says_that_it_is_there) {
   AddressBook known = known_to_n4();
   const AddressBook::Situation all_linked{.linked = {n1, n2}, .reached = {n1, n2}};
-  EXPECT_THAT(addresses_in(known.goals(all_linked)), IsEmpty());
-  known.greeted(n5, "D:4001");
-  EXPECT_THAT(addresses_in(known.goals(all_linked)), ElementsAre("d:4001"));
-  known.verified_address();
-  EXPECT_THAT(addresses_in(known.goals(all_linked)), IsEmpty());
+  EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), IsEmpty());
+  known.on_hello(n5, "D:4001");
+  EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), ElementsAre("d:4001"));
+  known.on_address_verified();
+  EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), IsEmpty());
 }
 
 TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
@@ -77,7 +77,7 @@ TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
       // n4 was cut off until all others had left, and the record knows who came after them.
       {"no voter is linked", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
       {"this node may be in a wrong cluster",
-       {.linked = {n1, n2}, .must_ask_join = true},
+       {.linked = {n1, n2}, .must_dial_join = true},
        {"old:4001"}},
   };
   for (const Case& it : cases) {
@@ -85,26 +85,27 @@ TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
     known.introduced("10.0.0.7:4001");
     known.note(n5, "10.0.0.8:4001");
     known.save_address_of(n5);
-    EXPECT_EQ(addresses_in(known.goals(it.now)), it.addresses) << it.what;
+    EXPECT_EQ(addresses_in(known.dial_targets(it.now)), it.addresses) << it.what;
   }
 }
 
 TEST(AddressBook, are_the_voters_first_of_all) {
-  EXPECT_THAT(known_to_n4().goals({.linked = {n1, n2}}),
+  EXPECT_THAT(known_to_n4().dial_targets({.linked = {n1, n2}}),
               ElementsAre(DialTarget{"a:4001", n1}, DialTarget{"b:4001", n2}));
 }
 
 TEST(AddressBook, are_dialled_at_the_address_of_a_displaced_voter) {
   AddressBook known = known_to_n4();
-  known.proved(n5, "a:4001", {});
-  EXPECT_THAT(addresses_in(known.goals({})), ElementsAre("a:4001", "old:4001", "10.0.0.9:4001"));
+  known.on_verified(n5, "a:4001", {});
+  EXPECT_THAT(addresses_in(known.dial_targets({})),
+              ElementsAre("a:4001", "old:4001", "10.0.0.9:4001"));
 }
 
 // The name of n1 may lead nowhere after a restart of the name server.
 TEST(AddressBook, are_dialled_at_the_numeric_address_where_a_voter_was_met) {
   AddressBook known = known_to_n4();
-  known.met(n1, {"10.0.0.1:4001"});
-  EXPECT_THAT(addresses_in(known.goals({.linked = {n2}})),
+  known.set_endpoints(n1, {"10.0.0.1:4001"});
+  EXPECT_THAT(addresses_in(known.dial_targets({.linked = {n2}})),
               ElementsAre("10.0.0.1:4001", "old:4001", "10.0.0.9:4001"));
 }
 
@@ -115,8 +116,8 @@ TEST(AddressBook, forget_introductions_that_a_newer_configuration_has_made_usele
   Configuration next = observer().config;
   next.stamp.version = 2;
   EXPECT_EQ(known.set_configuration(next), observer().config);
-  EXPECT_THAT(addresses_in(known.goals({.linked = {n1, n2}})), IsEmpty());
-  EXPECT_THAT(addresses_in(known.goals({.linked = {n1}})),
+  EXPECT_THAT(addresses_in(known.dial_targets({.linked = {n1, n2}})), IsEmpty());
+  EXPECT_THAT(addresses_in(known.dial_targets({.linked = {n1}})),
               ElementsAre("old:4001", "10.0.0.9:4001"));
 }
 
@@ -125,7 +126,7 @@ TEST(AddressBook, keep_the_latest_introductions) {
   for (std::size_t i = 0; i <= AddressBook::addresses_max; ++i) {
     known.introduced("10.0.1." + std::to_string(i) + ":1");
   }
-  const Strings found = addresses_in(known.goals({.linked = {n1}}));
+  const Strings found = addresses_in(known.dial_targets({.linked = {n1}}));
   EXPECT_EQ(found.size(), AddressBook::addresses_max + 2);
   EXPECT_THAT(found, testing::Not(testing::Contains("10.0.1.0:1")));
 }
@@ -150,7 +151,7 @@ TEST(AddressBook, are_introduced_to_each_other) {
   };
   for (const Case& it : cases) {
     AddressBook known = known_to_n4();
-    known.met(n1, {"10.0.0.1:4001"});
+    known.set_endpoints(n1, {"10.0.0.1:4001"});
     EXPECT_EQ(known.introductions(it.linked, it.address, {n1, n2, n5}), it.introductions)
         << it.what;
   }
@@ -159,7 +160,7 @@ TEST(AddressBook, are_introduced_to_each_other) {
 TEST(AddressBook, are_displaced_if_another_node_answers_at_their_address) {
   struct Case {
     std::string what;
-    AddressBook::Answer answer;
+    AddressBook::DialResult answer;
     bool is_reached;
     bool is_displaced;
   };
@@ -172,18 +173,18 @@ TEST(AddressBook, are_displaced_if_another_node_answers_at_their_address) {
   };
   for (const Case& it : cases) {
     AddressBook known = known_to_n4();
-    EXPECT_EQ(known.answered(it.answer, ours, it.is_reached), it.is_displaced) << it.what;
+    EXPECT_EQ(known.on_dial_result(it.answer, ours, it.is_reached), it.is_displaced) << it.what;
     EXPECT_EQ(known.displaced(), it.is_displaced ? Ids{n1} : Ids{}) << it.what;
   }
 }
 
 TEST(AddressBook, are_not_displaced_any_more_when_they_are_back) {
   AddressBook known = known_to_n4();
-  EXPECT_TRUE(known.answered({n1, n4, none}, ours, false));
-  known.proved(n5, "b:4001", {});
+  EXPECT_TRUE(known.on_dial_result({n1, n4, none}, ours, false));
+  known.on_verified(n5, "b:4001", {});
   EXPECT_EQ(known.displaced(), (Ids{n1, n2}));
-  EXPECT_FALSE(known.answered({n1, n1, ours}, ours, false));
-  const auto before = known.greeted(n2, "c:4001");
+  EXPECT_FALSE(known.on_dial_result({n1, n1, ours}, ours, false));
+  const auto before = known.on_hello(n2, "c:4001");
   EXPECT_THAT(known.displaced(), IsEmpty());
   known.refused(n2, before);
   EXPECT_EQ(known.displaced(), Ids{n2}) << "the core has refused n2";
@@ -192,21 +193,21 @@ TEST(AddressBook, are_not_displaced_any_more_when_they_are_back) {
 
 TEST(AddressBook, are_not_displaced_by_a_node_that_shares_their_address_while_they_are_reached) {
   AddressBook known = known_to_n4();
-  known.proved(n5, "a:4001", {n1});
+  known.on_verified(n5, "a:4001", {n1});
   EXPECT_THAT(known.displaced(), IsEmpty());
 }
 
 // The nodes that answer may be the voters of a newer configuration.
 TEST(AddressBook, show_that_their_cluster_has_ended) {
   AddressBook lost = known_to_n4();
-  lost.answered({n1, n1, theirs}, ours, false);
+  lost.on_dial_result({n1, n1, theirs}, ours, false);
   EXPECT_FALSE(lost.has_cluster_ended(observer(), false, now));
-  lost.answered({n2, n4, none}, ours, false);
+  lost.on_dial_result({n2, n4, none}, ours, false);
   EXPECT_TRUE(lost.has_cluster_ended(observer(), false, now)) << "no node of it is left";
 
   AddressBook replaced = known_to_n4();
-  replaced.answered({n1, NodeId{8}, ours}, ours, false);
-  replaced.answered({n2, NodeId{9}, ours}, ours, false);
+  replaced.on_dial_result({n1, NodeId{8}, ours}, ours, false);
+  replaced.on_dial_result({n2, NodeId{9}, ours}, ours, false);
   EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now));
   EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 9999ms));
   EXPECT_TRUE(replaced.has_cluster_ended(observer(), false, now + 10s));
@@ -217,7 +218,7 @@ TEST(AddressBook, show_that_their_cluster_has_ended) {
 TEST(AddressBook, are_saved_with_their_addresses) {
   AddressBook known = known_to_n4();
   EXPECT_EQ(known.to_save(), Strings{"10.0.0.9:4001"});
-  known.met(n1, {"10.0.0.1:4001"});
+  known.set_endpoints(n1, {"10.0.0.1:4001"});
   known.note(n5, "e:4001");
   known.choose_addresses({n1, n5});
   EXPECT_EQ(known.to_save(), (Strings{"a:4001", "b:4001", "10.0.0.1:4001", "e:4001"}));

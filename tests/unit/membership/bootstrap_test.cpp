@@ -31,14 +31,14 @@ Record fresh_witness() {
   return record;
 }
 
-/// As the enumerators of RefuseReason.
+/// As the enumerators of StartErrorKind.
 const std::array<std::string, 3> reasons{"options: ", "protocol: ", "settings: "};
 
 std::string word_of(const Decision& decision) {
   struct Word {
     std::string operator()(const Resume& /*resume*/) const { return "resume"; }
     std::string operator()(const FoundAlone& it) const { return "found " + it.cluster; }
-    std::string operator()(const AskTargets& it) const {
+    std::string operator()(const PollTargets& it) const {
       std::string word = "ask for " + it.cluster + " at";
       for (const std::string& target : it.targets) word += " " + target;
       if (!it.bootstrap) return word;
@@ -46,7 +46,7 @@ std::string word_of(const Decision& decision) {
       for (const std::string& slot : it.bootstrap->slots) word += " " + slot;
       return word;
     }
-    std::string operator()(const Refuse& it) const {
+    std::string operator()(const StartError& it) const {
       return reasons.at(static_cast<std::size_t>(it.reason)) + it.message;
     }
   };
@@ -56,7 +56,7 @@ std::string word_of(const Decision& decision) {
 struct Beginning {
   const char* what = "";
   Record record;
-  Start start;
+  StartSettings start;
   const char* expected = "";  ///< How the decision begins.
 };
 
@@ -96,13 +96,13 @@ TEST(Start, refuses_to_join_other_hosts_with_a_cluster_of_one_known_on_loopback)
   in_company.config.add({NodeId{8}, "localhost:4002", true});
   Record observer = alone;
   observer.node.id = NodeId{8};
-  const Start told{.join = {"a:4001", "b:4001"},
-                   .data = "/d",
-                   .joins_other_host = true,
-                   .known_on_loopback = true};
-  Start on_this_host = told;
+  const StartSettings told{.join = {"a:4001", "b:4001"},
+                           .data = "/d",
+                           .joins_other_host = true,
+                           .known_on_loopback = true};
+  StartSettings on_this_host = told;
   on_this_host.joins_other_host = false;
-  Start known_elsewhere = told;
+  StartSettings known_elsewhere = told;
   known_elsewhere.known_on_loopback = false;
   check({
       {"alone", alone, told,
@@ -144,21 +144,23 @@ TEST(Start, founds_alone_on_loopback_or_when_told_to) {
 // The settings of three hosts were lost. If each node founded a cluster alone, there would be three
 // geese.
 TEST(Start, founds_nothing_alone_if_the_node_belongs_to_a_cluster) {
-  const Start told{.needs_cluster = "write it"};
+  const StartSettings told{.needs_cluster = "write it"};
   const auto with = [&told](auto change) {
-    Start start = told;
+    StartSettings start = told;
     change(start);
     return start;
   };
   const char* const refusal = "settings: no cluster is configured for this node; write it";
   check({
       {"bare", fresh_record(), told, refusal},
-      {"beyond loopback", fresh_record(), with([](Start& it) { it.loopback_only = false; }),
+      {"beyond loopback", fresh_record(), with([](StartSettings& it) { it.loopback_only = false; }),
        refusal},
-      {"expect without join", fresh_record(), with([](Start& it) { it.expect = 3; }), refusal},
+      {"expect without join", fresh_record(), with([](StartSettings& it) { it.expect = 3; }),
+       refusal},
       {"a witness", fresh_witness(), told, refusal},
-      {"init", fresh_record(), with([](Start& it) { it.init = true; }), "found default"},
-      {"join", fresh_record(), with([](Start& it) { it.join = {"a:1"}; }), "ask for default at"},
+      {"init", fresh_record(), with([](StartSettings& it) { it.init = true; }), "found default"},
+      {"join", fresh_record(), with([](StartSettings& it) { it.join = {"a:1"}; }),
+       "ask for default at"},
       {"data of a cluster", record_of("pond"), told, "resume"},
   });
 }

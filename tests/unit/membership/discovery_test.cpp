@@ -14,58 +14,58 @@ using testing::HasSubstr;
 
 const Record::Node me{.id = NodeId{7}, .born = 1'795'478'400'000, .may_lead = true};
 
-TargetAnswer member(const std::string& target, std::uint64_t id,
-                    ConfigVersion stamp = {Term{3}, 4}) {
-  TargetAnswer answer{.target = target,
-                      .node = {NodeId{id}, id, true},
-                      .cluster = {"pond", ClusterId{99}},
-                      .config = {}};
+TargetResponse member(const std::string& target, std::uint64_t id,
+                      ConfigVersion stamp = {Term{3}, 4}) {
+  TargetResponse answer{.target = target,
+                        .node = {NodeId{id}, id, true},
+                        .cluster = {"pond", ClusterId{99}},
+                        .config = {}};
   answer.config.stamp = stamp;
   answer.config.members = {{NodeId{1}, "a:1", true}, {NodeId{2}, "b:1", true}};
   answer.knows_leader = true;
   return answer;
 }
 
-TargetAnswer in_cluster(TargetAnswer answer, const std::string& name, ClusterId id) {
+TargetResponse in_cluster(TargetResponse answer, const std::string& name, ClusterId id) {
   answer.cluster = {name, id};
   return answer;
 }
 
-TargetAnswer fresh(const std::string& target, std::uint64_t id) {
+TargetResponse fresh(const std::string& target, std::uint64_t id) {
   const Record::Node node = id == me.id.value ? me : Record::Node{NodeId{id}, id, true};
   return {.target = target, .node = node, .cluster = {"pond", {}}, .config = {}};
 }
 
 std::string word_of(const Choice& choice) {
   if (const auto* join = std::get_if<Join>(&choice)) return join->message;
-  if (const auto* again = std::get_if<AskAgain>(&choice)) return "again: " + again->message;
-  const auto& refuse = std::get<Refuse>(choice);
-  return (refuse.reason == RefuseReason::protocol ? "protocol: " : "settings: ") + refuse.message;
+  if (const auto* again = std::get_if<PollAgain>(&choice)) return "again: " + again->message;
+  const auto& refuse = std::get<StartError>(choice);
+  return (refuse.reason == StartErrorKind::protocol ? "protocol: " : "settings: ") + refuse.message;
 }
 
 /// Plays one round.
-Choice decide(Discovery& search, const std::vector<Heard>& heard) {
+Choice decide(Discovery& search, const std::vector<PollResult>& heard) {
   search.begin_round();
-  for (const Heard& it : heard) search.on_answer(it);
+  for (const PollResult& it : heard) search.on_answer(it);
   EXPECT_TRUE(search.is_complete());
   return search.decide();
 }
 
-Choice choose(const std::vector<Heard>& heard) {
-  AskTargets ask{"pond", {}, {}};
-  for (const Heard& it : heard) {
+Choice choose(const std::vector<PollResult>& heard) {
+  PollTargets ask{"pond", {}, {}};
+  for (const PollResult& it : heard) {
     ask.targets.push_back(std::visit([](const auto& one) { return one.target; }, it));
   }
   Discovery search{me, ask};
   return decide(search, heard);
 }
 
-std::string choice_of(const std::vector<Heard>& heard) { return word_of(choose(heard)); }
+std::string choice_of(const std::vector<PollResult>& heard) { return word_of(choose(heard)); }
 
 // If any target is in a cluster of the wanted name, the node joins that one, and founds none.
 TEST(Join, joins_the_cluster_of_its_name) {
   EXPECT_EQ(choice_of({member("a:1", 1)}), "joining cluster pond through a:1");
-  EXPECT_EQ(choice_of({fresh("c:1", 3), TargetSilent{"b:1", "refused"}, member("a:1", 1)}),
+  EXPECT_EQ(choice_of({fresh("c:1", 3), TargetFailure{"b:1", "refused"}, member("a:1", 1)}),
             "joining cluster pond through a:1");
   EXPECT_EQ(choice_of({in_cluster(member("c:1", 3), "lake", ClusterId{5}), member("a:1", 1)}),
             "joining cluster pond through a:1");
@@ -83,7 +83,7 @@ TEST(Join, takes_the_newest_configuration_that_it_was_told) {
 
 // The node joins even if that cluster has lost its majority, and then says so.
 TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
-  TargetAnswer answer = member("a:1", 1);
+  TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
   EXPECT_EQ(choice_of({answer}),
             "joining cluster pond through a:1, which currently sees no goose; electing one "
@@ -92,7 +92,7 @@ TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
 
 // The exception is a cluster that never had a leader and does not name this node.
 TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
-  TargetAnswer never_led = member("a:1", 1, {Term{0}, 1});
+  TargetResponse never_led = member("a:1", 1, {Term{0}, 1});
   EXPECT_EQ(
       choice_of({never_led}),
       "again: is waiting to join cluster pond: a:1 (its cluster has not elected a goose yet)");
@@ -109,19 +109,19 @@ const std::string how_to_found =
 // Only observers of that cluster are left. They start over under new ids, too. If they joined each
 // other, they would wait for a goose for ever.
 TEST(Join, does_not_join_a_cluster_of_which_all_voters_are_gone) {
-  const TargetAnswer observer = member("c:1", 3);
+  const TargetResponse observer = member("c:1", 3);
   EXPECT_EQ(choice_of({fresh("a:1", 11), fresh("b:1", 12), observer}),
             "again: is waiting to join cluster pond: a:1 (not in a cluster yet), b:1 (not in a "
             "cluster yet), c:1 (its cluster has no voters left)" +
                 how_to_found);
-  EXPECT_EQ(choice_of({fresh("a:1", 11), TargetSilent{"b:1", "refused"}, observer}),
+  EXPECT_EQ(choice_of({fresh("a:1", 11), TargetFailure{"b:1", "refused"}, observer}),
             "joining cluster pond through c:1");
   EXPECT_EQ(choice_of({fresh("a:1", 11), member("b:1", 2), observer}),
             "joining cluster pond through b:1");
 }
 
 TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goose) {
-  TargetAnswer answer = member("a:1", 1);
+  TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
   Discovery search{me, {"pond", {"a:1"}, {}, answer.cluster.id}};
   EXPECT_EQ(word_of(decide(search, {answer})),
@@ -134,7 +134,7 @@ TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goos
 TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
   EXPECT_EQ(
       choice_of(
-          {TargetSilent{"a:1", "connection refused"}, TargetSilent{"b:1", "no answer for 5 s"}}),
+          {TargetFailure{"a:1", "connection refused"}, TargetFailure{"b:1", "no answer for 5 s"}}),
       "again: is waiting to join cluster pond: a:1 (connection refused), b:1 (no answer for 5 s)");
   EXPECT_EQ(choice_of({fresh("a:1", 1)}),
             "again: is waiting to join cluster pond: a:1 (not in a cluster yet)" + how_to_found);
@@ -144,22 +144,22 @@ TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
 
 // Waiting for a node of another version is useless. But a silent one may be upgraded already.
 TEST(Join, ends_if_no_target_speaks_its_protocol) {
-  const TargetSilent newer{"a:1", "upgrade this node first", true};
+  const TargetFailure newer{"a:1", "upgrade this node first", true};
   EXPECT_EQ(choice_of({newer}), "protocol: a:1: upgrade this node first");
   EXPECT_EQ(choice_of({newer, in_cluster(member("b:1", 2), "lake", ClusterId{5})}),
             "protocol: a:1: upgrade this node first");
   EXPECT_EQ(choice_of({newer, member("b:1", 2)}), "joining cluster pond through b:1");
-  EXPECT_EQ(choice_of({newer, TargetSilent{"b:1", "refused"}}),
+  EXPECT_EQ(choice_of({newer, TargetFailure{"b:1", "refused"}}),
             "again: is waiting to join cluster pond: b:1 (refused); a:1: upgrade this node first");
 }
 
 TEST(Join, joins_no_cluster_of_another_name) {
-  const Heard lake = in_cluster(member("a:1", 1), "lake", ClusterId{5});
+  const PollResult lake = in_cluster(member("a:1", 1), "lake", ClusterId{5});
   EXPECT_THAT(
       choice_of({lake}),
       HasSubstr(
           "settings: a:1 is in cluster lake, but this node is configured to join cluster pond"));
-  EXPECT_EQ(choice_of({lake, TargetSilent{"b:1", "refused"}}),
+  EXPECT_EQ(choice_of({lake, TargetFailure{"b:1", "refused"}}),
             "again: is waiting to join cluster pond: b:1 (refused); a:1 is in cluster lake");
 }
 
@@ -174,13 +174,13 @@ TEST(Join, joins_neither_of_two_clusters_of_one_name) {
 // majority without it.
 TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
   const auto founded = [](const std::string& target, std::uint64_t cluster, std::uint64_t base) {
-    TargetAnswer answer = in_cluster(member(target, 1, {Term{0}, 1}), "pond", ClusterId{cluster});
+    TargetResponse answer = in_cluster(member(target, 1, {Term{0}, 1}), "pond", ClusterId{cluster});
     answer.config.token_base = base;
     answer.config.members.push_back({me.id, "g:1", true});
     return answer;
   };
-  const TargetAnswer older = founded("d:1", 500, 10);
-  const TargetAnswer newer = founded("e:1", 400, 20);
+  const TargetResponse older = founded("d:1", 500, 10);
+  const TargetResponse newer = founded("e:1", 400, 20);
   EXPECT_THAT(choice_of({older, newer}), testing::StartsWith("joining cluster pond through e:1"));
   EXPECT_THAT(choice_of({newer, older}), testing::StartsWith("joining cluster pond through e:1"));
   EXPECT_EQ(choice_of({newer, member("c:1", 3), older}), "joining cluster pond through c:1")
@@ -188,18 +188,18 @@ TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
 }
 
 TEST(Join, asks_less_and_less_often) {
-  EXPECT_EQ(ask_again_after(0), 100ms);
-  EXPECT_EQ(ask_again_after(1), 200ms);
-  EXPECT_EQ(ask_again_after(5), 3200ms);
-  EXPECT_EQ(ask_again_after(6), 5000ms);
-  EXPECT_EQ(ask_again_after(4'000'000'000U), 5000ms);
+  EXPECT_EQ(poll_backoff(0), 100ms);
+  EXPECT_EQ(poll_backoff(1), 200ms);
+  EXPECT_EQ(poll_backoff(5), 3200ms);
+  EXPECT_EQ(poll_backoff(6), 5000ms);
+  EXPECT_EQ(poll_backoff(4'000'000'000U), 5000ms);
 }
 
 const BootstrapConfig trio{"pond", {"a:1", "b:1", "g:1"}, 100ms, {}};
 
-TargetAnswer founder(const std::string& target, std::uint64_t id,
-                     const BootstrapConfig& told = trio) {
-  TargetAnswer answer = fresh(target, id);
+TargetResponse founder(const std::string& target, std::uint64_t id,
+                       const BootstrapConfig& told = trio) {
+  TargetResponse answer = fresh(target, id);
   answer.bootstrap = told;
   return answer;
 }
@@ -208,7 +208,7 @@ Discovery founding(std::optional<std::string> advertise = {}) {
   return Discovery{me, {"pond", trio.slots, trio}, std::move(advertise)};
 }
 
-const std::vector<Heard> all_three{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
+const std::vector<PollResult> all_three{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
 
 // The second round begins only after the first one is complete.
 TEST(Founding, needs_two_rounds_with_the_same_answers) {
@@ -226,9 +226,9 @@ TEST(Founding, needs_two_rounds_with_the_same_answers) {
 }
 
 TEST(Founding, begins_anew_when_a_round_shows_something_else) {
-  const std::vector<std::vector<Heard>> others{
+  const std::vector<std::vector<PollResult>> others{
       {founder("a:1", 1), founder("b:1", 3), founder("g:1", 7)},
-      {founder("a:1", 1), TargetSilent{"b:1", "refused"}, founder("g:1", 7)}};
+      {founder("a:1", 1), TargetFailure{"b:1", "refused"}, founder("g:1", 7)}};
   for (const auto& other : others) {
     Discovery search = founding();
     static_cast<void>(decide(search, all_three));
@@ -244,10 +244,10 @@ TEST(Founding, says_which_nodes_are_missing_and_why) {
   slower.promise = 1s;
   BootstrapConfig smaller = trio;
   smaller.limits.voters = 3;
-  TargetAnswer never_led = member("b:1", 2, {Term{0}, 1});
-  const std::pair<Heard, const char*> cases[]{
-      {TargetSilent{"b:1", "refused"}, "missing: b:1 (refused); found: a:1"},
-      {TargetSilent{"b:1", "upgrade it first", true},
+  TargetResponse never_led = member("b:1", 2, {Term{0}, 1});
+  const std::pair<PollResult, const char*> cases[]{
+      {TargetFailure{"b:1", "refused"}, "missing: b:1 (refused); found: a:1"},
+      {TargetFailure{"b:1", "upgrade it first", true},
        "missing: b:1 (upgrade it first); found: a:1"},
       {fresh("b:1", 2), "missing: b:1 (started without --expect 3); found: a:1"},
       {founder("b:1", 2, others_told),
@@ -277,8 +277,8 @@ TEST(Founding, gives_way_to_a_cluster_that_is_there) {
 
 // This node's own address may be new, and it may not know yet which slot it is.
 TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
-  const std::vector<Heard> silent{founder("a:1", 1), member("b:1", 2),
-                                  TargetSilent{"g:1", "no such name"}};
+  const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
+                                       TargetFailure{"g:1", "no such name"}};
   Discovery search = founding();
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
   search.find_own_slot();
@@ -292,8 +292,8 @@ TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
 
 // The machine of that slot may be dead for good.
 TEST(Founding, joins_without_its_slot_after_some_rounds) {
-  const std::vector<Heard> silent{founder("a:1", 1), member("b:1", 2),
-                                  TargetSilent{"g:1", "no answer"}};
+  const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
+                                       TargetFailure{"g:1", "no answer"}};
   Discovery search = founding();
   search.find_own_slot();
   for (unsigned round = 0; round < Discovery::rounds_without_slot_max; ++round) {
@@ -309,13 +309,13 @@ TEST(Founding, waits_for_the_answer_of_a_new_target) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
   search.begin_round();
-  for (const Heard& it : all_three) search.on_answer(it);
+  for (const PollResult& it : all_three) search.on_answer(it);
   EXPECT_TRUE(search.add_target("d:1"));
   EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: has found all 3"));
 }
 
 TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
-  const std::vector<Heard> without{founder("a:1", 1), founder("b:1", 2), founder("g:1", 3)};
+  const std::vector<PollResult> without{founder("a:1", 1), founder("b:1", 2), founder("g:1", 3)};
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
     EXPECT_EQ(word_of(decide(search, without)),
@@ -331,15 +331,15 @@ TEST(Founding, knows_its_slot_by_its_own_answer_or_by_what_it_was_told) {
   static_cast<void>(decide(answered, all_three));
   EXPECT_EQ(answered.own_slot(), "g:1");
   Discovery told = founding("g:1");
-  const std::vector<Heard> deaf{founder("a:1", 1), founder("b:1", 2),
-                                TargetSilent{"g:1", "refused"}};
+  const std::vector<PollResult> deaf{founder("a:1", 1), founder("b:1", 2),
+                                     TargetFailure{"g:1", "refused"}};
   static_cast<void>(decide(told, deaf));
   EXPECT_EQ(word_of(decide(told, deaf)), "creating cluster pond with a:1, b:1, g:1");
 }
 
 /// a:1 is behind NAT, so it never responds to a poll.
-const std::vector<Heard> a_is_silent{TargetSilent{"a:1", "no response"}, founder("b:1", 2),
-                                     founder("g:1", 7)};
+const std::vector<PollResult> a_is_silent{TargetFailure{"a:1", "no response"}, founder("b:1", 2),
+                                          founder("g:1", 7)};
 
 TEST(Inbound, welcome_stands_in_for_a_silent_target) {
   Discovery search = founding();
@@ -375,9 +375,9 @@ TEST(Inbound, welcome_from_another_address_or_cluster_is_ignored) {
 }
 
 TEST(Inbound, welcome_is_kept_while_the_node_looks_for_its_slot) {
-  const std::vector<Heard> silent{TargetSilent{"a:1", "no response"},
-                                  TargetSilent{"b:1", "no response"},
-                                  TargetSilent{"g:1", "no response"}};
+  const std::vector<PollResult> silent{TargetFailure{"a:1", "no response"},
+                                       TargetFailure{"b:1", "no response"},
+                                       TargetFailure{"g:1", "no response"}};
   Discovery search = founding();
   search.find_own_slot();
   EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
@@ -389,12 +389,12 @@ TEST(Inbound, welcome_is_kept_while_the_node_looks_for_its_slot) {
 
 // This node's own private address is the same as b's.
 TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
-  TargetAnswer founded = member("a:1", 1, {Term{0}, 1});
+  TargetResponse founded = member("a:1", 1, {Term{0}, 1});
   founded.config.members.push_back({me.id, "g:1", true});
   Discovery search = founding();
   search.find_own_slot();
   const Choice choice =
-      decide(search, {founded, founder("b:1", 7), TargetSilent{"g:1", "refused"}});
+      decide(search, {founded, founder("b:1", 7), TargetFailure{"g:1", "refused"}});
   EXPECT_TRUE(std::holds_alternative<Join>(choice));
   EXPECT_EQ(search.own_slot(), "g:1");
 }
@@ -402,7 +402,7 @@ TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
 TEST(Founding, suggests_advertise_if_only_its_own_slot_can_be_missing) {
   Discovery search = founding();
   EXPECT_THAT(word_of(decide(
-                  search, {founder("a:1", 1), founder("b:1", 2), TargetSilent{"g:1", "refused"}})),
+                  search, {founder("a:1", 1), founder("b:1", 2), TargetFailure{"g:1", "refused"}})),
               HasSubstr("if the missing address is this node's own, set --advertise"));
 }
 
@@ -412,8 +412,8 @@ TEST(Founding, does_not_take_a_common_name_for_its_slot) {
   EXPECT_EQ(joining.own_slot(), "g:1");
   Discovery founding_it = founding("g:1");
   founding_it.add_target("ducks:1");
-  const std::vector<Heard> all{founder("a:1", 1), founder("b:1", 2), founder("ducks:1", 7),
-                               TargetSilent{"g:1", "refused"}};
+  const std::vector<PollResult> all{founder("a:1", 1), founder("b:1", 2), founder("ducks:1", 7),
+                                    TargetFailure{"g:1", "refused"}};
   static_cast<void>(decide(founding_it, all));
   EXPECT_EQ(founding_it.own_slot(), "g:1");
 }
@@ -421,8 +421,8 @@ TEST(Founding, does_not_take_a_common_name_for_its_slot) {
 TEST(Founding, needs_a_node_that_may_lead) {
   Record::Node witness = me;
   witness.may_lead = false;
-  std::vector<Heard> all{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
-  for (Heard& it : all) std::get<TargetAnswer>(it).node.may_lead = false;
+  std::vector<PollResult> all{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
+  for (PollResult& it : all) std::get<TargetResponse>(it).node.may_lead = false;
   Discovery search{witness, {"pond", trio.slots, trio}};
   EXPECT_THAT(word_of(decide(search, all)),
               HasSubstr("all the nodes in --join are witnesses, so none can become the goose"));
@@ -431,10 +431,10 @@ TEST(Founding, needs_a_node_that_may_lead) {
 TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {
   Discovery search{me, {"pond", {"a:1", "b:1"}, {}}};
   search.begin_round();
-  search.on_answer(TargetSilent{"a:1", "refused"});
+  search.on_answer(TargetFailure{"a:1", "refused"});
   search.on_answer(member("a:1", 1));
   EXPECT_FALSE(search.is_complete());
-  search.on_answer(TargetSilent{"b:1", "refused"});
+  search.on_answer(TargetFailure{"b:1", "refused"});
   ASSERT_TRUE(search.is_complete());
   EXPECT_EQ(word_of(search.decide()),
             "again: is waiting to join cluster pond: a:1 (refused), b:1 (refused)");

@@ -122,8 +122,9 @@ class Flock {
     const Effects effects = cores_.at(id).step(now_, event);
     for (const Message& it : effects.send) post_.push_back({it.to, it});
     for (const auto& [other, core] : cores_) {
-      const bool gets_notice = effects.notice && other != id &&
-                               !std::ranges::binary_search(cores_.at(id).rounds_to(), other);
+      const bool gets_notice =
+          effects.notice && other != id &&
+          !std::ranges::binary_search(cores_.at(id).heartbeat_targets(), other);
       if (gets_notice) post_.push_back({other, *effects.notice});
     }
     if (effects.wake_at) wake_at_.insert_or_assign(id, *effects.wake_at);

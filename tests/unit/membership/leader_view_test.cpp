@@ -31,7 +31,7 @@ TEST(LeaderView, may_leave_out_observers_that_get_no_heartbeats) {
     return leader_view_of(leader, flock.now(), {}, {}, observers)->peers;
   };
   EXPECT_EQ(peers(Observers::all).size(), 20U);
-  const std::vector<PeerView> few = peers(Observers::near_vote);
+  const std::vector<PeerView> few = peers(Observers::promotable);
   EXPECT_EQ(few.size(), 4 + Raft::observers_in_rounds_max);
   EXPECT_EQ(std::ranges::count(few, true, &PeerView::voter), 4);
   EXPECT_EQ(std::ranges::count(few, true, &PeerView::acknowledged), std::ssize(few));

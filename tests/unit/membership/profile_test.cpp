@@ -21,22 +21,22 @@ TEST(Profile, is_announced_by_the_features_of_the_hello) {
                         .host = "rack1",
                         .work = {"command", "on_goose", "vip=10.0.0.5"},
                         .priority = 7,
-                        .only_watches = true,
+                        .observer_only = true,
                         .is_cordoned = true,
                         .frees_vip = true};
   EXPECT_THAT(features_of(profile), ElementsAre("command", "on_goose", "vip=10.0.0.5", "host=rack1",
                                                 "priority=7", "observer", "cordoned", "frees_vip"));
-  EXPECT_EQ(profile_in(features_of(profile), "a:4001"), profile);
-  EXPECT_EQ(profile_in(features_of({}), "a:4001"), (Profile{.address = "a:4001", .host = "a"}));
+  EXPECT_EQ(parse_profile(features_of(profile), "a:4001"), profile);
+  EXPECT_EQ(parse_profile(features_of({}), "a:4001"), (Profile{.address = "a:4001", .host = "a"}));
 }
 
 TEST(Profile, ignores_features_that_it_does_not_know) {
   const Profile profile =
-      profile_in({"compression", "priority=900", "vip=10.0.0.5", "command"}, "");
+      parse_profile({"compression", "priority=900", "vip=10.0.0.5", "command"}, "");
   EXPECT_THAT(profile.work, ElementsAre("command", "vip=10.0.0.5"));
   EXPECT_EQ(profile.priority, 255);
-  EXPECT_EQ(profile_in({"priority=x"}, "").priority, priority_default);
-  EXPECT_EQ(profile_in({"priority=-3"}, "").priority, 1);
+  EXPECT_EQ(parse_profile({"priority=x"}, "").priority, priority_default);
+  EXPECT_EQ(parse_profile({"priority=-3"}, "").priority, 1);
 }
 
 TEST(Host, is_the_host_of_the_address) {
@@ -51,12 +51,12 @@ TEST(Work, is_all_that_any_node_announces) {
   const Profiles profiles{{NodeId{1}, {}},
                           {NodeId{2}, {.work = {"command"}}},
                           {NodeId{3}, {.work = {"command", "on_goose"}}}};
-  const auto work = work_of_all(profiles);
+  const auto work = all_work(profiles);
   EXPECT_THAT(work, ElementsAre("command", "on_goose"));
   EXPECT_FALSE(can_do(profiles.at(NodeId{1}), work));
   EXPECT_FALSE(can_do(profiles.at(NodeId{2}), work));
   EXPECT_TRUE(can_do(profiles.at(NodeId{3}), work));
-  EXPECT_TRUE(can_do({}, work_of_all({{NodeId{1}, {}}}))) << "there is no work";
+  EXPECT_TRUE(can_do({}, all_work({{NodeId{1}, {}}}))) << "there is no work";
 }
 
 TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) {
@@ -67,7 +67,7 @@ TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) 
   const Profile keeps{.work = {"vip=10.0.0.5"}};
   const Profile has_none{.work = {"command"}};
   const auto may_keep = [&](const Profiles& profiles) {
-    return may_keep_address(config, profiles, NodeId{1});
+    return might_keep_vip(config, profiles, NodeId{1});
   };
   EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, frees}}));
   EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, has_none}}));
@@ -80,9 +80,9 @@ TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) 
 
 // A program that does not announce its hooks may have them. During an upgrade no vote must move.
 TEST(Work, of_an_older_program_needs_no_hooks) {
-  const Profile older = profile_in({"vip=10.0.0.5", "command"}, "");
+  const Profile older = parse_profile({"vip=10.0.0.5", "command"}, "");
   EXPECT_TRUE(can_do(older, {"command", "on_goose", "vip=10.0.0.5"}));
-  EXPECT_FALSE(can_do(profile_in({"command"}, ""), {"command", "vip=10.0.0.5"}));
+  EXPECT_FALSE(can_do(parse_profile({"command"}, ""), {"command", "vip=10.0.0.5"}));
 }
 
 // All workers are dead and were removed. The nodes that only watch must not seem to do the work.
@@ -96,17 +96,17 @@ TEST(Profiles, remember_the_work_of_dead_nodes_until_they_are_back) {
   };
   Configuration config = cluster("1 2", "").config;
   Profiles profiles;
-  meet(profiles, NodeId{1}, {.address = "a:1"});
-  meet(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
-  meet(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
+  set_profile(profiles, NodeId{1}, {.address = "a:1"});
+  set_profile(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
+  set_profile(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
   refresh(profiles, leader_with(config));
   EXPECT_FALSE(profiles.contains(NodeId{3})) << "it has neither a link nor a vote";
   config.drop(NodeId{2});
   config.mark_removed(NodeId{2}, RemovedBy::upkeep);
   refresh(profiles, leader_with(config));
-  EXPECT_THAT(work_of_all(profiles), ElementsAre("command"));
-  meet(profiles, NodeId{4}, {.address = "b:1"});
-  EXPECT_THAT(work_of_all(profiles), ElementsAre()) << "it is back, as n4";
+  EXPECT_THAT(all_work(profiles), ElementsAre("command"));
+  set_profile(profiles, NodeId{4}, {.address = "b:1"});
+  EXPECT_THAT(all_work(profiles), ElementsAre()) << "it is back, as n4";
   config.mark_removed(NodeId{4}, RemovedBy::operator_);
   refresh(profiles, leader_with(config));
   EXPECT_EQ(profiles.size(), 1U);
@@ -170,7 +170,7 @@ TEST(PreferredByLeader, has_room_for_workers_and_for_other_hosts) {
   const Configuration config = cluster("1 2 3", "").config;
   EXPECT_THAT(numbers(preferred_by_leader(config, links, profiles)),
               ElementsAre(30, 29, 4, 5, 6, 7, 8, 9));
-  profiles[NodeId{30}].only_watches = true;
+  profiles[NodeId{30}].observer_only = true;
   profiles.erase(NodeId{29});
   links[3].member.address = "d:1";
   profiles.erase(NodeId{4});
@@ -186,17 +186,17 @@ TEST(AddProfiles, tells_what_the_nodes_have_announced) {
                           {NodeId{2}, worker(7)},
                           {NodeId{3}, {.is_witness = true}},
                           {NodeId{5}, {.work = worker().work, .is_cordoned = true}},
-                          {NodeId{6}, {.only_watches = true}}};
-  add_profiles(made.leader_view, profiles, work_of_all(profiles));
+                          {NodeId{6}, {.observer_only = true}}};
+  add_profiles(made.leader_view, profiles, all_work(profiles));
   const auto& peers = made.leader_view.peers;
   EXPECT_EQ(peers[0].host, "a");
-  EXPECT_FALSE(peers[0].is_able);
-  EXPECT_TRUE(peers[1].is_able);
+  EXPECT_FALSE(peers[0].can_do_work);
+  EXPECT_TRUE(peers[1].can_do_work);
   EXPECT_EQ(peers[1].priority, 7);
-  EXPECT_TRUE(peers[2].is_able) << "a witness never has to do the work";
+  EXPECT_TRUE(peers[2].can_do_work) << "a witness never has to do the work";
   EXPECT_FALSE(peers[3].is_known);
   EXPECT_FALSE(peers[4].member.may_lead) << "it stays cordoned under its new id";
-  EXPECT_TRUE(peers[5].only_watches);
+  EXPECT_TRUE(peers[5].observer_only);
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ using std::chrono_literals::operator""s;
 constexpr std::size_t steps_max = 24;
 constexpr std::size_t eligible_wanted = 2;
 
-bool answers(const TestCluster& cluster, NodeId id) {
+bool is_responsive(const TestCluster& cluster, NodeId id) {
   if (id == cluster.leader_view.leader) return true;
   for (const PeerView& it : cluster.leader_view.peers) {
     if (it.member.id == id) return it.acknowledged && it.silent < cluster.config.promise / 3;
@@ -36,15 +36,15 @@ Duration silence(const TestCluster& cluster, NodeId id) {
 }
 
 std::size_t answering(const TestCluster& cluster, const std::vector<Member>& members) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(members, [&](const Member& it) { return answers(cluster, it.id); }));
+  return static_cast<std::size_t>(std::ranges::count_if(
+      members, [&](const Member& it) { return is_responsive(cluster, it.id); }));
 }
 
 bool holds(const TestCluster& cluster) {
   return answering(cluster, cluster.config.members) >= majority_of(cluster.config.members.size());
 }
 
-bool holds_without(TestCluster cluster, NodeId id) {
+bool has_majority_without(TestCluster cluster, NodeId id) {
   cluster.config.drop(id);
   return holds(cluster);
 }
@@ -75,7 +75,7 @@ TestCluster after(const TestCluster& cluster, const Edit& edit) {
   next.config = edited(cluster.config, edit);
   for (PeerView& it : next.leader_view.peers) {
     it.voter = next.config.has(it.member.id);
-    it.in_configuration = answers(next, it.member.id);
+    it.in_configuration = is_responsive(next, it.member.id);
   }
   return next;
 }
@@ -84,7 +84,8 @@ std::string picture(const TestCluster& cluster) {
   std::string text = "limit " + std::to_string(cluster.config.limits.voters);
   for (const Member& it : cluster.config.members) {
     text += " " + std::to_string(it.id.value) + (it.may_lead ? "" : "w");
-    if (!answers(cluster, it.id)) text += "~" + duckduckgoose::to_text(silence(cluster, it.id));
+    if (!is_responsive(cluster, it.id))
+      text += "~" + duckduckgoose::to_text(silence(cluster, it.id));
   }
   text += " |";
   for (const PeerView& it : cluster.leader_view.peers) {
@@ -113,7 +114,7 @@ void expect_sound_drop(const TestCluster& before, const DropVoter& drop) {
   } else {
     EXPECT_TRUE(size % 2 == 0 || size > limit) << "demoted needlessly";
   }
-  if (answers(before, drop.id) && size % 2 == 0 && size < limit) {
+  if (is_responsive(before, drop.id) && size % 2 == 0 && size < limit) {
     for (const Member& it : newcomers(before)) {
       EXPECT_FALSE(it.may_lead && holds(before)) << "demoted although another could be promoted";
     }
@@ -173,11 +174,11 @@ void expect_at_rest(const TestCluster& cluster) {
   }
   std::size_t long_dead = 0;
   for (const Member& it : cluster.config.members) {
-    const bool is_dead = silence(cluster, it.id) >= 30s && holds_without(cluster, it.id);
+    const bool is_dead = silence(cluster, it.id) >= 30s && has_majority_without(cluster, it.id);
     EXPECT_FALSE(is_dead && one_may_lead) << "a dead voter is not replaced: " << it.id.value;
-    if (silence(cluster, it.id) >= 120s && holds_without(cluster, it.id)) ++long_dead;
+    if (silence(cluster, it.id) >= 120s && has_majority_without(cluster, it.id)) ++long_dead;
     if (is_asked_for(cluster, it.id) && it.id != cluster.leader_view.leader) {
-      EXPECT_FALSE(holds_without(cluster, it.id)) << "not removed: " << it.id.value;
+      EXPECT_FALSE(has_majority_without(cluster, it.id)) << "not removed: " << it.id.value;
     }
   }
   if (size >= 5 && eligible(cluster.config) > 3) {

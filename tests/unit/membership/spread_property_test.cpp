@@ -44,7 +44,7 @@ class Village {
   void set_silence(NodeId id, Duration silent) {
     view(id).silent = silent;
     // A removed node comes back under a new id. Here it keeps its number.
-    if (answers(id))
+    if (is_responsive(id))
       std::erase_if(cluster_.config.removed, [id](const Removed& it) { return it.id == id; });
     refresh();
   }
@@ -55,18 +55,18 @@ class Village {
     return *std::ranges::find(cluster_.leader_view.peers, id,
                               [](const PeerView& it) { return it.member.id; });
   }
-  [[nodiscard]] bool answers(NodeId id) { return view(id).silent < 300ms; }
+  [[nodiscard]] bool is_responsive(NodeId id) { return view(id).silent < 300ms; }
 
   [[nodiscard]] std::vector<Vote> votes() {
     std::vector<Vote> votes;
     for (const Member& it : cluster_.config.members) {
-      votes.push_back({.host = view(it.id).host, .answers = answers(it.id)});
+      votes.push_back({.host = view(it.id).host, .is_responsive = is_responsive(it.id)});
     }
     return votes;
   }
   /// The number of nodes that may fail, or -1 if there is no majority already.
   [[nodiscard]] std::ptrdiff_t tolerated_nodes() {
-    const auto answering = std::ranges::count(votes(), true, &Vote::answers);
+    const auto answering = std::ranges::count(votes(), true, &Vote::is_responsive);
     return std::max<std::ptrdiff_t>(
         answering - static_cast<std::ptrdiff_t>(majority_of(cluster_.config.members.size())), -1);
   }
@@ -78,8 +78,8 @@ class Village {
     std::string text = "leader " + std::to_string(leader().value) + ":";
     for (const PeerView& it : cluster_.leader_view.peers) {
       text += (cluster_.config.has(it.member.id) ? " *" : " ") +
-              std::to_string(it.member.id.value) + "/" + it.host + (it.is_able ? "" : "-") +
-              (answers(it.member.id) ? "" : "~" + duckduckgoose::to_text(it.silent));
+              std::to_string(it.member.id.value) + "/" + it.host + (it.can_do_work ? "" : "-") +
+              (is_responsive(it.member.id) ? "" : "~" + duckduckgoose::to_text(it.silent));
     }
     return text;
   }
@@ -105,7 +105,8 @@ class Village {
     }
     const auto successor = handover_due(cluster_.config, cluster_.leader_view);
     if (!successor) return false;
-    EXPECT_TRUE(view(*successor).is_able && !view(leader()).is_able) << "a needless handover";
+    EXPECT_TRUE(view(*successor).can_do_work && !view(leader()).can_do_work)
+        << "a needless handover";
     cluster_.leader_view.leader = *successor;
     refresh();
     return true;
@@ -114,7 +115,7 @@ class Village {
   void refresh() {
     for (PeerView& it : cluster_.leader_view.peers) {
       it.voter = cluster_.config.has(it.member.id);
-      it.linked = answers(it.member.id);
+      it.linked = is_responsive(it.member.id);
       it.in_configuration = it.linked;
     }
   }
@@ -134,7 +135,7 @@ Village random_village(Prng& prng) {
   for (std::uint64_t number = 1; number <= nodes; ++number) {
     PeerView seen = node_in(std::to_string(number));
     seen.host = std::string(1, static_cast<char>('a' + prng.below(hosts)));
-    seen.is_able = prng.below(2) == 0;
+    seen.can_do_work = prng.below(2) == 0;
     if (number <= voters) made.config.add(seen.member);
     made.leader_view.peers.push_back(seen);
   }
@@ -148,9 +149,10 @@ void expect_best_voters(Village& village) {
   const TestCluster& cluster = village.cluster();
   for (const Member& voter : cluster.config.members) {
     for (const PeerView& observer : cluster.leader_view.peers) {
-      const bool is_exchange =
-          voter.id != village.leader() && !observer.voter && village.answers(observer.member.id) &&
-          !cluster.config.removed_by(observer.member.id) && cluster.config.members.size() >= 3;
+      const bool is_exchange = voter.id != village.leader() && !observer.voter &&
+                               village.is_responsive(observer.member.id) &&
+                               !cluster.config.removed_by(observer.member.id) &&
+                               cluster.config.members.size() >= 3;
       if (!is_exchange) continue;
       const std::string& from = village.view(voter.id).host;
       const std::size_t there = village.votes_on(from);
@@ -158,13 +160,13 @@ void expect_best_voters(Village& village) {
       EXPECT_LE(there, here + 1) << voter.id.value << " votes, and " << observer.member.id.value
                                  << " is on a host with fewer votes";
       const bool is_as_spread = from == observer.host || there == here + 1;
-      EXPECT_FALSE(is_as_spread && observer.is_able && !village.view(voter.id).is_able)
+      EXPECT_FALSE(is_as_spread && observer.can_do_work && !village.view(voter.id).can_do_work)
           << voter.id.value << " votes, and " << observer.member.id.value << " can do the work";
     }
   }
-  const auto is_able_voter = [&](const PeerView& it) { return it.voter && it.is_able; };
+  const auto is_able_voter = [&](const PeerView& it) { return it.voter && it.can_do_work; };
   if (std::ranges::any_of(cluster.leader_view.peers, is_able_voter)) {
-    EXPECT_TRUE(village.view(village.leader()).is_able) << "another voter could do the work";
+    EXPECT_TRUE(village.view(village.leader()).can_do_work) << "another voter could do the work";
   }
 }
 
@@ -172,7 +174,7 @@ void expect_best_voters(Village& village) {
 std::vector<std::vector<Vote>> possible_sets(Village& village, std::size_t size) {
   std::vector<Vote> others;
   for (const PeerView& it : village.cluster().leader_view.peers) {
-    if (it.member.id != village.leader() && village.answers(it.member.id))
+    if (it.member.id != village.leader() && village.is_responsive(it.member.id))
       others.push_back({.host = it.host});
   }
   std::vector<std::vector<Vote>> sets;

@@ -12,7 +12,7 @@ namespace {
 std::vector<Vote> votes(std::string_view text) {
   std::vector<Vote> made;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '~') made.back().answers = false;
+    if (text[i] == '~') made.back().is_responsive = false;
     if (text[i] != '~' && text[i] != ' ') made.push_back({.host = text.substr(i, 1)});
   }
   return made;
@@ -53,15 +53,15 @@ TEST(Hosts, are_not_fatal_with_fewer_votes_if_there_are_three_hosts_at_least) {
 }
 
 TEST(Worth, comes_first_from_the_spread_and_then_from_the_work) {
-  const auto worth = [](std::string_view text, int flaws) {
-    Worth made = worth_of(votes(text));
-    made.flaws = flaws;
+  const auto score = [](std::string_view text, int penalty) {
+    Score made = score_of(votes(text));
+    made.penalty = penalty;
     return made;
   };
-  EXPECT_LT(worth("a a b", 3), worth("a a a", 0));
-  EXPECT_LT(worth("a a b c d", 3), worth("a a b b c", 0));
-  EXPECT_LT(worth("a b c", 0), worth("a b c", 1));
-  EXPECT_EQ(worth("a b c", 1), worth("c d e", 1));
+  EXPECT_LT(score("a a b", 3), score("a a a", 0));
+  EXPECT_LT(score("a a b c d", 3), score("a a b b c", 0));
+  EXPECT_LT(score("a b c", 0), score("a b c", 1));
+  EXPECT_EQ(score("a b c", 1), score("c d e", 1));
 }
 
 // The fourth host runs three nodes that only watch, and one of the others reboots for too long.

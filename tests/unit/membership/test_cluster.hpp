@@ -68,10 +68,10 @@ inline PeerView node_in(std::string_view text) {
     if (mark == '?') view.acknowledged = view.in_configuration = false;
     if (mark == 'u') view.linked = false;
     if (mark == '!') view.displaced = true;
-    if (mark == '-') view.is_able = false;
-    if (mark == 'v') view.only_watches = true;
+    if (mark == '-') view.can_do_work = false;
+    if (mark == 'v') view.observer_only = true;
     if (mark == 'a') view.aside = true;
-    if (mark == 'g') view.gave_way = true;
+    if (mark == 'g') view.handed_over = true;
     if (mark == 'k') view.is_known = false;
     if (mark == '/') {
       view.host = marks.substr(1, 1);
@@ -131,7 +131,7 @@ inline TestCluster cluster(std::string_view voters, std::string_view observers) 
     member.address = "n" + std::to_string(member.id.value);
     made.config.add(member);
     view.voter = true;
-    const bool is_plain = view.host.empty() && view.is_able && !view.only_watches;
+    const bool is_plain = view.host.empty() && view.can_do_work && !view.observer_only;
     if (member.id != made.leader_view.leader || !is_plain) made.leader_view.peers.push_back(view);
   }
   for (const PeerView& view : nodes_in(observers)) made.leader_view.peers.push_back(view);

@@ -24,7 +24,7 @@ Claim unguarded(Claim claim) {
 
 TEST(GrantLimit, new_goose_waits_between_one_and_two_promises) {
   const auto wait = [](std::optional<Duration> end) {
-    return end_of_wait(at(0s), promise, {end.transform(at)}) - at(0s);
+    return earliest_grant_at(at(0s), promise, {end.transform(at)}) - at(0s);
   };
   EXPECT_EQ(wait(1100ms), 1100ms);
   EXPECT_EQ(wait(700ms), 1s) << "blocks need time to arrive";
@@ -45,7 +45,7 @@ TEST(GrantLimit, grant_is_shortened_only_when_the_lease_runs_low) {
   const auto response = [&goose](Duration lease) {
     goose.lease = lease;
     goose.take(0s, node(2), {runs("mail", earlier)});
-    return goose.effects(0s).answers.at(0).answer;
+    return goose.effects(0s).responses.at(0).response;
   };
   EXPECT_EQ(response(800ms).lasts, 2s);
   EXPECT_EQ(response(800ms).promise, 0s);
@@ -58,8 +58,8 @@ TEST(GrantLimit, unguarded_vip_is_granted_only_after_a_quorum_has_been_warned) {
   EXPECT_EQ(goose.ask(3s, node(2), {unguarded(waits("mail"))}), "");
   EXPECT_TRUE(goose.allocator.is_cautious(at(3s)));
   EXPECT_EQ(Goose::told(node(2), goose.effects(3100ms)), "mail 1011001 late");
-  EXPECT_TRUE(goose.allocator.is_cautious(at(3100ms + 2s + vip_lingers_max - 1ms)));
-  EXPECT_FALSE(goose.allocator.is_cautious(at(3100ms + 2s + vip_lingers_max)));
+  EXPECT_TRUE(goose.allocator.is_cautious(at(3100ms + 2s + vip_linger_max - 1ms)));
+  EXPECT_FALSE(goose.allocator.is_cautious(at(3100ms + 2s + vip_linger_max)));
 }
 
 TEST(GrantLimit, promise_is_shortened_only_when_all_grants_fit_the_new_limit) {
@@ -76,16 +76,16 @@ TEST(GrantLimit, promise_is_shortened_only_when_all_grants_fit_the_new_limit) {
 
 TEST(GrantLimit, unguarded_runner_ignores_a_grant_that_its_guarded_predecessor_requested) {
   Node node;
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1);
   node.ask(0s);
-  node.agent.leave(at(1ms), r1);
-  ASSERT_TRUE(node.agent.come(at(1ms), r2, "mail", priority_default, {}, true));
+  node.agent.detach(at(1ms), r1);
+  ASSERT_TRUE(node.agent.attach(at(1ms), r2, "mail", priority_default, {}, true));
   node.wait(1ms, r2);
   node.read(2ms, {{"mail", first}});
   EXPECT_FALSE(node.wait(2ms, r2).token);
   node.ask(3ms);
-  EXPECT_TRUE(node.question->list.at(0).keeps_vip);
+  EXPECT_TRUE(node.request->list.at(0).keeps_vip);
   node.read(4ms, {{"mail", first}});
   EXPECT_EQ(node.wait(4ms, r2).token, first);
 }
@@ -116,7 +116,7 @@ TEST(GrantHistory, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) 
 TEST(GrantHistory, former_goose_covers_an_unlimited_grant_that_is_younger_than_its_last_round) {
   GrantHistory witness;
   witness.on_leading(at(0s), promise, term, true, at(980ms));  // its last round
-  const Instant grant_end = at(500ms) + grant_of(promise);
+  const Instant grant_end = at(500ms) + grant_length(promise);
   witness.on_leading(at(600ms), promise, term, false, at(980ms));
   EXPECT_GE(witness.grants_left(at(1s), promise), grant_end - at(1s));
 }

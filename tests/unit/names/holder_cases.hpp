@@ -23,8 +23,8 @@ struct Holder {
   Holder(const Holder&) = delete;
   Holder& operator=(const Holder&) = delete;
   virtual ~Holder() = default;
-  virtual RunnerRequest ask(Instant now) = 0;
-  virtual void read(const RunnerResponse& told) = 0;
+  virtual RunnerRequest request(Instant now) = 0;
+  virtual void on_response(const RunnerResponse& told) = 0;
   virtual void stopped() = 0;
   virtual std::optional<Instant> until() = 0;
   virtual bool must_end() = 0;
@@ -94,7 +94,7 @@ inline void play(const Case& it, Holder& holder) {
     ++expected.number;
     expected.is = until ? ClaimState::runs : ClaimState::waits;
     expected.left = until ? *until - now : Duration{0};
-    EXPECT_EQ(holder.ask(now), expected);
+    EXPECT_EQ(holder.request(now), expected);
     for (const Reply& answer : step.answers) {
       RunnerResponse told{.number = expected.number - static_cast<std::uint64_t>(answer.back)};
       if (answer.token != 0) {
@@ -105,7 +105,7 @@ inline void play(const Case& it, Holder& holder) {
         told.end = answer.end;
       }
       const bool had_turn = holder.until().has_value();
-      holder.read(told);
+      holder.on_response(told);
       if (!had_turn && holder.until()) {
         expected.token = told.token;
         expected.cluster_id = told.cluster_id;

@@ -9,22 +9,22 @@ TEST(NameAgent, asks_nothing_without_a_runner) {
   Node node;
   EXPECT_EQ(node.ask(0s), "-");
   const NameAgent::Effects orders = node.agent.effects(at(0s), term);
-  EXPECT_FALSE(orders.ask);
+  EXPECT_FALSE(orders.must_send);
   EXPECT_FALSE(orders.wake_at);
 }
 
 TEST(NameAgent, asks_at_once_when_a_runner_begins_to_wait_and_calls_it_when_it_has_the_name) {
   Node node;
-  node.come(0s, r1);
-  EXPECT_FALSE(node.agent.effects(at(0s), term).ask);
+  node.attach(0s, r1);
+  EXPECT_FALSE(node.agent.effects(at(0s), term).must_send);
   EXPECT_FALSE(node.wait(0s, r1).token);
-  EXPECT_FALSE(node.agent.effects(at(0s), {}).ask) << "there is no goose";
-  EXPECT_TRUE(node.agent.effects(at(0s), term).ask);
+  EXPECT_FALSE(node.agent.effects(at(0s), {}).must_send) << "there is no goose";
+  EXPECT_TRUE(node.agent.effects(at(0s), term).must_send);
   EXPECT_EQ(node.ask(0s), "mail waits");
-  EXPECT_FALSE(node.agent.effects(at(0s), term).ask);
+  EXPECT_FALSE(node.agent.effects(at(0s), term).must_send);
   node.read(10ms, {{"mail", first}});
-  EXPECT_EQ(node.agent.effects(at(10ms), term).call, std::vector{r1});
-  EXPECT_TRUE(node.agent.effects(at(10ms), term).call.empty()) << "once";
+  EXPECT_EQ(node.agent.effects(at(10ms), term).wakeups, std::vector{r1});
+  EXPECT_TRUE(node.agent.effects(at(10ms), term).wakeups.empty()) << "once";
   const RunnerResponse told = node.wait(20ms, r1);
   EXPECT_EQ(told.token, first);
   EXPECT_EQ(told.lasts, minus_clock_drift(2s) - 20ms);
@@ -46,10 +46,10 @@ TEST(NameAgent, calls_the_runner_if_most_of_its_time_was_over_before_the_goose_a
   node.hold(0s);
   node.ask(500ms);
   node.read(500ms, {{"mail", first}});
-  EXPECT_TRUE(node.agent.effects(at(500ms), term).call.empty());
+  EXPECT_TRUE(node.agent.effects(at(500ms), term).wakeups.empty());
   node.ask(1800ms, Term{5});
   node.read(1800ms, {{"mail", first}});
-  EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).call, std::vector{r1});
+  EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).wakeups, std::vector{r1});
 }
 
 // N4
@@ -57,7 +57,7 @@ TEST(NameAgent, claims_its_names_from_each_new_goose) {
   Node node;
   node.hold(0s);
   EXPECT_EQ(node.ask(100ms), "as before");
-  EXPECT_TRUE(node.agent.effects(at(100ms), Term{5}).ask);
+  EXPECT_TRUE(node.agent.effects(at(100ms), Term{5}).must_send);
   EXPECT_EQ(node.ask(100ms, Term{5}), "mail runs 1011001");
   EXPECT_EQ(node.ask(200ms, Term{5}), "mail runs 1011001") << "not answered yet";
 }
@@ -75,9 +75,9 @@ TEST(NameAgent, says_that_a_turn_is_over_only_if_its_runner_says_so) {
   Node node;
   node.hold(0s);
   EXPECT_EQ(node.ask(0s), "as before");
-  node.agent.leave(at(100ms), r1);
+  node.agent.detach(at(100ms), r1);
   EXPECT_EQ(node.ask(100ms), "") << "the command may still run";
-  node.come(200ms, r2);
+  node.attach(200ms, r2);
   EXPECT_FALSE(node.wait(200ms, r2).token) << "another runner may have taken the token";
   EXPECT_EQ(node.ask(200ms), "");
   EXPECT_FALSE(node.wait(300ms, r2, first).token) << "it has killed what was left";
@@ -89,8 +89,8 @@ TEST(NameAgent, repeats_that_a_turn_is_over_until_the_goose_has_heard_it) {
   node.hold(0s);
   const RunnerRequest end{
       .number = 9, .is = ClaimState::over, .token = first, .cluster_id = cluster};
-  EXPECT_FALSE(node.agent.ask(at(100ms), r1, end).token);
-  node.agent.leave(at(100ms), r1);
+  EXPECT_FALSE(node.agent.on_request(at(100ms), r1, end).token);
+  node.agent.detach(at(100ms), r1);
   EXPECT_EQ(node.ask(100ms), "mail over 1011001");
   EXPECT_EQ(node.ask(5s), "mail over 1011001");
   node.read(5s, {});
@@ -102,14 +102,14 @@ TEST(NameAgent, repeats_that_a_turn_is_over_until_the_goose_has_heard_it) {
 
 TEST(NameAgent, names_no_turn_that_ended_before_this_start_of_the_node) {
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1, first);
   EXPECT_EQ(node.ask(0s), "mail waits");
 }
 
 TEST(NameAgent, lets_a_command_go_on_that_has_outlived_its_node) {
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   EXPECT_FALSE(node.run(10ms, r1, first, 0s).token) << "its time is over";
   EXPECT_EQ(node.ask(10ms), "-");
   const RunnerResponse told = node.run(10ms, r1, first, 1010ms);
@@ -120,24 +120,24 @@ TEST(NameAgent, lets_a_command_go_on_that_has_outlived_its_node) {
 
 TEST(NameAgent, passes_on_no_claim_of_another_cluster) {
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   const RunnerRequest ask{
       .number = 1, .is = ClaimState::runs, .token = first, .cluster_id = ClusterId{8}, .left = 1s};
-  EXPECT_FALSE(node.agent.ask(at(0s), r1, ask).token);
+  EXPECT_FALSE(node.agent.on_request(at(0s), r1, ask).token);
   EXPECT_EQ(node.ask(0s), "-");
 }
 
 // N6
 TEST(NameAgent, reads_no_answer_to_an_earlier_start) {
   Node before{1};
-  before.come(0s, r1);
+  before.attach(0s, r1);
   before.wait(0s, r1);
   before.ask(0s);
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1);
   node.ask(0s);
-  node.question = before.question;
+  node.request = before.request;
   node.read(0s, {{"mail", first}});
   EXPECT_FALSE(node.wait(0s, r1).token);
 }
@@ -165,7 +165,7 @@ TEST(NameAgent, revives_no_turn_whose_time_is_over) {
 
 TEST(NameAgent, gives_a_name_back_that_its_runner_does_not_take) {
   Node node;
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1);
   node.ask(0s);
   node.read(0s, {{"mail", first}});
@@ -189,11 +189,11 @@ TEST(NameAgent, claims_no_name_for_a_runner_that_hangs) {
 TEST(NameAgent, lets_a_second_runner_wait_for_the_first) {
   Node node;
   node.hold(0s);
-  node.come(0s, r2);
+  node.attach(0s, r2);
   EXPECT_FALSE(node.wait(0s, r2).token);
   node.wait(100ms, r1, first);
-  node.agent.leave(at(100ms), r1);
-  EXPECT_EQ(node.agent.effects(at(100ms), term).call, std::vector{r2});
+  node.agent.detach(at(100ms), r1);
+  EXPECT_EQ(node.agent.effects(at(100ms), term).wakeups, std::vector{r2});
   node.wait(100ms, r2);
   EXPECT_EQ(node.ask(100ms), "mail waits 1011001");
 }
@@ -204,7 +204,7 @@ TEST(NameAgent, tells_the_runner_once_that_another_node_gets_the_name) {
   for (const Duration now : {100ms, 200ms}) {
     node.ask(now);
     node.read(now, {{"mail", first}}, {"mail"});
-    EXPECT_EQ(node.agent.effects(at(now), term).call.size(), now == 100ms ? 1 : 0);
+    EXPECT_EQ(node.agent.effects(at(now), term).wakeups.size(), now == 100ms ? 1 : 0);
     EXPECT_TRUE(node.run(now, r1, first).end);
   }
 }
@@ -225,16 +225,16 @@ TEST(NameAgent, gives_a_name_back_only_after_a_hold) {
 // The goose has to free the name. Otherwise the next runner here would get it with the same token.
 TEST(NameAgent, says_after_a_hold_that_a_turn_is_over_although_the_promise_is_shorter_now) {
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   EXPECT_EQ(node.run(0s, r1, first).token, first);
   node.ask(0s);
-  node.agent.read(at(0s), {node.question->number, promise / 2, {{"mail", first}}, {}});
+  node.agent.on_response(at(0s), {node.request->number, promise / 2, {{"mail", first}}, {}});
   node.wait(100ms, r1, first);
-  node.agent.leave(at(100ms), r1);
+  node.agent.detach(at(100ms), r1);
   node.ask(200ms);
-  node.agent.read(at(200ms), {node.question->number, promise / 2, {}, {}});
+  node.agent.on_response(at(200ms), {node.request->number, promise / 2, {}, {}});
   EXPECT_EQ(node.ask(1s), "-") << "the earlier start may have given a hold";
-  node.come(1s, r1);
+  node.attach(1s, r1);
   node.wait(1s, r1);
   EXPECT_EQ(node.ask(3s), "mail waits " + std::to_string(first.value));
 }
@@ -249,8 +249,8 @@ TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold) {
   static_cast<void>(node.agent.effects(at(100ms), term));
   EXPECT_FALSE(node.run(100ms, r1, first).end);
   EXPECT_FALSE(node.agent.hold(at(100ms), "mail", 1s)) << "no more holds";
-  EXPECT_TRUE(node.agent.effects(at(499ms), term).call.empty());
-  EXPECT_EQ(node.agent.effects(at(500ms), term).call, std::vector{r1});
+  EXPECT_TRUE(node.agent.effects(at(499ms), term).wakeups.empty());
+  EXPECT_EQ(node.agent.effects(at(500ms), term).wakeups, std::vector{r1});
   EXPECT_TRUE(node.run(500ms, r1, first).end);
 }
 
@@ -266,7 +266,7 @@ TEST(NameAgent, lets_a_runner_end_its_turn_during_a_hold_if_it_gives_the_name_up
                              .token = first,
                              .cluster_id = cluster,
                              .left = 1s};
-  EXPECT_TRUE(node.agent.ask(at(100ms), r1, leaves).end);
+  EXPECT_TRUE(node.agent.on_request(at(100ms), r1, leaves).end);
   node.wait(200ms, r1, first);
   EXPECT_EQ(node.ask(200ms), "") << "the hold is not over";
   EXPECT_EQ(node.ask(500ms), "mail waits 1011001");
@@ -275,34 +275,34 @@ TEST(NameAgent, lets_a_runner_end_its_turn_during_a_hold_if_it_gives_the_name_up
 TEST(NameAgent, hears_of_a_dead_command_from_the_keeper_of_its_runner) {
   Node node;
   node.hold(0s);
-  node.come(0s, r2);
-  node.agent.leave(at(100ms), r1);
+  node.attach(0s, r2);
+  node.agent.detach(at(100ms), r1);
   constexpr RunnerId r3{3};
-  node.come(100ms, r3);
+  node.attach(100ms, r3);
   for (const RunnerId next : {r2, r3}) node.wait(100ms, next);
   EXPECT_EQ(node.ask(100ms), "") << "the command may still run";
   constexpr RunnerId keeper{4};
-  node.come(100ms, keeper);
-  static_cast<void>(
-      node.agent.ask(at(100ms), keeper, {.number = 1, .is = ClaimState::over, .token = first}));
+  node.attach(100ms, keeper);
+  static_cast<void>(node.agent.on_request(at(100ms), keeper,
+                                          {.number = 1, .is = ClaimState::over, .token = first}));
   EXPECT_EQ(node.ask(100ms), "mail waits 1011001");
 }
 
 // The runner was told to end before it had read that it has the name.
 TEST(NameAgent, gives_a_name_back_that_its_runner_never_took) {
   Node node;
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1);
   node.ask(0s);
   node.read(0s, {{"mail", first}});
   ASSERT_EQ(node.wait(0s, r1).token, first);
-  static_cast<void>(node.agent.ask(at(0s), r1, {.number = 9, .is = ClaimState::over}));
+  static_cast<void>(node.agent.on_request(at(0s), r1, {.number = 9, .is = ClaimState::over}));
   EXPECT_EQ(node.ask(0s), "mail over 1011001");
 }
 
 TEST(NameAgent, believes_no_runner_that_has_more_time_than_any_grant) {
   Node node{2};
-  node.come(0s, r1);
+  node.attach(0s, r1);
   EXPECT_LE(node.run(0s, r1, first, 1h).lasts, 10s);
 }
 
@@ -311,21 +311,21 @@ TEST(NameAgent, sends_few_frames_when_many_runners_change_their_state) {
   Node node;
   int frames = 0;
   for (std::uint64_t i = 1; i <= 100; ++i) {
-    node.come(0s, RunnerId{i}, "n" + std::to_string(i));
+    node.attach(0s, RunnerId{i}, "n" + std::to_string(i));
     node.wait(0s, RunnerId{i});
-    if (!node.agent.effects(at(0s), term).ask) continue;
+    if (!node.agent.effects(at(0s), term).must_send) continue;
     ++frames;
-    ASSERT_TRUE(node.agent.question(at(0s), term, Transport::own_frame));
+    ASSERT_TRUE(node.agent.request(at(0s), term, Transport::own_frame));
   }
   EXPECT_EQ(frames, NameAgent::frames_max);
   EXPECT_EQ(node.agent.effects(at(0s), term).wake_at, at(100ms));
-  EXPECT_TRUE(node.agent.effects(at(100ms), term).ask);
+  EXPECT_TRUE(node.agent.effects(at(100ms), term).must_send);
 }
 
 TEST(NameAgent, gives_its_names_up_when_it_is_cordoned) {
   Node node;
   node.hold(0s);
-  node.come(0s, r2, "web");
+  node.attach(0s, r2, "web");
   node.wait(0s, r2);
   EXPECT_EQ(node.ask(0s), "mail runs 1011001, web waits");
   node.agent.cordon(true);
@@ -344,9 +344,9 @@ TEST(NameAgent, repeats_its_list_if_the_goose_does_not_answer) {
 TEST(NameAgent, speaks_for_a_limited_number_of_names) {
   Node node;
   for (std::size_t i = 0; i < names_max; ++i)
-    node.come(0s, RunnerId{i + 1}, "n" + std::to_string(i));
-  EXPECT_FALSE(node.agent.come(at(0s), RunnerId{999}, "more", priority_default));
-  EXPECT_TRUE(node.agent.come(at(0s), RunnerId{999}, "n0", priority_default));
+    node.attach(0s, RunnerId{i + 1}, "n" + std::to_string(i));
+  EXPECT_FALSE(node.agent.attach(at(0s), RunnerId{999}, "more", priority_default));
+  EXPECT_TRUE(node.agent.attach(at(0s), RunnerId{999}, "n0", priority_default));
 }
 
 }  // namespace

@@ -55,7 +55,8 @@ TEST(NameAllocator, answers_only_with_a_lease_and_a_configuration_in_force) {
     EXPECT_EQ(goose.ask(1s, node(3), {runs("mail", earlier)}), it.answers ? "mail 1009003" : "-")
         << it.what;
     goose.take(1s, node(3), {runs("mail", earlier)}, Transport::heartbeat);
-    EXPECT_EQ(goose.allocator.answer(at(1s), goose.authority(1s), node(3)).has_value(), it.answers)
+    EXPECT_EQ(goose.allocator.response(at(1s), goose.authority(1s), node(3)).has_value(),
+              it.answers)
         << it.what;
   }
 }
@@ -66,14 +67,15 @@ TEST(NameAllocator, answers_a_question_of_a_heartbeat_with_the_next_one_except_t
   goose.take(0s, node(3), {runs("mail", earlier)}, Transport::heartbeat);
   EXPECT_EQ(Goose::told(node(3), goose.effects(0s)), "mail 1009003");
   goose.take(50ms, node(3), {runs("mail", earlier)}, Transport::heartbeat);
-  EXPECT_TRUE(goose.effects(50ms).answers.empty());
+  EXPECT_TRUE(goose.effects(50ms).responses.empty());
 
-  const auto answer = goose.allocator.answer(at(100ms), goose.authority(100ms), node(3));
-  ASSERT_TRUE(answer);
-  EXPECT_EQ(words(*answer), "mail 1009003");
-  EXPECT_EQ(answer->lasts, 2s);
-  EXPECT_FALSE(goose.allocator.answer(at(200ms), goose.authority(200ms), node(3))) << "nothing new";
-  EXPECT_FALSE(goose.allocator.answer(at(200ms), goose.authority(200ms), node(3, 2)))
+  const auto response = goose.allocator.response(at(100ms), goose.authority(100ms), node(3));
+  ASSERT_TRUE(response);
+  EXPECT_EQ(words(*response), "mail 1009003");
+  EXPECT_EQ(response->lasts, 2s);
+  EXPECT_FALSE(goose.allocator.response(at(200ms), goose.authority(200ms), node(3)))
+      << "nothing new";
+  EXPECT_FALSE(goose.allocator.response(at(200ms), goose.authority(200ms), node(3, 2)))
       << "a later start";
 }
 
@@ -179,7 +181,7 @@ TEST(NameAllocator, reads_no_question_for_another_goose) {
   goose.allocator.on_request(at(2s), node(3),
                              {.number = 1, .term = Term{3}, .list = {waits("mail")}},
                              Transport::own_frame);
-  EXPECT_TRUE(goose.effects(2s).answers.empty());
+  EXPECT_TRUE(goose.effects(2s).responses.empty());
   EXPECT_FALSE(goose.allocator.has_names());
 }
 
@@ -201,7 +203,7 @@ TEST(NameAllocator, knows_a_list_by_the_number_of_its_question) {
 TEST(NameAllocator, needs_the_next_version_when_its_tokens_are_used_up) {
   Goose goose;
   Token token;
-  for (std::uint64_t turn = 1; turn <= NameAllocator::turns_max; ++turn) {
+  for (std::uint64_t turn = 1; turn <= NameAllocator::tokens_max; ++turn) {
     const std::vector<Claim> says{turn == 1 ? waits("mail") : waits("mail", token)};
     token = Token{1011000 + turn};
     const std::string late = turn == 1 ? " late" : "";
@@ -281,14 +283,14 @@ TEST(NameAllocator, gives_nothing_to_a_node_that_has_been_silent) {
 TEST(NameAllocator, moves_a_name_if_an_operator_wants_it) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
-  using Moved = NameAllocator::Moved;
-  EXPECT_EQ(goose.allocator.move(at(2s), "web", {}), Moved::not_held);
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), Moved::no_other_waits);
+  using MoveResult = NameAllocator::MoveResult;
+  EXPECT_EQ(goose.allocator.move(at(2s), "web", {}), MoveResult::not_held);
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), MoveResult::none_waiting);
   goose.take(2s, node(2), {waits("mail", {}, 200)});
   goose.take(2s, node(4), {waits("mail")});
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{5}), Moved::heir_does_not_wait);
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{5}), MoveResult::successor_not_waiting);
   EXPECT_FALSE(goose.allocator.view(at(2s)).front().leaves);
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{4}), Moved::begun);
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{4}), MoveResult::begun);
   EXPECT_TRUE(goose.allocator.view(at(2s)).front().leaves);
   EXPECT_EQ(Goose::told(node(3), goose.effects(2s)), "mail 1011001 late, end mail");
   goose.take(2100ms, node(3), {waits("mail", first)});
@@ -321,7 +323,7 @@ TEST(NameAllocator, makes_grants_shorter_before_the_promise_gets_shorter) {
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_FALSE(next(2s, 400ms));
   goose.take(2900ms, node(3), {runs("mail", first)});
-  EXPECT_EQ(goose.effects(2900ms).answers.front().answer.lasts, 1s);
+  EXPECT_EQ(goose.effects(2900ms).responses.front().response.lasts, 1s);
   EXPECT_FALSE(next(2999ms, 400ms));
   EXPECT_EQ(next(3s, 400ms), 500ms);
 }
@@ -334,8 +336,10 @@ TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
     EXPECT_FALSE(goose.allocator.next_promise(at(1999ms), wanted));
     EXPECT_EQ(goose.allocator.next_promise(at(2s), wanted), wanted);
   }
-  NameAllocator first_goose{
-      {.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), {.are_none = true}};
+  NameAllocator first_goose{{.who = node(1), .term = term, .token = Token{1004}},
+                            promise,
+                            at(0s),
+                            {.is_first_goose = true}};
   EXPECT_EQ(first_goose.next_promise(at(0s), 100ms), 100ms);
   NameAllocator without_names{{.who = node(1), .term = term, .token = Token{1004}}, 6s, at(0s)};
   EXPECT_EQ(without_names.next_promise(at(0s), 100ms), 100ms) << "6 s are too long for names";

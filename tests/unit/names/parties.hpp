@@ -28,8 +28,8 @@ class Goose {
   }
 
   static std::string told(const Incarnation& to, const NameAllocator::Effects& orders) {
-    for (const auto& it : orders.answers) {
-      if (it.to == to) return words(it.answer);
+    for (const auto& it : orders.responses) {
+      if (it.to == to) return words(it.response);
     }
     return "-";
   }
@@ -77,34 +77,35 @@ class Node {
   explicit Node(std::uint64_t starts = 1)
       : agent({.starts = starts, .cluster = cluster, .promise = promise}, at(0s)) {}
 
-  void come(Duration now, RunnerId runner, const std::string& name = "mail") {
-    EXPECT_TRUE(agent.come(at(now), runner, name, priority_default, delay));
+  void attach(Duration now, RunnerId runner, const std::string& name = "mail") {
+    EXPECT_TRUE(agent.attach(at(now), runner, name, priority_default, delay));
   }
   /// The runner says that it waits, and that the turn with this token is over.
   RunnerResponse wait(Duration now, RunnerId runner, std::optional<Token> last = {}) {
-    return agent.ask(at(now), runner, {.number = ++number, .token = last, .cluster_id = cluster});
+    return agent.on_request(at(now), runner,
+                            {.number = ++number, .token = last, .cluster_id = cluster});
   }
   RunnerResponse run(Duration now, RunnerId runner, Token token, Duration left = 1s) {
-    return agent.ask(at(now), runner,
-                     {.number = ++number,
-                      .is = ClaimState::runs,
-                      .token = token,
-                      .cluster_id = cluster,
-                      .left = left});
+    return agent.on_request(at(now), runner,
+                            {.number = ++number,
+                             .is = ClaimState::runs,
+                             .token = token,
+                             .cluster_id = cluster,
+                             .left = left});
   }
   /// The claims that the node sends to the goose, in words. "-": it sends none.
   std::string ask(Duration now, Term goose = term) {
-    question = agent.question(at(now), goose, Transport::heartbeat);
-    if (!question) return "-";
-    return question->as ? "as before" : words(question->list);
+    request = agent.request(at(now), goose, Transport::heartbeat);
+    if (!request) return "-";
+    return request->as ? "as before" : words(request->list);
   }
   /// The goose answers the last question.
   void read(Duration now, std::vector<Grant> yours, std::vector<std::string> end = {}) {
-    agent.read(at(now), {question->number, 2 * promise, std::move(yours), std::move(end)});
+    agent.on_response(at(now), {request->number, 2 * promise, std::move(yours), std::move(end)});
   }
   /// The runner r1 has the name `mail` under the token `first`, and both sides know it.
   void hold(Duration now) {
-    come(now, r1);
+    attach(now, r1);
     wait(now, r1);
     ask(now);
     read(now, {{"mail", first}});
@@ -115,7 +116,7 @@ class Node {
 
   NameAgent agent;
   Duration delay{0};  ///< The takeover delay of the runners that come.
-  std::optional<RenewRequest> question;
+  std::optional<RenewRequest> request;
   std::uint64_t number = 0;
 };
 

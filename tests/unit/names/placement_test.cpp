@@ -80,14 +80,15 @@ TEST(Links, do_not_prevent_a_failover) {
   cordoned.hold(0s);
   cordoned.agent.cordon(true);
   cordoned.ask(10ms);
-  EXPECT_TRUE(cordoned.question->list.front().cordoned);
-  static_cast<void>(cordoned.agent.ask(at(20ms), r1, {.is = ClaimState::leaves, .token = first}));
+  EXPECT_TRUE(cordoned.request->list.front().cordoned);
+  static_cast<void>(
+      cordoned.agent.on_request(at(20ms), r1, {.is = ClaimState::leaves, .token = first}));
   cordoned.ask(20ms);
-  EXPECT_FALSE(cordoned.question->list.front().cordoned) << "its runner offers the name, too";
+  EXPECT_FALSE(cordoned.request->list.front().cordoned) << "its runner offers the name, too";
 }
 
 TEST(Links, that_are_down_get_a_name_from_an_operator_only_if_the_node_is_named) {
-  using enum NameAllocator::Moved;
+  using enum NameAllocator::MoveResult;
   Goose goose = held_by_n3();
   goose.take(2s, node(2), {with_link(down, waits("mail"))});
   EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), links_down);
@@ -117,16 +118,16 @@ TEST(LastResort, is_not_a_spare) {
   Goose goose = held_by_n3();
   goose.take(2s, node(2), {aside});
   EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{2}),
-            NameAllocator::Moved::heir_does_not_wait);
+            NameAllocator::MoveResult::successor_not_waiting);
   EXPECT_TRUE(goose.allocator.view(at(2s)).front().waiting.empty());
 }
 
 TEST(LastResort, is_not_claimed_by_a_cordoned_node) {
   Node it;
-  it.come(0s, r1);
-  static_cast<void>(it.agent.ask(at(0s), r1, {.last_resort = true}));
+  it.attach(0s, r1);
+  static_cast<void>(it.agent.on_request(at(0s), r1, {.last_resort = true}));
   ASSERT_EQ(it.ask(0s), "mail waits");
-  EXPECT_TRUE(it.question->list.front().last_resort);
+  EXPECT_TRUE(it.request->list.front().last_resort);
   it.agent.cordon(true);
   EXPECT_EQ(it.ask(10ms), "");
 }

@@ -7,9 +7,9 @@ namespace {
 
 struct OfRunner final : Holder {
   RunnerLease runner;
-  RunnerRequest ask(Instant now) override { return runner.ask(now); }
-  void read(const RunnerResponse& told) override { runner.read(told); }
-  void stopped() override { runner.is(ClaimState::waits); }
+  RunnerRequest request(Instant now) override { return runner.request(now); }
+  void on_response(const RunnerResponse& told) override { runner.on_response(told); }
+  void stopped() override { runner.set_state(ClaimState::waits); }
   std::optional<Instant> until() override { return runner.until(); }
   bool must_end() override { return runner.must_end(); }
 };

@@ -129,19 +129,19 @@ TEST(Block, does_not_end_the_turn_of_another_machine) {
   goose.ask(31s, node(4), {blocks()});
   goose.ask(31s, node(2), {waits("db")});
   EXPECT_EQ(goose.ask(31s, node(3), {leaves("db", first)}), "db 1011001 late");
-  EXPECT_EQ(goose.allocator.move(at(31s), "db", {}), NameAllocator::Moved::blocked);
+  EXPECT_EQ(goose.allocator.move(at(31s), "db", {}), NameAllocator::MoveResult::blocked);
 }
 
 TEST(Block, is_sent_by_a_runner_whose_lease_is_over_until_it_has_seen_the_stop) {
   RunnerLease runner;
-  runner.read({.number = runner.ask(at(0s)).number, .token = first, .lasts = 2s});
-  runner.set_owes_stop(true);
-  EXPECT_EQ(runner.ask(at(1s)).is, ClaimState::runs);
-  EXPECT_TRUE(runner.ask(at(2s)).blocks);
-  runner.is(ClaimState::over);
-  EXPECT_EQ(runner.ask(at(3s)).token, std::nullopt);
-  runner.set_owes_stop(false);
-  EXPECT_EQ(runner.ask(at(4s)).token, first);
+  runner.on_response({.number = runner.request(at(0s)).number, .token = first, .lasts = 2s});
+  runner.set_unconfirmed_stop(true);
+  EXPECT_EQ(runner.request(at(1s)).is, ClaimState::runs);
+  EXPECT_TRUE(runner.request(at(2s)).blocks);
+  runner.set_state(ClaimState::over);
+  EXPECT_EQ(runner.request(at(3s)).token, std::nullopt);
+  runner.set_unconfirmed_stop(false);
+  EXPECT_EQ(runner.request(at(4s)).token, first);
 }
 
 Node with_delay(std::uint64_t starts = 1) {
@@ -153,9 +153,9 @@ Node with_delay(std::uint64_t starts = 1) {
 TEST(Confirmation, comes_from_the_runner_and_not_from_the_time) {
   Node node = with_delay();
   node.hold(0s);
-  node.agent.leave(at(1s), r1);
+  node.agent.detach(at(1s), r1);
   EXPECT_EQ(node.ask(3s), "mail over 1011001");
-  node.come(3s, r2);
+  node.attach(3s, r2);
   node.wait(3s, r2);
   EXPECT_EQ(node.ask(3s), "mail waits 1011001");
   node.wait(4s, r2, first);
@@ -165,16 +165,16 @@ TEST(Confirmation, comes_from_the_runner_and_not_from_the_time) {
 TEST(Confirmation, is_no_part_of_a_block) {
   Node node = with_delay();
   node.hold(0s);
-  static_cast<void>(node.agent.ask(at(1s), r1, {.is = ClaimState::over, .blocks = true}));
+  static_cast<void>(node.agent.on_request(at(1s), r1, {.is = ClaimState::over, .blocks = true}));
   EXPECT_EQ(node.ask(1s), "mail over 0 blocks");
   EXPECT_FALSE(node.agent.hold(at(1s), "mail", 1s));
-  node.agent.leave(at(2s), r1);
+  node.agent.detach(at(2s), r1);
   EXPECT_EQ(node.ask(2s), "mail over 1011001");
 }
 
 TEST(Confirmation, is_passed_on_by_a_later_start_when_the_holds_of_the_earlier_one_are_over) {
   Node node = with_delay(2);
-  node.come(0s, r1);
+  node.attach(0s, r1);
   node.wait(0s, r1, first);
   EXPECT_EQ(node.ask(1999ms), "mail waits");
   EXPECT_EQ(node.ask(2s), "mail waits 1011001 stopped");

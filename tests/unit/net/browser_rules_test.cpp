@@ -156,7 +156,7 @@ class BrowserRules : public testing::TestWithParam<Case> {};
 
 TEST_P(BrowserRules, judge) {
   const Case& c = GetParam();
-  EXPECT_EQ(net::judge(c.head, c.on_loopback, {"other.lan", "node1.lan"}), c.verdict);
+  EXPECT_EQ(net::check_cross_site(c.head, c.on_loopback, {"other.lan", "node1.lan"}), c.verdict);
 }
 
 INSTANTIATE_TEST_SUITE_P(Table, BrowserRules, testing::ValuesIn(cases),

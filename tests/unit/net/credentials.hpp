@@ -9,7 +9,9 @@
 namespace duckduckgoose::net::test {
 
 /// A new secret for each call.
-inline trust::Secrets any_secrets() { return *trust::Secrets::parse(trust::Secret::draw().text()); }
+inline trust::Secrets any_secrets() {
+  return *trust::Secrets::parse(trust::Secret::generate().text());
+}
 
 inline const trust::Secrets& secrets() {
   static const trust::Secrets ours = any_secrets();
@@ -20,7 +22,7 @@ inline const trust::Secrets& secrets() {
 /// of it twice (OpenSSL 3.0). The program uses them in one thread.
 inline const trust::Credentials& node_credentials() {
   thread_local const trust::Credentials ours =
-      trust::Credentials::of_node(secrets(), NodeId{1}, {"localhost"});
+      trust::Credentials::for_node(secrets(), NodeId{1}, {"localhost"});
   return ours;
 }
 

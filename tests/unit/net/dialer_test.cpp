@@ -87,7 +87,7 @@ TEST(Dial, says_that_the_name_does_not_exist) {
   TestNetwork network;
   const auto link = network.dial("no-such-name.invalid:4001");
   ASSERT_FALSE(link);
-  if (link.error().kind == DialError::Kind::name_unanswered) GTEST_SKIP() << "no name server";
+  if (link.error().kind == DialError::Kind::lookup_timed_out) GTEST_SKIP() << "no name server";
   EXPECT_EQ(link.error().kind, DialError::Kind::not_resolved);
   EXPECT_TRUE(link.error().text().starts_with("no-such-name.invalid:4001 cannot be resolved: "))
       << link.error().text();
@@ -97,7 +97,7 @@ TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
   TestNetwork network;
   const DeafPort port{5};
   DialOptions limits;
-  limits.link.handshake_time = 50ms;
+  limits.link.handshake_timeout = 50ms;
   const auto link = network.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
@@ -109,7 +109,7 @@ TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
   TestNetwork network;
   const DeafPort port{0};
   DialOptions limits;
-  limits.connect_time = 50ms;
+  limits.connect_timeout = 50ms;
   // The first dial fills the backlog and waits for the upgrade. The kernel does not answer the next
   // one.
   const Dial first{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
@@ -124,9 +124,9 @@ TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
 TEST(Dial, repeats_its_attempts_if_told_to) {
   TestNetwork network;
   DialOptions limits;
-  limits.connect_time = 900ms;
+  limits.connect_timeout = 900ms;
   limits.repeat_after = 20ms;
-  limits.link.handshake_time = 50ms;
+  limits.link.handshake_timeout = 50ms;
   constexpr int tries = 10;  // on a busy machine one try may take too long
   bool was_answered = false;
   for (int i = 0; i < tries && !was_answered; ++i) {

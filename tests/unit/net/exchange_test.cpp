@@ -95,7 +95,7 @@ TEST(Exchange, says_that_a_name_does_not_exist) {
   const auto answer = request("no-such-name.invalid:4001", "GET", "/status", "", 10s);
   ASSERT_FALSE(answer);
   const DialError::Kind kind = answer.error().kind;
-  EXPECT_TRUE(kind == DialError::Kind::not_resolved || kind == DialError::Kind::name_unanswered);
+  EXPECT_TRUE(kind == DialError::Kind::not_resolved || kind == DialError::Kind::lookup_timed_out);
 }
 
 }  // namespace

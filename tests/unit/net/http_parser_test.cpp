@@ -16,7 +16,7 @@ TEST(RequestParser, reads_the_fields_that_a_node_needs) {
       "POST /leave HTTP/1.1\r\nHost: localhost\r\nORIGIN: http://a\r\nsec-fetch-site: none\r\n"
       "Content-Type: application/json\r\nConnection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n"
       "Sec-WebSocket-Key: k\r\nSec-WebSocket-Version: 13\r\nContent-Length: 2\r\n\r\n{}";
-  EXPECT_EQ(parser.put(bytes).value(), bytes.size());
+  EXPECT_EQ(parser.feed(bytes).value(), bytes.size());
   ASSERT_TRUE(parser.done());
   const RequestHead& head = parser.head();
   EXPECT_EQ(head.method, Method::post);
@@ -33,38 +33,38 @@ TEST(RequestParser, reads_the_fields_that_a_node_needs) {
 }
 
 TEST(RequestParser, finds_openmetrics_in_any_accept_field) {
-  const auto takes_openmetrics = [](std::string_view fields) {
+  const auto accepts_openmetrics = [](std::string_view fields) {
     RequestParser parser{bounds};
     const std::string request =
         "GET /metrics HTTP/1.1\r\nHost: a\r\n" + std::string{fields} + "\r\n";
-    EXPECT_EQ(parser.put(request).value(), request.size());
-    return parser.head().takes_openmetrics;
+    EXPECT_EQ(parser.feed(request).value(), request.size());
+    return parser.head().accepts_openmetrics;
   };
-  EXPECT_TRUE(takes_openmetrics(
+  EXPECT_TRUE(accepts_openmetrics(
       "Accept: application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5\r\n"));
-  EXPECT_TRUE(takes_openmetrics("Accept: application/openmetrics-text\r\nAccept: */*\r\n"));
-  EXPECT_FALSE(takes_openmetrics("Accept: */*\r\n"));
-  EXPECT_FALSE(takes_openmetrics(""));
+  EXPECT_TRUE(accepts_openmetrics("Accept: application/openmetrics-text\r\nAccept: */*\r\n"));
+  EXPECT_FALSE(accepts_openmetrics("Accept: */*\r\n"));
+  EXPECT_FALSE(accepts_openmetrics(""));
 }
 
 TEST(RequestParser, knows_a_browser_that_wants_a_page) {
-  const auto takes_html = [](std::string_view accepted) {
+  const auto accepts_html = [](std::string_view accepted) {
     RequestParser parser{bounds};
     const std::string request =
         "GET / HTTP/1.1\r\nHost: a\r\nAccept: " + std::string{accepted} + "\r\n\r\n";
-    EXPECT_EQ(parser.put(request).value(), request.size());
-    return parser.head().takes_html;
+    EXPECT_EQ(parser.feed(request).value(), request.size());
+    return parser.head().accepts_html;
   };
-  EXPECT_TRUE(takes_html("text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
-  EXPECT_FALSE(takes_html("*/*"));
+  EXPECT_TRUE(accepts_html("text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
+  EXPECT_FALSE(accepts_html("*/*"));
 }
 
 TEST(RequestParser, waits_for_more_after_every_incomplete_request) {
   for (std::size_t cut = 0; cut < get.size(); ++cut) {
     RequestParser parser{bounds};
-    const std::size_t taken = parser.put(get.substr(0, cut)).value();
+    const std::size_t taken = parser.feed(get.substr(0, cut)).value();
     EXPECT_FALSE(parser.done()) << cut;
-    EXPECT_EQ(taken + parser.put(get.substr(taken)).value(), get.size());
+    EXPECT_EQ(taken + parser.feed(get.substr(taken)).value(), get.size());
     ASSERT_TRUE(parser.done()) << cut;
     EXPECT_EQ(parser.head().target, "/status?x");
   }
@@ -73,10 +73,10 @@ TEST(RequestParser, waits_for_more_after_every_incomplete_request) {
 TEST(RequestParser, leaves_the_next_request_alone) {
   RequestParser parser{bounds};
   const std::string both = std::string{get} + "GET /next HTTP/1.1\r\n\r\n";
-  EXPECT_EQ(parser.put(both).value(), get.size());
+  EXPECT_EQ(parser.feed(both).value(), get.size());
   parser.reset();
   EXPECT_EQ(parser.head().host, std::nullopt);
-  EXPECT_EQ(parser.put(std::string_view{both}.substr(get.size())).value(),
+  EXPECT_EQ(parser.feed(std::string_view{both}.substr(get.size())).value(),
             both.size() - get.size());
   EXPECT_EQ(parser.head().target, "/next");
   EXPECT_EQ(parser.head().host, std::nullopt);
@@ -85,7 +85,7 @@ TEST(RequestParser, leaves_the_next_request_alone) {
 TEST(RequestParser, knows_if_the_connection_stays_open) {
   const auto keeps = [](std::string_view bytes) {
     RequestParser parser{bounds};
-    EXPECT_TRUE(parser.put(bytes).has_value());
+    EXPECT_TRUE(parser.feed(bytes).has_value());
     return parser.head().keep_alive;
   };
   EXPECT_TRUE(keeps("GET / HTTP/1.1\r\n\r\n"));
@@ -96,7 +96,7 @@ TEST(RequestParser, knows_if_the_connection_stays_open) {
 
 TEST(RequestParser, names_the_limit_that_was_passed) {
   RequestParser parser{bounds};
-  const auto taken = parser.put("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
+  const auto taken = parser.feed("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 431U);
   EXPECT_EQ(taken.error().detail,
@@ -105,7 +105,7 @@ TEST(RequestParser, names_the_limit_that_was_passed) {
 
 TEST(RequestParser, refuses_an_announced_body_before_it_comes) {
   RequestParser parser{bounds};
-  const auto taken = parser.put("POST / HTTP/1.1\r\nContent-Length: 257\r\n\r\n");
+  const auto taken = parser.feed("POST / HTTP/1.1\r\nContent-Length: 257\r\n\r\n");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 413U);
 }
@@ -113,7 +113,7 @@ TEST(RequestParser, refuses_an_announced_body_before_it_comes) {
 // A server may ask for the length (RFC 9112 6.3).
 TEST(RequestParser, asks_for_the_length_of_a_chunked_body) {
   RequestParser parser{bounds};
-  const auto taken = parser.put("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: y");
+  const auto taken = parser.feed("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: y");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 411U);
   EXPECT_EQ(
@@ -124,9 +124,9 @@ TEST(RequestParser, asks_for_the_length_of_a_chunked_body) {
 TEST(ResponseParser, takes_a_response_of_known_length) {
   ResponseParser parser{64};
   EXPECT_TRUE(
-      parser.put("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\n{").has_value());
+      parser.feed("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\n{").has_value());
   EXPECT_FALSE(parser.done());
-  EXPECT_TRUE(parser.put("}").has_value());
+  EXPECT_TRUE(parser.feed("}").has_value());
   EXPECT_TRUE(parser.done());
   EXPECT_EQ(parser.status(), 503U);
   EXPECT_EQ(parser.body(), "{}");
@@ -134,19 +134,19 @@ TEST(ResponseParser, takes_a_response_of_known_length) {
 
 TEST(ResponseParser, takes_a_response_that_ends_with_the_connection) {
   ResponseParser parser{64};
-  EXPECT_TRUE(parser.put("HTTP/1.1 200 OK\r\n\r\nabc").has_value());
+  EXPECT_TRUE(parser.feed("HTTP/1.1 200 OK\r\n\r\nabc").has_value());
   EXPECT_FALSE(parser.done());
-  EXPECT_TRUE(parser.put_end().has_value());
+  EXPECT_TRUE(parser.feed_eof().has_value());
   EXPECT_TRUE(parser.done());
   EXPECT_EQ(parser.body(), "abc");
 }
 
 TEST(ResponseParser, refuses_half_a_response) {
   ResponseParser half{64};
-  EXPECT_TRUE(half.put("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab").has_value());
-  EXPECT_FALSE(half.put_end().has_value());
+  EXPECT_TRUE(half.feed("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab").has_value());
+  EXPECT_FALSE(half.feed_eof().has_value());
   ResponseParser nothing{64};
-  EXPECT_FALSE(nothing.put_end().has_value());
+  EXPECT_FALSE(nothing.feed_eof().has_value());
 }
 
 constexpr std::string_view head_of_chunks = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -158,24 +158,24 @@ TEST(ResponseParser, takes_chunks_that_come_byte_by_byte) {
     std::string in;
     for (const char byte : std::string{head_of_chunks} + chunks) {
       in += byte;
-      in.erase(0, parser.put(in).value());
+      in.erase(0, parser.feed(in).value());
     }
     ASSERT_TRUE(parser.done());
     EXPECT_EQ(parser.body(), body);
-    EXPECT_TRUE(parser.keeps_connection());
+    EXPECT_TRUE(parser.keep_alive());
   }
 }
 
 TEST(ResponseParser, refuses_an_endless_line_before_a_chunk) {
   ResponseParser parser{64};
-  EXPECT_FALSE(parser.put(std::string{head_of_chunks} + std::string(9000, '0')).has_value());
+  EXPECT_FALSE(parser.feed(std::string{head_of_chunks} + std::string(9000, '0')).has_value());
 }
 
 TEST(ResponseParser, refuses_more_than_its_bound) {
   ResponseParser known{4};
-  EXPECT_FALSE(known.put("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nabcde").has_value());
+  EXPECT_FALSE(known.feed("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nabcde").has_value());
   ResponseParser unknown{4};
-  EXPECT_FALSE(unknown.put("HTTP/1.1 200 OK\r\n\r\nabcde").has_value());
+  EXPECT_FALSE(unknown.feed("HTTP/1.1 200 OK\r\n\r\nabcde").has_value());
 }
 
 }  // namespace

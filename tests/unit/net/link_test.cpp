@@ -127,7 +127,7 @@ TEST(Link, waits_only_so_long_for_the_answer_to_its_close_frame) {
   TestNetwork network;
   network.starts_accepted = false;
   DialOptions limits;
-  limits.link.handshake_time = 1s;  // also the time for the upgrade, which must succeed
+  limits.link.handshake_timeout = 1s;  // also the time for the upgrade, which must succeed
   const auto [ours, theirs] = network.link(limits);
   ours->link.close(1000, "bye");
   ASSERT_TRUE(network.until([&] { return ours->end.has_value(); }));
@@ -182,13 +182,13 @@ TEST(Link, may_be_destroyed_from_inside_its_own_callbacks) {
 TEST(Link, answers_pings_and_so_stays_open_without_frames) {
   TestNetwork network;
   DialOptions limits;
-  limits.link.idle_time = 40ms;
+  limits.link.idle_timeout = 40ms;
   constexpr int tries = 20;  // on a busy machine one try may take too long
   bool has_stayed = false;
   for (int i = 0; i < tries && !has_stayed; ++i) {
     const auto [ours, theirs] = network.link(limits);
     bool passed = false;
-    const TimerId timer = network.loop.wake_at(Loop::now() + 5 * limits.link.idle_time, [&] {
+    const TimerId timer = network.loop.wake_at(Loop::now() + 5 * limits.link.idle_timeout, [&] {
       passed = true;
       network.changed();
     });
@@ -202,12 +202,12 @@ TEST(Link, answers_pings_and_so_stays_open_without_frames) {
 TEST(Link, counts_a_pong_as_hearing_the_peer) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
-  const Instant before = ours->link.heard();
+  const Instant before = ours->link.last_heard();
   ours->link.ping();
   ours->link.ping();  // one at a time
   ASSERT_TRUE(network.until([&] {
     network.loop.wake_at(Loop::now() + 1ms, [&] { network.changed(); });
-    return ours->link.heard() > before;
+    return ours->link.last_heard() > before;
   }));
   EXPECT_TRUE(ours->frames.empty());
 }
@@ -216,7 +216,7 @@ TEST(Link, ends_when_the_peer_is_silent) {
   TestNetwork network;
   network.starts_accepted = false;  // the peer reads nothing, so it answers no ping
   DialOptions limits;
-  limits.link.idle_time = 40ms;
+  limits.link.idle_timeout = 40ms;
   const auto [ours, theirs] = network.link(limits);
   ASSERT_TRUE(network.until([&] { return ours->end.has_value(); }));
   EXPECT_EQ(ours->end, LinkEnd::idle);
@@ -248,7 +248,7 @@ TEST(Link, notices_at_once_that_the_peer_was_killed) {
   kill(peer, SIGKILL);
   EXPECT_TRUE(network.until([&] { return network.accepted.front().end.has_value(); }));
   EXPECT_EQ(network.accepted.front().end, LinkEnd::lost);
-  EXPECT_LT(Loop::now() - killed, LinkLimits{}.idle_time / 2) << "no time limit has struck";
+  EXPECT_LT(Loop::now() - killed, LinkLimits{}.idle_timeout / 2) << "no time limit has struck";
   EXPECT_EQ(waitpid(peer, nullptr, 0), peer);
 }
 

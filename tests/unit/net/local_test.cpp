@@ -21,9 +21,9 @@ class Local : public testing::Test {
  protected:
   Local() {
     std::string name = testing::TempDir() + "local.XXXXXX";
-    folder_ = mkdtemp(name.data());
+    directory_ = mkdtemp(name.data());
   }
-  ~Local() override { std::filesystem::remove_all(folder_); }
+  ~Local() override { std::filesystem::remove_all(directory_); }
 
   /// Accepts lines, and keeps the last one in `accepted_`.
   [[nodiscard]] std::unique_ptr<LocalServer> serve(const LocalConnection::Listener& listener) {
@@ -34,9 +34,9 @@ class Local : public testing::Test {
     EXPECT_TRUE(server) << server.error();
     return server ? std::move(*server) : nullptr;
   }
-  [[nodiscard]] std::string path() const { return folder_ + "/run/4001.sock"; }
+  [[nodiscard]] std::string path() const { return directory_ + "/run/4001.sock"; }
 
-  std::string folder_;
+  std::string directory_;
   Loop loop_;
   std::unique_ptr<LocalConnection> accepted_;
 };
@@ -110,7 +110,7 @@ TEST_F(Local, a_listener_may_destroy_its_line) {
 }
 
 TEST_F(Local, a_server_takes_over_the_socket_of_a_dead_one) {
-  const std::string kept = folder_ + "/kept";
+  const std::string kept = directory_ + "/kept";
   {
     const auto server = serve(deaf());
     // A killed process leaves its socket behind.
@@ -139,12 +139,12 @@ TEST_F(Local, a_server_says_why_it_cannot_listen) {
   const auto listen = [this](const std::string& path) {
     return LocalServer::listen(loop_, path, [](auto) {}).error();
   };
-  EXPECT_EQ(listen(folder_ + "/no/folder/x"),
-            "cannot listen on " + folder_ + "/no/folder/x: No such file or directory");
-  const std::string file = folder_ + "/file";
+  EXPECT_EQ(listen(directory_ + "/no/folder/x"),
+            "cannot listen on " + directory_ + "/no/folder/x: No such file or directory");
+  const std::string file = directory_ + "/file";
   ASSERT_EQ(mkdir(file.c_str(), 0700), 0);
   EXPECT_EQ(listen(file), "cannot listen on " + file + ": Address already in use");
-  const std::string long_path = folder_ + "/" + std::string(108, 'x');
+  const std::string long_path = directory_ + "/" + std::string(108, 'x');
   EXPECT_EQ(listen(long_path), "cannot listen on " + long_path + ": File name too long");
 }
 

@@ -12,7 +12,7 @@ std::string probe_state_after(std::string_view bytes) {
   const auto in_pieces_of = [bytes](std::size_t size) -> std::string {
     ProbeResponse response;
     for (std::size_t at = 0; at < bytes.size(); at += size) {
-      if (!response.put(bytes.substr(at, size))) return "invalid";
+      if (!response.feed(bytes.substr(at, size))) return "invalid";
     }
     const auto status = response.status();
     return (status ? std::to_string(*status) + " " : "") +

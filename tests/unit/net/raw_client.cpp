@@ -77,7 +77,7 @@ RawClient::RawClient(std::uint16_t port, Family family,
     : socket_{connect_to(port, family)} {
   if (!credentials) return;
   tls_.emplace(*credentials, socket_, trust::Tls::Side::client);
-  const auto greeted = tls_->shake_hands();
+  const auto greeted = tls_->do_handshake();
   if (!greeted) throw std::runtime_error{"the server " + greeted.error()};
 }
 RawClient::RawClient(RawClient&& other) noexcept

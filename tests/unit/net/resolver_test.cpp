@@ -27,7 +27,7 @@ class DeadNameServer {
   DeadNameServer() { over = &latch_; }
   ~DeadNameServer() {
     latch_.count_down();
-    while (look_up_now("all done", 10s, all_done).error().clause != "all done") {
+    while (blocking_lookup("all done", 10s, all_done).error().clause != "all done") {
     }
   }
   DeadNameServer(const DeadNameServer&) = delete;
@@ -35,16 +35,16 @@ class DeadNameServer {
 
  private:
   static Lookup all_done(const std::string&) {
-    return std::unexpected{LookupError{lookups_under_way() == 1 ? "all done" : "not yet"}};
+    return std::unexpected{LookupError{lookups_in_flight() == 1 ? "all done" : "not yet"}};
   }
   std::latch latch_{1};
 };
 
 TEST(Resolver, asks_the_system) {
-  const Lookup found = look_up_now("localhost", 10s);
+  const Lookup found = blocking_lookup("localhost", 10s);
   ASSERT_TRUE(found) << found.error().clause;
   for (const auto& address : *found) EXPECT_TRUE(address.is_loopback());
-  EXPECT_FALSE(look_up_now("no-such-name.invalid", 10s));
+  EXPECT_FALSE(blocking_lookup("no-such-name.invalid", 10s));
 }
 
 TEST(Resolver, answers_from_the_loop) {
@@ -81,7 +81,7 @@ TEST(Resolver, gives_up_on_a_dead_name_server_without_delaying_other_names) {
   loop.run();
   EXPECT_TRUE(*found);
   EXPECT_EQ(given_up->error().clause, "DNS lookup timed out after 50 ms");
-  EXPECT_EQ(look_up_now("hanging", 1ms, ask_the_dead).error().clause,
+  EXPECT_EQ(blocking_lookup("hanging", 1ms, ask_the_dead).error().clause,
             "DNS lookup timed out after 1 ms");
 }
 
@@ -128,7 +128,7 @@ TEST(Resolver, asks_once_for_a_name_and_answers_all_callers) {
   const PendingLookup early{loop, "hanging", 20ms, note, ask_the_dead};
   const PendingLookup late{loop, "hanging", 10s, note, ask_the_dead};
   const PendingLookup later{loop, "hanging", 10s, note, ask_the_dead};
-  EXPECT_EQ(lookups_under_way(), 1U);
+  EXPECT_EQ(lookups_in_flight(), 1U);
   loop.run();
   EXPECT_EQ(order,
             (std::vector<std::string>{"DNS lookup timed out after 20 ms", "too late", "too late"}));
@@ -145,7 +145,7 @@ Lookup ask_the_silent(const std::string&) { return std::unexpected{LookupError{"
 TEST(Resolver, keeps_a_late_answer_for_the_next_caller) {
   {
     const DeadNameServer slow;
-    EXPECT_TRUE(look_up_now("::1", 1ms, ask_the_slow).error().nobody_answered);
+    EXPECT_TRUE(blocking_lookup("::1", 1ms, ask_the_slow).error().is_timeout);
     Loop loop;
     {
       const PendingLookup given_up{loop, "127.0.0.1", 10s, [](const Lookup&) { FAIL(); },
@@ -153,22 +153,22 @@ TEST(Resolver, keeps_a_late_answer_for_the_next_caller) {
     }
   }
   // The latch is gone, so another question to this name server would crash.
-  const auto kept = look_up_now("127.0.0.1", 10s, ask_the_slow);
+  const auto kept = blocking_lookup("127.0.0.1", 10s, ask_the_slow);
   ASSERT_TRUE(kept);
   EXPECT_EQ(kept->front().to_string(), "127.0.0.1");
-  EXPECT_EQ(look_up_now("127.0.0.1", 10s, ask_the_silent).error().clause, "nothing kept");
+  EXPECT_EQ(blocking_lookup("127.0.0.1", 10s, ask_the_silent).error().clause, "nothing kept");
 }
 
 // A node founds a cluster only after two rounds in which it has found all names.
 TEST(Resolver, gives_a_slow_answer_to_later_callers_too) {
   static int asked = 0;
-  const Ask ask_slowly = [](const std::string&) -> Lookup {
+  const LookupFn ask_slowly = [](const std::string&) -> Lookup {
     ++asked;
     const Instant began = Loop::now();
     while (Loop::now() - began < slow_after) std::this_thread::sleep_for(slow_after);
     return known_addresses("127.0.0.1");
   };
-  for (int i = 0; i < 3; ++i) EXPECT_TRUE(look_up_now("slow", 10s, ask_slowly));
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(blocking_lookup("slow", 10s, ask_slowly));
   EXPECT_EQ(asked, 1);
 }
 

@@ -54,7 +54,7 @@ TEST(Server, keeps_ten_thousand_idle_connections) {
   const std::size_t count = flood_size(files);
   ServerOptions options;
   options.limits.connections_max = count + 100;
-  options.limits.idle_time =
+  options.limits.idle_timeout =
       600s;  // the first connection must still be there when the last is made
   RunningServer server{echo, options};
   const auto idle = connect_many(server.port(), count);
@@ -80,7 +80,7 @@ TEST(Server, ends_the_longest_idle_connection_when_it_is_full) {
 TEST(Server, ends_the_oldest_incomplete_request_when_it_is_full) {
   ServerOptions options;
   options.limits.connections_max = 20;
-  options.limits.header_time = 600s;
+  options.limits.header_timeout = 600s;
   RunningServer server{echo, options};
   auto slow = connect_many(server.port(), 20);
   for (RawClient& client : slow) client.send("GET /x HTTP/1.1\r\n");

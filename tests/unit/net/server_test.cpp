@@ -60,9 +60,9 @@ TEST(Server, counts_answers_by_the_paths_that_its_handler_names) {
   for (const char* path : {"/first", "/first?x", "/second", "/third"}) client.get(path);
   client.send("GET / HTTP/1.1\r\n\r\n");
   EXPECT_EQ(client.answer()->status, 400U);
-  const auto answers = server.in_loop([](Server& it) { return it.answers(); });
-  EXPECT_EQ(answers,
-            (Server::Answers{{{"/first", 202}, 2}, {{"other", 202}, 2}, {{"other", 400}, 1}}));
+  const auto response_counts = server.in_loop([](Server& it) { return it.response_counts(); });
+  EXPECT_EQ(response_counts, (Server::ResponseCounts{
+                                 {{"/first", 202}, 2}, {{"other", 202}, 2}, {{"other", 400}, 1}}));
 }
 
 TEST(Server, forbids_caching_and_never_allows_other_origins) {

@@ -18,17 +18,17 @@ using std::chrono_literals::operator""s;
 /// All time limits are long, except the one that the test sets.
 ServerOptions patient() {
   ServerOptions options;
-  options.limits.header_time = 60s;
-  options.limits.body_time = 60s;
-  options.limits.answer_time = 60s;
-  options.limits.write_time = 60s;
-  options.limits.idle_time = 60s;
+  options.limits.header_timeout = 60s;
+  options.limits.body_timeout = 60s;
+  options.limits.response_timeout = 60s;
+  options.limits.write_timeout = 60s;
+  options.limits.idle_timeout = 60s;
   return options;
 }
 
 TEST(Server, gives_a_slow_header_408) {
   ServerOptions options = patient();
-  options.limits.header_time = 50ms;
+  options.limits.header_timeout = 50ms;
   RunningServer server{echo, options};
   RawClient client{server.port()};
   const Instant begin = Loop::now();
@@ -41,7 +41,7 @@ TEST(Server, gives_a_slow_header_408) {
 // Single bytes must not extend the time.
 TEST(Server, gives_a_header_in_single_slow_bytes_408) {
   ServerOptions options = patient();
-  options.limits.header_time = 50ms;
+  options.limits.header_timeout = 50ms;
   options.limits.header_bytes_max = 64U * 1024U * 1024U;
   std::atomic<bool> refused = false;
   RunningServer server{echo, options};
@@ -57,7 +57,7 @@ TEST(Server, gives_a_header_in_single_slow_bytes_408) {
 
 TEST(Server, gives_a_slow_body_408) {
   ServerOptions options = patient();
-  options.limits.body_time = 50ms;
+  options.limits.body_timeout = 50ms;
   RunningServer server{echo, options};
   RawClient client{server.port()};
   client.send("POST /x HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{");
@@ -67,7 +67,7 @@ TEST(Server, gives_a_slow_body_408) {
 
 TEST(Server, closes_an_idle_connection_without_an_answer) {
   ServerOptions options = patient();
-  options.limits.idle_time = 50ms;
+  options.limits.idle_timeout = 50ms;
   RunningServer server{echo, options};
   RawClient never_asked{server.port()};
   EXPECT_TRUE(never_asked.ends());
@@ -85,7 +85,7 @@ TEST(Server, closes_an_idle_connection_without_an_answer) {
 
 TEST(Server, answers_503_if_the_handler_takes_too_long) {
   ServerOptions options = patient();
-  options.limits.answer_time = 50ms;
+  options.limits.response_timeout = 50ms;
   std::promise<std::shared_ptr<Responder>> waiting;
   RunningServer server{[&](const Request&, Responder responder) {
                          waiting.set_value(std::make_shared<Responder>(std::move(responder)));
@@ -100,7 +100,7 @@ TEST(Server, answers_503_if_the_handler_takes_too_long) {
 
 TEST(Server, cuts_a_client_that_does_not_read_its_answer) {
   ServerOptions options = patient();
-  options.limits.write_time = 50ms;
+  options.limits.write_timeout = 50ms;
   const std::string large(16U * 1024U * 1024U, 'x');
   std::promise<void> asked;
   RunningServer server{[&](const Request&, Responder responder) {
@@ -120,7 +120,7 @@ TEST(Server, cuts_a_client_that_does_not_read_its_answer) {
 
 TEST(Server, sleeps_while_nobody_is_connected) {
   ServerOptions options = patient();
-  options.limits.idle_time = 20ms;
+  options.limits.idle_timeout = 20ms;
   RunningServer server{echo, options};
   EXPECT_TRUE(RawClient{server.port()}.ends());
   EXPECT_EQ(server.in_loop([](Server& inside) { return inside.connections(); }), 0U);

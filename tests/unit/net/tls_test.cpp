@@ -57,7 +57,7 @@ class Recorded {
 
   /// Its first message.
   std::string hello() {
-    EXPECT_TRUE(tls_.shake_hands());
+    EXPECT_TRUE(tls_.do_handshake());
     return said();
   }
 
@@ -70,7 +70,7 @@ class Recorded {
       server.send(more);
       all += more;
     };
-    while (tls_.shake_hands()->need != trust::Tls::Need::none) {
+    while (tls_.do_handshake()->need != trust::Tls::Need::none) {
       pass_on();
       const std::string answer = server.bytes(1);
       if (answer.empty()) return {};  // the server has closed the connection
@@ -118,7 +118,7 @@ TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
         std::stoi(RawClient{server.port(), v4, credentials}.get("/x").body))};
   };
   EXPECT_EQ(role_of(std::nullopt), Role::stranger);
-  EXPECT_EQ(role_of(Credentials::of_operator(secrets())), Role::operator_);
+  EXPECT_EQ(role_of(Credentials::for_operator(secrets())), Role::operator_);
   EXPECT_EQ(role_of(node_credentials()), Role::node);
 }
 
@@ -131,7 +131,7 @@ TEST(TlsServer, without_credentials_ends_a_handshake_with_an_alert) {
 
 TEST(TlsServer, ends_a_slow_handshake) {
   ServerOptions options;
-  options.limits.handshake_time = 50ms;
+  options.limits.handshake_timeout = 50ms;
   TlsServer server{echo, options};
   RawClient silent{server.port(), v4, std::nullopt};
   silent.send(Recorded{}.hello().substr(0, 20));
@@ -186,7 +186,7 @@ TEST(TlsServer, ends_connections_of_voters_last_when_it_is_full) {
   options.limits.connections_max = 20;
   options.limits.handshakes_max = 10;
   TlsServer server{echo, options};
-  server.in_loop([](Server& inside) { inside.set_first({"::1"}); });
+  server.in_loop([](Server& inside) { inside.set_voter_addresses({"::1"}); });
   std::vector<RawClient> strangers;
   const auto flood = [&] {
     for (const std::string& said : {std::string{}, Recorded{}.hello()}) {
@@ -217,7 +217,7 @@ TEST(TlsLink, goes_on_when_the_credentials_change) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
   const auto [ours, theirs] = network.link(with(node_credentials()));
-  const auto new_ones = Credentials::of_node(any_secrets(), NodeId{2}, {});
+  const auto new_ones = Credentials::for_node(any_secrets(), NodeId{2}, {});
   network.server().set_credentials(new_ones);
   EXPECT_TRUE(network.dial(network.address(), with(new_ones)));
   EXPECT_FALSE(network.dial(network.address(), with(node_credentials())));
@@ -240,7 +240,7 @@ TEST(TlsLink, may_be_refused_by_its_certificate) {
       });
   const std::string address = "localhost:" + std::to_string(server->port());
   std::string why;
-  const Dial dial{loop, address, with(Credentials::of_operator(secrets())),
+  const Dial dial{loop, address, with(Credentials::for_operator(secrets())),
                   [&](const std::expected<Link, DialError>& link) {
                     why = link ? "" : link.error().text();
                     loop.stop();
@@ -251,7 +251,7 @@ TEST(TlsLink, may_be_refused_by_its_certificate) {
 
 TEST(TlsDial, says_that_the_other_side_has_another_secret) {
   TestNetwork network;
-  network.server().set_credentials(Credentials::of_node(any_secrets(), NodeId{2}, {}));
+  network.server().set_credentials(Credentials::for_node(any_secrets(), NodeId{2}, {}));
   const auto link = network.dial(network.address(), with(node_credentials()));
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().kind, DialError::Kind::not_a_peer);
@@ -263,10 +263,10 @@ TEST(TlsDial, says_that_the_other_side_has_another_secret) {
 TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
-  const auto both =
-      trust::Secrets::parse(trust::Secret::draw().text() + "\n" + secrets().first().text() + "\n");
+  const auto both = trust::Secrets::parse(trust::Secret::generate().text() + "\n" +
+                                          secrets().first().text() + "\n");
   const auto link =
-      network.dial(network.address(), with(Credentials::of_node(*both, NodeId{2}, {})));
+      network.dial(network.address(), with(Credentials::for_node(*both, NodeId{2}, {})));
   ASSERT_FALSE(link);
   EXPECT_EQ(link.error().text(),
             network.address() + " does not trust the first line of our secret file");
@@ -285,7 +285,7 @@ TEST(TlsDial, says_that_the_other_side_has_no_secret) {
 TEST(TlsDial, may_go_on_without_tls_if_that_is_refused) {
   TestNetwork network;
   DialOptions options = with(node_credentials());
-  options.or_plain = true;
+  options.allow_plaintext = true;
   EXPECT_EQ(network.link(options).first->link.caller(), trust::Caller{});
   network.server().set_credentials(node_credentials());
   EXPECT_EQ(network.link(options).first->link.caller().role, Role::node);
@@ -298,7 +298,7 @@ TEST(TlsExchange, works_like_a_plain_one) {
       exchange({.address = address, .target = "/x", .credentials = &node_credentials()}, 60s);
   ASSERT_TRUE(reply) << reply.error().text();
   EXPECT_EQ(reply->body, "/x");
-  const auto stranger = Credentials::of_operator(any_secrets());
+  const auto stranger = Credentials::for_operator(any_secrets());
   const auto refused = exchange({.address = address, .credentials = &stranger}, 60s);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, DialError::Kind::not_a_peer);
@@ -329,9 +329,9 @@ TEST(TlsExchange, is_cut_off_if_the_server_dies_before_it_answers) {
 TEST(TlsExchange, says_that_the_other_side_does_not_trust_the_new_secret) {
   TlsServer server;
   const std::string address = "localhost:" + std::to_string(server.port());
-  const auto both =
-      trust::Secrets::parse(trust::Secret::draw().text() + "\n" + secrets().first().text() + "\n");
-  const auto newer = Credentials::of_operator(*both);
+  const auto both = trust::Secrets::parse(trust::Secret::generate().text() + "\n" +
+                                          secrets().first().text() + "\n");
+  const auto newer = Credentials::for_operator(*both);
   const auto refused = exchange({.address = address, .credentials = &newer}, 60s);
   ASSERT_FALSE(refused);
   EXPECT_TRUE(refused.error().has_other_secret) << refused.error().text();

@@ -9,14 +9,14 @@ namespace duckduckgoose::node::testing {
 namespace {
 
 using ::testing::HasSubstr;
-using wire::ShownRole;
+using wire::NodeRole;
 
 TEST(Cluster, node_started_without_options_is_the_goose) {
   TestCluster cluster;
   cluster.start("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
   const wire::Status status = cluster.status("a");
-  EXPECT_EQ(status.role, ShownRole::leader);
+  EXPECT_EQ(status.role, NodeRole::leader);
   EXPECT_EQ(status.cause_code, "founded");
   EXPECT_EQ(status.voters, 1U);
   EXPECT_TRUE(status.peers.empty());
@@ -31,11 +31,11 @@ TEST(Cluster, three_nodes_make_three_voters) {
   ASSERT_TRUE(
       cluster.until([&] { return cluster.agree() && cluster.status("a").observers == 1U; }));
   EXPECT_EQ(cluster.status("a").voters, 1U);
-  EXPECT_EQ(cluster.status("b").role, ShownRole::observer);
+  EXPECT_EQ(cluster.status("b").role, NodeRole::observer);
   cluster.start("c", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.agree() && cluster.status("c").voters == 3U; }));
   EXPECT_EQ(cluster.goose(), "a");
-  EXPECT_EQ(cluster.status("b").role, ShownRole::follower);
+  EXPECT_EQ(cluster.status("b").role, NodeRole::follower);
 }
 
 // Nodes join through any node, not only through the goose, and the goose stays.
@@ -49,7 +49,7 @@ TEST(Cluster, nodes_join_through_a_duck) {
   cluster.start("f", {"e"});
   ASSERT_TRUE(
       cluster.until([&] { return cluster.status("a").observers == 1U && cluster.agree(); }));
-  EXPECT_EQ(cluster.status("f").role, ShownRole::observer);
+  EXPECT_EQ(cluster.status("f").role, NodeRole::observer);
   EXPECT_EQ(cluster.goose(), "a");
   EXPECT_EQ(cluster.status("f").term, term);
 }

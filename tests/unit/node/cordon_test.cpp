@@ -12,7 +12,7 @@ namespace {
 
 using ::testing::AllOf;
 using ::testing::HasSubstr;
-using wire::ShownRole;
+using wire::NodeRole;
 
 std::string naming(const std::string& node) { return R"({"node":")" + node + R"("})"; }
 
@@ -32,7 +32,7 @@ TEST(Cordon, of_a_duck_keeps_its_vote_and_makes_it_no_goose) {
   ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "c", "b"); }));
   EXPECT_EQ(cluster.goose(), "a");
   EXPECT_EQ(cluster.status("a").voters_connected, 3U);
-  EXPECT_EQ(cluster.status("b").role, ShownRole::follower) << "it is no witness";
+  EXPECT_EQ(cluster.status("b").role, NodeRole::follower) << "it is no witness";
   const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");
   EXPECT_EQ(to_b.status, 409U);
   EXPECT_THAT(to_b.body, HasSubstr("duckduckgoose uncordon"));
@@ -136,7 +136,7 @@ TEST(Cordon, of_a_witness_never_ends) {
   Settings settings = cluster.settings("w", {"a"});
   settings.witness = true;
   cluster.start_as("w", settings);
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == ShownRole::witness; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == NodeRole::witness; }));
   const auto answer = cluster.ask("a", "POST", "/uncordon", naming(cluster.id("w")));
   EXPECT_EQ(answer.status, 409U) << answer.body;
   EXPECT_THAT(answer.body, HasSubstr("--witness"));
@@ -155,7 +155,7 @@ TEST(Cordon, of_an_observer_is_noted_by_itself_and_shown_by_the_goose) {
   cluster.found({"a", "b", "c", "d"}, 3);
   std::string observer;
   for (const std::string& name : cluster.names()) {
-    if (cluster.status(name).role == ShownRole::observer) observer = name;
+    if (cluster.status(name).role == NodeRole::observer) observer = name;
   }
   const auto answer = cluster.ask("a", "POST", "/cordon", naming(cluster.id(observer)));
   EXPECT_EQ(answer.status, 200U) << answer.body;

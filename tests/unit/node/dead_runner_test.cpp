@@ -30,7 +30,7 @@ class DeadRunner : public ::testing::Test {
 };
 
 TEST_F(DeadRunner, keeps_its_name_until_the_next_one_has_run_the_hook) {
-  cluster.run_for(node::RunnerServer::return_time - 1s);
+  cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   NameRunner next{cluster, "a", "web", mark(2)};
   next.end();  // it does not want the name before its hook has ended
   cluster.run_for(20s);
@@ -63,7 +63,7 @@ TEST_F(DeadRunner, keeps_its_name_for_a_whole_grant_if_it_may_have_an_address) {
 }
 
 TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
-  cluster.run_for(node::RunnerServer::return_time - 1s);
+  cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   EXPECT_FALSE(other->has_name());
   NameRunner keeper{cluster, "a", "web", mark(1)};
   keeper.end();
@@ -71,7 +71,7 @@ TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
 }
 
 TEST_F(DeadRunner, loses_its_name_if_no_next_one_comes) {
-  cluster.run_for(node::RunnerServer::return_time - 1s);
+  cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   EXPECT_FALSE(other->has_name());
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
 }

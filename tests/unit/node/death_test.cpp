@@ -17,7 +17,7 @@ constexpr DeathProof proof = [] {
   return bytes;
 }();
 
-Release death_of(NodeId id) { return release_by({.id = id, .starts = 3, .proof = proof}); }
+Release death_of(NodeId id) { return to_release({.id = id, .starts = 3, .proof = proof}); }
 
 Message asking_for_a_vote(const Release& release) {
   Message message;
@@ -31,9 +31,9 @@ bool is_believed(const Release& release) {
   Message alone;
   alone.body = release;
   Message request = asking_for_a_vote(release);
-  EXPECT_TRUE(drop_false_proof(request)) << "its sender asks for a vote all the same";
+  EXPECT_TRUE(drop_invalid_proof(request)) << "its sender asks for a vote all the same";
   const bool is_carried = std::get<VoteRequest>(request.body).release == release;
-  EXPECT_EQ(drop_false_proof(alone), is_carried);
+  EXPECT_EQ(drop_invalid_proof(alone), is_carried);
   return is_carried;
 }
 

@@ -55,8 +55,8 @@ class SlowReader {
 TEST(EventStream, that_a_slow_reader_missed_are_replaced_by_one_state) {
   net::Loop loop;
   Log log{{.sink = [](std::string_view) {}}};
-  const Folder folder;
-  const History history{loop, log, folder.path("none")};
+  const Folder directory;
+  const History history{loop, log, directory.path("none")};
   wire::NameStatus status;
   status.goose.emplace();
   status.cause = std::string(100'000, 'x');

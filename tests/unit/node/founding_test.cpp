@@ -70,8 +70,7 @@ TEST_F(Founding, is_repeated_if_the_majority_is_lost_before_the_first_goose) {
   ASSERT_TRUE(
       cluster.until([this] { return cluster.agree() && cluster.status("b").voters == 3U; }));
   EXPECT_NE(cluster.id("b"), wire::to_text(NodeId{2}));
-  EXPECT_EQ(cluster.status("b").role, wire::ShownRole::restarting)
-      << "rule 6: what it had promised";
+  EXPECT_EQ(cluster.status("b").role, wire::NodeRole::restarting) << "rule 6: what it had promised";
   EXPECT_THAT(cluster.log("b"), HasSubstr("lost its quorum before it ever elected a goose"));
   EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }

@@ -45,8 +45,8 @@ class SavedHistory : public ::testing::Test {
 
   void write(const std::string& text) const { std::ofstream{path + "/history"} << text; }
 
-  Folder folder;
-  std::string path = folder.path("data");
+  Folder directory;
+  std::string path = directory.path("data");
   net::Loop loop;
   std::string said;
 };
@@ -83,7 +83,7 @@ TEST_F(SavedHistory, shows_when_the_node_last_saw_a_goose_that_ended_later) {
     ASSERT_TRUE(last.until);
     EXPECT_LE(*last.until, before);
     EXPECT_GE(*last.until, before - 1min);
-    EXPECT_TRUE(last.is_guess("until") && last.is_guess("lasted_ms"));
+    EXPECT_TRUE(last.is_estimate("until") && last.is_estimate("lasted_ms"));
     it.began(cluster, tenure(1), false);
     EXPECT_FALSE(it.of(cluster, 1).tenures.front().until) << "it is the goose still";
   });
@@ -98,10 +98,10 @@ TEST_F(SavedHistory, marks_what_a_node_guesses_that_was_not_there) {
     it.began(cluster, tenure(2), false);
     const auto tenures = it.of(cluster, 100).tenures;
     for (const char* key : {"from", "gap_ms", "lasted_ms"}) {
-      EXPECT_TRUE(tenures[0].is_guess(key)) << key;
+      EXPECT_TRUE(tenures[0].is_estimate(key)) << key;
     }
-    for (const char* key : {"until", "lasted_ms"}) EXPECT_TRUE(tenures[1].is_guess(key)) << key;
-    EXPECT_FALSE(tenures[1].is_guess("from"));
+    for (const char* key : {"until", "lasted_ms"}) EXPECT_TRUE(tenures[1].is_estimate(key)) << key;
+    EXPECT_FALSE(tenures[1].is_estimate("from"));
 
     auto told = tenures[0];
     told.cause = "its host lost its power";
@@ -111,7 +111,7 @@ TEST_F(SavedHistory, marks_what_a_node_guesses_that_was_not_there) {
     const auto learnt = it.of(cluster, 1).tenures.front();
     EXPECT_EQ(learnt.cause, told.cause);
     EXPECT_EQ(learnt.gap_ms, 1200U);
-    EXPECT_FALSE(learnt.is_guess("gap_ms"));
+    EXPECT_FALSE(learnt.is_estimate("gap_ms"));
   });
 }
 

@@ -90,7 +90,7 @@ TEST_F(HotSaves, are_prepared_again_after_a_node_has_restarted) {
 TEST_F(HotSaves, cost_no_writing_while_nothing_changes) {
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
-  cluster.run_for(History::quiet_time + 4 * promise_default);
+  cluster.run_for(History::save_delay + 4 * promise_default);
   const std::uint64_t saves = cluster.world().tally.saves;
   cluster.run_for(3s);
   EXPECT_EQ(cluster.world().tally.saves, saves);

@@ -41,7 +41,7 @@ class NodeWithKeeper : public ::testing::Test {
   }
   /// The keeper says again and again that it lives.
   void live() {
-    if (lives) ++liveness->keeper_passes;
+    if (lives) ++liveness->keeper_ticks;
     cluster.world().call_at(cluster.world().now() + 20ms, 0, [this] { live(); });
   }
   void say(const keeper::FromKeeper& reply) {
@@ -72,7 +72,7 @@ TEST_F(NodeWithKeeper, tells_the_keeper_without_a_message_until_when_its_lease_l
     cluster.run_for(100ms);
     EXPECT_GT(os::Liveness::get(liveness->lease_end), net::Loop::now());
     EXPECT_LE(net::Loop::now() - os::Liveness::get(liveness->goose),
-              keeper::beat_every(promise_default));
+              keeper::beat_interval(promise_default));
   }
   EXPECT_THAT(messages, IsEmpty());
 }
@@ -172,9 +172,9 @@ TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
                                     .on_work = {},
                                     .on_silent = [] {},
                                     .on_dead = {}}};
-  ++liveness->keeper_passes;
+  ++liveness->keeper_ticks;
   channel.beat();
-  ++liveness->keeper_passes;
+  ++liveness->keeper_ticks;
   lease_end += 1s;
   channel.keep_alive();
   EXPECT_EQ(os::Liveness::get(liveness->lease_end), lease_end);
@@ -195,13 +195,13 @@ TEST_F(OneMachine, goose_with_very_much_to_do_says_in_between_that_it_lives) {
        .on_work = {},
        .on_silent = [] {},
        .on_dead = {}}};
-  ++liveness->keeper_passes;
+  ++liveness->keeper_ticks;
   line.beat();
   int turns = 0;
   for (int i = 0; i < 1000; ++i) {
     loop.post([&] {
       world.spend(1ms);
-      ++liveness->keeper_passes;
+      ++liveness->keeper_ticks;
       line.keep_alive();
       EXPECT_LT(world.now() - os::Liveness::get(liveness->goose),
                 keeper::leader_hang_timeout(promise_default) / 2);

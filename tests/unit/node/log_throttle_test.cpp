@@ -17,7 +17,7 @@ constexpr Instant start{};
 std::optional<std::uint64_t> written(LogThrottle& repeats, const std::string& message,
                                      Instant now) {
   const auto due = repeats.due("topic", {.message = message}, now);
-  return due ? std::optional{due->left_out} : std::nullopt;
+  return due ? std::optional{due->suppressed} : std::nullopt;
 }
 
 TEST(LogThrottle, of_one_line_come_after_growing_pauses) {
@@ -74,7 +74,7 @@ TEST(LogThrottle, write_a_left_out_line_later_if_it_was_the_last_one) {
   const auto late = repeats.overdue(start + 1s);
   ASSERT_EQ(late.size(), 1U);
   EXPECT_EQ(late.front().line.message, "linked");
-  EXPECT_EQ(late.front().left_out, 2U);
+  EXPECT_EQ(late.front().suppressed, 2U);
   EXPECT_EQ(repeats.wake_at(), std::nullopt);
 }
 

@@ -53,7 +53,7 @@ TEST_F(LostNames, were_on_the_machine_that_has_died_as_the_goose) {
   ASSERT_EQ(all.size(), 2U);
   EXPECT_EQ(all[0].cause, machine + " stopped responding");
   EXPECT_EQ(all[0].cause_code, "silent");
-  EXPECT_FALSE(all[0].is_guess("gap_ms"));
+  EXPECT_FALSE(all[0].is_estimate("gap_ms"));
   ASSERT_TRUE(all[0].gap_ms);
   EXPECT_GT(*all[0].gap_ms, 2000U);
   EXPECT_LE(*all[0].gap_ms, away + 100) << "since the last heartbeat";
@@ -93,12 +93,12 @@ TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
                                   .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
                                   .token = Token{8}};
   const NameHistory::LastGoose goose{
-      .id = NodeId{2}, .until = began + 60s, .is_guess = false, .unnoticed = 1250ms};
+      .id = NodeId{2}, .until = began + 60s, .is_estimate = false, .unnoticed = 1250ms};
   ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));
   const wire::PastTenure turn = turns.of("mail").front();
   EXPECT_EQ(turn.cause, "the service stopped on a:4001 while there was no goose");
   EXPECT_EQ(turn.gap_ms, 11250U);
-  EXPECT_TRUE(turn.is_guess("gap_ms")) << "the longest time that is possible";
+  EXPECT_TRUE(turn.is_estimate("gap_ms")) << "the longest time that is possible";
 }
 
 // The goose says that a turn began before it. The last one has said when.
@@ -107,7 +107,7 @@ TEST(NameHistory, keep_what_another_node_knows_better) {
   wire::PastTenure turn{.goose = {.id = NodeId{1}}, .token = Token{7}, .from = wire::WallTime{1h}};
   turns.learn({{.name = "mail", .tenures = {turn}}});
   turn.from += 1min;
-  turn.mark_guess("from");
+  turn.mark_estimate("from");
   turns.learn({{.name = "mail", .tenures = {turn}}});
   ASSERT_EQ(turns.of("mail").size(), 1U);
   EXPECT_EQ(turns.of("mail").front().from, wire::WallTime{1h});
@@ -126,7 +126,7 @@ TEST(Gap, is_the_shortest_that_a_node_can_prove) {
   ASSERT_TRUE(history.began(ClusterId{7}, tenure, false));
   const auto gap = [&] { return history.of(ClusterId{7}, 1).tenures.front().gap_ms; };
   tenure.gap_ms = 20'000;
-  tenure.mark_guess("gap_ms");
+  tenure.mark_estimate("gap_ms");
   history.learn(tenure);
   EXPECT_EQ(gap(), 1000U);
   tenure.gap_ms = 900;

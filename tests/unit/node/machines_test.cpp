@@ -45,7 +45,7 @@ class Machines : public ::testing::Test {
   static Settings worker() {
     Settings settings;
     settings.keeper = 0;
-    settings.job =
+    settings.workload =
         supervise::WorkloadSettings{.programs = {.command = {"command"},
                                                  .on_goose = {},
                                                  .on_duck = {},

@@ -11,7 +11,7 @@ namespace {
 
 using ::testing::AllOf;
 using ::testing::HasSubstr;
-using wire::ShownRole;
+using wire::NodeRole;
 
 TEST(Members, duck_is_removed_through_any_node_and_says_so) {
   TestCluster cluster;
@@ -19,7 +19,7 @@ TEST(Members, duck_is_removed_through_any_node_and_says_so) {
   const std::string gone = cluster.id("c");
   const auto answer = cluster.ask("b", "DELETE", "/members/" + gone);
   EXPECT_EQ(answer.status, 200U) << answer.body;
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("c").role == ShownRole::removed; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("c").role == NodeRole::removed; }));
   EXPECT_EQ(cluster.status("c").cause_code, "removed");
   EXPECT_THAT(cluster.status("c").cause, HasSubstr("duckduckgoose reset"));
   EXPECT_EQ(cluster.status("a").voters, 1U) << "a cluster never keeps two voters";
@@ -35,16 +35,16 @@ TEST(Members, removed_node_never_campaigns_and_never_votes_again) {
   ASSERT_EQ(cluster.ask("a", "DELETE", "/members/" + gone).status, 200U);
   cluster.start("d", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").voters == 3U; }));
-  EXPECT_FALSE(cluster.status("c").role == ShownRole::follower);
+  EXPECT_FALSE(cluster.status("c").role == NodeRole::follower);
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "b" || cluster.goose() == "d"; }));
-  EXPECT_EQ(cluster.status("c").role, ShownRole::removed);
+  EXPECT_EQ(cluster.status("c").role, NodeRole::removed);
   cluster.kill("c");
   cluster.restart("c");
   ASSERT_TRUE(cluster.until([&] {
-    return cluster.status("c").goose.has_value() || cluster.status("c").role == ShownRole::removed;
+    return cluster.status("c").goose.has_value() || cluster.status("c").role == NodeRole::removed;
   }));
-  EXPECT_EQ(cluster.status("c").role, ShownRole::removed);
+  EXPECT_EQ(cluster.status("c").role, NodeRole::removed);
 }
 
 TEST(Members, goose_hands_over_before_it_is_removed_through_a_duck) {
@@ -52,7 +52,7 @@ TEST(Members, goose_hands_over_before_it_is_removed_through_a_duck) {
   cluster.found({"a", "b", "c"}, 3);
   const auto answer = cluster.ask("b", "DELETE", "/members/" + cluster.id("a"));
   EXPECT_EQ(answer.status, 200U) << answer.body;
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == ShownRole::removed; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == NodeRole::removed; }));
   const std::string next = cluster.goose();
   ASSERT_TRUE(next == "b" || next == "c") << next;
   EXPECT_EQ(cluster.status(next).cause_code, "removed");
@@ -64,7 +64,7 @@ TEST(Members, goose_is_removed_through_itself) {
   cluster.found({"a", "b", "c"}, 3);
   const auto answer = cluster.ask("a", "POST", "/leave", "{}");
   EXPECT_EQ(answer.status, 200U) << answer.body;
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == ShownRole::removed; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == NodeRole::removed; }));
   EXPECT_TRUE(cluster.goose() == "b" || cluster.goose() == "c");
 }
 
@@ -73,7 +73,7 @@ TEST(Members, removed_observer_never_becomes_a_voter) {
   cluster.found({"a", "b"}, 1);
   const auto answer = cluster.ask("a", "DELETE", "/members/" + cluster.id("b"));
   EXPECT_EQ(answer.status, 200U) << answer.body;
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("b").role == ShownRole::removed; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("b").role == NodeRole::removed; }));
   cluster.start("c", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
   cluster.run_for(300ms);
@@ -159,7 +159,7 @@ TEST(Invitation, reaches_a_fresh_node_through_a_duck) {
   cluster.found({"a", "b", "c"}, 3);
   cluster.start("d", {"localhost:1"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("d").cause.contains("refused"); }));
-  EXPECT_EQ(cluster.status("d").role, ShownRole::waiting);
+  EXPECT_EQ(cluster.status("d").role, NodeRole::waiting);
   EXPECT_EQ(cluster.status("d").cause_code, "waiting_to_found");
   const auto answer = cluster.ask("b", "GET", "/joincluster/" + cluster["d"].address());
   EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -205,7 +205,7 @@ TEST(Members, node_that_upkeep_dropped_returns_under_a_new_id) {
     ASSERT_TRUE(directory->save(record));
   }
   cluster.restart("c");
-  EXPECT_EQ(cluster.status("c").role, ShownRole::joining) << "no operator has removed it";
+  EXPECT_EQ(cluster.status("c").role, NodeRole::joining) << "no operator has removed it";
   ASSERT_TRUE(cluster.until([&] { return cluster["c"].id() != old && cluster.agree(); }));
   EXPECT_EQ(cluster.status("c").starts, 1U);
   EXPECT_THAT(cluster.log("c"), HasSubstr("event=new_id"));

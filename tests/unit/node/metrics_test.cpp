@@ -12,22 +12,22 @@ using namespace std::chrono_literals;
 constexpr Instant start{10h};
 
 TEST(LeastInHour, forgets_values_after_an_hour) {
-  LeastInHour least;
+  HourlyMinimum least;
   EXPECT_EQ(least.get(start), std::nullopt);
-  least.see(300ms, start);
-  least.see(500ms, start + 1s);
+  least.add(300ms, start);
+  least.add(500ms, start + 1s);
   EXPECT_EQ(least.get(start + 1s), 300ms);
-  least.see(400ms, start + 30min);
+  least.add(400ms, start + 30min);
   EXPECT_EQ(least.get(start + 59min), 300ms);
   EXPECT_EQ(least.get(start + 60min), 400ms);
-  least.see(600ms, start + 60min);
+  least.add(600ms, start + 60min);
   EXPECT_EQ(least.get(start + 89min), 400ms);
   EXPECT_EQ(least.get(start + 90min), 600ms);
   EXPECT_EQ(least.get(start + 5h), std::nullopt);
 }
 
 TEST(LeastInHour, is_empty_in_the_first_minute_of_a_machine) {
-  EXPECT_EQ(LeastInHour{}.get(Instant{}), std::nullopt);
+  EXPECT_EQ(HourlyMinimum{}.get(Instant{}), std::nullopt);
 }
 
 /// The core of a node that is alone in its cluster, and so its goose.
@@ -64,13 +64,13 @@ class LoneGoose : public ::testing::Test {
 
 TEST_F(LoneGoose, shows_how_near_it_came_to_losing_its_lease) {
   const Duration lease = minus_clock_drift(promise_default);
-  const Duration heartbeat = promise_default / Raft::heartbeats_in_promise;
+  const Duration heartbeat = promise_default / Raft::heartbeats_per_promise;
   go_on();
-  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat);
+  EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat);
   go_on(500ms);
-  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat - 500ms);
+  EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat - 500ms);
   go_on();
-  EXPECT_EQ(metrics.least_slack.get(now), lease - heartbeat - 500ms) << "the worst stays";
+  EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat - 500ms) << "the worst stays";
   EXPECT_EQ(metrics.lease_slack.sum(), 3 * (lease - heartbeat) - 500ms);
 }
 
@@ -79,15 +79,15 @@ TEST_F(LoneGoose, compares_no_leases_of_different_promises) {
   go_on();
   step(ChangeRequest{.edit = ChangeSettings{.promise = longer}});
   ASSERT_EQ(core.record().config.promise, longer);
-  EXPECT_EQ(metrics.least_slack.get(now), std::nullopt);
+  EXPECT_EQ(metrics.min_slack.get(now), std::nullopt);
   go_on();
-  EXPECT_GT(metrics.least_slack.get(now), longer / 2);
+  EXPECT_GT(metrics.min_slack.get(now), longer / 2);
 }
 
 TEST_F(LoneGoose, has_nothing_left_of_a_lease_that_ended) {
   go_on(promise_default);
   EXPECT_EQ(core.leader(), nullptr);
-  EXPECT_EQ(metrics.least_slack.get(now), 0ms);
+  EXPECT_EQ(metrics.min_slack.get(now), 0ms);
   EXPECT_EQ(metrics.tenure_ends.at("lost_majority"), 1U);
   const Instant lost = now;
   while (core.leader() == nullptr) go_on();

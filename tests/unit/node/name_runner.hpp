@@ -43,13 +43,13 @@ class NameRunner {
   void send(const names::Report& report) { line_->send(wire::encode_line(report)); }
   /// The command has ended, and its work is done.
   void end() {
-    runner_.is(names::ClaimState::over);
-    ask();
+    runner_.set_state(names::ClaimState::over);
+    request();
   }
   /// Nothing of an earlier run is left, so it wants the name.
   void wait() {
-    runner_.is(names::ClaimState::waits);
-    ask();
+    runner_.set_state(names::ClaimState::waits);
+    request();
   }
   /// The command does not end, although it is asked to.
   void clings(bool is_clinging) {
@@ -62,20 +62,20 @@ class NameRunner {
     const auto said = wire::decode_node_message(text);
     ASSERT_TRUE(said) << said.error().reason;
     if (const auto* const told = std::get_if<names::RunnerResponse>(&*said)) {
-      runner_.read(*told);
+      runner_.on_response(*told);
       return obey();
     }
-    ask();
+    request();
   }
   void obey() {
     if (runner_.until() && runner_.must_end() && !clings_) {
-      runner_.is(names::ClaimState::waits);
-      return ask();
+      runner_.set_state(names::ClaimState::waits);
+      return request();
     }
     timer_.cancel();
-    if (const auto at = runner_.ask_at()) timer_ = loop_.timer_at(*at, [this] { ask(); });
+    if (const auto at = runner_.request_at()) timer_ = loop_.timer_at(*at, [this] { request(); });
   }
-  void ask() { line_->send(wire::encode_line(runner_.ask(net::Loop::now()))); }
+  void request() { line_->send(wire::encode_line(runner_.request(net::Loop::now()))); }
 
   net::Loop& loop_;
   names::RunnerLease runner_;

@@ -33,7 +33,7 @@ TEST(Page, has_at_most_60_kB_and_nothing_from_elsewhere) {
 TEST(Page, may_only_ask_the_first_of_the_other_nodes) {
   wire::Status status{.id = NodeId{1000}};
   status.members.push_back({.address = "[::1]:4001"});  // A policy cannot name it.
-  for (std::size_t i = 1; i <= others_asked_max; ++i) {
+  for (std::size_t i = 1; i <= fallback_nodes_max; ++i) {
     status.members.push_back({.address = std::to_string(i) + ".net:1"});
   }
   const std::string policy = policy_of(page_for(status));

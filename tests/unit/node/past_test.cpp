@@ -59,11 +59,11 @@ TEST_F(Past, goose_that_has_just_started_hears_why_the_last_one_is_gone) {
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").cause.contains(why); }));
   const auto tenures = seen_by("a");
   EXPECT_THAT(tenures[0].cause, HasSubstr(why));
-  EXPECT_FALSE(tenures[0].is_guess("gap_ms"));
+  EXPECT_FALSE(tenures[0].is_estimate("gap_ms"));
   EXPECT_GE(tenures[0].gap_ms, 800U);
   EXPECT_LE(tenures[0].gap_ms, 1500U);
-  EXPECT_TRUE(tenures[1].is_guess("lasted_ms")) << "it was off";
-  EXPECT_FALSE(seen_by("c")[1].is_guess("lasted_ms"));
+  EXPECT_TRUE(tenures[1].is_estimate("lasted_ms")) << "it was off";
+  EXPECT_FALSE(seen_by("c")[1].is_estimate("lasted_ms"));
 
   cluster.restart("b");
   ASSERT_TRUE(
@@ -89,10 +89,10 @@ TEST_F(Past, goose_that_was_cut_off_learns_when_the_next_one_came) {
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   const auto by_old = seen_by("a");
   const auto by_new = seen_by(cluster.goose());
-  EXPECT_FALSE(by_old[0].is_guess("gap_ms") || by_old[0].is_guess("from"));
+  EXPECT_FALSE(by_old[0].is_estimate("gap_ms") || by_old[0].is_estimate("from"));
   EXPECT_EQ(by_old[0].gap_ms, by_new[0].gap_ms);
   EXPECT_GT(by_old[0].lasted_ms, 4000U);
-  EXPECT_FALSE(by_new[0].is_guess("gap_ms"));
+  EXPECT_FALSE(by_new[0].is_estimate("gap_ms"));
   EXPECT_LT(by_new[0].gap_ms, 1500U);
   EXPECT_EQ(by_old[1].about, std::nullopt) << "it knows how long it led itself";
 }

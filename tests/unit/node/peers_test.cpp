@@ -48,22 +48,23 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
     return false;
   }
   [[nodiscard]] bool is_old_copy(const wire::Hello& /*joiner*/) override { return false; }
-  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs, bool is_anew) override {
-    if (is_anew) anew.push_back(theirs.incarnation.id);
+  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs,
+                                              bool is_reconnect) override {
+    if (is_reconnect) anew.push_back(theirs.incarnation.id);
     return std::nullopt;
   }
   [[nodiscard]] Message rejection(NodeId /*to*/, Refusal /*why*/) const override { return {}; }
-  void met_at(NodeId who, const std::vector<std::string>& hosts) override {
+  void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) override {
     met.emplace_back(who, hosts);
   }
   void lost(NodeId /*who*/, const LostLink& link) override { losses.push_back(link.why); }
-  void received(Message /*message*/, const wire::AboutNames& /*about_names*/) override {}
-  void received(const Incarnation& /*from*/, const wire::AboutNames& /*about_names*/) override {}
-  void not_understood(NodeId /*who*/, const std::string& /*type*/) override {}
+  void received(Message /*message*/, const wire::NamePayload& /*name_payload*/) override {}
+  void received(const Incarnation& /*from*/, const wire::NamePayload& /*name_payload*/) override {}
+  void on_unsupported(NodeId /*who*/, const std::string& /*type*/) override {}
   void called(NodeId /*who*/, const wire::Call& /*call*/) override {}
   void introduced(const std::string& /*address*/) override {}
   void answered(NodeId /*looked_for*/, const wire::Hello& /*theirs*/) override {}
-  void met_foreign(const std::string& /*who*/, const wire::Hello& /*theirs*/) override {}
+  void on_foreign_cluster(const std::string& /*who*/, const wire::Hello& /*theirs*/) override {}
   [[nodiscard]] Joiner* joining() override { return nullptr; }
 
   bool fresh = false;
@@ -150,7 +151,7 @@ TEST_F(OneNode, refuses_links_beyond_its_limit_but_not_to_voters) {
   ASSERT_TRUE(until([&] { return peers.size() == links_borne; }));
   const Other& one_more = join(NodeId{1000});
   ASSERT_TRUE(until([&] { return one_more.is_over; }));
-  peers.set_goals({{.address = "localhost:1", .id = NodeId{1001}}}, {});
+  peers.set_targets({{.address = "localhost:1", .id = NodeId{1001}}}, {});
   join(NodeId{1001});
   EXPECT_TRUE(until([&] { return peers.has(NodeId{1001}); }));
   const Other& again = join(NodeId{100});
@@ -233,7 +234,7 @@ TEST_F(OneNode, notes_where_a_dialled_peer_listens) {
   const DialledNode two{loop, NodeId{2}};
   join(NodeId{2});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
-  peers.set_goals({{two.address(), std::nullopt}}, {});
+  peers.set_targets({{two.address(), std::nullopt}}, {});
   ASSERT_TRUE(until([&] { return owner.met.size() == 2; })) << "by the second link, too";
   EXPECT_THAT(owner.met.back().second, ::testing::ElementsAre("127.0.0.1"));
 }
@@ -242,7 +243,7 @@ TEST_F(OneNode, notes_where_a_dialled_peer_listens) {
 // loss for a long time, but must answer on the new link.
 TEST_F(OneNode, answers_on_the_link_that_is_newer_for_both) {
   const DialledNode two{loop, NodeId{2}, 5};
-  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
   const Other& anew = join(NodeId{2}, 1, 6);
   ASSERT_TRUE(until([&] { return owner.anew.size() == 1; }));
@@ -253,7 +254,7 @@ TEST_F(OneNode, answers_on_the_link_that_is_newer_for_both) {
 
 TEST_F(OneNode, answers_on_the_link_that_the_lower_id_dialled_if_both_dialled) {
   const DialledNode two{loop, NodeId{2}, 6};
-  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
   const Other& other = join(NodeId{2}, 1, 5);
   ASSERT_TRUE(until([&] { return owner.met.size() == 1 && other.is_over; })) << "it is not used";
@@ -268,23 +269,23 @@ TEST_F(OneNode, renews_a_link_that_a_voter_has_dialled_if_it_observes) {
   const DialledNode two{loop, NodeId{2}};
   join(NodeId{2});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
-  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
-  peers.renew_a_link();
+  peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  peers.renew_one_link();
   world.run_until(world.now() + 1s);
   ASSERT_EQ(two.frames, 0U) << "it has the present certificate";
-  keyring = Keyring{*trust::Secrets::parse(trust::Secret::draw().text()), true};
-  peers.renew_a_link();
+  keyring = Keyring{*trust::Secrets::parse(trust::Secret::generate().text()), true};
+  peers.renew_one_link();
   EXPECT_TRUE(until([&] { return two.frames == 1; }));
 }
 
 // A node says hello only once on each link.
 TEST_F(OneNode, dials_each_voter_anew_that_has_heard_an_older_hello) {
   const DialledNode two{loop, NodeId{2}};
-  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   ASSERT_TRUE(until([&] { return two.frames == 1; }));
-  peers.greet_anew();
+  peers.resend_hello();
   ASSERT_TRUE(until([&] { return two.frames == 2; }));
-  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   world.run_until(world.now() + 1s);
   EXPECT_EQ(two.frames, 2U) << "it has heard the present one";
 }
@@ -292,7 +293,7 @@ TEST_F(OneNode, dials_each_voter_anew_that_has_heard_an_older_hello) {
 // localhost:4001 leads each machine to itself, so it proves nothing.
 TEST_F(OneNode, reports_that_it_has_met_itself_but_not_at_a_loopback_address) {
   const std::string port = ":" + std::to_string(server->port());
-  peers.set_goals({{"10.0.0.1" + port, NodeId{2}}, {"127.0.0.1" + port, NodeId{3}}}, {});
+  peers.set_targets({{"10.0.0.1" + port, NodeId{2}}, {"127.0.0.1" + port, NodeId{3}}}, {});
   world.run_until(world.now() + 10ms);
   EXPECT_EQ(owner.found, std::vector{"10.0.0.1" + port});
 }
@@ -321,19 +322,19 @@ TEST_F(OneNode, reports_why_the_newer_of_two_links_ended) {
 
 TEST_F(OneNode, knows_whether_a_peer_answers) {
   const DialledNode two{loop, NodeId{2}};
-  peers.set_goals({{two.address(), NodeId{2}}}, {});
+  peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
-  const Instant linked = peers.find(NodeId{2})->heard;
-  peers.ask_silent_voters(1h);
-  EXPECT_FALSE(peers.find(NodeId{2})->asked);
+  const Instant linked = peers.find(NodeId{2})->last_heard;
+  peers.ping_silent_voters(1h);
+  EXPECT_FALSE(peers.find(NodeId{2})->pinged_at);
   world.run_until(world.now() + 1ms);
-  peers.ask_silent_voters(0ms);
+  peers.ping_silent_voters(0ms);
   const auto peer = peers.find(NodeId{2});
-  ASSERT_TRUE(peer->asked);
-  EXPECT_TRUE(peer->answers(10ms, *peer->asked + 4ms));
-  EXPECT_FALSE(peer->answers(10ms, *peer->asked + 5ms)) << "half a promise is over";
-  EXPECT_TRUE(until([&] { return peers.find(NodeId{2})->heard > linked; }));
-  EXPECT_FALSE(peers.find(NodeId{2})->asked);
+  ASSERT_TRUE(peer->pinged_at);
+  EXPECT_TRUE(peer->is_responsive(10ms, *peer->pinged_at + 4ms));
+  EXPECT_FALSE(peer->is_responsive(10ms, *peer->pinged_at + 5ms)) << "half a promise is over";
+  EXPECT_TRUE(until([&] { return peers.find(NodeId{2})->last_heard > linked; }));
+  EXPECT_FALSE(peers.find(NodeId{2})->pinged_at);
 }
 
 // An observer that searches for its goose also dials other observers. If it kept those links, each
@@ -341,10 +342,10 @@ TEST_F(OneNode, knows_whether_a_peer_answers) {
 TEST_F(OneNode, closes_the_links_of_a_search_that_is_over_if_it_observes) {
   const DialledNode two{loop, NodeId{2}};
   const DialledNode three{loop, NodeId{3}};
-  peers.set_goals({{two.address(), std::nullopt}, {three.address(), std::nullopt}},
-                  {.timeout = 2ms});
+  peers.set_targets({{two.address(), std::nullopt}, {three.address(), std::nullopt}},
+                    {.timeout = 2ms});
   ASSERT_TRUE(until([&] { return peers.size() == 2; }));
-  peers.set_goals({{two.address(), NodeId{2}}}, {.timeout = 2ms});
+  peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   ASSERT_TRUE(until([&] { return three.is_over; }));
   EXPECT_FALSE(two.is_over) << "it is the one that was searched for";
 }

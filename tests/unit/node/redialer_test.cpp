@@ -12,29 +12,29 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// One goal that accepts links, and the links that were dialled to it.
+/// One target that accepts links, and the links that were dialled to it.
 class OneRoute : public OneMachine {
  protected:
   void SetUp() override {
     server = serve_links(loop, [this](net::Link link) { accepted.push_back(std::move(link)); });
     ASSERT_TRUE(server);
-    goal = {.address = "localhost:" + std::to_string(server->port()), .id = NodeId{2}};
+    target = {.address = "localhost:" + std::to_string(server->port()), .id = NodeId{2}};
     reach();
-    routes.bound(goal, NodeId{2});
+    routes.bound(target, NodeId{2});
   }
 
-  /// Sets the goals, and waits until one more of them has been reached.
-  void reach(const Need& need = {}, const std::vector<DialTarget>& more = {}) {
+  /// Sets the targets, and waits until one more of them has been reached.
+  void reach(const DialPolicy& policy = {}, const std::vector<DialTarget>& more = {}) {
     const std::size_t before = dialled.size();
-    std::vector<DialTarget> goals{goal};
-    goals.insert(goals.end(), more.begin(), more.end());
-    routes.set(goals, [](NodeId) { return false; }, need);
+    std::vector<DialTarget> targets{target};
+    targets.insert(targets.end(), more.begin(), more.end());
+    routes.set(targets, [](NodeId) { return false; }, policy);
     ASSERT_TRUE(until([&] { return dialled.size() == before + 1; }));
   }
 
-  /// From now on this node is an observer with this patience. The goal is linked.
+  /// From now on this node is an observer with this patience. The target is linked.
   void be_patient(Duration timeout) {
-    routes.set({goal}, [](NodeId) { return true; }, {.timeout = timeout});
+    routes.set({target}, [](NodeId) { return true; }, {.timeout = timeout});
   }
 
   std::optional<net::Server> server;
@@ -46,7 +46,7 @@ class OneRoute : public OneMachine {
                     dialled.push_back(std::move(link));
                     reached = to;
                   }};
-  DialTarget goal;
+  DialTarget target;
 };
 
 TEST_F(OneRoute, of_an_observer_is_dialled_again_after_a_wait) {
@@ -60,7 +60,7 @@ TEST_F(OneRoute, of_an_observer_is_dialled_again_after_a_wait) {
 // If there were no wait, a thousand observers that search for a lost goose would all dial in the
 // same moment.
 TEST_F(OneRoute, of_an_observer_to_a_new_address_is_dialled_after_a_wait) {
-  goal.id.reset();
+  target.id.reset();
   const Instant new_at = net::Loop::now();
   reach({.timeout = 400ms});
   EXPECT_GE(net::Loop::now() - new_at, 200ms);
@@ -69,11 +69,11 @@ TEST_F(OneRoute, of_an_observer_to_a_new_address_is_dialled_after_a_wait) {
 // The old link may be dead, and an observer would not notice it soon.
 TEST_F(OneRoute, of_an_observer_is_replaced_when_the_voter_has_moved) {
   be_patient(400ms);
-  goal.address = "127.0.0.1:" + std::to_string(server->port());
+  target.address = "127.0.0.1:" + std::to_string(server->port());
   be_patient(400ms);
   be_patient(400ms);  // the links of this node may change meanwhile
   ASSERT_TRUE(until([&] { return dialled.size() == 2; }));
-  EXPECT_EQ(reached.address, goal.address);
+  EXPECT_EQ(reached.address, target.address);
 }
 
 TEST_F(OneRoute, that_ends_soon_is_dialled_again_after_growing_waits) {
@@ -83,19 +83,19 @@ TEST_F(OneRoute, that_ends_soon_is_dialled_again_after_growing_waits) {
   EXPECT_GE(net::Loop::now() - lost_at, net::DialBackoff::wait_min / 2);
 }
 
-// When a voter refuses this node, the address is a goal again as soon as the link has ended. Its
+// When a voter refuses this node, the address is a target again as soon as the link has ended. Its
 // waits must go on growing.
 TEST_F(OneRoute, to_an_address_without_an_id_keeps_its_growing_waits) {
-  goal.id.reset();
+  target.id.reset();
   reach();
-  routes.bound(goal, NodeId{2});
+  routes.bound(target, NodeId{2});
   const Instant began = net::Loop::now();
   for (int i = 0; i < 4; ++i) {
     routes.set({}, [](NodeId) { return true; }, {.is_urgent = true});
     routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
-    goal.is_of_voter = !goal.is_of_voter;  // it still is the same address
+    target.had_voter = !target.had_voter;  // it still is the same address
     reach({.is_urgent = true});
-    routes.bound(goal, NodeId{2});
+    routes.bound(target, NodeId{2});
   }
   EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::wait_min / 2);
 }
@@ -104,31 +104,31 @@ TEST_F(OneRoute, to_an_address_without_an_id_keeps_its_growing_waits) {
 // refuses this node would refuse it twice as often.
 TEST_F(OneRoute, to_a_voter_that_refuses_uses_its_name_while_that_works) {
   const DialTarget place{"127.0.0.1:" + std::to_string(server->port()), std::nullopt, true};
-  const Need need{.is_urgent = true};
+  const DialPolicy policy{.is_urgent = true};
   const auto refuse = [&] {
     routes.bound(reached, NodeId{2});
     routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   };
   routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
-  reach(need, {place});
+  reach(policy, {place});
   while (reached.id) {  // the place is new, so it is dialled once
     refuse();
-    reach(need, {place});
+    reach(policy, {place});
   }
   for (int i = 0; i < 4; ++i) {
     refuse();
-    reach(need, {place});
+    reach(policy, {place});
     EXPECT_EQ(reached.id, NodeId{2});
   }
   refuse();
-  goal.address = "localhost:1";
-  reach(need, {place});
+  target.address = "localhost:1";
+  reach(policy, {place});
   EXPECT_EQ(reached.id, std::nullopt);
 }
 
 TEST_F(OneRoute, of_a_lone_voter_is_dialled_after_long_waits) {
   const Instant lost_at = net::Loop::now();
-  routes.set({goal}, [](NodeId) { return true; }, {.backoff_min = 300ms});
+  routes.set({target}, [](NodeId) { return true; }, {.backoff_min = 300ms});
   routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   reach({.backoff_min = 300ms});
   EXPECT_GE(net::Loop::now() - lost_at, 300ms);
@@ -148,7 +148,7 @@ TEST_F(OneRoute, to_a_voter_is_dialled_soon_each_time_the_network_fails) {
   for (int i = 0; i < times; ++i) {
     routes.lost(NodeId{2}, Duration{0}, {.why = "lost"});
     reach({.is_urgent = true});
-    routes.bound(goal, NodeId{2});
+    routes.bound(target, NodeId{2});
   }
   EXPECT_LT(net::Loop::now() - begin, 15s) << "growing waits are as long together, at least";
 }
@@ -157,7 +157,7 @@ TEST_F(OneRoute, of_a_voter_is_dialled_again_as_soon_as_there_can_be_a_goose) {
   const Instant lost_at = net::Loop::now();
   routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach();
-  EXPECT_GE(net::Loop::now() - lost_at, Redialer::election_takes);
+  EXPECT_GE(net::Loop::now() - lost_at, Redialer::election_delay);
   EXPECT_LT(net::Loop::now() - lost_at, net::DialBackoff::wait_min / 2);
 }
 

@@ -47,7 +47,7 @@ TEST_F(RunnerServer, end_if_no_hello_comes_in_time) {
   Caller silent{cluster};
   Caller runner{cluster};
   runner.greet("mail");
-  cluster.run_for(node::RunnerServer::hello_time - 100ms);
+  cluster.run_for(node::RunnerServer::hello_timeout - 100ms);
   EXPECT_FALSE(silent.has_ended);
   cluster.run_for(200ms);
   EXPECT_TRUE(silent.has_ended);
@@ -114,7 +114,7 @@ TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
 // Nobody can keep the runners away by connecting again and again.
 TEST_F(RunnerServer, of_strangers_are_few) {
   std::deque<Caller> strangers;
-  for (std::size_t i = 0; i <= node::RunnerServer::ungreeted_max; ++i)
+  for (std::size_t i = 0; i <= node::RunnerServer::awaiting_hello_max; ++i)
     strangers.emplace_back(cluster);
   cluster.run_for(10ms);
   EXPECT_TRUE(strangers.front().has_ended);

@@ -148,7 +148,7 @@ TEST(Joiner, waits_for_ever_and_names_the_silent_targets) {
   ASSERT_TRUE(cluster.until(
       [&] { return cluster.status("b").cause.contains("localhost:1 (connection refused)"); }));
   EXPECT_EQ(cluster.status("b").cause_code, "waiting_to_found");
-  EXPECT_EQ(cluster.status("b").role, wire::ShownRole::waiting);
+  EXPECT_EQ(cluster.status("b").role, wire::NodeRole::waiting);
   cluster.run_for(500ms);
   EXPECT_FALSE(cluster.ended("b"));
 }
@@ -195,13 +195,13 @@ TEST(Witness, votes_and_never_leads) {
   Settings settings = cluster.settings("w", {"a"});
   settings.witness = true;
   cluster.start_as("w", settings);
-  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == wire::ShownRole::witness; }));
+  ASSERT_TRUE(cluster.until([&] { return cluster.status("w").role == wire::NodeRole::witness; }));
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   EXPECT_EQ(cluster.goose(), "b");
   cluster.kill("b");
   ASSERT_TRUE(cluster.until([&] { return cluster.status("w").cause_code == "no_majority"; }));
-  EXPECT_EQ(cluster.status("w").role, wire::ShownRole::witness);
+  EXPECT_EQ(cluster.status("w").role, wire::NodeRole::witness);
 }
 
 }  // namespace

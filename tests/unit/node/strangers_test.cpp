@@ -383,7 +383,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   cluster.kill("c");
   cluster.start_as("new", place);
   ASSERT_TRUE(
-      cluster.until([&] { return cluster.status("new").role == wire::ShownRole::follower; }));
+      cluster.until([&] { return cluster.status("new").role == wire::NodeRole::follower; }));
   cluster.run_for(1500ms);
   // Each line says how many lines were left out before it.
   const std::string& log = cluster.log("new");

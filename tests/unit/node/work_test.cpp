@@ -26,7 +26,7 @@ class WorkOfGoose : public ::testing::Test {
     cluster.on_line = [this](std::size_t, std::string_view line) { log += line; };
     cluster.on_program = [this](const Program& it) { take(it); };
     cluster.world.programs.behaviour = [this](const Program& it) {
-      const auto found = behaviour.find(it.what.words.back());
+      const auto found = behaviour.find(it.what.argv.back());
       return found == behaviour.end() ? Behaviour{.runs_for = 1ms} : found->second(it);
     };
   }
@@ -34,8 +34,8 @@ class WorkOfGoose : public ::testing::Test {
     if (HasFailure()) std::fprintf(stderr, "%s", log.c_str());
   }
 
-  /// Starts this many nodes with the job. All of them vote when this returns.
-  void start(std::size_t count, const os::Workload& job, Duration stop_timeout = 8s) {
+  /// Starts this many nodes with the workload. All of them vote when this returns.
+  void start(std::size_t count, const os::Workload& workload, Duration stop_timeout = 8s) {
     const std::size_t voters = cluster.ducks().size() + count;
     while (cluster.ducks().size() < voters) {
       Settings settings;
@@ -45,7 +45,8 @@ class WorkOfGoose : public ::testing::Test {
       const std::size_t place = cluster.ducks().size();
       if (place == 0) settings.expect = 1;
       settings.keeper = 0;
-      settings.job = supervise::WorkloadSettings{.programs = job, .stop_timeout = stop_timeout};
+      settings.workload =
+          supervise::WorkloadSettings{.programs = workload, .stop_timeout = stop_timeout};
       cluster.add(std::move(settings));
       ASSERT_TRUE(cluster.start(place)) << cluster[place].ended->message;
     }
@@ -54,8 +55,8 @@ class WorkOfGoose : public ::testing::Test {
         [&] { return cluster.goose() && cluster.status(*cluster.goose()).voters == odd; }, 100s));
   }
 
-  static os::Workload job(const std::vector<std::string>& command, const std::string& on_goose,
-                          const std::string& on_duck, const std::string& health) {
+  static os::Workload workload(const std::vector<std::string>& command, const std::string& on_goose,
+                               const std::string& on_duck, const std::string& health) {
     return {.command = command,
             .on_goose = on_goose,
             .on_duck = on_duck,
@@ -64,7 +65,7 @@ class WorkOfGoose : public ::testing::Test {
   }
 
   void take(const Program& it) {
-    const std::string& name = it.what.words.back();
+    const std::string& name = it.what.argv.back();
     if (it.exit_code) {
       runs.erase({it.machine, name});
     } else {
@@ -97,7 +98,7 @@ TEST_P(SlowCommand, starts_in_the_end) {
   behaviour["check"] = [this](const Program& it) {
     return ends(age(it.machine, "command") >= GetParam());
   };
-  start(3, job({"command"}, "", "", "check"));
+  start(3, workload({"command"}, "", "", "check"));
   const auto works = [this] {
     return cluster.goose() && age(*cluster.goose(), "command") > GetParam() + 2s;
   };
@@ -111,7 +112,7 @@ INSTANTIATE_TEST_SUITE_P(All, SlowCommand, ::testing::Values(6s, 25s));
 
 TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
-  start(3, job({"command"}, "", "", "check"));
+  start(3, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
   EXPECT_THAT(log, HasSubstr("has not passed yet: exit code 1; there is no failover during the "
                              "first 10 s after startup (--start-timeout)"));
@@ -121,7 +122,7 @@ TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
 TEST_F(WorkOfGoose, moves_soon_when_checks_fail_that_have_succeeded) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
-  start(3, job({"command"}, "", "", "check"));
+  start(3, workload({"command"}, "", "", "check"));
   cluster.run_for(3s);
   is_ok = false;
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 7s));
@@ -134,7 +135,7 @@ TEST_F(WorkOfGoose, moves_soon_when_checks_fail_that_have_succeeded) {
 
 TEST_F(WorkOfGoose, stays_if_checks_succeed_in_between) {
   behaviour["check"] = [this](const Program&) { return ends(starts["check"] % 3 == 0); };
-  start(3, job({"command"}, "", "", "check"));
+  start(3, workload({"command"}, "", "", "check"));
   cluster.run_for(1min);
   EXPECT_EQ(cluster.goose(), 0U);
 }
@@ -143,7 +144,7 @@ TEST_F(WorkOfGoose, stays_if_checks_succeed_in_between) {
 TEST_F(WorkOfGoose, moves_soon_if_there_are_only_checks) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
-  start(3, job({}, "", "", "check"));
+  start(3, workload({}, "", "", "check"));
   const int before = starts["check"];
   is_ok = false;
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 7s));
@@ -152,11 +153,11 @@ TEST_F(WorkOfGoose, moves_soon_if_there_are_only_checks) {
 
 TEST_F(WorkOfGoose, moves_when_others_come_after_it_was_alone_with_failing_checks) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
-  start(1, job({"command"}, "", "", "check"));
+  start(1, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until(
       [this] { return log.contains("no other node can be the goose, so this node is retrying"); },
       20s));
-  start(2, job({"command"}, "", "", "check"));
+  start(2, workload({"command"}, "", "", "check"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 20s));
 }
 
@@ -164,13 +165,13 @@ TEST_F(WorkOfGoose, moves_when_a_command_that_once_ran_for_long_fails_again_and_
   behaviour["command"] = [this](const Program& it) {
     return it.machine == 0 ? ends(false, starts["command"] == 0 ? 12s : 1s) : stays();
   };
-  start(3, job({"command"}, "", "", ""));
+  start(3, workload({"command"}, "", "", ""));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 40s));
 }
 
 TEST_F(WorkOfGoose, waits_for_a_slow_on_goose_hook_in_the_end) {
   behaviour["up"] = [](const Program&) { return ends(true, 30s); };
-  start(3, job({}, "up", "", ""));
+  start(3, workload({}, "up", "", ""));
   const auto has_succeeded = [this] { return log.contains("the on-goose hook succeeded"); };
   EXPECT_TRUE(cluster.run_until(has_succeeded, 10min));
   EXPECT_THAT(log, HasSubstr("has run for longer than 10 s; increase --start-timeout"));
@@ -185,7 +186,7 @@ TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
   bool is_over = false;
   behaviour["check"] = [&](const Program& it) { return ends(!is_over || it.machine != 0); };
   behaviour["down"] = [&](const Program&) { return ends(true, is_over ? 20s : 1ms); };
-  start(3, job({}, "up", "down", "check"));
+  start(3, workload({}, "up", "down", "check"));
   is_over = true;
   const auto shows_it = [this] { return cluster.status(0).cause.contains(killed_hook); };
   EXPECT_TRUE(cluster.run_until(shows_it, 30s)) << cluster.status(0).cause;
@@ -194,7 +195,7 @@ TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
 
 TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
   behaviour["down"] = [this](const Program&) { return ends(true, starts["up"] > 0 ? 20s : 1ms); };
-  start(3, job({}, "up", "down", ""));
+  start(3, workload({}, "up", "down", ""));
   cluster.kill(0);
   const auto says_it = [this] {
     return log.contains(killed_hook +
@@ -206,7 +207,7 @@ TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
 TEST_F(WorkOfGoose, begins_elsewhere_only_when_a_slow_on_duck_hook_has_ended) {
   bool is_slow = false;
   behaviour["down"] = [&](const Program&) { return ends(true, is_slow ? 82s : 1ms); };
-  start(3, job({}, "up", "down", ""), 100s);
+  start(3, workload({}, "up", "down", ""), 100s);
   is_slow = true;
   const int before = starts["up"];
   cluster.stop(0);

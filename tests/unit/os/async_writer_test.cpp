@@ -91,7 +91,7 @@ TEST(AsyncWriter, does_not_wait_for_ever_to_write_the_last_lines) {
   {
     AsyncWriter{pipe.in.get()}.write(std::string(10'000, 'x') + "\n", loss_of);
   }
-  EXPECT_GE(now() - began, AsyncWriter::last_words_time);
+  EXPECT_GE(now() - began, AsyncWriter::drain_timeout);
   pipe.read_until("x\n");  // lets the thread end
 }
 

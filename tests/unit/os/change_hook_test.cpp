@@ -23,31 +23,31 @@ using namespace std::chrono_literals;
 /// A hook that writes to a file of the test.
 class Changes : public testing::Test {
  protected:
-  void SetUp() override { ASSERT_NE(mkdtemp(folder.data()), nullptr); }
-  void TearDown() override { std::filesystem::remove_all(folder); }
+  void SetUp() override { ASSERT_NE(mkdtemp(directory.data()), nullptr); }
+  void TearDown() override { std::filesystem::remove_all(directory); }
 
   /// In the command `$F` is the folder.
-  void start(const std::string& command, Duration limit = 30s, bool keeps_all = false) {
-    const std::string said = folder + "/said";
-    const auto say = [said](const std::string& message) {
+  void start(const std::string& command, Duration limit = 30s, bool queues_all = false) {
+    const std::string said = directory + "/said";
+    const auto on_error = [said](const std::string& message) {
       std::ofstream{said, std::ios::app} << message << "\n";
     };
-    auto started = start_change_hook({.command = "F=" + folder + "; " + command,
+    auto started = start_change_hook({.command = "F=" + directory + "; " + command,
                                       .run_id = "change-hook-test",
-                                      .say = say,
+                                      .on_error = on_error,
                                       .limit = limit,
-                                      .keeps_all = keeps_all});
+                                      .queues_all = queues_all});
     ASSERT_TRUE(started) << started.error();
     line = *std::move(started);
   }
 
   void tell(const std::string& change) const {
-    EXPECT_TRUE(tell_change(line.get(), {"CHANGE=" + change, "EMPTY="}));
+    EXPECT_TRUE(notify_change(line.get(), {"CHANGE=" + change, "EMPTY="}));
   }
 
   [[nodiscard]] std::string text_of(const std::string& name) const {
     std::ostringstream text;
-    text << std::ifstream{folder + "/" + name}.rdbuf();
+    text << std::ifstream{directory + "/" + name}.rdbuf();
     return text.str();
   }
 
@@ -70,7 +70,7 @@ class Changes : public testing::Test {
 
   const std::string killed_at_exit =
       "killed the on-change hook or its background processes in order to exit\n";
-  std::string folder = testing::TempDir() + "ddg-change-XXXXXX";
+  std::string directory = testing::TempDir() + "ddg-change-XXXXXX";
   Descriptor line;
 };
 
@@ -79,7 +79,7 @@ TEST_F(Changes, run_the_hook_one_by_one_and_skip_outdated_ones) {
   tell("1");
   until("told", "1\n");
   for (const char* change : {"2", "3", "4"}) tell(change);
-  std::ofstream{folder + "/go"} << "";
+  std::ofstream{directory + "/go"} << "";
   until("told", "1\n4\n");
   tell("5");
   until("told", "1\n4\n5\n");
@@ -97,7 +97,7 @@ TEST_F(Changes, of_a_service_stay_in_order_and_only_the_oldest_are_dropped) {
     all += std::to_string(i) + "\n";
   }
   until("said", "skipping the oldest call of the on-change hook, because too many are waiting\n");
-  std::ofstream{folder + "/go"} << "";
+  std::ofstream{directory + "/go"} << "";
   finish_changes(line.get(), 60s);
   EXPECT_EQ(text_of("told"), all);
 }
@@ -163,13 +163,13 @@ using OtherHelpers = Changes;
 
 TEST_F(OtherHelpers, kill_what_a_program_leaves_behind_before_they_report) {
   const auto program = [this](const std::vector<std::string>& /*request*/) {
-    return Program{.words = by_shell("F=" + folder + "; " + daemon),
+    return Program{.argv = shell_argv("F=" + directory + "; " + daemon),
                    .environment = environment_with({})};
   };
   const auto channel = os::start(
       {.name = "helper", .run_id = "side-process-test", .limit = 60s, .program = program});
   ASSERT_TRUE(channel) << channel.error();
-  ASSERT_TRUE(tell_change(channel->get(), {}));
+  ASSERT_TRUE(notify_change(channel->get(), {}));
   std::array<char, 64> report{};
   ASSERT_GT(recv(channel->get(), report.data(), report.size(), 0), 0);
   EXPECT_FALSE(find_process(daemon_id()));

@@ -22,7 +22,7 @@ constexpr Duration timeout = 10s;
 Program with_daemon(int tell, const std::string& then) {
   const std::string text = "sh -c 'setsid sleep 1000 &'; printf x >&" + std::to_string(tell) +
                            "; exec " + std::to_string(tell) + ">&-; " + then;
-  return {.words = {"sh", "-c", text}, .environment = environment_with({})};
+  return {.argv = {"sh", "-c", text}, .environment = environment_with({})};
 }
 
 /// A pipe on which the test waits until a program is ready.
@@ -165,9 +165,9 @@ TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
 TEST_P(Contained, is_found_without_its_environment) {
   if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
   const auto program = containment_->start(
-      {.words = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
+      {.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
   ASSERT_TRUE(program);
-  while (contents_of("/proc/" + std::to_string(*program) + "/comm") != "sleep\n") usleep(1000);
+  while (read_pseudo_file("/proc/" + std::to_string(*program) + "/comm") != "sleep\n") usleep(1000);
   EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
   EXPECT_TRUE(find_process(*program)->has_ended);
 }
@@ -177,10 +177,10 @@ TEST(Containment, sees_processes_of_a_namespace_without_their_environment) {
   auto chosen = Containment::choose(Level::pidns, run_id());
   if (!chosen) GTEST_SKIP() << chosen.error();
   const auto first =
-      chosen->start({.words = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
+      chosen->start({.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
   ASSERT_TRUE(first);
   const auto sleeps = [](pid_t it) {
-    return contents_of("/proc/" + std::to_string(it) + "/comm") == "sleep\n";
+    return read_pseudo_file("/proc/" + std::to_string(it) + "/comm") == "sleep\n";
   };
   while (std::ranges::none_of(children_of(*first), sleeps)) usleep(1000);
   EXPECT_TRUE(chosen->kill(0, getpid())) << "it looks as if all were dead";
@@ -201,11 +201,11 @@ TEST_P(Contained, is_found_when_its_first_thread_has_ended) {
       ", b'x')\n"
       "ctypes.CDLL(None).pthread_exit(0)\n";
   const auto program = containment_->start(
-      {.words = {"/usr/bin/python3", "-c", text}, .environment = environment_with({})});
+      {.argv = {"/usr/bin/python3", "-c", text}, .environment = environment_with({})});
   ASSERT_TRUE(program);
   ready.wait();
   const std::string stat = "/proc/" + std::to_string(*program) + "/stat";
-  while (contents_of(stat).find(") Z ") == std::string::npos) usleep(1000);
+  while (read_pseudo_file(stat).find(") Z ") == std::string::npos) usleep(1000);
   EXPECT_FALSE(find_process(*program)->has_ended);
   EXPECT_TRUE(containment_->kill_all(0, getpid(), timeout));
   EXPECT_TRUE(find_process(*program)->has_ended);
@@ -263,7 +263,7 @@ TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
     has_started.wait();
     has_memory.wait();
     ::kill(self, SIGKILL);
-    const auto lives = [&chosen](pid_t it) { return is_of_run(it, chosen.run_id()); };
+    const auto lives = [&chosen](pid_t it) { return belongs_to_run(it, chosen.run_id()); };
     const bool is_true = chosen.kill_all_as_child(timeout);
     const bool is_any_alive = std::ranges::any_of(all_processes(), lives);
     std::ignore = write(are_dead.tell(), is_true && !is_any_alive ? "y" : "n", 1);
@@ -323,7 +323,7 @@ TEST(Containment, ends_the_groups_of_all_its_services) {
   for (const Cgroup& group : {*first, *second}) chosen.add_service(group);
   static_cast<void>(chosen.kill(getpid(), 0));
   for (const Cgroup& group : {*first, *second}) {
-    EXPECT_EQ(contents_of(group.path() + "/cgroup.freeze"), "1\n");
+    EXPECT_EQ(read_pseudo_file(group.path() + "/cgroup.freeze"), "1\n");
     group.remove();
   }
 }

@@ -53,10 +53,10 @@ TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
   const Child child{sleep_on};
   ProcessInspector inspector{child.id()};
   wait_for(inspector, State::asleep);
-  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it was sleeping (state S"));
+  EXPECT_THAT(inspector.describe(), ::testing::StartsWith("it was sleeping (state S"));
   kill(child.id(), SIGSTOP);
   wait_for(inspector, State::stopped);
-  EXPECT_THAT(inspector.tell(), ::testing::StartsWith("it was stopped (state T"));
+  EXPECT_THAT(inspector.describe(), ::testing::StartsWith("it was stopped (state T"));
 }
 
 TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
@@ -64,11 +64,11 @@ TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
   ProcessInspector inspector{child.id()};
   wait_for(inspector, State::ready);
   inspector.mark();
-  const Duration before = inspector.sample().value().on_core;
-  while (inspector.sample().value().on_core < before + 20ms) usleep(1000);
-  EXPECT_THAT(inspector.tell(),
+  const Duration before = inspector.sample().value().cpu_time;
+  while (inspector.sample().value().cpu_time < before + 20ms) usleep(1000);
+  EXPECT_THAT(inspector.describe(),
               ::testing::StartsWith("it was running or waiting for a CPU (state R"));
-  EXPECT_THAT(inspector.tell(), ::testing::Not(::testing::HasSubstr("used 0 ms of CPU time")));
+  EXPECT_THAT(inspector.describe(), ::testing::Not(::testing::HasSubstr("used 0 ms of CPU time")));
 }
 
 TEST(ProcessInspector, sees_nothing_of_a_process_that_is_gone) {

@@ -34,7 +34,7 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
   ASSERT_EQ(pipe(ready.data()), 0);
   const pid_t process = fork();
   if (process == 0) {
-    hold_memory_beyond_death();
+    start_memory_holder();
     std::ignore = write(ready[1], "x", 1);
     while (true) pause();
   }
@@ -43,13 +43,13 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
   const std::vector<pid_t> children = children_of(process);
   ASSERT_EQ(children.size(), 1U);
   const pid_t holder = children.front();
-  const std::string folder = "/proc/" + std::to_string(holder) + "/";
+  const std::string directory = "/proc/" + std::to_string(holder) + "/";
   EXPECT_TRUE(until([&] {
-    const std::filesystem::directory_iterator files{folder + "fd"};
+    const std::filesystem::directory_iterator files{directory + "fd"};
     return std::distance(begin(files), end(files)) == 1;  // by this one it hears of the death
   }));
   kill(holder, SIGTERM);
-  EXPECT_TRUE(contents_of(folder + "status").contains("ShdPnd:\t0000000000004000"));
+  EXPECT_TRUE(read_pseudo_file(directory + "status").contains("ShdPnd:\t0000000000004000"));
 
   kill(process, SIGKILL);
   int status = 0;
@@ -67,7 +67,7 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
 TEST(MemoryHolder, is_not_killed_with_the_processes_of_the_goose) {
   const pid_t process = fork();
   if (process == 0) {
-    hold_memory_beyond_death();
+    start_memory_holder();
     const auto chosen = Containment::choose(Level::sweep, "memory-holder");
     const bool are_dead = chosen && chosen->kill_all(getpid(), 0, std::chrono::seconds{1});
     const std::vector<pid_t> left = children_of(getpid());

@@ -10,13 +10,13 @@ namespace duckduckgoose::os {
 namespace {
 
 long locked_kb() {
-  const std::string status = contents_of("/proc/self/status");
+  const std::string status = read_pseudo_file("/proc/self/status");
   return std::stol(status.substr(status.find("VmLck:") + 6));
 }
 
 // With sanitizers mlock(2) does nothing.
 TEST(Memory, keeps_the_code_of_this_process_unless_the_limit_is_lower) {
-  const auto kept = keep_code_in_memory(true);
+  const auto kept = lock_code_in_memory(true);
   if (!kept) GTEST_SKIP() << kept.error();
   if (locked_kb() == 0) GTEST_SKIP() << "mlock(2) does nothing here";
   EXPECT_GT(locked_kb(), 1000);

@@ -37,16 +37,16 @@ pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
     if (setuid(user) != 0) _exit(exit_code::not_executable);
     const std::vector<std::string> words{"sleep", "1000"};
     const std::vector<std::string> variables{"DUCK_RUN_ID=" + run_id};
-    execve("/bin/sleep", pointers_to(words).data(), pointers_to(variables).data());
+    execve("/bin/sleep", to_exec_array(words).data(), to_exec_array(variables).data());
     _exit(exit_code::not_found);
   }
-  while (!is_of_run(id, run_id)) std::this_thread::sleep_for(1ms);
+  while (!belongs_to_run(id, run_id)) std::this_thread::sleep_for(1ms);
   return id;
 }
 
 /// The note of a run whose node and keeper are dead.
 RunMarker note_of(const std::string& run_id) {
-  RunMarker note = marker_of_this_run(*Containment::choose(Level::sweep, run_id));
+  RunMarker note = current_run_marker(*Containment::choose(Level::sweep, run_id));
   note.node = dead_process();
   note.keeper = dead_process();
   return note;
@@ -77,7 +77,7 @@ void may_not_kill_others() {
 TEST(EarlierRun, is_killed_without_other_runs) {
   const pid_t ours = left_behind(own_run_id());
   const pid_t other = left_behind(own_run_id() + "0");
-  const auto note = marker_of_earlier_run(to_text(note_of(own_run_id())));
+  const auto note = parse_earlier_marker(to_text(note_of(own_run_id())));
   ASSERT_TRUE(note);
   const OrphanReaper end{*note};
   EXPECT_EQ(signal_that_ended(ours), SIGKILL);
@@ -112,7 +112,7 @@ TEST(EarlierRun, is_over_when_a_process_that_survives_sigkill_for_a_while_is_dea
   while (end->found().empty()) std::this_thread::sleep_for(1ms);
   // For something that must not happen: meanwhile it looks more often than it looks in vain.
   for (int look = 0; look < 10; ++look) {
-    for (const pid_t id : all_processes()) static_cast<void>(is_of_run(id, "another"));
+    for (const pid_t id : all_processes()) static_cast<void>(belongs_to_run(id, "another"));
     std::this_thread::sleep_for(10ms);
   }
   EXPECT_FALSE(end->killed());
@@ -124,23 +124,23 @@ TEST(EarlierRun, is_over_when_a_process_that_survives_sigkill_for_a_while_is_dea
 // The note in a copied data directory is that of a running node.
 TEST(EarlierRun, of_a_node_that_runs_is_left_alone) {
   RunMarker note = note_of(own_run_id());
-  EXPECT_TRUE(marker_of_earlier_run(to_text(note)));
+  EXPECT_TRUE(parse_earlier_marker(to_text(note)));
   note.node = *find_process(getpid());
-  EXPECT_FALSE(marker_of_earlier_run(to_text(note)));
+  EXPECT_FALSE(parse_earlier_marker(to_text(note)));
   ++note.node.started;
-  EXPECT_TRUE(marker_of_earlier_run(to_text(note))) << "another process has got its id";
+  EXPECT_TRUE(parse_earlier_marker(to_text(note))) << "another process has got its id";
 }
 
 TEST(EarlierRun, of_another_boot_or_container_left_nothing) {
   RunMarker note = note_of(own_run_id());
   note.world = "another";
-  EXPECT_FALSE(marker_of_earlier_run(to_text(note)));
+  EXPECT_FALSE(parse_earlier_marker(to_text(note)));
 }
 
 TEST(EarlierRun, is_unknown_if_its_note_is_incomplete) {
-  EXPECT_FALSE(marker_of_earlier_run(""));
-  EXPECT_FALSE(marker_of_earlier_run("run_id 12\nworld"));
-  EXPECT_FALSE(marker_of_earlier_run("node 1 x\nkeeper\n\n\n"));
+  EXPECT_FALSE(parse_earlier_marker(""));
+  EXPECT_FALSE(parse_earlier_marker("run_id 12\nworld"));
+  EXPECT_FALSE(parse_earlier_marker("node 1 x\nkeeper\n\n\n"));
 }
 
 // The kernel gives an orphan another parent, perhaps the first process of a login session. That is
@@ -155,7 +155,7 @@ TEST(EarlierRun, has_no_keeper_if_that_was_dead_when_the_note_was_written) {
     const pid_t chooser = getpid();
     if (fork() != 0) _exit(0);
     while (getppid() == chooser) std::this_thread::sleep_for(1ms);
-    const pid_t noted = marker_of_this_run(*chosen).keeper.id;
+    const pid_t noted = current_run_marker(*chosen).keeper.id;
     _exit(write(ends[1], &noted, sizeof noted) == sizeof noted ? 0 : 1);
   }
   close(ends[1]);

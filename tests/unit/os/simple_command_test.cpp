@@ -23,10 +23,10 @@ std::string printed_by_shell(const std::string& arguments) {
 
 TEST(Shell, stays_the_first_process_unless_one_program_replaces_it) {
   for (const char* const text : {"worker -q mail", "cd /srv && exec worker $QUEUE 2>&1"}) {
-    EXPECT_FALSE(stays_in_shell(by_shell(text))) << text;
+    EXPECT_FALSE(stays_in_shell(shell_argv(text))) << text;
   }
   for (const char* const text : {"worker $QUEUE", "exec 2>&1; worker", "exec worker | cat"}) {
-    EXPECT_TRUE(stays_in_shell(by_shell(text))) << text;
+    EXPECT_TRUE(stays_in_shell(shell_argv(text))) << text;
   }
 }
 

@@ -13,20 +13,20 @@ namespace duckduckgoose::os {
 namespace {
 
 TEST(TextFile, has_only_the_whole_lines_within_its_limit) {
-  const node::testing::Folder folder;
-  const std::string path = folder.path("file");
+  const node::testing::Folder directory;
+  const std::string path = directory.path("file");
   std::ofstream{path} << "one\ntwo\nthree";
   EXPECT_EQ(text_of_file(path, 13), "one\ntwo\nthree");
-  EXPECT_FALSE(read_text_file(path, 13)->is_cut);
+  EXPECT_FALSE(read_text_file(path, 13)->is_truncated);
   EXPECT_EQ(text_of_file(path, 12), "one\ntwo\n");
-  EXPECT_TRUE(read_text_file(path, 12)->is_cut);
+  EXPECT_TRUE(read_text_file(path, 12)->is_truncated);
   std::filesystem::resize_file(path, std::uintmax_t{1} << 40U);
   EXPECT_EQ(text_of_file(path, settings_bytes_max), "one\ntwo\n");
 }
 
 TEST(TextFile, is_no_pipe_and_no_device) {
-  const node::testing::Folder folder;
-  const std::string path = folder.path("pipe");
+  const node::testing::Folder directory;
+  const std::string path = directory.path("pipe");
   EXPECT_EQ(read_text_file(path, 10).error(), ENOENT);
   ASSERT_EQ(mkfifo(path.c_str(), S_IRWXU), 0);
   EXPECT_EQ(read_text_file(path, 10).error(), 0);

@@ -28,8 +28,8 @@ TEST(Usage, counts_memory_once_it_is_written_to) {
 }
 
 TEST(Usage, counts_processor_time) {
-  const Duration before = usage().processor_time;
-  while (usage().processor_time < before + std::chrono::milliseconds{10}) continue;
+  const Duration before = usage().cpu_time;
+  while (usage().cpu_time < before + std::chrono::milliseconds{10}) continue;
 }
 
 }  // namespace

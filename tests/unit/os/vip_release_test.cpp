@@ -40,7 +40,7 @@ bool receives_for(const VirtualAddress& address) {
 void leave_while_the_interface_is_down_for_a_moment() {
   const VirtualAddress address = *parse_virtual_address("10.9.9.9@lo");
   set_interface_up(true);
-  ASSERT_TRUE(keep_address(address, std::chrono::seconds{60}));
+  ASSERT_TRUE(renew_address(address, std::chrono::seconds{60}));
   ASSERT_TRUE(receives_for(address));
   VipRelease vip_release{{address}};
   const Instant begin = now();
@@ -50,7 +50,7 @@ void leave_while_the_interface_is_down_for_a_moment() {
   set_interface_up(true);
   ASSERT_TRUE(receives_for(address)) << "the kernel has brought its route back";
   vip_release.resume(begin + milliseconds{1});
-  EXPECT_TRUE(vip_release.is_going_on());
+  EXPECT_TRUE(vip_release.is_in_progress());
   EXPECT_FALSE(receives_for(address)) << "another machine may have it already";
 }
 

@@ -38,14 +38,15 @@ TEST(VirtualAddress, has_no_prefix_that_its_family_does_not_know) {
 
 // Such a question may be asked without any right, and its header must be empty.
 TEST(Netlink, tells_the_reason_in_the_words_of_the_kernel) {
-  const KernelAnswer answer = change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,
-                                                                   ndmsg{.ndm_family = AF_INET,
-                                                                         .ndm_pad1 = 0,
-                                                                         .ndm_pad2 = 0,
-                                                                         .ndm_ifindex = 0,
-                                                                         .ndm_state = NUD_REACHABLE,
-                                                                         .ndm_flags = 0,
-                                                                         .ndm_type = 0}});
+  const KernelResponse answer =
+      change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,
+                                           ndmsg{.ndm_family = AF_INET,
+                                                 .ndm_pad1 = 0,
+                                                 .ndm_pad2 = 0,
+                                                 .ndm_ifindex = 0,
+                                                 .ndm_state = NUD_REACHABLE,
+                                                 .ndm_flags = 0,
+                                                 .ndm_type = 0}});
   EXPECT_EQ(answer.error, EINVAL);
   EXPECT_NE(answer.text.find("neighbor"), std::string::npos) << answer.text;
 }

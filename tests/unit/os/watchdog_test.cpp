@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Program sleeper() { return {.words = {"sleep", "1000"}, .environment = environment_with({})}; }
+Program sleeper() { return {.argv = {"sleep", "1000"}, .environment = environment_with({})}; }
 
 Containment contained(const std::string& name) {
   return Containment::choose(Level::sweep, "backstop-" + name + std::to_string(getpid())).value();
@@ -103,7 +103,7 @@ struct Blocked {
     EXPECT_EQ(read(armed[0], &mark, 1), 1);
     // The kernel would kill a direct child with its parent, but not that child's own children.
     const pid_t daemon = containment
-                             .start({.words = {"setsid", "--fork", "sleep", "1000"},
+                             .start({.argv = {"setsid", "--fork", "sleep", "1000"},
                                      .environment = environment_with({})})
                              .value();
     waitpid(daemon, nullptr, 0);

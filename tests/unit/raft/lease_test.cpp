@@ -275,7 +275,7 @@ TEST(Leader, whose_lease_ends_answers_every_question) {
 
 TEST(Leader, keeps_a_bounded_number_of_questions) {
   auto [raft, now] = settled_leader();
-  for (std::uint64_t i = 0; i < Raft::questions_max; ++i) {
+  for (std::uint64_t i = 0; i < Raft::confirms_max; ++i) {
     EXPECT_TRUE(raft.step(now + 1ms, Confirm{Ticket{i}}).answers.empty());
   }
   EXPECT_EQ(outcome_in(raft.step(now + 1ms, Confirm{Ticket{999}})), Outcome::too_many);

@@ -74,16 +74,17 @@ TEST(Preference, decides_which_observers_get_heartbeats) {
     static_cast<void>(raft.step(now, LinkUp{life(NodeId{number}), 10, "", true}));
     if (number < 18) expected.push_back(NodeId{number});
   }
-  EXPECT_EQ(raft.rounds_to(), expected) << "those with the lowest ids";
+  EXPECT_EQ(raft.heartbeat_targets(), expected) << "those with the lowest ids";
   static_cast<void>(raft.step(now, Prefer{{NodeId{29}, NodeId{28}, NodeId{99}, n2}}));
   expected.resize(expected.size() - 2);
   expected.insert(expected.end(), {NodeId{28}, NodeId{29}});
-  EXPECT_EQ(raft.rounds_to(), expected) << "n99 is not linked";
+  EXPECT_EQ(raft.heartbeat_targets(), expected) << "n99 is not linked";
 }
 
 TEST(Observer, that_only_watches_follows_the_leader_and_acknowledges_nothing) {
   const Past past{.self = n4};
-  Raft raft{started_again(record_of(past)), {.nonce = nonce_of(n4), .only_watches = true}, at(0ms)};
+  Raft raft{
+      started_again(record_of(past)), {.nonce = nonce_of(n4), .observer_only = true}, at(0ms)};
   const Effects effects = raft.step(at(1ms), heartbeat({.id = n2, .to = n4}));
   EXPECT_TRUE(effects.send.empty());
   EXPECT_EQ(raft.leadership().leader, life(n2));
@@ -91,7 +92,7 @@ TEST(Observer, that_only_watches_follows_the_leader_and_acknowledges_nothing) {
 
 // Otherwise a voter that is started again as an observer would cost the cluster a vote.
 TEST(Voter, that_wants_no_vote_keeps_its_promises_until_another_has_its_vote) {
-  Raft raft{started_again(record_of({})), {.nonce = nonce_of(n1), .only_watches = true}, at(0ms)};
+  Raft raft{started_again(record_of({})), {.nonce = nonce_of(n1), .observer_only = true}, at(0ms)};
   EXPECT_TRUE(reply_in<HeartbeatReply>(raft.step(at(1ms), heartbeat({.id = n2}))));
 }
 
@@ -108,20 +109,20 @@ TEST(Voter, that_has_just_restarted_says_that_it_cannot_lead_yet) {
 
 TEST(Change, that_forbids_a_voter_to_lead_leaves_it_its_vote) {
   auto [raft, now] = settled_leader();
-  const Effects effects = raft.step(now, ChangeRequest{LetLead{n2, false}, Ticket{3}});
+  const Effects effects = raft.step(now, ChangeRequest{SetMayLead{n2, false}, Ticket{3}});
   const Configuration& config = effects.persist.value().config;
   EXPECT_TRUE(config.has(n2));
   EXPECT_FALSE(config.may_lead(n2));
   EXPECT_EQ(outcome_in(acknowledge(raft, now, n3, round_in(effects))), Outcome::in_force);
   EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::unknown_node);
-  const Effects again = raft.step(now, ChangeRequest{LetLead{n2, true}, Ticket{4}});
+  const Effects again = raft.step(now, ChangeRequest{SetMayLead{n2, true}, Ticket{4}});
   EXPECT_TRUE(again.persist.value().config.may_lead(n2));
 }
 
 TEST(Change, does_not_forbid_the_leader_to_lead) {
   auto [raft, now] = settled_leader();
   const auto ask = [&](NodeId id, bool may_lead) {
-    return outcome_in(raft.step(now, ChangeRequest{LetLead{id, may_lead}, Ticket{3}}));
+    return outcome_in(raft.step(now, ChangeRequest{SetMayLead{id, may_lead}, Ticket{3}}));
   };
   EXPECT_EQ(ask(n1, false), Outcome::is_leader);
   EXPECT_EQ(ask(n1, true), Outcome::in_force) << "it may already";

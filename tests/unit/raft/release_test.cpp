@@ -310,7 +310,7 @@ TEST(Releases, of_a_newer_start_cover_the_older_ones) {
 
 TEST(Releases, keep_one_entry_for_each_node_and_forget_the_oldest) {
   Releases releases;
-  for (std::uint64_t i = 1; i <= Releases::kept_max + 1; ++i) {
+  for (std::uint64_t i = 1; i <= Releases::entries_max + 1; ++i) {
     EXPECT_TRUE(releases.accept(of(NodeId{i}, Term{3})));
   }
   EXPECT_FALSE(releases.covers(life(NodeId{1}), Term{3}));

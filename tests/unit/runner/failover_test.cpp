@@ -26,7 +26,7 @@ struct ServiceOnGoose {
     for (const std::size_t machine : {goose, (goose + 1) % 3, (goose + 2) % 3}) {
       sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
       runner.on_line = [](std::string_view /*line*/) {};
-      runner.settings.job->programs.addresses = {
+      runner.settings.workload->programs.addresses = {
           {.text = "10.0.9.9", .interface = "eth1", .is_guarded = is_guarded}};
       runner.start();
       cluster.run_for(machine == goose ? 4s : 1s);

@@ -26,11 +26,11 @@ std::string words_of(const names::RunnerRequest& ask) {
 
 Machine::Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt) {
   world.programs.behaviour = [this](const fake::Program& it) {
-    const auto found = behaviours.find(it.what.words.back());
+    const auto found = behaviours.find(it.what.argv.back());
     return found == behaviours.end() ? fake::Behaviour{.runs_for = 1ms} : found->second;
   };
   cluster.on_program = [this](const fake::Program& it) {
-    programs.push_back(it.what.words.back() + (it.exit_code ? " ends" : " starts"));
+    programs.push_back(it.what.argv.back() + (it.exit_code ? " ends" : " starts"));
     constexpr std::string_view prefix = "DUCK_";
     if (!it.exit_code) variables.clear();
     for (const std::string& variable : it.what.environment) {
@@ -41,8 +41,8 @@ Machine::Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt)
   };
   cluster.keeper_delay = [] { return Duration{0}; };
   runner.on_line = [this](std::string_view line) { log += line; };
-  runner.settings.job->programs.command = {"command"};
-  if (adapt) adapt(*runner.settings.job);
+  runner.settings.workload->programs.command = {"command"};
+  if (adapt) adapt(*runner.settings.workload);
   start_node();
   runner.start();
 }

@@ -17,11 +17,11 @@ struct SpareAndActive {
 
   explicit SpareAndActive(std::uint64_t seed = 1) : cluster{seed} {
     cluster.world.programs.behaviour = [this](const fake::Program& it) {
-      if (it.what.words.back() == "web") return fake::Behaviour{};
+      if (it.what.argv.back() == "web") return fake::Behaviour{};
       return fake::Behaviour{.runs_for = 1ms, .exit_code = broken.contains(it.machine) ? 1 : 0};
     };
     cluster.on_program = [this](const fake::Program& it) {
-      if (it.what.words.back() != "web") return;
+      if (it.what.argv.back() != "web") return;
       if (it.exit_code) return static_cast<void>(running.erase(it.machine));
       EXPECT_TRUE(running.empty()) << "the service runs twice";
       running.insert(it.machine);
@@ -36,8 +36,8 @@ struct SpareAndActive {
     for (const std::size_t machine : {0U, 1U}) {
       sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
       runner.on_line = [](std::string_view /*line*/) {};
-      runner.settings.job->programs.health = "health";
-      runner.settings.job->programs.addresses = {
+      runner.settings.workload->programs.health = "health";
+      runner.settings.workload->programs.addresses = {
           {.text = "10.0.9.9", .interface = "eth1", .is_guarded = true}};
       runner.start();
       cluster.run_for(10s);

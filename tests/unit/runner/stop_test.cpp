@@ -14,7 +14,7 @@ Duration until_ended(Machine& it) {
 // The next runner of this name finds by that note what this one has left behind.
 TEST(Stop, removes_the_note_of_the_run_only_if_all_is_done) {
   for (const bool fails : {false, true}) {
-    Machine it{[](auto& job) { job.programs.on_duck = "on-duck"; }};
+    Machine it{[](auto& workload) { workload.programs.on_duck = "on-duck"; }};
     it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = fails ? 1 : 0};
     it.run_for(1s);
     until_ended(it);
@@ -31,8 +31,8 @@ TEST(Stop, waits_a_moment_for_a_node_that_does_not_answer) {
   it.answers = false;
   const Duration took = until_ended(it);
   EXPECT_EQ(it.said.back(), "over 7");
-  EXPECT_GE(took, NameLeaseSource::answer_timeout);
-  EXPECT_LT(took, NameLeaseSource::answer_timeout + 10ms);
+  EXPECT_GE(took, NameLeaseSource::response_timeout);
+  EXPECT_LT(took, NameLeaseSource::response_timeout + 10ms);
 }
 
 TEST(Stop, waits_for_no_node_that_has_answered_or_is_gone) {
@@ -57,7 +57,7 @@ TEST(Stop, says_that_the_turn_is_over_when_the_command_is_dead) {
 }
 
 TEST(Stop, leaves_a_name_whose_hook_fails_to_the_keeper) {
-  Machine it{[](auto& job) { job.programs.on_duck = "on-duck"; }};
+  Machine it{[](auto& workload) { workload.programs.on_duck = "on-duck"; }};
   it.give(7);
   it.until_runs();
   it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = 1};

@@ -13,7 +13,7 @@ namespace {
 constexpr fake::Behaviour ok{.runs_for = 1ms};
 constexpr fake::Behaviour badly{.runs_for = 1ms, .exit_code = 1};
 
-void with_hook(supervise::WorkloadSettings& job) { job.programs.on_duck = "on-duck"; }
+void with_hook(supervise::WorkloadSettings& workload) { workload.programs.on_duck = "on-duck"; }
 
 /// Another machine gets the name, and the on-duck hook fails.
 void leave_work_undone(Machine& it) {
@@ -114,8 +114,9 @@ TEST(Turn, takes_an_address_when_the_last_machine_cannot_have_it_any_more) {
                                                         {2s, 2s, true, 650ms},
                                                         {100ms, 2s, true, 2170ms},
                                                         {2s, 100ms, true, 2170ms}}) {
-    Machine it{
-        [](auto& job) { job.programs.addresses = {{.text = "10.0.9.9", .interface = "eth0"}}; }};
+    Machine it{[](auto& workload) {
+      workload.programs.addresses = {{.text = "10.0.9.9", .interface = "eth0"}};
+    }};
     bool is_here = false;
     it.world.addresses.on_change = [&](std::size_t, bool comes) { is_here = comes; };
     it.told.promise = before;
@@ -177,7 +178,7 @@ TEST(Turn, ends_with_its_time_if_the_node_does_not_answer) {
 
 // The other machine may be gone again before the command has ended.
 TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
-  Machine it{[](auto& job) { job.programs.health = "health"; }};
+  Machine it{[](auto& workload) { workload.programs.health = "health"; }};
   it.behaviours["health"] = badly;
   it.behaviours["command"].stops_after = 3s;
   it.give(7);
@@ -192,7 +193,7 @@ TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
 }
 
 TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_well) {
-  Machine it{[](auto& job) { job.on_exit = supervise::OnExit::handover; }};
+  Machine it{[](auto& workload) { workload.on_exit = supervise::OnExit::handover; }};
   it.behaviours["command"] = ok;
   it.give(7);
   EXPECT_LT(it.until_said("waits 7"), 10ms);
@@ -210,14 +211,14 @@ TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_w
 TEST(Turn, with_more_than_a_command_lasts_until_all_is_undone) {
   using Adapt = std::function<void(supervise::WorkloadSettings&)>;
   for (const Adapt& adapt : std::initializer_list<Adapt>{
-           [](auto& job) { job.programs.on_goose = "on-goose"; }, with_hook,
-           [](auto& job) { job.programs.health = "health"; },
-           [](auto& job) {
-             job.programs.addresses = {{.text = "10.0.9.9", .interface = "eth0"}};
+           [](auto& workload) { workload.programs.on_goose = "on-goose"; }, with_hook,
+           [](auto& workload) { workload.programs.health = "health"; },
+           [](auto& workload) {
+             workload.programs.addresses = {{.text = "10.0.9.9", .interface = "eth0"}};
            }}) {
-    Machine it{[&](auto& job) {
-      adapt(job);
-      job.on_exit = supervise::OnExit::handover;
+    Machine it{[&](auto& workload) {
+      adapt(workload);
+      workload.on_exit = supervise::OnExit::handover;
     }};
     it.behaviours["command"] = ok;
     it.give(7);
@@ -251,9 +252,9 @@ TEST(Turn, tells_its_last_hook_why_it_ends) {
   for (const auto& [command, health, cause] :
        {Case{{}, ok, "mail is moving or has been disabled"},
         Case{{}, badly, "its health check failed"}, Case{badly, ok, "its command failed"}}) {
-    Machine it{[](auto& job) {
-      job.programs.on_duck = "on-duck";
-      job.programs.health = "health";
+    Machine it{[](auto& workload) {
+      workload.programs.on_duck = "on-duck";
+      workload.programs.health = "health";
     }};
     it.behaviours = {{"command", command}, {"health", health}};
     it.give(7);

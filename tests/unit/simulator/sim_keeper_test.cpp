@@ -28,11 +28,11 @@ struct Working {
           [](supervise::WorkloadSettings&) {},
       std::size_t founders = 3) {
     cluster.on_program = [this](const fake::Program& it) {
-      programs.push_back(name_of_place(it.machine) + " " + it.what.words.back() +
+      programs.push_back(name_of_place(it.machine) + " " + it.what.argv.back() +
                          (it.exit_code ? " ends" : " starts"));
     };
     cluster.world.programs.behaviour = [this](const fake::Program& it) {
-      if (it.what.words.back() == "command") return command;
+      if (it.what.argv.back() == "command") return command;
       return fake::Behaviour{.runs_for = 1ms};
     };
     settings.listen = "0.0.0.0";
@@ -41,13 +41,13 @@ struct Working {
     settings.expect = founders;
     settings.insecure = true;
     settings.keeper = 0;
-    settings.job =
+    settings.workload =
         supervise::WorkloadSettings{.programs = {.command = {"command"},
                                                  .on_goose = "on-goose",
                                                  .on_duck = "on-duck",
                                                  .health = "",
                                                  .containment = *os::Containment::choose({}, "")}};
-    adapt(*settings.job);
+    adapt(*settings.workload);
     for (std::size_t place = 0; place < founders; ++place) {
       cluster.add(settings);
       cluster.start(place);
@@ -122,7 +122,7 @@ TEST(SimKeeper, that_kills_the_last_hook_of_its_node_makes_that_unhealthy_until_
     return std::ranges::find(it.programs, old + " on-duck " + what) != it.programs.end();
   };
   it.cluster.world.programs.behaviour = [](const fake::Program& program) {
-    return fake::Behaviour{.runs_for = program.what.words.back() == "on-duck" ? 100ms : 1ms};
+    return fake::Behaviour{.runs_for = program.what.argv.back() == "on-duck" ? 100ms : 1ms};
   };
   it.cluster.freeze_keeper(it.goose);
   ASSERT_TRUE(it.cluster.run_until([&] { return has("starts"); }, 5s));
@@ -178,7 +178,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
 // the watchdog of the goose knew only the lease before, it would end the command too early, and
 // would keep the keeper from running the last hook.
 TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
-  Working it{[](supervise::WorkloadSettings& job) { job.grace = 20ms; }, 1};
+  Working it{[](supervise::WorkloadSettings& workload) { workload.grace = 20ms; }, 1};
   fake::World& world = it.cluster.world;
   const std::size_t second = it.cluster.add(it.settings);
   bool is_saving = false;
@@ -207,14 +207,14 @@ TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins)
     if (line.contains("event=stood_still")) it.cluster.world.faults.save_time = 1ms;
   };
   it.cluster.world.programs.behaviour = [&](const fake::Program& program) {
-    if (program.what.words.back() == "command") return it.command;
-    return fake::Behaviour{.runs_for = program.what.words.back() == "on-duck" ? 300ms : 1ms};
+    if (program.what.argv.back() == "command") return it.command;
+    return fake::Behaviour{.runs_for = program.what.argv.back() == "on-duck" ? 300ms : 1ms};
   };
   it.cluster.on_program = [&](const fake::Program& program) {
     const std::string end = program.exit_code ? std::to_string(*program.exit_code) : "starts";
     const std::string name = name_of_place(program.machine);
-    const bool is_duck = name != "n1" && program.what.words.back() == "on-duck";
-    if (!is_duck) it.programs.push_back(name + " " + program.what.words.back() + " " + end);
+    const bool is_duck = name != "n1" && program.what.argv.back() == "on-duck";
+    if (!is_duck) it.programs.push_back(name + " " + program.what.argv.back() + " " + end);
   };
   it.cluster.start(it.cluster.add(it.settings));
   it.cluster.start(it.cluster.add(it.settings));
@@ -245,12 +245,12 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
 
 // Nothing else runs that the keeper would have to wait for.
 TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
-  Working it{[](supervise::WorkloadSettings& job) {
-    job.programs.command.clear();
-    job.programs.health = "health";
+  Working it{[](supervise::WorkloadSettings& workload) {
+    workload.programs.command.clear();
+    workload.programs.health = "health";
   }};
   it.cluster.world.programs.behaviour = [](const fake::Program& program) {
-    return fake::Behaviour{.runs_for = program.what.words.back() == "health" ? 1500ms : 1ms};
+    return fake::Behaviour{.runs_for = program.what.argv.back() == "health" ? 1500ms : 1ms};
   };
   const std::string check = name_of_place(it.goose) + " health starts";
   ASSERT_TRUE(it.cluster.run_until(
@@ -299,7 +299,7 @@ struct Addressed {
     settings.insecure = true;
     settings.promise = promise;
     settings.keeper = 0;
-    settings.job = supervise::WorkloadSettings{
+    settings.workload = supervise::WorkloadSettings{
         .programs = {.command = {},
                      .on_goose = "",
                      .on_duck = "",

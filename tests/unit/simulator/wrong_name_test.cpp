@@ -36,7 +36,7 @@ struct WrongName {
 
   [[nodiscard]] bool all_vote() {
     for (std::size_t place = 0; place < 3; ++place) {
-      if (cluster.status(place).role == wire::ShownRole::observer) return false;
+      if (cluster.status(place).role == wire::NodeRole::observer) return false;
     }
     return true;
   }

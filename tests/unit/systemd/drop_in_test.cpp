@@ -32,7 +32,7 @@ TEST(Recorder, proves_a_stop_only_by_real_exit_codes) {
   struct Row {
     std::string step, commands, success;
     bool is_proven;
-    std::string flaw;
+    std::string problem;
   };
   const std::string erased = "a daemon-reload erased the exit code of ExecStop=a";
   const std::vector<Row> rows{
@@ -53,7 +53,7 @@ TEST(Recorder, proves_a_stop_only_by_real_exit_codes) {
     const StopProof proof = judge_stop(unit_with(
         {{"SubState", it.step}, {"ExecStop", it.commands}, {"SuccessExitStatus", it.success}}));
     EXPECT_EQ(proof.is_proven, it.is_proven) << it.commands;
-    EXPECT_EQ(proof.flaw, it.flaw) << it.commands;
+    EXPECT_EQ(proof.problem, it.problem) << it.commands;
   }
 }
 
@@ -68,7 +68,7 @@ TEST(Guard, refuses_with_an_exit_that_the_unit_does_not_count_as_a_success) {
   std::string all = "KILL USR1 USR2 ALRM";
   for (int code = 1; code < 255; ++code) all += " " + std::to_string(code);
   EXPECT_EQ(refusing_exit(listing(all)), ExitStatus{255});
-  EXPECT_TRUE(why_guard_is_lost(listing(all + " 255")).contains("its SuccessExitStatus="));
+  EXPECT_TRUE(why_guard_is_inactive(listing(all + " 255")).contains("its SuccessExitStatus="));
 }
 
 TEST(DropIn, commands_are_not_confused_with_similar_commands_of_the_unit) {

@@ -20,7 +20,7 @@ using Record = OneshotState;
 
 constexpr Instant at(int second) { return Instant{std::chrono::seconds{second}}; }
 
-constexpr StopPlan oneshot{.method = Method::ask_oneshot,
+constexpr StopPlan oneshot{.method = Method::graceful_oneshot,
                            .start_wait = 5s,
                            .hurry_at = at(10),
                            .kill_leftovers_at = at(20),
@@ -130,7 +130,7 @@ TEST(UnitStop, is_requested_again_if_a_start_replaces_its_job) {
 }
 
 TEST(UnitStop, by_killing_thaws_the_group_only_for_the_cleanup) {
-  const UnitReport cleanup{.phase = cleaning_up, .has_processes = true, .only_cleans_up = true};
+  const UnitReport cleanup{.phase = cleaning_up, .has_processes = true, .has_only_cleanup = true};
   expect_steps(killing, {{0, busy(starting), {}, GroupAction::freeze_and_kill},
                          {0, {{.has_job = true}}, {}, GroupAction::freeze},
                          {0, busy(cleaning_up), {}, GroupAction::freeze_and_kill},
@@ -165,7 +165,7 @@ std::vector<std::optional<UnitReport>> all_reports() {
       all.emplace_back(with_record({.phase = UnitPhase(phase),
                                     .has_job = has(0),
                                     .has_processes = has(1),
-                                    .only_cleans_up = has(2),
+                                    .has_only_cleanup = has(2),
                                     .cleanup_was_killed = has(3)},
                                    has(4) ? Record::started : Record::stopped));
     }
@@ -176,7 +176,7 @@ std::vector<std::optional<UnitReport>> all_reports() {
 /// The rules that must hold for any report, whatever came before it.
 bool is_safe(const StopPlan& plan, const UnitStop& stop, const StopEffects& effects,
              const std::optional<UnitReport>& unit) {
-  const bool is_oneshot = plan.method == Method::ask_oneshot;
+  const bool is_oneshot = plan.method == Method::graceful_oneshot;
   if (!unit) return !stop.is_confirmed();
   if (stop.is_confirmed()) {
     return unit->has_ended() && !unit->has_processes &&
@@ -280,7 +280,7 @@ class Group : public testing::Test {
     ASSERT_TRUE(group.is_running());
   }
 
-  UnitGroup group{std::vector{StopPlan{.method = Method::ask_oneshot}, StopPlan{}}};
+  UnitGroup group{std::vector{StopPlan{.method = Method::graceful_oneshot}, StopPlan{}}};
 };
 
 TEST_F(Group, stops_in_reverse_order) {
@@ -344,7 +344,7 @@ TEST_F(Group, suspends_the_stop_timeout_only_while_a_restart_job_is_queued) {
 }
 
 TEST_F(Group, lets_leftovers_hold_up_the_next_unit_only_for_a_while) {
-  group = UnitGroup{std::vector{StopPlan{}, StopPlan{.method = Method::ask_oneshot}}};
+  group = UnitGroup{std::vector{StopPlan{}, StopPlan{.method = Method::graceful_oneshot}}};
   start();
   EXPECT_EQ(job_in(group.leave(at(10))), no_job);
   EXPECT_EQ(step(busy(active), busy(terminating), 9), no_job);

@@ -17,7 +17,7 @@ namespace {
 std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
   UnitProperties unit{{"Id", "web.service"}, {"LoadState", "loaded"}, {"Type", "forking"}};
   for (const auto& [key, value] : more) unit[key] = value;
-  return why_no_unit_for_names(unit, has_delay);
+  return why_unit_is_unusable(unit, has_delay);
 }
 
 TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
@@ -51,11 +51,11 @@ TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
 
 TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
   using namespace std::chrono_literals;
-  EXPECT_EQ(stop_timeout_in("5s"), 5s);
-  EXPECT_EQ(stop_timeout_in("1min 30s"), 90s);
-  EXPECT_EQ(stop_timeout_in("2min 1s 500ms"), 121500ms);
-  EXPECT_EQ(stop_timeout_in("1h"), 4min);
-  EXPECT_EQ(stop_timeout_in("infinity"), 4min);
+  EXPECT_EQ(parse_stop_timeout("5s"), 5s);
+  EXPECT_EQ(parse_stop_timeout("1min 30s"), 90s);
+  EXPECT_EQ(parse_stop_timeout("2min 1s 500ms"), 121500ms);
+  EXPECT_EQ(parse_stop_timeout("1h"), 4min);
+  EXPECT_EQ(parse_stop_timeout("infinity"), 4min);
 }
 
 TEST(Unit, has_processes) {
@@ -97,8 +97,8 @@ TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
 TEST(Units, have_the_sum_of_their_times_to_stop) {
   using namespace std::chrono_literals;
   const Unit unit{.name = {}, .group = {}, .stop_timeout = 90s};
-  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit}), 3min);
-  EXPECT_EQ(stop_timeout_of(std::vector{unit, unit, unit}), 4min);
+  EXPECT_EQ(total_stop_timeout(std::vector{unit, unit}), 3min);
+  EXPECT_EQ(total_stop_timeout(std::vector{unit, unit, unit}), 4min);
 }
 
 TEST(Unit, is_one_that_systemd_knows) {
@@ -111,8 +111,8 @@ TEST(Unit, is_one_that_systemd_knows) {
 /// The path of a unit's control group, relative to the root of systemd's hierarchy.
 std::string group_of(std::string_view slice, const std::string& unit, int systemd_version = 252) {
   const auto version = [systemd_version] { return systemd_version; };
-  const std::string root = os::Cgroup::of_unit("-.slice", "", version).path();
-  return os::Cgroup::of_unit(slice, unit, version).path().substr(root.size());
+  const std::string root = os::Cgroup::for_unit("-.slice", "", version).path();
+  return os::Cgroup::for_unit(slice, unit, version).path().substr(root.size());
 }
 
 // Slices lie in each other as their names say: systemd.slice(5).
@@ -130,7 +130,7 @@ TEST(Unit, has_an_escaped_control_group_if_its_name_is_reserved) {
   for (const std::string id :
        {"memory.service", "_web.service", "cgroup.web.service", "web.service"}) {
     const std::string group = "/" + group_of("system.slice", id);
-    EXPECT_EQ(Unit::of_words("alias", group).id(), id);
+    EXPECT_EQ(Unit::from_arguments("alias", group).id(), id);
     EXPECT_TRUE(is_in_unit("0::" + group + "/.control\n", id)) << group;
     EXPECT_FALSE(is_in_unit("0::" + group + "\n", "_" + id)) << group;
   }
@@ -203,7 +203,7 @@ TEST(UnitNotes, leave_out_what_runs_anyway_or_never) {
   it.units["network-online.target"] = {{"Wants", "wait-online.service"}};
   it.units["-.mount"] = {{"Perpetual", "yes"}};
   it.units["tmp.mount"] = {{"LoadState", "not-found"}};
-  it.units["db.service"] = {{"DropInPaths", "/run/db.service.d/" + drop_in_of("db")}};
+  it.units["db.service"] = {{"DropInPaths", "/run/db.service.d/" + drop_in_name("db")}};
   EXPECT_EQ(it.note({{"Requires", "-.mount var.mount system.slice db.service dev-sda.device"},
                      {"Wants", "tmp.mount network-online.target wait-online.service"}}),
             "");
@@ -225,18 +225,18 @@ TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
 
 TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
   const UnitProperties state{{"LoadState", "loaded"},
-                             {"DropInPaths", "/" + drop_in_of("web")},
+                             {"DropInPaths", "/" + drop_in_name("web")},
                              {"ExecCondition", "only -E 1 --name web -- true unit-guard"}};
   UnitProperties moved = state;
   moved["Slice"] = "other.slice";
-  EXPECT_TRUE(
-      trouble_of_unit(Unit::of_words("web.service", "/web.service"), moved).contains("Slice="));
-  EXPECT_EQ(trouble_of_unit(Unit::of_words("web.service", "/web.service"), state), "");
+  EXPECT_TRUE(why_unit_is_unsafe(Unit::from_arguments("web.service", "/web.service"), moved)
+                  .contains("Slice="));
+  EXPECT_EQ(why_unit_is_unsafe(Unit::from_arguments("web.service", "/web.service"), state), "");
   UnitProperties elsewhere = state;
   elsewhere["ControlGroup"] = "/_web.service";
-  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "/web.service"), elsewhere)
+  EXPECT_TRUE(why_unit_is_unsafe(Unit::from_arguments("web.service", "/web.service"), elsewhere)
                   .contains("in the control group /_web.service"));
-  EXPECT_TRUE(trouble_of_unit(Unit::of_words("web.service", "oneshot:/web.service"), state)
+  EXPECT_TRUE(why_unit_is_unsafe(Unit::from_arguments("web.service", "oneshot:/web.service"), state)
                   .ends_with("restart the service's runner"));
 }
 

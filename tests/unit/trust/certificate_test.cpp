@@ -34,7 +34,7 @@ TEST(Authority, has_the_same_key_in_every_release) {
 }
 
 TEST(Certificate, of_a_node_has_its_names_and_addresses) {
-  const Identity authority = make_authority(Secret::draw(), Role::node);
+  const Identity authority = make_authority(Secret::generate(), Role::node);
   const Identity node = issue(authority, Role::node, "9f3c", {"n1.example", "10.0.0.1", "fd00::1"});
   X509* it = node.certificate.get();
   EXPECT_EQ(X509_check_host(it, "n1.example", 0, 0, nullptr), 1);
@@ -45,13 +45,13 @@ TEST(Certificate, of_a_node_has_its_names_and_addresses) {
 }
 
 TEST(Certificate, keeps_a_name_with_a_comma_as_one_name) {
-  const Identity authority = make_authority(Secret::draw(), Role::node);
+  const Identity authority = make_authority(Secret::generate(), Role::node);
   const Identity node = issue(authority, Role::node, "9f3c", {"a.example,DNS:bank.example"});
   EXPECT_EQ(X509_check_host(node.certificate.get(), "bank.example", 0, 0, nullptr), 0);
 }
 
 TEST(Certificate, is_valid_while_clocks_are_wrong) {
-  const Identity authority = make_authority(Secret::draw(), Role::node);
+  const Identity authority = make_authority(Secret::generate(), Role::node);
   for (std::time_t now : {std::time_t{1}, std::time_t{253'402'300'000}}) {  // 1970, 9999
     EXPECT_LT(X509_cmp_time(X509_get0_notBefore(authority.certificate.get()), &now), 0);
     EXPECT_GT(X509_cmp_time(X509_get0_notAfter(authority.certificate.get()), &now), 0);

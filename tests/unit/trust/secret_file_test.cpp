@@ -22,9 +22,9 @@ class SecretFileTest : public testing::Test {
  protected:
   SecretFileTest() {
     std::string pattern = testing::TempDir() + "secret-XXXXXX";
-    folder_ = mkdtemp(pattern.data());
+    directory_ = mkdtemp(pattern.data());
   }
-  ~SecretFileTest() override { std::filesystem::remove_all(folder_); }
+  ~SecretFileTest() override { std::filesystem::remove_all(directory_); }
 
   /// Writes a file with these permissions and returns its path.
   [[nodiscard]] std::string put(const std::string& text, mode_t mode = 0600) const {
@@ -32,13 +32,13 @@ class SecretFileTest : public testing::Test {
     EXPECT_EQ(chmod(path().c_str(), mode), 0);
     return path();
   }
-  [[nodiscard]] std::string path() const { return folder_ + "/secret"; }
+  [[nodiscard]] std::string path() const { return directory_ + "/secret"; }
 
-  std::string folder_;
+  std::string directory_;
 };
 
 TEST_F(SecretFileTest, is_created_with_its_folder_for_its_owner_only) {
-  const std::string deep = folder_ + "/etc/duckduckgoose/secret";
+  const std::string deep = directory_ + "/etc/duckduckgoose/secret";
   const auto made = make_secret_file(deep);
   ASSERT_TRUE(made) << made.error();
   struct stat found{};
@@ -47,7 +47,7 @@ TEST_F(SecretFileTest, is_created_with_its_folder_for_its_owner_only) {
   const auto read = read_secret_file(deep);
   ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(read->secrets.first(), *made);
-  EXPECT_FALSE(read->read_by_others);
+  EXPECT_FALSE(read->is_widely_readable);
 }
 
 TEST_F(SecretFileTest, is_never_overwritten) {
@@ -61,19 +61,19 @@ TEST_F(SecretFileTest, is_never_overwritten) {
 }
 
 TEST_F(SecretFileTest, that_others_can_read_is_accepted) {
-  const auto read = read_secret_file(put(Secret::draw().text(), 0444));
+  const auto read = read_secret_file(put(Secret::generate().text(), 0444));
   ASSERT_TRUE(read) << read.error();
-  EXPECT_TRUE(read->read_by_others);
+  EXPECT_TRUE(read->is_widely_readable);
 }
 
 TEST_F(SecretFileTest, is_read_if_it_belongs_to_another_user) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can give a file away";
   constexpr uid_t nobody = 65534;
-  const std::string path = put(Secret::draw().text());
+  const std::string path = put(Secret::generate().text());
   ASSERT_EQ(chown(path.c_str(), nobody, nobody), 0);
   const auto read = read_secret_file(path);
   ASSERT_TRUE(read) << read.error();
-  EXPECT_TRUE(read->read_by_others);
+  EXPECT_TRUE(read->is_widely_readable);
 }
 
 // Kubernetes gives the file to root, and lets the group of the pod read it.
@@ -81,21 +81,22 @@ TEST_F(SecretFileTest, that_this_user_reads_as_a_member_of_its_group_is_worth_no
   if (geteuid() != 0) GTEST_SKIP() << "only root can become another user";
   constexpr uid_t nobody = 65534;
   const auto is_risky = [&](mode_t mode) {
-    const std::string file = put(Secret::draw().text(), mode);
-    EXPECT_EQ(chmod(folder_.c_str(), 0755), 0);
+    const std::string file = put(Secret::generate().text(), mode);
+    EXPECT_EQ(chmod(directory_.c_str(), 0755), 0);
     EXPECT_EQ(seteuid(nobody), 0);  // the group is still that of root
     const auto read = read_secret_file(file);
     EXPECT_EQ(seteuid(0), 0);
-    return read ? read->read_by_others : throw std::runtime_error{read.error()};
+    return read ? read->is_widely_readable : throw std::runtime_error{read.error()};
   };
   EXPECT_FALSE(is_risky(0440));
   EXPECT_TRUE(is_risky(0444));
-  EXPECT_TRUE(read_secret_file(put(Secret::draw().text(), 0440))->read_by_others) << "to root";
+  EXPECT_TRUE(read_secret_file(put(Secret::generate().text(), 0440))->is_widely_readable)
+      << "to root";
 }
 
 TEST_F(SecretFileTest, that_others_can_write_is_refused) {
   for (const mode_t mode : {0620U, 0602U}) {
-    const auto read = read_secret_file(put(Secret::draw().text(), mode));
+    const auto read = read_secret_file(put(Secret::generate().text(), mode));
     ASSERT_FALSE(read);
     EXPECT_THAT(read.error(), HasSubstr("run: chmod go-w " + path()));
   }
@@ -111,10 +112,10 @@ TEST_F(SecretFileTest, that_is_missing_empty_or_no_file_is_named_in_the_error) {
             "the secret file " + path() + " does not contain a secret");
   EXPECT_THAT(read_secret_file(put("missing /etc/the secret")).error(),
               HasSubstr("cannot read the secret file /etc/the secret: No such file"));
-  EXPECT_THAT(read_secret_file(folder_).error(), HasSubstr("not a regular file"));
-  EXPECT_THAT(read_secret_file(put(Secret::draw().text() + std::string(70'000, '\n'))).error(),
+  EXPECT_THAT(read_secret_file(directory_).error(), HasSubstr("not a regular file"));
+  EXPECT_THAT(read_secret_file(put(Secret::generate().text() + std::string(70'000, '\n'))).error(),
               HasSubstr("larger than 64 KiB"));
-  const std::string pipe = folder_ + "/pipe";
+  const std::string pipe = directory_ + "/pipe";
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
   EXPECT_THAT(read_secret_file(pipe).error(), HasSubstr("not a regular file"));
 }

@@ -13,10 +13,10 @@ using testing::HasSubstr;
 using testing::Not;
 
 TEST(Secret, is_read_again_from_its_text) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   EXPECT_EQ(secret.text().size(), 70U);
   EXPECT_EQ(Secret::parse(secret.text()), secret);
-  EXPECT_NE(Secret::draw(), secret);
+  EXPECT_NE(Secret::generate(), secret);
 }
 
 // Releases must read each other's files, so these texts must never change.
@@ -30,7 +30,7 @@ TEST(Secret, has_the_same_text_and_name_in_every_release) {
 }
 
 TEST(Secret, with_one_wrong_letter_is_refused) {
-  const std::string right = Secret::draw().text();
+  const std::string right = Secret::generate().text();
   for (std::size_t at = right.find('_') + 1; at < right.size(); ++at) {
     std::string wrong = right;
     wrong[at] = wrong[at] == 'a' ? 'b' : 'a';
@@ -41,7 +41,7 @@ TEST(Secret, with_one_wrong_letter_is_refused) {
 }
 
 TEST(Secret, is_never_shown_in_an_error) {
-  const std::string text = Secret::draw().text();
+  const std::string text = Secret::generate().text();
   for (const std::string& wrong :
        {text.substr(0, 60), text + "a", text.substr(14), text.substr(0, 69) + "!"}) {
     const auto read = Secret::parse(wrong);
@@ -51,7 +51,7 @@ TEST(Secret, is_never_shown_in_an_error) {
 }
 
 TEST(Secret, derives_other_bytes_for_another_purpose) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   std::array<std::uint8_t, 32> one{};
   std::array<std::uint8_t, 32> same{};
   std::array<std::uint8_t, 32> other{};
@@ -63,21 +63,21 @@ TEST(Secret, derives_other_bytes_for_another_purpose) {
 }
 
 TEST(Secrets, are_the_lines_without_comments) {
-  const Secret first = Secret::draw();
-  const Secret second = Secret::draw();
+  const Secret first = Secret::generate();
+  const Secret second = Secret::generate();
   const auto secrets = Secrets::parse("# since May\n\n  " + first.text() + "\r\n" + second.text());
   ASSERT_TRUE(secrets) << secrets.error();
   EXPECT_EQ(secrets->all(), (std::vector{first, second}));
   EXPECT_EQ(secrets->standing(first.name()), Secrets::Standing::current);
   EXPECT_EQ(secrets->standing(second.name()), Secrets::Standing::old);
-  EXPECT_EQ(secrets->standing(Secret::draw().name()), Secrets::Standing::none);
+  EXPECT_EQ(secrets->standing(Secret::generate().name()), Secrets::Standing::none);
 }
 
 // docs/security.md says `cat new >>secret`, and many tools write no line end.
 TEST(Secrets, are_read_if_two_stand_on_one_line) {
-  const Secret first = Secret::draw();
-  const Secret second = Secret::draw();
-  const Secret third = Secret::draw();
+  const Secret first = Secret::generate();
+  const Secret second = Secret::generate();
+  const Secret third = Secret::generate();
   const auto secrets =
       Secrets::parse(first.text() + second.text() + "\n\"" + third.text() + "\"\n");
   ASSERT_TRUE(secrets) << secrets.error();
@@ -87,7 +87,7 @@ TEST(Secrets, are_read_if_two_stand_on_one_line) {
 }
 
 TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   std::string utf16 = "\xff\xfe";
   for (const char c : secret.text() + "\r\n") utf16 += {c, '\0'};
   for (const std::string& text : {"\xef\xbb\xbf" + secret.text() + "\r\n", utf16,
@@ -99,14 +99,14 @@ TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
 }
 
 TEST(Secrets, with_a_common_mistake_are_refused_with_its_name) {
-  const std::string text = Secret::draw().text();
+  const std::string text = Secret::generate().text();
   EXPECT_THAT(Secrets::parse(text + " # since May").error(), HasSubstr("its own line"));
   EXPECT_THAT(Secrets::parse("ZHVja2R1Y2tnb29zZV9hYWFh").error(), HasSubstr("base64-encoded"));
   EXPECT_THAT(Secrets::parse("<secret>").error(), HasSubstr("placeholder"));
 }
 
 TEST(Secrets, of_a_text_that_is_empty_or_half_written_are_refused) {
-  const std::string line = Secret::draw().text() + "\n";
+  const std::string line = Secret::generate().text() + "\n";
   EXPECT_EQ(Secrets::parse("").error(), "does not contain a secret");
   EXPECT_EQ(Secrets::parse("# nothing\n").error(), "does not contain a secret");
   EXPECT_EQ(Secrets::parse(line + line.substr(0, 30)).error(),
@@ -116,9 +116,10 @@ TEST(Secrets, of_a_text_that_is_empty_or_half_written_are_refused) {
 
 TEST(Secrets, are_limited_in_number) {
   std::string text;
-  for (std::size_t i = 0; i < Secrets::secrets_max; ++i) text += Secret::draw().text() + "\n";
+  for (std::size_t i = 0; i < Secrets::secrets_max; ++i) text += Secret::generate().text() + "\n";
   EXPECT_TRUE(Secrets::parse(text));
-  EXPECT_EQ(Secrets::parse(text + Secret::draw().text()).error(), "contains more than 16 secrets");
+  EXPECT_EQ(Secrets::parse(text + Secret::generate().text()).error(),
+            "contains more than 16 secrets");
 }
 
 }  // namespace

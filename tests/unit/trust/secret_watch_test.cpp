@@ -15,8 +15,8 @@ using testing::HasSubstr;
 
 TEST(SecretChanges, report_nothing_about_a_file_that_is_half_written) {
   const auto of = [](const std::string& text) { return *Secrets::parse(text); };
-  const std::string old = Secret::draw().text() + "\n";
-  const std::string both = Secret::draw().text() + "\n" + old;
+  const std::string old = Secret::generate().text() + "\n";
+  const std::string both = Secret::generate().text() + "\n" + old;
   const std::string half = both.substr(0, old.size());
   SecretChanges looks{of(old)};
   EXPECT_FALSE(looks.add(of(half)));
@@ -29,10 +29,10 @@ class SecretWatchTest : public testing::Test {
  protected:
   SecretWatchTest() {
     std::string pattern = testing::TempDir() + "watch-XXXXXX";
-    folder_ = mkdtemp(pattern.data());
-    path_ = folder_ + "/secret";
+    directory_ = mkdtemp(pattern.data());
+    path_ = directory_ + "/secret";
   }
-  ~SecretWatchTest() override { std::filesystem::remove_all(folder_); }
+  ~SecretWatchTest() override { std::filesystem::remove_all(directory_); }
 
   void put(const std::string& text) const {
     std::ofstream{path_ + ".new"} << text;
@@ -47,13 +47,13 @@ class SecretWatchTest : public testing::Test {
     }
   }
 
-  std::string folder_;
+  std::string directory_;
   std::string path_;
 };
 
 TEST_F(SecretWatchTest, reports_each_change_once) {
-  const Secret first = Secret::draw();
-  const Secret second = Secret::draw();
+  const Secret first = Secret::generate();
+  const Secret second = Secret::generate();
   put(first.text());
   SecretWatch watch{path_, read_secret_file(path_)->secrets};
   put(first.text() + "\n# the same\n");

@@ -39,7 +39,7 @@ Secrets secrets_of(const std::vector<Secret>& lines) {
 }
 
 Credentials node(const std::vector<Secret>& lines) {
-  return Credentials::of_node(secrets_of(lines), n1, {"localhost"});
+  return Credentials::for_node(secrets_of(lines), n1, {"localhost"});
 }
 
 std::string error_of(const std::expected<Tls::Progress, std::string>& result) {
@@ -52,8 +52,8 @@ struct Meeting {
       : client{client_has, sockets.client.get(), Tls::Side::client},
         server{server_has, sockets.server.get(), Tls::Side::server} {
     for (int turn = 0; turn < 4; ++turn) {
-      if (client_error.empty()) client_error = error_of(client.shake_hands());
-      if (server_error.empty()) server_error = error_of(server.shake_hands());
+      if (client_error.empty()) client_error = error_of(client.do_handshake());
+      if (server_error.empty()) server_error = error_of(server.do_handshake());
     }
     // The client's handshake ends before the server has checked its certificate.
     std::array<char, 1> none{};
@@ -68,7 +68,7 @@ struct Meeting {
 };
 
 TEST(Tls, nodes_with_one_secret_trust_each_other) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   const Meeting meeting{node({secret}), node({secret})};
   EXPECT_EQ(meeting.client_error, "");
   EXPECT_EQ(meeting.server_error, "");
@@ -88,7 +88,7 @@ Descriptor socket_at(std::uint8_t last) {
 }
 
 TEST(Tls, certificate_gets_the_address_at_which_a_client_has_reached_the_server) {
-  const Credentials server = node({Secret::draw()});
+  const Credentials server = node({Secret::generate()});
   const auto names = [&server](const std::string& host) {
     return X509_check_ip_asc(SSL_CTX_get0_certificate(server.share()->context.get()), host.c_str(),
                              0) == 1;
@@ -105,7 +105,7 @@ TEST(Tls, certificate_gets_the_address_at_which_a_client_has_reached_the_server)
 }
 
 TEST(Tls, carries_more_bytes_than_the_sockets_hold) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   Meeting meeting{node({secret}), node({secret})};
   const std::string sent(3'000'000, 'x');
   std::string received;
@@ -124,8 +124,8 @@ TEST(Tls, carries_more_bytes_than_the_sockets_hold) {
 }
 
 TEST(Tls, operator_is_accepted_as_client_but_not_as_server) {
-  const Secret secret = Secret::draw();
-  const Credentials person = Credentials::of_operator(secrets_of({secret}));
+  const Secret secret = Secret::generate();
+  const Credentials person = Credentials::for_operator(secrets_of({secret}));
   const Meeting asking{person, node({secret})};
   EXPECT_EQ(asking.client_error, "");
   EXPECT_EQ(asking.server.caller(), (Caller{.role = Role::operator_, .key = secret.name()}));
@@ -134,14 +134,14 @@ TEST(Tls, operator_is_accepted_as_client_but_not_as_server) {
 }
 
 TEST(Tls, node_of_another_secret_is_refused) {
-  const Meeting meeting{node({Secret::draw()}), node({Secret::draw()})};
+  const Meeting meeting{node({Secret::generate()}), node({Secret::generate()})};
   EXPECT_EQ(meeting.client_error, "shows a certificate of another secret");
   EXPECT_EQ(meeting.server_error, "does not trust the first line of our secret file");
 }
 
 TEST(Tls, secret_can_be_replaced_without_refused_connections) {
-  const Secret old = Secret::draw();
-  const Secret fresh = Secret::draw();
+  const Secret old = Secret::generate();
+  const Secret fresh = Secret::generate();
   const std::array files{std::vector{old}, std::vector{old, fresh}, std::vector{fresh, old},
                          std::vector{fresh}};
   for (std::size_t step = 1; step < files.size(); ++step) {
@@ -154,8 +154,8 @@ TEST(Tls, secret_can_be_replaced_without_refused_connections) {
 }
 
 TEST(Tls, client_learns_that_the_server_lacks_its_secret) {
-  const Secret old = Secret::draw();
-  const Meeting meeting{node({Secret::draw(), old}), node({old})};
+  const Secret old = Secret::generate();
+  const Meeting meeting{node({Secret::generate(), old}), node({old})};
   EXPECT_EQ(meeting.server_error, "shows a certificate of another secret");
   EXPECT_EQ(meeting.client_error, "does not trust the first line of our secret file");
 }
@@ -171,22 +171,22 @@ class ForeignPeer {
   [[nodiscard]] SSL* ssl() const { return ssl_.get(); }
 
  private:
-  std::unique_ptr<SSL_CTX, Freeing<SSL_CTX_free>> context_;
-  std::unique_ptr<SSL, Freeing<SSL_free>> ssl_;
+  std::unique_ptr<SSL_CTX, Deleter<SSL_CTX_free>> context_;
+  std::unique_ptr<SSL, Deleter<SSL_free>> ssl_;
 };
 
 /// A client of another program that connects to a server of the cluster.
 struct Handshake {
-  explicit Handshake(const Secret& secret = Secret::draw())
+  explicit Handshake(const Secret& secret = Secret::generate())
       : server{node({secret}), sockets.server.get(), Tls::Side::server},
         client{TLS_client_method(), sockets.client.get()} {}
 
   /// Runs the handshake of both sides, and returns the server's error.
-  std::string shake_hands() {
+  std::string do_handshake() {
     std::string error;
     for (int turn = 0; turn < 4 && error.empty(); ++turn) {
       SSL_connect(client.ssl());
-      error = error_of(server.shake_hands());
+      error = error_of(server.do_handshake());
     }
     return error;
   }
@@ -198,7 +198,7 @@ struct Handshake {
 
 TEST(Tls, client_without_a_certificate_is_a_stranger_and_gets_no_ticket) {
   Handshake handshake;
-  EXPECT_EQ(handshake.shake_hands(), "");
+  EXPECT_EQ(handshake.do_handshake(), "");
   EXPECT_EQ(handshake.server.caller(), Caller{});
   ASSERT_EQ(handshake.server.write(std::string_view{"hello"})->bytes, 5U);
   std::array<char, 10> got{};
@@ -215,7 +215,7 @@ void take_new_keys(const ForeignPeer& client, int times) {
 
 TEST(Tls, too_many_new_keys_end_the_connection) {
   Handshake handshake;
-  ASSERT_EQ(handshake.shake_hands(), "");
+  ASSERT_EQ(handshake.do_handshake(), "");
   take_new_keys(handshake.client, 100);
   std::string error;
   std::array<char, 10> into{};
@@ -226,7 +226,7 @@ TEST(Tls, too_many_new_keys_end_the_connection) {
 
 TEST(Tls, one_call_reads_a_limited_number_of_records) {
   Handshake handshake;
-  ASSERT_EQ(handshake.shake_hands(), "");
+  ASSERT_EQ(handshake.do_handshake(), "");
   take_new_keys(handshake.client, 8);
   ASSERT_EQ(SSL_write(handshake.client.ssl(), "x", 1), 1);
   std::array<char, 10> into{};
@@ -264,48 +264,48 @@ TEST(Tls, expensive_client_hello_is_refused) {
   for (const Dear& it : all) {
     Handshake handshake;
     it.make(handshake.client.ssl());
-    EXPECT_NE(handshake.shake_hands(), "") << it.what;
+    EXPECT_NE(handshake.do_handshake(), "") << it.what;
   }
 }
 
 TEST(Tls, client_that_speaks_only_older_versions_is_refused) {
   Handshake handshake;
   SSL_set_max_proto_version(handshake.client.ssl(), TLS1_2_VERSION);
-  EXPECT_EQ(handshake.shake_hands(), "does not support TLS 1.3");
+  EXPECT_EQ(handshake.do_handshake(), "does not support TLS 1.3");
 }
 
 TEST(Tls, certificate_signed_by_a_stranger_is_refused) {
   Handshake handshake;
-  const Identity own = make_authority(Secret::draw(), Role::node);
+  const Identity own = make_authority(Secret::generate(), Role::node);
   SSL_use_certificate(handshake.client.ssl(), own.certificate.get());
   SSL_use_PrivateKey(handshake.client.ssl(), own.key.get());
-  EXPECT_EQ(handshake.shake_hands(), "shows a certificate of another secret");
+  EXPECT_EQ(handshake.do_handshake(), "shows a certificate of another secret");
 }
 
 // Otherwise everybody with a certificate could make more of them, as if they had the secret.
 TEST(Tls, certificate_signed_by_a_nodes_certificate_is_refused) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   Handshake handshake{secret};
   const Identity given = issue(make_authority(secret, Role::node), Role::node, "given", {});
   const Identity forged = issue(given, Role::node, "forged", {});
   SSL_use_certificate(handshake.client.ssl(), forged.certificate.get());
   SSL_use_PrivateKey(handshake.client.ssl(), forged.key.get());
   SSL_add1_chain_cert(handshake.client.ssl(), given.certificate.get());
-  EXPECT_THAT(handshake.shake_hands(),
+  EXPECT_THAT(handshake.do_handshake(),
               HasSubstr("presented a certificate that failed verification: "));
 }
 
 TEST(Tls, error_says_that_the_other_side_speaks_no_tls) {
   const Sockets sockets;
-  Tls client{node({Secret::draw()}), sockets.client.get(), Tls::Side::client};
-  EXPECT_EQ(client.shake_hands()->need, Tls::Need::read);
+  Tls client{node({Secret::generate()}), sockets.client.get(), Tls::Side::client};
+  EXPECT_EQ(client.do_handshake()->need, Tls::Need::read);
   constexpr std::string_view answer = "HTTP/1.1 400 Bad Request\r\n\r\n";
   ASSERT_GT(send(sockets.server.get(), answer.data(), answer.size(), MSG_NOSIGNAL), 0);
-  EXPECT_EQ(error_of(client.shake_hands()), "does not speak TLS");
+  EXPECT_EQ(error_of(client.do_handshake()), "does not speak TLS");
 }
 
 TEST(Tls, closed_connection_differs_from_a_lost_one) {
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   std::array<char, 10> into{};
   Meeting finished{node({secret}), node({secret})};
   finished.client.finish();
@@ -318,7 +318,7 @@ TEST(Tls, closed_connection_differs_from_a_lost_one) {
 
 [[noreturn]] void meet_with_configuration(const std::string& path) {
   setenv("OPENSSL_CONF", path.c_str(), 1);
-  const Secret secret = Secret::draw();
+  const Secret secret = Secret::generate();
   const Meeting meeting{node({secret}), node({secret})};
   std::exit(meeting.server.caller().role == Role::node ? 0 : 1);
 }

@@ -117,9 +117,9 @@ std::string told(const NoGoose& why) { return std::string{code_of(why)} + ": " +
 
 TEST(NoGoose, says_what_is_missing) {
   EXPECT_EQ(
-      told(WaitingToFound{"waits for a node of cluster default: localhost:4001 (refused)"}),
+      told(AwaitingBootstrap{"waits for a node of cluster default: localhost:4001 (refused)"}),
       "waiting_to_found: this node waits for a node of cluster default: localhost:4001 (refused)");
-  EXPECT_EQ(told(WaitingToFound{}), "waiting_to_found: this node is waiting to join a cluster");
+  EXPECT_EQ(told(AwaitingBootstrap{}), "waiting_to_found: this node is waiting to join a cluster");
   EXPECT_EQ(told(NoMajority{3, {{"B", "refused"}, {"C", "no answer for 5 s"}}}),
             "no_majority: 2 of 3 voters are unreachable: B (refused), C (no answer for 5 s)");
   EXPECT_EQ(told(NoMajority{1, {{"B", "refused"}}}),

@@ -47,8 +47,8 @@ TEST(CheckUrl, is_rejected_without_quoting_it) {
 }
 
 TEST(CheckUrl, status_is_found_in_the_output_of_a_probe) {
-  EXPECT_EQ(probe_status_in("noise\n" + probe_status_line(301) + "\nnoise\n"), 301U);
-  EXPECT_EQ(probe_status_in("web:80 refused the connection\n"), std::nullopt);
+  EXPECT_EQ(find_probe_status("noise\n" + probe_status_line(301) + "\nnoise\n"), 301U);
+  EXPECT_EQ(find_probe_status("web:80 refused the connection\n"), std::nullopt);
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ TEST(Events, tell_of_a_new_goose_as_documented) {
             R"("cause":"localhost:4001 handed over to localhost:4002","cause_code":"handover",)"
             R"("at":"2026-11-24T00:07:00.001Z","sequence":20})"
             "\n\n");
-  history.tenures.front().mark_guess("gap_ms");
+  history.tenures.front().mark_estimate("gap_ms");
   EXPECT_THAT(events_between(duck(), later, history), ::testing::Not(HasSubstr("gap_ms")));
 }
 

@@ -109,12 +109,12 @@ TEST(Frame, messages_of_real_cores_are_read_as_they_were_written) {
 }
 
 TEST(Frame, evidence_about_grants_rides_on_heartbeats_and_votes) {
-  const AboutNames warning{.cautious = true};
+  const NamePayload warning{.cautious = true};
   const Message beat{.body = Heartbeat{.promise = promise_default}};
-  EXPECT_EQ(decoded<Unbound>(encode(beat, warning)).about_names, warning);
+  EXPECT_EQ(decoded<Unbound>(encode(beat, warning)).name_payload, warning);
   EXPECT_FALSE(encode(beat).contains("cautious"));
-  const AboutNames report{.grants_left = Duration{0}};
-  EXPECT_EQ(decoded<Unbound>(encode(Message{.body = VoteReply{}}, report)).about_names, report);
+  const NamePayload report{.grants_left = Duration{0}};
+  EXPECT_EQ(decoded<Unbound>(encode(Message{.body = VoteReply{}}, report)).name_payload, report);
 }
 
 TEST(Frame, questions_about_names_ride_on_heartbeats) {
@@ -122,12 +122,12 @@ TEST(Frame, questions_about_names_ride_on_heartbeats) {
   const Message reply = message_with(HeartbeatReply{Round{88}, std::nullopt});
   for (const names::RenewResponse& answer : example_answers()) {
     EXPECT_EQ(decoded<names::RenewResponse>(encode(answer)), answer);
-    EXPECT_EQ(decoded<Unbound>(encode(beat, {answer})).about_names, AboutNames{answer});
+    EXPECT_EQ(decoded<Unbound>(encode(beat, {answer})).name_payload, NamePayload{answer});
   }
   for (const names::RenewRequest& question : example_questions()) {
     EXPECT_EQ(decoded<names::RenewRequest>(encode(question)), question);
     const std::string text = encode(reply, {question});
-    EXPECT_EQ(decoded<Unbound>(text).about_names, AboutNames{question});
+    EXPECT_EQ(decoded<Unbound>(text).name_payload, NamePayload{question});
     EXPECT_EQ(bound(decoded<Unbound>(text), a_to_b), reply);
   }
   EXPECT_EQ(encode(reply, {}), encode(reply)) << "a cluster without names writes no key";
@@ -268,15 +268,15 @@ TEST(Frame, a_cause_of_a_newer_program_is_accepted) {
 }
 
 TEST(Protocol, the_highest_common_version_is_spoken) {
-  EXPECT_EQ(agree({1, 1}, {1, 1}), 1U);
-  EXPECT_EQ(agree({1, 3}, {2, 5}), 3U);
-  EXPECT_EQ(agree({2, 5}, {1, 3}), 3U);
-  EXPECT_EQ(agree({2, 2}, {1, 3}), 2U);
+  EXPECT_EQ(negotiate({1, 1}, {1, 1}), 1U);
+  EXPECT_EQ(negotiate({1, 3}, {2, 5}), 3U);
+  EXPECT_EQ(negotiate({2, 5}, {1, 3}), 3U);
+  EXPECT_EQ(negotiate({2, 2}, {1, 3}), 2U);
 }
 
 TEST(Protocol, two_ranges_may_have_no_version_in_common) {
-  EXPECT_EQ(agree({2, 3}, {1, 1}), std::nullopt);
-  EXPECT_EQ(agree({1, 1}, {2, 2}), std::nullopt);
+  EXPECT_EQ(negotiate({2, 3}, {1, 1}), std::nullopt);
+  EXPECT_EQ(negotiate({1, 1}, {2, 2}), std::nullopt);
 }
 
 }  // namespace

@@ -21,8 +21,8 @@ TEST(History, is_written_as_documented) {
   ASSERT_EQ(history->tenures.size(), 2U);
   EXPECT_EQ(history->tenures[0].because, "kernel update");
   EXPECT_EQ(history->tenures[0].until, std::nullopt);
-  EXPECT_TRUE(history->tenures[0].is_guess("gap_ms"));
-  EXPECT_FALSE(history->tenures[1].is_guess("gap_ms"));
+  EXPECT_TRUE(history->tenures[0].is_estimate("gap_ms"));
+  EXPECT_FALSE(history->tenures[1].is_estimate("gap_ms"));
   EXPECT_EQ(history->tenures[1].token, Token{1795478400123});
   EXPECT_EQ(to_json(*history), json);
 }

@@ -38,11 +38,11 @@ TEST(NodesMeant, are_found_by_address_host_or_id) {
                                     {NodeId{0xaaaa000000000002}, "b.example:4002"},
                                     {NodeId{0xbbbb000000000003}, "b.example:4003"},
                                     {NodeId{0xbbbb000000000004}, "10.0.0.4:4001"}};
-  const auto meant = [&](std::string_view word) { return nodes_meant(word, nodes).size(); };
-  EXPECT_EQ(nodes_meant("a", nodes), std::vector{nodes[0].id});
-  EXPECT_EQ(nodes_meant("a.example", nodes), std::vector{nodes[0].id});
-  EXPECT_EQ(nodes_meant("b.example:4003", nodes), std::vector{nodes[2].id});
-  EXPECT_EQ(nodes_meant("10.0.0.4", nodes), std::vector{nodes[3].id});
+  const auto meant = [&](std::string_view word) { return match_nodes(word, nodes).size(); };
+  EXPECT_EQ(match_nodes("a", nodes), std::vector{nodes[0].id});
+  EXPECT_EQ(match_nodes("a.example", nodes), std::vector{nodes[0].id});
+  EXPECT_EQ(match_nodes("b.example:4003", nodes), std::vector{nodes[2].id});
+  EXPECT_EQ(match_nodes("10.0.0.4", nodes), std::vector{nodes[3].id});
   EXPECT_EQ(meant("b"), 2U) << "the caller has to name both";
   EXPECT_EQ(meant("aaaa"), 2U);
   EXPECT_EQ(meant("aaaa000000000002"), 1U);

@@ -12,18 +12,18 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 TEST(Files, are_read_in_each_encoding_of_windows) {
-  EXPECT_EQ(in_utf8("a\r\nb"), "a\r\nb");
-  EXPECT_EQ(in_utf8("\xef\xbb\xbf"
+  EXPECT_EQ(to_utf8("a\r\nb"), "a\r\nb");
+  EXPECT_EQ(to_utf8("\xef\xbb\xbf"
                     "a"),
             "a");
-  EXPECT_EQ(in_utf8("\xff\xfe"
+  EXPECT_EQ(to_utf8("\xff\xfe"
                     "a\0\n\0"s),
             "a\n");
-  EXPECT_EQ(in_utf8("\xfe\xff\0a\0\n"s), "a\n");
-  EXPECT_EQ(in_utf8("a\0b\0"s), "ab");
-  EXPECT_EQ(in_utf8("\0a\0b"s), "ab");
-  EXPECT_EQ(in_utf8("\xff\xfe\xe4\0\x1c\x20"s), "\u00e4\u201c");
-  EXPECT_EQ(in_utf8("\xff\xfe"
+  EXPECT_EQ(to_utf8("\xfe\xff\0a\0\n"s), "a\n");
+  EXPECT_EQ(to_utf8("a\0b\0"s), "ab");
+  EXPECT_EQ(to_utf8("\0a\0b"s), "ab");
+  EXPECT_EQ(to_utf8("\xff\xfe\xe4\0\x1c\x20"s), "\u00e4\u201c");
+  EXPECT_EQ(to_utf8("\xff\xfe"
                     "a\0b"s),
             "a")
       << "the last character is cut off";
@@ -57,11 +57,11 @@ TEST(Lists, have_anything_between_their_items_that_no_item_has) {
   for (const char* typed :
        {"a:1,b:2", "a:1, b:2", " a:1 ,\tb:2 ", "a:1,b:2,", ",a:1,,b:2", "a:1 b:2", "a:1\n  b:2\r\n",
         "\"a:1,b:2\"", "'a:1','b:2'", "['a:1', 'b:2']", R"(["a:1","b:2"])", "[a:1 b:2]"}) {
-    EXPECT_THAT(items_in(typed), ElementsAre("a:1", "b:2")) << typed;
+    EXPECT_THAT(split_list(typed), ElementsAre("a:1", "b:2")) << typed;
   }
-  EXPECT_THAT(items_in("[::1]:1,[::2]"), ElementsAre("[::1]:1", "[::2]"));
-  EXPECT_THAT(items_in("[[::1]:1, [::2]:2]"), ElementsAre("[::1]:1", "[::2]:2"));
-  for (const char* typed : {"", " ", ",", "[]", "\"\""}) EXPECT_THAT(items_in(typed), IsEmpty());
+  EXPECT_THAT(split_list("[::1]:1,[::2]"), ElementsAre("[::1]:1", "[::2]"));
+  EXPECT_THAT(split_list("[[::1]:1, [::2]:2]"), ElementsAre("[::1]:1", "[::2]:2"));
+  for (const char* typed : {"", " ", ",", "[]", "\"\""}) EXPECT_THAT(split_list(typed), IsEmpty());
 }
 
 TEST(Mistakes, are_named_with_what_to_write) {
@@ -79,8 +79,8 @@ TEST(Mistakes, are_named_with_what_to_write) {
 }
 
 TEST(Names, differ_by_more_than_capital_letters) {
-  EXPECT_TRUE(is_same_name("Db-1.Example:4001", "dB-1.eXAMPLE:4001"));
-  EXPECT_FALSE(is_same_name("a:1", "a:10"));
+  EXPECT_TRUE(iequals("Db-1.Example:4001", "dB-1.eXAMPLE:4001"));
+  EXPECT_FALSE(iequals("a:1", "a:10"));
   EXPECT_EQ(to_lower("Db-1 \u00c4"), "db-1 \u00c4");
   EXPECT_EQ(to_upper("duck_Join"), "DUCK_JOIN");
 }

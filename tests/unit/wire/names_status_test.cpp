@@ -63,20 +63,20 @@ TEST(Names, without_a_machine_have_no_goose) {
 }
 
 TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
-  EXPECT_EQ(trouble_with(mail()), "");
-  EXPECT_EQ(trouble_with(report()),
+  EXPECT_EQ(describe_trouble(mail()), "");
+  EXPECT_EQ(describe_trouble(report()),
             "c:4001 is not responding; another machine can take over in 1.1 s");
-  EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900}),
+  EXPECT_EQ(describe_trouble({.name = "web", .free_in_ms = 900}),
             "waiting another 900 ms in case the service is still running somewhere");
-  EXPECT_EQ(trouble_with({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
+  EXPECT_EQ(describe_trouble({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
             "waiting another 900 ms for the 20 s takeover delay to end");
-  EXPECT_EQ(trouble_with({.name = "web"}), "") << "it is given away in a moment";
+  EXPECT_EQ(describe_trouble({.name = "web"}), "") << "it is given away in a moment";
   const ServiceStatus stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
-  EXPECT_EQ(trouble_with(stuck), "the goose is old") << "time changes nothing";
+  EXPECT_EQ(describe_trouble(stuck), "the goose is old") << "time changes nothing";
   ServiceStatus strange = report();
   strange.goose->address.reset();
   strange.free_in_ms = ~std::uint64_t{0};
-  EXPECT_EQ(trouble_with(strange),
+  EXPECT_EQ(describe_trouble(strange),
             "c1b2c3d4 is not responding; another machine can take over in 60 min");
 }
 

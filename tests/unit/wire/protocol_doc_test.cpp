@@ -48,7 +48,7 @@ std::string compact(const std::string& json) {
 }
 
 std::string encoded(const Unbound& unbound) {
-  return encode(bound(unbound, a_to_b), unbound.about_names);
+  return encode(bound(unbound, a_to_b), unbound.name_payload);
 }
 
 template <class F>

@@ -17,7 +17,7 @@ Status example() {
       .cluster = "default",
       .cluster_id = ClusterId{0x5b0e4c1d77aa9e20},
       .address = "localhost:4001",
-      .role = ShownRole::leader,
+      .role = NodeRole::leader,
       .term = Term{7},
       .token = Token{1795478400123},
       .lease_ms = 740,
@@ -25,7 +25,7 @@ Status example() {
       .goose =
           GooseStatus{first, "localhost:4001", parse_time("2026-11-24T00:06:11.123Z").value(), 0},
       .members = {{first, "localhost:4001", true, Mode::goose, true, 0, "0.1.0",
-                   KeyStanding::current},
+                   KeyStatus::current},
                   {second,
                    "localhost:4002",
                    true,
@@ -170,10 +170,10 @@ TEST(Status, error_names_the_place_in_the_json) {
 }
 
 TEST(Status, has_a_word_for_each_mode_and_role) {
-  EXPECT_EQ(word_of(Mode::goose), "goose");
-  EXPECT_EQ(word_of(Mode::duck), "duck");
-  EXPECT_EQ(word_of(ShownRole::pre_candidate), "pre_candidate");
-  EXPECT_EQ(word_of(ShownRole::removed), "removed");
+  EXPECT_EQ(enum_name(Mode::goose), "goose");
+  EXPECT_EQ(enum_name(Mode::duck), "duck");
+  EXPECT_EQ(enum_name(NodeRole::pre_candidate), "pre_candidate");
+  EXPECT_EQ(enum_name(NodeRole::removed), "removed");
 }
 
 TEST(Members, come_in_pages) {

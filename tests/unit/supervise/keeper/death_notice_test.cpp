@@ -59,7 +59,7 @@ class Place {
 
 /// A proof for these voters, each with the places where it may be.
 keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
-  keeper::Proof made{.request = proof, .answer = thanks, .voters = {}};
+  keeper::Proof made{.request = proof, .response = thanks, .voters = {}};
   for (const auto& places : voters) {
     auto& addresses = made.voters.emplace_back();
     for (const Place* it : places) addresses.push_back(it->address());
@@ -68,7 +68,7 @@ keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
 }
 
 /// Waits until a socket is ready or the next place has its turn, and returns which voters are done.
-Host::Told resume(DeathNotice& notice) {
+Host::Progress resume(DeathNotice& notice) {
   std::vector<pollfd> waits;
   notice.add_to(waits);
   const Duration rest = notice.wake_at() ? *notice.wake_at() - os::now() : Duration{10s};
@@ -90,13 +90,13 @@ TEST(DeathNotice, tells_each_voter_once_where_the_first_place_answers) {
   EXPECT_EQ(first.heard(), proof);
   EXPECT_EQ(second.heard(), proof);
   first.answer(thanks);
-  Host::Told done = resume(notice);
-  EXPECT_EQ(done.taken, 1U);
+  Host::Progress done = resume(notice);
+  EXPECT_EQ(done.accepted, 1U);
   EXPECT_EQ(done.settled, 1U);
   EXPECT_FALSE(notice.wake_at());
   second.answer(thanks);
   done = resume(notice);
-  EXPECT_EQ(done.taken, 1U);
+  EXPECT_EQ(done.accepted, 1U);
   EXPECT_EQ(done.settled, 1U);
   EXPECT_TRUE(other.heard().empty() || !was_quick);
 }
@@ -110,7 +110,7 @@ TEST(DeathNotice, takes_an_answer_that_comes_in_two_packets) {
   there.answer("ta");
   EXPECT_EQ(resume(notice).settled, 0U);
   there.answer("ken");
-  EXPECT_EQ(resume(notice).taken, 1U);
+  EXPECT_EQ(resume(notice).accepted, 1U);
 }
 
 TEST(DeathNotice, tries_the_next_place_at_once_if_one_refuses) {
@@ -122,7 +122,7 @@ TEST(DeathNotice, tries_the_next_place_at_once_if_one_refuses) {
   notice.send();
   while (there.heard().empty()) EXPECT_EQ(resume(notice).settled, 0U);
   there.answer(thanks);
-  EXPECT_EQ(resume(notice).taken, 1U);
+  EXPECT_EQ(resume(notice).accepted, 1U);
 }
 
 TEST(DeathNotice, tries_the_next_place_beside_one_that_does_not_answer) {
@@ -138,8 +138,8 @@ TEST(DeathNotice, tries_the_next_place_beside_one_that_does_not_answer) {
   EXPECT_EQ(heard, proof);
   EXPECT_GE(os::now() - began, DeathNotice::timeout);
   slow.answer(thanks);  // a late answer counts, too
-  const Host::Told done = resume(notice);
-  EXPECT_EQ(done.taken, 1U);
+  const Host::Progress done = resume(notice);
+  EXPECT_EQ(done.accepted, 1U);
   EXPECT_EQ(done.settled, 1U);
 }
 
@@ -154,9 +154,9 @@ TEST(DeathNotice, gives_up_a_voter_whose_places_have_all_failed) {
   while (foreign.heard().empty()) EXPECT_EQ(resume(notice).settled, 0U);
   foreign.answer("who is dead?");
   foreign.hang_up();
-  Host::Told done;
+  Host::Progress done;
   while (done.settled == 0) done = resume(notice);
-  EXPECT_EQ(done.taken, 0U);
+  EXPECT_EQ(done.accepted, 0U);
   EXPECT_FALSE(notice.wake_at());
 }
 

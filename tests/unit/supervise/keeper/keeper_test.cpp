@@ -33,17 +33,17 @@ class Scene final : public Host {
     world_.programs.on_change = [this](const fake::Program& program) {
       const bool has_ended = program.exit_code.has_value();
       last_program_ = program.id;
-      programs.push_back(program.what.words.back() + (has_ended ? " ends" : " starts"));
+      programs.push_back(program.what.argv.back() + (has_ended ? " ends" : " starts"));
     };
     world_.call(keeper_process_, [&] {
-      os::Workload job{.command = command,
-                       .on_goose = "on-goose",
-                       .on_duck = warm ? "on-duck" : "",
-                       .health = "",
-                       .containment = *os::Containment::choose({}, "a run"),
-                       .warm = warm};
+      os::Workload workload{.command = command,
+                            .on_goose = "on-goose",
+                            .on_duck = warm ? "on-duck" : "",
+                            .health = "",
+                            .containment = *os::Containment::choose({}, "a run"),
+                            .warm = warm};
       keeper_.emplace(*this, static_cast<pid_t>(node_),
-                      command.empty() ? std::nullopt : std::optional{std::move(job)});
+                      command.empty() ? std::nullopt : std::optional{std::move(workload)});
     });
   }
 
@@ -74,7 +74,7 @@ class Scene final : public Host {
   /// The command runs until a signal ends it.
   void let_hooks(fake::Behaviour behaviour, std::optional<Duration> command_stops_after) {
     world_.programs.behaviour = [=](const fake::Program& program) {
-      if (program.what.words.back() != "command") return behaviour;
+      if (program.what.argv.back() != "command") return behaviour;
       return fake::Behaviour{.stops_after = command_stops_after};
     };
   }
@@ -103,14 +103,14 @@ class Scene final : public Host {
     return Death{.process = id, .exit_code = *world_.programs.reap(id)};
   }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
-  void tell(const keeper::FromKeeper& message) override {
-    if (const auto* const exit = std::get_if<ProgramExited>(&message)) exits.push_back(exit->part);
+  void notify(const keeper::FromKeeper& message) override {
+    if (const auto* const exit = std::get_if<ProgramExited>(&message)) exits.push_back(exit->kind);
   }
   void kill_node() override {}
-  void say(const std::string& /*message*/) override {}
+  void log_error(const std::string& /*message*/) override {}
   std::size_t prepare(keeper::Proof proof) override { return proof.voters.size(); }
   void release() override { released_at = now(); }
-  [[nodiscard]] Told told() override { return {}; }
+  [[nodiscard]] Progress resume_release() override { return {}; }
   void wake_at(std::optional<Instant> /*at*/) override {}
 
   os::Liveness shared{};
@@ -145,7 +145,7 @@ class Scene final : public Host {
 TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_it_tells_the_voters) {
   Scene scene;
   const Instant began = scene.now();
-  scene.hear({keeper::Proof{.request = "it is dead", .answer = "taken", .voters = {{"a place"}}},
+  scene.hear({keeper::Proof{.request = "it is dead", .response = "taken", .voters = {{"a place"}}},
               keeper::Beat{.promise = 1s, .lease_end = began + 900ms}});
   scene.die_after(keeper::Held{began + 500ms});
   EXPECT_FALSE(scene.released_at);

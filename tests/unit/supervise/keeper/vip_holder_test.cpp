@@ -27,12 +27,12 @@ struct Clock final : Host {
   [[nodiscard]] std::optional<std::string_view> next_message() override { return {}; }
   [[nodiscard]] std::optional<Death> next_death() override { return {}; }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
-  void tell(const keeper::FromKeeper& /*message*/) override {}
+  void notify(const keeper::FromKeeper& /*message*/) override {}
   void kill_node() override {}
-  void say(const std::string& /*message*/) override {}
+  void log_error(const std::string& /*message*/) override {}
   std::size_t prepare(keeper::Proof /*proof*/) override { return 0; }
   void release() override {}
-  [[nodiscard]] Told told() override { return {}; }
+  [[nodiscard]] Progress resume_release() override { return {}; }
   void wake_at(std::optional<Instant> /*at*/) override {}
 
   Instant time{1h};
@@ -48,7 +48,7 @@ struct AddressesOfKeeper : ::testing::Test {
     };
   }
 
-  [[nodiscard]] static os::Workload job(bool is_guarded) {
+  [[nodiscard]] static os::Workload workload(bool is_guarded) {
     return {.command = {},
             .on_goose = "",
             .on_duck = "",
@@ -75,7 +75,7 @@ struct AddressesOfKeeper : ::testing::Test {
 
 TEST_F(AddressesOfKeeper, go_again_if_the_lease_has_ended_while_the_kernel_set_them) {
   on_change = [this] { clock.time += 1s; };  // this process stood still
-  VipHolder addresses{clock, job(false)};
+  VipHolder addresses{clock, workload(false)};
   addresses.want({});
   maintain(addresses, 0s);
   EXPECT_THAT(had_it, ElementsAre(true, false));
@@ -85,7 +85,7 @@ TEST_F(AddressesOfKeeper, go_again_if_the_lease_has_ended_while_the_kernel_set_t
 TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t /*machine*/) { ++announcements; };
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   const auto announcements_between = [&](Duration from, Duration until) {
     announcements = 0;
@@ -100,7 +100,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
 }
 
 TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
   maintain(addresses, 100ms);
@@ -113,7 +113,7 @@ TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them)
 }
 
 TEST_F(AddressesOfKeeper, are_not_opened_when_little_is_left_of_the_lease) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
   maintain(addresses, 400ms, 500ms);
@@ -123,7 +123,7 @@ TEST_F(AddressesOfKeeper, are_not_opened_when_little_is_left_of_the_lease) {
 
 // The lifetime of the address is much shorter than a long promise.
 TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0s, 59s, 60s);
   for (int turn = 0; turn < 100; ++turn) {
@@ -141,7 +141,7 @@ struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Dur
     const Duration promise = GetParam();
     std::optional<Instant> gone_at;
     on_change = [&] { gone_at = had_it.back() ? gone_at : gone_at.value_or(world.now()); };
-    VipHolder addresses{clock, job(is_guarded)};
+    VipHolder addresses{clock, workload(is_guarded)};
     addresses.want({});
     for (Duration at{0}; at < promise;) {
       maintain(addresses, at, promise - at, promise);
@@ -161,7 +161,7 @@ TEST_P(AddressesInLastLease, stay_until_the_command_has_to_end_and_not_beyond_th
 
 TEST_P(AddressesInLastLease, stay_as_long_as_possible_without_a_guard) {
   const Duration left = left_at_end(false);
-  EXPECT_GE(left, -keeper::address_outlives_lease(GetParam()));
+  EXPECT_GE(left, -keeper::address_linger(GetParam()));
   EXPECT_LT(left, 1400ms);
 }
 
@@ -170,7 +170,7 @@ INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
 
 // Otherwise the keeper would take one turn after the other, without a pause.
 TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms, 500ms);
   EXPECT_EQ(addresses.wake_at(), std::nullopt);
@@ -180,7 +180,7 @@ TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {
 }
 
 TEST_F(AddressesOfKeeper, come_back_if_somebody_has_removed_the_rules_and_are_guarded_again) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
   world.addresses.remove_guard(0, "10.0.0.5");
@@ -191,7 +191,7 @@ TEST_F(AddressesOfKeeper, come_back_if_somebody_has_removed_the_rules_and_are_gu
 
 // Otherwise the neighbours would go on to send to the machine that had them meanwhile.
 TEST_F(AddressesOfKeeper, are_announced_each_time_that_they_come) {
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   for (const Duration came : {0s, 10s}) {
     addresses.want({});
     maintain(addresses, came, 9s, 10s);
@@ -204,7 +204,7 @@ TEST_F(AddressesOfKeeper, are_announced_each_time_that_they_come) {
 TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_minute) {
   std::vector<Duration> times;
   world.addresses.on_announcement = [&](std::size_t) { times.push_back(clock.time - began); };
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   for (Duration at{0}; at < 140s; at += 100ms) maintain(addresses, at);
   EXPECT_THAT(times, ElementsAre(0s, 100ms, 1100ms, 3s, 5s, 10s, 70s, 130s));
@@ -214,7 +214,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_m
 TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t) { ++announcements; };
-  VipHolder addresses{clock, job(true)};
+  VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0s);
   maintain(addresses, 5s, -4s);
@@ -224,7 +224,7 @@ TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
 /// The kernel of another machine keeps the address for longer than it should.
 TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
   world.addresses.keep(1, "10.0.0.5", 1min);
-  VipHolder addresses{clock, job(false)};
+  VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at < 3s; at += 10ms) maintain(addresses, at);
   EXPECT_FALSE(addresses.are_here());
@@ -234,7 +234,7 @@ TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
 }
 
 TEST_F(AddressesOfKeeper, do_not_wait_for_an_answer_after_the_time_that_others_may_need) {
-  VipHolder addresses{clock, job(false)};
+  VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at <= 1440ms; at += 10ms) maintain(addresses, at);
   EXPECT_FALSE(addresses.are_here());
@@ -244,7 +244,7 @@ TEST_F(AddressesOfKeeper, do_not_wait_for_an_answer_after_the_time_that_others_m
 
 TEST_F(AddressesOfKeeper, do_not_wait_for_a_neighbour_for_ever) {
   world.addresses.keep(1, "10.0.0.5", 1min);
-  VipHolder addresses{clock, job(false)};
+  VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at <= 6s; at += 10ms) maintain(addresses, at);
   EXPECT_TRUE(addresses.are_here());

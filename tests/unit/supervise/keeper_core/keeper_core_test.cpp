@@ -11,8 +11,8 @@ TEST(KeeperCore, has_the_times_that_are_documented) {
   EXPECT_EQ(leader_hang_timeout(50ms), 25ms);
   EXPECT_EQ(grace_default(1s), 250ms);
   EXPECT_EQ(grace_max(1s), 500ms);
-  EXPECT_EQ(release_time(1s), 500ms);
-  EXPECT_EQ(release_time(promise_min), 50ms);
+  EXPECT_EQ(release_timeout(1s), 500ms);
+  EXPECT_EQ(release_timeout(promise_min), 50ms);
 }
 
 // Only the proof that a node is dead ends the promises to it early.

@@ -30,7 +30,7 @@ TEST(FromNode, arrives_as_it_was_sent) {
       decode_from_node(encode(FromNode{BeginWork{{.grace = 5ms}, "it was late", {"A=1", "B="}}}));
   ASSERT_TRUE(begin && std::holds_alternative<BeginWork>(*begin));
   EXPECT_EQ(std::get<BeginWork>(*begin).work.grace, 5ms);
-  EXPECT_EQ(std::get<BeginWork>(*begin).why_it_ends, "it was late");
+  EXPECT_EQ(std::get<BeginWork>(*begin).end_cause, "it was late");
   EXPECT_EQ(std::get<BeginWork>(*begin).environment, (std::vector<std::string>{"A=1", "B="}));
 
   const auto end = decode_from_node(encode(FromNode{StopWork{{Instant{7ms}}, "it was stopped"}}));
@@ -42,7 +42,7 @@ TEST(FromNode, arrives_as_it_was_sent) {
       decode_from_keeper(encode(FromKeeper{ProgramExited{ProgramKind::command, 137, true}}));
   ASSERT_TRUE(ended && std::holds_alternative<ProgramExited>(*ended));
   EXPECT_EQ(std::get<ProgramExited>(*ended).exit_code, 137);
-  EXPECT_TRUE(std::get<ProgramExited>(*ended).left_others);
+  EXPECT_TRUE(std::get<ProgramExited>(*ended).left_orphans);
 
   const auto reply = decode_from_keeper(encode(FromKeeper{StopRequested{}}));
   ASSERT_TRUE(reply && std::holds_alternative<StopRequested>(*reply));

@@ -16,22 +16,21 @@ TEST(Address, is_not_renewed_when_little_is_left_of_the_lease) {
   EXPECT_EQ(address_lifetime(9900ms, false), 8s);
 }
 
-// The next goose waits for address_outlives_lease() after the end of the lease.
+// The next goose waits for address_linger() after the end of the lease.
 TEST(Address, without_a_guard_is_gone_when_the_next_goose_takes_it) {
   for (Duration promise = 100ms; promise <= 60s; promise += 100ms) {
     for (Duration left = lease_needed_to_renew(promise, false); left <= promise; left += 10ms) {
-      EXPECT_LE(address_lifetime(left, false) + kernel_is_late,
-                left + address_outlives_lease(promise));
+      EXPECT_LE(address_lifetime(left, false) + kernel_lag, left + address_linger(promise));
     }
   }
-  EXPECT_EQ(address_outlives_lease(1s), 1450ms);
-  EXPECT_EQ(address_outlives_lease(3s), 0s);
+  EXPECT_EQ(address_linger(1s), 1450ms);
+  EXPECT_EQ(address_linger(3s), 0s);
 }
 
 // The clock of the kernel may be 8 % slow, and count in steps of 10 ms.
 TEST(Address, with_a_guard_is_closed_before_the_lease_ends) {
   for (Duration promise = 50ms; promise <= 10min; promise += 10ms) {
-    ASSERT_LE(address_open_for(promise) * 108 / 100 + 10ms, lease_needed_to_renew(promise, true))
+    ASSERT_LE(address_open_time(promise) * 108 / 100 + 10ms, lease_needed_to_renew(promise, true))
         << promise.count();
   }
 }

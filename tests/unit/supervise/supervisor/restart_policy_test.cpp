@@ -50,7 +50,7 @@ TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(moves_after(policy, Instant{}), 4s);
     EXPECT_FALSE(policy.check_ended(Instant{}, false)) << "the answer is not there yet";
-    policy.stayed();
+    policy.on_stayed();
   }
 }
 
@@ -60,7 +60,7 @@ TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
   policy.turn_begins();
   policy.command_starts(Instant{});
   EXPECT_EQ(moves_after(policy, Instant{}), 10s);
-  policy.stayed();
+  policy.on_stayed();
   EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
 }
 
@@ -108,7 +108,7 @@ TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
   RestartPolicy policy{false, 10s};
   policy.turn_begins();
   policy.hook_starts(Instant{});
-  policy.stayed();
+  policy.on_stayed();
   policy.hook_starts(Instant{10s});
   EXPECT_EQ(policy.start_time(), 20s);
   policy.hook_succeeded(Instant{12s});
@@ -132,7 +132,7 @@ TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
   for (const bool expected : {true, true, false}) {
     policy.hook_starts(Instant{});
     policy.hook_failed(Instant{policy.start_time()});
-    policy.stayed();
+    policy.on_stayed();
     EXPECT_EQ(policy.hook_gets_more_time(), expected);
   }
 }
@@ -162,7 +162,7 @@ TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
     const bool must_move = fails(policy, ++failures == 3 ? 137 : 1);
     EXPECT_EQ(must_move, failures % 3 == 0);
     EXPECT_EQ(policy.backoff(), pause);
-    if (must_move) policy.stayed();
+    if (must_move) policy.on_stayed();
   }
   policy.moved();
   EXPECT_FALSE(fails(policy));

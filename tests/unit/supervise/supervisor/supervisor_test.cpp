@@ -20,7 +20,7 @@ using ::testing::ElementsAre;
 
 class Supervised : public ::testing::Test {
  protected:
-  static WorkloadSettings job() {
+  static WorkloadSettings workload() {
     return {.programs = {.command = {"command"},
                          .on_goose = "on-goose",
                          .on_duck = "on-duck",
@@ -44,7 +44,7 @@ class Supervised : public ::testing::Test {
     step(Supervisor::Started{});
     step(Timer::last_hook);
     step(keeper::LastHookBegan{});
-    step(ProgramExited{.part = ProgramKind::on_duck});
+    step(ProgramExited{.kind = ProgramKind::on_duck});
     step(keeper::WorkEnded{});
     ASSERT_TRUE(supervisor.is_clean());
     started.clear();
@@ -57,9 +57,9 @@ class Supervised : public ::testing::Test {
   [[nodiscard]] Service::State state() const { return supervisor.service().state(); }
 
   fake::World world{1};
-  WorkloadSettings settings = job();
+  WorkloadSettings settings = workload();
   Supervisor supervisor{nullptr, {}};
-  Inputs in{.now = Instant{1h}, .promise = 1s, .keeper_answers = true};
+  Inputs in{.now = Instant{1h}, .promise = 1s, .keeper_responds = true};
   std::vector<Request> started;
 };
 
@@ -68,16 +68,16 @@ TEST_F(Supervised, command_goes_through_its_states) {
   EXPECT_EQ(state(), Service::State::inactive) << "the lease source has to hear of it first";
   step(Timer::start);
   EXPECT_EQ(state(), Service::State::start_hook);
-  step(ProgramExited{.part = ProgramKind::on_goose});
+  step(ProgramExited{.kind = ProgramKind::on_goose});
   EXPECT_EQ(state(), Service::State::running);
   EXPECT_THAT(started,
               ElementsAre(Request::start_hook, Request::start_command, Request::start_check));
-  step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+  step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
   EXPECT_EQ(state(), Service::State::start_command);
   step(Timer::start);
   step(keeper::WorkStopping{});
   EXPECT_EQ(state(), Service::State::stopping);
-  step(ProgramExited{.part = ProgramKind::command});
+  step(ProgramExited{.kind = ProgramKind::command});
   EXPECT_EQ(state(), Service::State::inactive);
 }
 
@@ -94,7 +94,7 @@ TEST_F(Supervised, hook_has_not_failed_if_the_watchdog_fires_just_as_it_begins) 
   step(keeper::WorkStopping{});
   // The watchdog fires after the inputs were read. Disarming makes it forget that.
   in.watchdog_has_killed = !step(keeper::LastHookBegan{}).disarm_watchdog;
-  step(ProgramExited{.part = ProgramKind::on_duck, .exit_code = 137});
+  step(ProgramExited{.kind = ProgramKind::on_duck, .exit_code = 137});
   const Effects effects = supervisor.step(in, keeper::WorkEnded{false});
   EXPECT_THAT(effects.log, ::testing::IsEmpty());
   EXPECT_EQ(effects.request, Request::prepare_hook) << "it is retried within the lease";
@@ -106,18 +106,18 @@ TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed
   get_lease();
   in.lease->until += 1h;
   step(Timer::start);
-  step(ProgramExited{.part = ProgramKind::on_goose});
+  step(ProgramExited{.kind = ProgramKind::on_goose});
   EXPECT_EQ(shown(), starting);
   for (const auto after_restart : {running, failing, failing}) {
-    const Effects effects = step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+    const Effects effects = step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
     EXPECT_EQ(shown(), failing);
     if (effects.offer) step(Supervisor::OfferAnswered{.cause = *effects.offer});
     step(Timer::start);
-    step(ProgramExited{.part = ProgramKind::health});
+    step(ProgramExited{.kind = ProgramKind::health});
     EXPECT_EQ(shown(), after_restart);
   }
   EXPECT_FALSE(supervisor.is_healthy(in.now));
-  in.now += RestartPolicy::soon;
+  in.now += RestartPolicy::stable_uptime;
   step(Supervisor::LeaseChanged{});
   EXPECT_EQ(shown(), running);
   EXPECT_TRUE(supervisor.is_healthy(in.now));
@@ -128,10 +128,10 @@ TEST_F(Supervised, unit_that_keeps_exiting_immediately_is_offered_to_other_machi
   get_lease();
   in.lease->until += 1h;
   step(Timer::start);
-  step(ProgramExited{.part = ProgramKind::on_goose});
+  step(ProgramExited{.kind = ProgramKind::on_goose});
   const auto succeeds_after = [this](Duration uptime) {
     in.now += uptime;
-    const Effects effects = step(ProgramExited{.part = ProgramKind::command});
+    const Effects effects = step(ProgramExited{.kind = ProgramKind::command});
     step(Timer::start);
     return effects.offer;
   };
@@ -140,7 +140,7 @@ TEST_F(Supervised, unit_that_keeps_exiting_immediately_is_offered_to_other_machi
   EXPECT_EQ(succeeds_after(10ms), GiveUpCause::crash_loop);
 }
 
-/// A job that consists only of a health check, like HOLD=yes.
+/// A workload that consists only of a health check, like HOLD=yes.
 class Checked : public Supervised {
  protected:
   void begin(Duration interval, int retries) {
@@ -156,7 +156,7 @@ class Checked : public Supervised {
   /// Ends the running check, and starts the next one when it is due. Returns the effects of the
   /// exit.
   Effects check_exits(int exit_code) {
-    Effects effects = step(ProgramExited{.part = ProgramKind::health, .exit_code = exit_code});
+    Effects effects = step(ProgramExited{.kind = ProgramKind::health, .exit_code = exit_code});
     const Instant next = *effects.wake_at.at(std::size_t(Timer::health));
     gap = next - std::exchange(in.now, next);
     step(Timer::health);
@@ -231,7 +231,7 @@ TEST_F(Supervised, starts_nothing_if_the_lease_has_ended_meanwhile) {
 TEST_F(Supervised, starts_nothing_if_the_keeper_has_become_silent_meanwhile) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
-  in.keeper_answers = false;
+  in.keeper_responds = false;
   EXPECT_FALSE(supervisor.step(in, Supervisor::Response{Request::acquire, true}).request);
   EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
 }
@@ -260,7 +260,7 @@ TEST_P(LateKeeper, is_not_believed_if_the_later_hook_was_killed_or_has_failed) {
   EXPECT_EQ(step(failed).aside_until, Instant::max());
   EXPECT_FALSE(step(Supervisor::LeaseChanged{}).aside_until)
       << "a lone node would keep the lease for ever";
-  step(ProgramExited{.part = ProgramKind::on_duck});
+  step(ProgramExited{.kind = ProgramKind::on_duck});
   step(keeper::WorkEnded{});
   EXPECT_FALSE(supervisor.is_clean());
   in.lease.reset();
@@ -278,9 +278,9 @@ class WarmCommand : public Supervised {
 TEST_F(WarmCommand, frees_the_name_when_it_ends_and_starts_again_after_the_lease) {
   get_lease();
   step(Timer::start);
-  step(ProgramExited{.part = ProgramKind::on_goose});
+  step(ProgramExited{.kind = ProgramKind::on_goose});
   ASSERT_THAT(started, ElementsAre(Request::start_hook, Request::start_check));
-  EXPECT_TRUE(step(ProgramExited{.part = ProgramKind::command, .exit_code = 1}).give_back);
+  EXPECT_TRUE(step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1}).give_back);
   EXPECT_FALSE(supervisor.is_clean());
   EXPECT_FALSE(supervisor.step(in, Timer::warm_restart).request) << "no hook would tell it";
   step(keeper::WorkStopping{});
@@ -291,14 +291,14 @@ TEST_F(WarmCommand, frees_the_name_when_it_ends_and_starts_again_after_the_lease
   step(Timer::warm_restart);
   EXPECT_EQ(started.back(), Request::start_warm_command);
   EXPECT_FALSE(supervisor.is_clean()) << "it has not heard that it is a standby";
-  step(ProgramExited{.part = ProgramKind::on_duck});
+  step(ProgramExited{.kind = ProgramKind::on_duck});
   step(keeper::WorkEnded{});
   EXPECT_TRUE(supervisor.is_clean());
 }
 
 TEST_F(WarmCommand, frees_the_name_if_it_ends_just_before_the_work_begins) {
   get_lease();
-  step(ProgramExited{.part = ProgramKind::command, .exit_code = 1});
+  step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
   EXPECT_TRUE(step(Timer::start).give_back);
   EXPECT_TRUE(started.empty());
 }
@@ -306,7 +306,7 @@ TEST_F(WarmCommand, frees_the_name_if_it_ends_just_before_the_work_begins) {
 TEST_F(WarmCommand, gets_the_on_goose_hook_again_if_no_other_machine_can_take_the_work) {
   get_lease();
   step(Timer::start);
-  EXPECT_EQ(step(ProgramExited{.part = ProgramKind::on_goose, .exit_code = 1}).offer,
+  EXPECT_EQ(step(ProgramExited{.kind = ProgramKind::on_goose, .exit_code = 1}).offer,
             GiveUpCause::hook_failed);
   step(Supervisor::OfferAnswered{GiveUpCause::hook_failed, false});
   step(Timer::start);
@@ -323,7 +323,7 @@ TEST_F(WarmCommand, is_not_said_to_run_after_its_lease_if_it_had_none) {
   clean_up();
   const auto is_outlived = [](const Effects::LogEntry& it) { return it.event == "outlived"; };
   const auto ended =
-      step(ProgramExited{.part = ProgramKind::command, .exit_code = 1, .at = in.now});
+      step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1, .at = in.now});
   EXPECT_TRUE(std::ranges::none_of(ended.log, is_outlived));
   step(Timer::warm_restart);
   step(Supervisor::KeeperLost{ReleaseReason::keeper_dead});

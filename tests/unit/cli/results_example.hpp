@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "cli/doctor/answers.hpp"
+#include "cli/doctor/probe_results.hpp"
 
 /// The answers of three healthy nodes, for the tests of `status --all`.
 namespace duckduckgoose::cli::test {
@@ -21,13 +21,13 @@ inline wire::MemberStatus member(NodeId id, std::string address) {
           .version = "0.2.0"};
 }
 
-inline NodeAnswer answer(NodeId id, const std::string& address) {
+inline ProbedNode answer(NodeId id, const std::string& address) {
   wire::Status status;
   status.id = id;
   status.address = address;
   status.cluster_id = ClusterId{7};
   status.mode = id == b ? wire::Mode::goose : wire::Mode::duck;
-  status.role = id == b ? wire::ShownRole::leader : wire::ShownRole::follower;
+  status.role = id == b ? wire::NodeRole::leader : wire::NodeRole::follower;
   status.token = Token{1795478400123};
   status.goose = wire::GooseStatus{.id = b, .address = "b:4001"};
   status.members = {member(a, "a:4001"), member(b, "b:4001"), member(c, "c:4001")};
@@ -49,12 +49,12 @@ inline NodeAnswer answer(NodeId id, const std::string& address) {
 }
 
 /// b is the goose, and a was asked first.
-inline Answers three_nodes() {
-  return {.nodes = {answer(a, "a:4001"), answer(b, "b:4001"), answer(c, "c:4001")}, .asked = a};
+inline ProbeResults three_nodes() {
+  return {.nodes = {answer(a, "a:4001"), answer(b, "b:4001"), answer(c, "c:4001")}, .seed = a};
 }
 
-inline void silence(NodeAnswer& node, NoAnswer silence, std::string error) {
-  node.silence = silence;
+inline void silence(ProbedNode& node, QueryError silence, std::string error) {
+  node.error_kind = silence;
   node.error = std::move(error);
   node.status.reset();
   node.clock_ahead.reset();

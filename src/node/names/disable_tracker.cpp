@@ -1,4 +1,4 @@
-#include "node/names/switch_watch.hpp"
+#include "node/names/disable_tracker.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -6,7 +6,7 @@
 
 namespace duckduckgoose::node {
 
-std::vector<std::string> SwitchWatch::follow(const Configuration& config) {
+std::vector<std::string> DisableTracker::follow(const Configuration& config) {
   std::vector<std::string> changed;
   if (std::exchange(stamp_, config.stamp) == config.stamp) return changed;
   const std::vector<std::string> before = std::exchange(disabled_, {});
@@ -14,12 +14,12 @@ std::vector<std::string> SwitchWatch::follow(const Configuration& config) {
   std::ranges::set_symmetric_difference(before, disabled_, std::back_inserter(changed));
   for (const std::string& name : changed) {
     enabled_in_.erase(name);
-    if (config.find_disabled(name) == nullptr) note_enabled(name, config.stamp);
+    if (config.find_disabled(name) == nullptr) record_enabled(name, config.stamp);
   }
   return changed;
 }
 
-void SwitchWatch::note_enabled(const std::string& name, ConfigVersion stamp) {
+void DisableTracker::record_enabled(const std::string& name, ConfigVersion stamp) {
   enabled_in_[name] = stamp;
   if (enabled_in_.size() > enabled_max) {
     enabled_in_.erase(
@@ -27,7 +27,7 @@ void SwitchWatch::note_enabled(const std::string& name, ConfigVersion stamp) {
   }
 }
 
-bool SwitchWatch::was_enabled_after(const std::string& name, ConfigVersion stamp) const {
+bool DisableTracker::was_enabled_after(const std::string& name, ConfigVersion stamp) const {
   const auto enabled = enabled_in_.find(name);
   return enabled != enabled_in_.end() && stamp < enabled->second;
 }

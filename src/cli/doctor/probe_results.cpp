@@ -1,4 +1,4 @@
-#include "cli/doctor/answers.hpp"
+#include "cli/doctor/probe_results.hpp"
 
 #include <algorithm>
 
@@ -8,51 +8,52 @@
 
 namespace duckduckgoose::cli {
 
-std::string dial_address_of(const NodeAnswer& node) {
+std::string dial_address_of(const ProbedNode& node) {
   return node.dial_address.empty() ? node.address : node.dial_address;
 }
 
-std::vector<const NodeAnswer*> members_in(const Answers& answers) {
-  const auto asked = std::ranges::find_if(answers.nodes, [&](const NodeAnswer& it) {
-    return it.status && it.status->id == answers.asked;
+std::vector<const ProbedNode*> responding_members(const ProbeResults& results) {
+  const auto seed = std::ranges::find_if(results.nodes, [&](const ProbedNode& it) {
+    return it.status && it.status->id == results.seed;
   });
-  std::vector<const NodeAnswer*> members;
-  if (asked == answers.nodes.end()) return members;
-  for (const NodeAnswer& it : answers.nodes) {
-    const bool is_member = it.status && it.status->cluster_id == asked->status->cluster_id &&
-                           it.status->role != wire::ShownRole::removed;
+  std::vector<const ProbedNode*> members;
+  if (seed == results.nodes.end()) return members;
+  for (const ProbedNode& it : results.nodes) {
+    const bool is_member = it.status && it.status->cluster_id == seed->status->cluster_id &&
+                           it.status->role != wire::NodeRole::removed;
     if (is_member) members.push_back(&it);
   }
   return members;
 }
 
-std::optional<NodeAnswer> through_relay(const NodeAnswer& node, const Answers& answers) {
+std::optional<ProbedNode> choose_relay(const ProbedNode& node, const ProbeResults& results) {
   // A node that hangs or has another secret was reached, and its problem is not NAT.
-  if (node.silence == NoAnswer::stuck || node.silence == NoAnswer::other_secret) return {};
+  if (node.error_kind == QueryError::stuck || node.error_kind == QueryError::secret_mismatch)
+    return {};
   // A private address can lead to another member, if both networks use the same range.
-  const auto members = members_in(answers);
+  const auto members = responding_members(results);
   const bool is_other_member =
       std::ranges::count(members, &node) > 0 && node.status->address != node.address;
   if (node.status && !is_other_member) return {};
-  std::optional<NodeAnswer> relayed;
-  for (const NodeAnswer* const member : members) {
+  std::optional<ProbedNode> relayed;
+  for (const ProbedNode* const member : members) {
     const auto& listed = member->status->members;
     const auto linked = std::ranges::find_if(listed, [&](const wire::MemberStatus& it) {
       return it.connected && it.address == node.address && it.id != member->id;
     });
     if (member == &node || linked == listed.end()) continue;
     const Relay relay{member->address, dial_address_of(*member)};
-    relayed = NodeAnswer{.id = linked->id, .address = node.address, .relay = relay};
+    relayed = ProbedNode{.id = linked->id, .address = node.address, .relay = relay};
     const auto place = wire::parse_address(relay.dial_address);
     if (place && net::is_loopback(place->host)) break;
   }
   return relayed;
 }
 
-std::optional<KnownGoose> goose_in(const Answers& answers) {
-  const auto members = members_in(answers);
+std::optional<KnownGoose> find_goose(const ProbeResults& results) {
+  const auto members = responding_members(results);
   const wire::Status* latest = nullptr;
-  for (const NodeAnswer* const it : members) {
+  for (const ProbedNode* const it : members) {
     const wire::Status& status = *it->status;
     if (status.goose && (latest == nullptr || status.token > latest->token)) latest = &status;
   }
@@ -63,10 +64,10 @@ std::optional<KnownGoose> goose_in(const Answers& answers) {
       .id = latest->goose->id,
       .name = wire::parse_address(address) ? address : wire::short_text(latest->goose->id),
       .best_status = latest};
-  for (const NodeAnswer* const it : members) {
+  for (const ProbedNode* const it : members) {
     const wire::Status& status = *it->status;
     if (!status.goose || status.goose->id != goose.id) continue;
-    ++goose.named_by;
+    ++goose.recognised_by;
     if (status.id == goose.id && status.mode == wire::Mode::goose) {
       goose.status = goose.best_status = &status;
     }
@@ -74,20 +75,20 @@ std::optional<KnownGoose> goose_in(const Answers& answers) {
   return goose;
 }
 
-bool is_disabled(const Answers& answers, const std::string& name) {
+bool is_disabled(const ProbeResults& results, const std::string& name) {
   // A partitioned node might have a stale list, so trust only the goose.
-  const auto goose = goose_in(answers);
-  return goose && std::ranges::any_of(answers.nodes, [&](const NodeAnswer& it) {
+  const auto goose = find_goose(results);
+  return goose && std::ranges::any_of(results.nodes, [&](const ProbedNode& it) {
            return it.id == goose->id && std::ranges::count(it.figures.disabled, name) > 0;
          });
 }
 
-std::set<std::string> services_not_running(const Answers& answers) {
+std::set<std::string> services_not_running(const ProbeResults& results) {
   using enum names::ServiceState;
   std::set<std::string> wanted;
   std::set<std::string> may_run;
-  for (const NodeAnswer* const member : members_in(answers)) {
-    const wire::Figures& figures = member->figures;
+  for (const ProbedNode* const member : responding_members(results)) {
+    const wire::Diagnostics& figures = member->figures;
     if (figures.runners.empty()) may_run.insert(figures.names.begin(), figures.names.end());
     for (const wire::RunnerStatus& it : figures.runners) {
       // A library client that does not want the service reports `aside` without giving a reason.
@@ -96,15 +97,15 @@ std::set<std::string> services_not_running(const Answers& answers) {
     }
   }
   std::erase_if(wanted, [&](const std::string& it) {
-    return may_run.contains(it) || is_disabled(answers, it);
+    return may_run.contains(it) || is_disabled(results, it);
   });
   return wanted;
 }
 
-bool is_settled(const Answers& answers) {
-  const auto goose = goose_in(answers);
+bool is_settled(const ProbeResults& results) {
+  const auto goose = find_goose(results);
   if (!goose || goose->status == nullptr) return false;
-  return std::ranges::all_of(members_in(answers), [&](const NodeAnswer* it) {
+  return std::ranges::all_of(responding_members(results), [&](const ProbedNode* it) {
     const bool claims = it->status->mode == wire::Mode::goose;
     return it->status->goose && it->status->goose->id == goose->id &&
            claims == (it->status->id == goose->id);

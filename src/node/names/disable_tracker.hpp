@@ -9,13 +9,13 @@
 namespace duckduckgoose::node {
 
 /// Tracks the list of disabled services across configurations.
-class SwitchWatch {
+class DisableTracker {
  public:
   /// Returns the services that have been disabled or enabled since the previous call.
   [[nodiscard]] std::vector<std::string> follow(const Configuration& config);
 
   /// Records an `enable`, even if the service was already enabled.
-  void note_enabled(const std::string& name, ConfigVersion stamp);
+  void record_enabled(const std::string& name, ConfigVersion stamp);
 
   /// True if this process has seen `name` enabled in a configuration that is newer than `stamp`.
   [[nodiscard]] bool was_enabled_after(const std::string& name, ConfigVersion stamp) const;

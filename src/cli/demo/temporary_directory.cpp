@@ -1,4 +1,4 @@
-#include "cli/demo/temporary_folder.hpp"
+#include "cli/demo/temporary_directory.hpp"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -27,7 +27,7 @@ constexpr auto retry_interval = 20ms;
 
 /// Removes the directory. Keeps retrying if some nodes might still be exiting, because they could
 /// recreate it.
-void remove_folder(const std::string& path, bool are_nodes_dead) {
+void remove_directory(const std::string& path, bool are_nodes_dead) {
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     std::error_code error;
     std::filesystem::remove_all(path, error);
@@ -45,28 +45,28 @@ void remove_folder(const std::string& path, bool are_nodes_dead) {
   std::array<char, 1> byte{};
   ssize_t got = 0;
   while ((got = read(lifeline.get(), byte.data(), byte.size())) < 0 && errno == EINTR) continue;
-  remove_folder(path, got > 0);
+  remove_directory(path, got > 0);
   _exit(0);
 }
 
 }  // namespace
 
-TemporaryFolder::TemporaryFolder(std::string path, pid_t janitor, Descriptor lifeline)
+TemporaryDirectory::TemporaryDirectory(std::string path, pid_t janitor, Descriptor lifeline)
     : path_{std::move(path)}, janitor_{janitor}, lifeline_{std::move(lifeline)} {}
 
-TemporaryFolder::TemporaryFolder(TemporaryFolder&& other) noexcept
+TemporaryDirectory::TemporaryDirectory(TemporaryDirectory&& other) noexcept
     : path_{std::move(other.path_)},
       janitor_{std::exchange(other.janitor_, 0)},
       lifeline_{std::move(other.lifeline_)} {}
 
-TemporaryFolder::~TemporaryFolder() {
+TemporaryDirectory::~TemporaryDirectory() {
   if (janitor_ == 0) return;
   std::ignore = write(lifeline_.get(), "", 1);  // signals that all nodes have exited
   lifeline_.close();
   while (waitpid(janitor_, nullptr, 0) < 0 && errno == EINTR) continue;
 }
 
-std::expected<TemporaryFolder, std::string> TemporaryFolder::make() {
+std::expected<TemporaryDirectory, std::string> TemporaryDirectory::make() {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return std::unexpected(os::last_error("pipe"));
   Descriptor reading{ends[0]};
@@ -81,14 +81,14 @@ std::expected<TemporaryFolder, std::string> TemporaryFolder::make() {
   const pid_t janitor = fork();
   if (janitor < 0) {
     std::unexpected failed{os::last_error("fork")};
-    remove_folder(path, true);
+    remove_directory(path, true);
     return failed;
   }
   if (janitor == 0) {
     writing.close();
     run_janitor(path, reading);
   }
-  return TemporaryFolder{std::move(path), janitor, std::move(writing)};
+  return TemporaryDirectory{std::move(path), janitor, std::move(writing)};
 }
 
 }  // namespace duckduckgoose::cli::demo

@@ -11,20 +11,20 @@ namespace duckduckgoose::cli::demo {
 
 /// A temporary directory that is removed when this object is destroyed. If this process is killed,
 /// a helper process, the janitor, removes it.
-class TemporaryFolder {
+class TemporaryDirectory {
  public:
   /// Creates the directory and forks the janitor, so call this before starting any thread. The
   /// error gives the failed system call and the cause.
-  [[nodiscard]] static std::expected<TemporaryFolder, std::string> make();
+  [[nodiscard]] static std::expected<TemporaryDirectory, std::string> make();
 
-  TemporaryFolder(TemporaryFolder&& other) noexcept;
-  TemporaryFolder& operator=(TemporaryFolder&&) = delete;
-  ~TemporaryFolder();  ///< Blocks until the directory has been removed.
+  TemporaryDirectory(TemporaryDirectory&& other) noexcept;
+  TemporaryDirectory& operator=(TemporaryDirectory&&) = delete;
+  ~TemporaryDirectory();  ///< Blocks until the directory has been removed.
 
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
-  TemporaryFolder(std::string path, pid_t janitor, Descriptor lifeline);
+  TemporaryDirectory(std::string path, pid_t janitor, Descriptor lifeline);
 
   std::string path_;
   pid_t janitor_ = 0;  ///< 0: this object was moved from.

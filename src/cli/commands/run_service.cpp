@@ -25,7 +25,7 @@ constexpr Duration last_changes_time = std::chrono::seconds{2};
 
 }  // namespace
 
-Expected<int> run_name(const ParsedCommand& call) {
+Expected<int> run_service(const ParsedCommand& call) {
   ServiceConfig config;
   const std::string& name = config.name;
   // The runner normally logs these warnings at startup. One of them might explain this failure.
@@ -42,14 +42,14 @@ Expected<int> run_name(const ParsedCommand& call) {
   if (!on_change) return refusal(on_change.error());
   auto settings = prepare_runner(call, config, *units);
   if (!settings) return refusal(settings.error());
-  if (*on_change) settings->on_change = std::bind_front(os::tell_change, **on_change);
-  std::ranges::copy(config.file.warnings, std::back_inserter(settings->job->warnings));
+  if (*on_change) settings->on_change = std::bind_front(os::notify_change, **on_change);
+  std::ranges::copy(config.file.warnings, std::back_inserter(settings->workload->warnings));
   if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
     config::report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
   }
-  if (auto it =
-          config::ignored_variables_warning(call, config.values, name, unit_of_node(config.port))) {
-    settings->job->warnings.push_back(*std::move(it));
+  if (auto it = config::ignored_variables_warning(call, config.values, name,
+                                                  node_unit_name(config.port))) {
+    settings->workload->warnings.push_back(*std::move(it));
   }
   if (!units->empty()) systemd::add_units(*units, config.values, *settings);
   const int exit_code = run_runner(*settings, call, config, *units);

@@ -18,23 +18,23 @@
 namespace duckduckgoose::cli {
 
 /// Why a node did not respond.
-enum class NoAnswer : std::uint8_t {
-  refused,       ///< The machine is up, but nothing is listening on the port.
-  silent,        ///< The machine is not responding, or there is no route to it.
-  unresolved,    ///< The host name does not exist, or no name server responds.
-  stuck,         ///< The node accepts connections, but does not respond in time.
-  other_secret,  ///< The node's shared secret differs from this machine's.
-  bad_response,  ///< The response is not from a node, or the node rejected the request.
+enum class QueryError : std::uint8_t {
+  refused,          ///< The machine is up, but nothing is listening on the port.
+  silent,           ///< The machine is not responding, or there is no route to it.
+  unresolved,       ///< The host name does not exist, or no name server responds.
+  stuck,            ///< The node accepts connections, but does not respond in time.
+  secret_mismatch,  ///< The node's shared secret differs from this machine's.
+  bad_response,     ///< The response is not from a node, or the node rejected the request.
 };
 
 /// A node that forwards requests to another node over its connection to that node.
 struct Relay {
-  std::string address{};       ///< See NodeAnswer::address.
+  std::string address{};       ///< See ProbedNode::address.
   std::string dial_address{};  ///< The address that this machine connects to.
 };
 
 /// One node, with its responses or the reason why there are none.
-struct NodeAnswer {
+struct ProbedNode {
   NodeId id{};            ///< 0: neither the node nor a member list has reported its ID.
   std::string address{};  ///< The address that identifies the node in the cluster and the output.
   /// The address that this machine connects to, such as localhost:4001. It can differ from
@@ -43,15 +43,15 @@ struct NodeAnswer {
   /// Set if this machine cannot dial the node, and queries it through another one instead.
   std::optional<Relay> relay{};
   /// None: the node responded, and `status` is set.
-  std::optional<NoAnswer> silence{};
-  /// If `silence` is set, the reason as a phrase that follows the node's address, such as "refused
-  /// the connection".
+  std::optional<QueryError> error_kind{};
+  /// If `error_kind` is set, the reason as a phrase that follows the node's address, such as
+  /// "refused the connection".
   std::string error{};
   std::string body{};  ///< The JSON of /status exactly as the node sent it, for --json.
   std::optional<wire::Status> status{};  ///< The parsed `body`. None: the node did not respond.
   /// The node's measurements, its services, and warnings about its own settings. Empty if the
   /// node's version does not report them.
-  wire::Figures figures{};
+  wire::Diagnostics figures{};
   /// How far the node's wall clock is ahead of this machine's. Negative: it is behind. None: the
   /// difference is unknown.
   std::optional<Duration> clock_ahead{};
@@ -60,7 +60,7 @@ struct NodeAnswer {
   std::optional<wire::History> history{};
   /// True if the node appears in this machine's settings or state file, but not in the cluster's
   /// member list.
-  bool is_only_expected = false;
+  bool is_unlisted = false;
   /// True if the node is on this machine, and `DUCK_PORT=PORT duckduckgoose` would find its state
   /// file. False for a node that was started with --data, because that command would not restart
   /// it.
@@ -68,24 +68,24 @@ struct NodeAnswer {
 };
 
 /// The address that this machine uses to query the node.
-[[nodiscard]] std::string dial_address_of(const NodeAnswer& node);
+[[nodiscard]] std::string dial_address_of(const ProbedNode& node);
 
 /// The responses from all nodes in a cluster.
-struct Answers {
-  std::vector<NodeAnswer> nodes{};
+struct ProbeResults {
+  std::vector<ProbedNode> nodes{};
   std::vector<wire::PastTenure> tenures{};  ///< The merged history of all nodes.
   /// The cluster's services. Empty: there are none, or there is no goose.
   std::vector<wire::ServiceStatus> names{};
   /// The latest run of each scheduled job. None: the goose could not list them.
   std::optional<std::vector<wire::JobStatus>> jobs{};
   /// The node that supplied the member list. 0: no node responded.
-  NodeId asked{};
+  NodeId seed{};
   /// The port of the node that systemd starts on this machine. None: its unit is not installed.
   std::optional<std::uint16_t> service_port{};
 };
 
-/// The nodes that responded and are in the same cluster as Answers::asked.
-[[nodiscard]] std::vector<const NodeAnswer*> members_in(const Answers& answers);
+/// The nodes that responded and are in the same cluster as ProbeResults::seed.
+[[nodiscard]] std::vector<const ProbedNode*> responding_members(const ProbeResults& results);
 
 /// The goose, according to the nodes that responded. The pointers refer into Answers.
 struct KnownGoose {
@@ -96,41 +96,42 @@ struct KnownGoose {
   /// The best source of information about the goose: `status` if set, otherwise the status of a
   /// node that sees the goose. Never null.
   const wire::Status* best_status{};
-  std::size_t named_by = 0;  ///< How many nodes recognise this goose, including itself.
+  std::size_t recognised_by = 0;  ///< How many nodes recognise this goose, including itself.
 };
 /// Finds the goose with the highest token, because all earlier tenures are over. None: no node sees
 /// a goose.
-[[nodiscard]] std::optional<KnownGoose> goose_in(const Answers& answers);
+[[nodiscard]] std::optional<KnownGoose> find_goose(const ProbeResults& results);
 
 /// True if the goose reports that an operator has disabled the service `name`.
-[[nodiscard]] bool is_disabled(const Answers& answers, const std::string& name);
+[[nodiscard]] bool is_disabled(const ProbeResults& results, const std::string& name);
 
 /// True if the goose responded and all members agree on it. Otherwise an election might be in
 /// progress, and it is worth retrying.
-[[nodiscard]] bool is_settled(const Answers& answers);
+[[nodiscard]] bool is_settled(const ProbeResults& results);
 
 /// The services that have a runner on some member, but that no member reports as running. A service
 /// is left out if a runner or node is too old to report its state.
-[[nodiscard]] std::set<std::string> services_not_running(const Answers& answers);
+[[nodiscard]] std::set<std::string> services_not_running(const ProbeResults& results);
 
 /// What probe_all() requests from each node: its status and history (`all`), or only its status.
-enum class Depth : std::uint8_t { all, status };
+enum class ProbeDepth : std::uint8_t { all, status };
 
 /// Queries all `nodes` in parallel and stores the responses in them. `limit` covers all requests to
 /// one node. With Depth::status, nodes that already failed to respond are skipped.
-void probe_all(const Values& values, Duration limit, Depth depth, std::vector<NodeAnswer>& nodes);
+void probe_all(const Values& values, Duration limit, ProbeDepth depth,
+               std::vector<ProbedNode>& nodes);
 
 /// Chooses a relay for `node`, preferably on this machine, and returns the entry to query. None:
 /// the node was reached directly, or no responding node is connected to it.
-[[nodiscard]] std::optional<NodeAnswer> through_relay(const NodeAnswer& node,
-                                                      const Answers& answers);
+[[nodiscard]] std::optional<ProbedNode> choose_relay(const ProbedNode& node,
+                                                     const ProbeResults& results);
 
-/// Queries each node for which through_relay() finds a relay. If the node does not respond that way
+/// Queries each node for which choose_relay() finds a relay. If the node does not respond that way
 /// either, its entry is left as it was.
-void probe_through_relays(const Values& values, Duration limit, Answers& answers);
+void probe_through_relays(const Values& values, Duration limit, ProbeResults& results);
 
 /// Asks the node for the cluster's services. Empty: there are none, or the node did not respond.
-[[nodiscard]] std::vector<wire::ServiceStatus> probe_names(const Values& values, Duration limit,
-                                                           const NodeAnswer& node);
+[[nodiscard]] std::vector<wire::ServiceStatus> probe_services(const Values& values, Duration limit,
+                                                              const ProbedNode& node);
 
 }  // namespace duckduckgoose::cli
