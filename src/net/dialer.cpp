@@ -1,7 +1,5 @@
 #include "net/dialer.hpp"
 
-#include <fmt/format.h>
-
 #include <optional>
 #include <utility>
 

@@ -7,11 +7,9 @@
 
 #include "config/text.hpp"
 #include "config/workload.hpp"
-#include "os/process/program.hpp"
 #include "os/run_directory.hpp"
 #include "raft/text.hpp"
 #include "wire/error.hpp"
-#include "wire/input.hpp"
 
 namespace duckduckgoose::systemd {
 namespace {

@@ -10,7 +10,6 @@
 #include <system_error>
 #include <vector>
 
-#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "config/ignored_settings.hpp"
 #include "net/address.hpp"

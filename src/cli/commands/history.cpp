@@ -12,7 +12,6 @@
 #include "cli/doctor/merged_history.hpp"
 #include "cli/doctor/status_all.hpp"
 #include "config/node_files.hpp"
-#include "net/loop.hpp"
 #include "net/wall_clock.hpp"
 #include "node/history/history.hpp"
 #include "os/text_file.hpp"

@@ -14,7 +14,6 @@
 #include <string>
 #include <utility>
 
-#include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
 #include "cli/client/name_status.hpp"
 #include "config/node_files.hpp"

@@ -12,7 +12,6 @@
 #include "config/error_output.hpp"
 #include "config/ignored_settings.hpp"
 #include "os/process/change_hook.hpp"
-#include "os/run_directory.hpp"
 #include "systemd/unit_record.hpp"
 #include "systemd/unit_settings.hpp"
 

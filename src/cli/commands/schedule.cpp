@@ -5,11 +5,9 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <memory>
 #include <string>
 
-#include "cli/base/terminal.hpp"
 #include "config/ignored_settings.hpp"
 #include "datadir/fresh.hpp"
 #include "jobs/job_table.hpp"

@@ -6,7 +6,6 @@
 #include <array>
 #include <span>
 #include <string_view>
-#include <utility>
 
 #include "config/kubernetes.hpp"
 #include "config/node_settings.hpp"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <ranges>
-#include <utility>
 #include <vector>
 
 #include "cli/base/terminal.hpp"

@@ -11,7 +11,6 @@
 #include <optional>
 #include <utility>
 
-#include "cli/base/terminal.hpp"
 #include "config/did_you_mean.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"

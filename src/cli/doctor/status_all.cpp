@@ -12,7 +12,6 @@
 #include "cli/client/client.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/client/job_status.hpp"
-#include "cli/client/name_status.hpp"
 #include "cli/doctor/findings.hpp"
 #include "cli/doctor/merged_history.hpp"
 #include "cli/doctor/probe_results.hpp"

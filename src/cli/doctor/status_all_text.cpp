@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cli/client/job_status.hpp"
-#include "cli/client/name_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
 #include "os/exit_code.hpp"

@@ -4,13 +4,11 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <optional>
 #include <set>
 #include <system_error>
 
 #include "os/run_directory.hpp"
 #include "os/runner_unit.hpp"
-#include "os/text_file.hpp"
 #include "wire/unit_record_file.hpp"
 
 namespace duckduckgoose::node {

@@ -1,7 +1,5 @@
 #include "node/status/status_view.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <functional>
 #include <ranges>

@@ -5,7 +5,6 @@
 
 #include <cerrno>
 
-#include "os/diagnostics.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/side_process.hpp"
 

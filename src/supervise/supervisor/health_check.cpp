@@ -1,7 +1,6 @@
 #include "supervise/supervisor/health_check.hpp"
 
 #include <chrono>
-#include <utility>
 
 #include "wire/duration.hpp"
 
