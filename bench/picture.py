@@ -1,4 +1,4 @@
-"""Draws the README's chart of failover times from the first table of docs/measured.md."""
+"""Draws the README's chart of failover times from the first table of docs/benchmarks.md."""
 
 import math
 import re

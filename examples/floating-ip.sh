@@ -1,6 +1,6 @@
 #!/bin/sh
 # Keeps a cloud provider's floating IP routed to this machine. Run it as the command of a service,
-# so that it runs only on the active machine. docs/address.md has the recipe.
+# so that it runs only on the active machine. docs/virtual-ip.md has the recipe.
 #
 #   floating-ip.sh --id-from WHO WHERE ROUTE
 #   floating-ip.sh ID WHERE ROUTE

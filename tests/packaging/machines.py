@@ -1,7 +1,7 @@
 """Three machines with systemd. The tests type the commands of docs/install.md about them, word for
 word. Then one gives the goose a command, recovers from quorum loss as docs/troubleshooting.md says,
-and removes everything. Another one lets two of them share an address, as docs/address.md says. The
-last one shares services between them, as docs/services.md says, and lets nodes, services and a
+and removes everything. Another one lets two of them share an address, as docs/virtual-ip.md says.
+The last one shares services between them, as docs/services.md says, and lets nodes, services and a
 machine fail.
 
 usage: machines.py FOLDER-OF-THE-PACKAGE; needs root, systemd-nspawn and debootstrap
@@ -321,7 +321,7 @@ class Address(MachinesTest):
 
     def test_moves_between_two_machines_if_a_third_one_votes(self):
         self.set_up_with_a_witness()
-        self.follow((pages.DOCS / "address.md").read_text(encoding="utf-8"))
+        self.follow((pages.DOCS / "virtual-ip.md").read_text(encoding="utf-8"))
         for _ in range(2):
             holder, = harness.until("a machine has it", lambda: [
                 it for it in self.machines.values() if self.has_it(it)])

@@ -60,7 +60,7 @@ domstate) touch /shared/vm-was-polled
 esac
 """
 UNITS = {
-    "vm": re.search(r"(?s)```ini\n(.*?)```", pages.section("units.md", ONESHOT_SECTION))[1],
+    "vm": re.search(r"(?s)```ini\n(.*?)```", pages.section("systemd.md", ONESHOT_SECTION))[1],
     "escaped": INIT_SCRIPT.split("ExecStart=")[0] + "ExecStop=systemctl stop escapee\n"
     "ExecStart=systemd-run --collect --unit=escapee work escaped daemon\n",
     "jailed": DAEMON + "RootDirectory=/srv\nBindPaths=/usr /lib -/lib64 /bin /shared\n",

@@ -1,5 +1,5 @@
 """HAProxy on two machines, and an address that moves between them. The test types the recipe of
-docs/address.md word for word, and then stops HAProxy on one machine and on both.
+docs/virtual-ip.md word for word, and then stops HAProxy on one machine and on both.
 
 usage: proxy_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 """
@@ -28,7 +28,7 @@ class Proxy(machines.MachinesTest):
         self.witness = self.machines["c"]
         self.witness.run("systemd-run --quiet python3 -m http.server --directory /etc 8080")
         self.set_up_with_a_witness()
-        self.follow(pages.section("address.md", "Set up HAProxy with a virtual IP"))
+        self.follow(pages.section("virtual-ip.md", "Set up HAProxy with a virtual IP"))
         # With a promise of 1 s, a goose on a busy machine may lose its lease.
         self.witness.run(f"duckduckgoose wait; duckduckgoose set promise {harness.PROMISE}")
 

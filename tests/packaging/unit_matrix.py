@@ -7,7 +7,7 @@ Each is started by hand on a spare, partitioned and handed over, and then its ru
 two ways. The units' own processes detect overlaps (see unit_matrix_work.py). A row fails if:
 
 - it runs on two machines, except when a partition follows a failed stop of work outside the control
-  group, which docs/units.md lists as a limit;
+  group, which docs/systemd.md lists as a limit;
 - it does not run again after a stop that succeeded;
 - a failed stop does not block the service until `systemctl reset-failed`, or is not reported;
 - an Upholds= on it is not reported. After the partition, the test follows the advice.

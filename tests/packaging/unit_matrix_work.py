@@ -106,7 +106,7 @@ class Work:
                 pass
 
     def stop(self):
-        """Also stops the daemon of a failed start, as docs/units.md requires of ExecStop=."""
+        """Also stops the daemon of a failed start, as docs/systemd.md requires of ExecStop=."""
         while holder(self._locks, self._machine, "daemon") is not None:
             self.terminate()
             time.sleep(0.05)

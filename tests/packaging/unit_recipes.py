@@ -1,4 +1,4 @@
-"""The recipes of docs/units.md, typed word for word on three machines with systemd, with Debian's
+"""The recipes of docs/systemd.md, typed word for word on three machines with systemd, with Debian's
 redis and Podman. Then faults hit the machine that has the service.
 
 usage: unit_recipes.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
@@ -60,12 +60,12 @@ class UnitRecipes(machines.MachinesTest):
         (self.shared / "package/shop.service").write_text(SHOP_UNIT)
         self.on_each("install shop /usr/local/bin; cp shop.service /etc/systemd/system; "
                      "systemctl enable shop")
-        self.follow(pages.section("units.md", "Example: an application with Redis"))
+        self.follow(pages.section("systemd.md", "Example: an application with Redis"))
         self.survives_faults("shop", "10.0.0.8", "redis.*|shop")
 
     def test_container_of_podman_moves(self) -> None:
         self.on_each(PODMAN)
-        self.follow(pages.section("units.md", "Example: a Podman container"))
+        self.follow(pages.section("systemd.md", "Example: a Podman container"))
         self.survives_faults("wiki", "10.0.0.9", "busybox")
 
     def processes(self, pattern: str) -> set[tuple[str, str]]:

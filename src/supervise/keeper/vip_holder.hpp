@@ -17,7 +17,7 @@
 namespace duckduckgoose::keeper {
 
 /// Holds the virtual IPs, which this machine has only while its node is the goose
-/// (docs/address.md). The kernel blocks or removes each address unless this class renews it in
+/// (docs/virtual-ip.md). The kernel blocks or removes each address unless this class renews it in
 /// time, so the addresses are given up even if every process dies.
 class VipHolder {
  public:

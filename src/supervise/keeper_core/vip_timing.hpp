@@ -7,7 +7,7 @@
 #include "base/types.hpp"
 
 /// Timings that limit how long a machine keeps responding at a virtual IP (--vip) when no process
-/// is left to remove it. See docs/address.md.
+/// is left to remove it. See docs/virtual-ip.md.
 ///
 /// An address is guarded if nftables rules (os::AddressGuard) block it before the lease expires. An
 /// unguarded address has a lifetime that the keeper renews, and the kernel removes the address when

@@ -1,4 +1,4 @@
-"""examples/floating-ip.sh, run as in docs/address.md, against a mock provider.
+"""examples/floating-ip.sh, run as in docs/virtual-ip.md, against a mock provider.
 
 usage: floating_ip_test.py PROGRAM
 """

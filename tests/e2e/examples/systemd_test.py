@@ -10,7 +10,7 @@ from tests.packaging import machines
 from tests.support import harness, pages
 
 MONITORING = (pages.DOCS / "monitoring.md").read_text()
-ADDRESS = (pages.DOCS / "address.md").read_text()
+ADDRESS = (pages.DOCS / "virtual-ip.md").read_text()
 PROVIDER = """cd /usr/local/bin
 echo hostname >my-id
 echo '[ ! -e /shared/api/down ] && cat /shared/api/route' >where-is-ip

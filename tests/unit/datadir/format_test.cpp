@@ -28,7 +28,7 @@ std::string complaint(const std::string& text) {
 }
 
 TEST(Format, is_the_one_that_the_page_specifies) {
-  std::ifstream page(DDG_SOURCE_DIR "/docs/record.md");
+  std::ifstream page(DDG_SOURCE_DIR "/docs/state-file.md");
   const std::string text((std::istreambuf_iterator<char>(page)), {});
   Record record = full_record();
   record.cluster.name = "duck-island";  // the other name is only in older records

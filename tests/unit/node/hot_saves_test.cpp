@@ -8,7 +8,7 @@
 #include "test_cluster.hpp"
 
 /// The saves in an election delay the next goose. So each of them must be hot: it writes over one
-/// sector of the record (docs/record.md), and the file stays the same one.
+/// sector of the record (docs/state-file.md), and the file stays the same one.
 namespace duckduckgoose::node::testing {
 namespace {
 
