@@ -7,7 +7,7 @@ set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile several files as one, which takes h
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16 CACHE STRING "So many files are compiled as one")
 set(CMAKE_INSTALL_RPATH_USE_LINK_PATH ON CACHE BOOL "The installed program finds its OpenSSL")
 
-project(duckduckgoose VERSION 0.2.0 LANGUAGES C CXX)
+project(duckduckgoose VERSION 0.3.0 LANGUAGES C CXX)
 
 option(BUILD_TESTING "The usual name of DDG_TESTS" OFF)
 option(DDG_TESTS "Build the quick tests and the simulator" OFF)
