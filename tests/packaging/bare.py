@@ -30,7 +30,7 @@ README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
 BLOCK = re.compile(r"<!-- not run: tests/packaging/bare\.py [^\n]*-->\n```sh\n(.*?)```", re.DOTALL)
 # Nobody is there to end the demo, or to say yes to apt.
-TYPED = {"scripts/demo": "scripts/demo --once", "apt install": "apt install --yes"}
+TYPED = {"apt install": "apt install --yes"}
 CLONE = "/srv/a clone"  # on both machines, because compiled files know their folder
 # Makes the folder $1 the root of a system, and runs the other words there. This shell stays as the
 # first process, because somebody must wait for the processes that lose their parent.
@@ -63,7 +63,8 @@ rm -rf /var/lib/apt/lists/*
 
 def commands():
     """The commands of the README's first block, without comments."""
-    return re.findall(r"^(\S.*?)\s*(?:#.*)?$", BLOCK.search(README.read_text())[1], re.MULTILINE)
+    text = "".join(BLOCK.findall(README.read_text()))
+    return re.findall(r"^(\S.*?)\s*(?:#.*)?$", text, re.MULTILINE)
 
 
 def processor_seconds():
@@ -116,7 +117,8 @@ class Bare(unittest.TestCase):
             self.assertEqual(code, 0, f"{command}: see {machine.root}.log")
 
     def test_root_types_them_in_order(self):
-        self.follow(BareSystem("root", "trixie"), "root", commands() + commands()[:2])
+        demo, test, install = commands()
+        self.follow(BareSystem("root", "trixie"), "root", [demo, test, install, demo, install])
 
     def test_user_types_them_backwards(self):
         machine = BareSystem("user", "bookworm")
