@@ -21,9 +21,9 @@ ddg_add_process_test(packaging.groups groups_test.py LONG LABEL slow ARGS ${fold
 ddg_add_process_test(packaging.oneshot oneshot_test.py LONG LABEL slow ARGS ${folder})
 # scripts/test builds the earlier package before it starts the tests.
 ddg_add_process_test(packaging.upgrade_services upgrade_test.py TIMED LABEL slow
-  ARGS ${folder} ServicesFromNewest)
+  ARGS ${folder} ServicesFrom010)
 ddg_add_process_test(packaging.upgrade_delay upgrade_test.py TIMED LABEL slow
-  ARGS ${folder} GroupFromNewest)
+  ARGS ${folder} GroupFrom010)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
   packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
 set_tests_properties(packaging.package packaging.installed ${with_machines}

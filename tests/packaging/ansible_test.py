@@ -153,7 +153,7 @@ class SecondAttempt(RoleTest):
 
 
 class Upgrade(RoleTest):
-    """Starts from the newest release, which has been set up by hand."""
+    """Starts from release 0.1.0, which has been set up by hand."""
 
     def test_restarts_the_goose_last_and_interrupts_nothing(self):
         self.set_up_by_hand()
@@ -179,7 +179,8 @@ class Upgrade(RoleTest):
         self.assert_no_overlap()
 
     def set_up_by_hand(self):
-        shutil.copy(next(building.packaged(building.NEWEST).glob("package/*.deb")), self.package)
+        earlier = building.packaged(building.RELEASE_0_1_0)
+        shutil.copy(next(earlier.glob("package/*.deb")), self.package)
         self.set_up_with_a_witness()
         shutil.copy(next(self.packages.glob(self.package_files)), self.package)
         self.machines["a"].run(f"{NODE} set promise {upgrade_test.PROMISE_S}s")
@@ -255,5 +256,5 @@ class Faults(RoleTest):
 
 if __name__ == "__main__":
     skips.need_namespaces()
-    building.packaged(building.NEWEST)  # In the namespaces of the test, git reaches no server.
+    building.packaged(building.RELEASE_0_1_0)  # In the test's namespaces, git reaches no server.
     machines.main(RoleTest)

@@ -147,5 +147,5 @@ class Rpm(upgrade_test.Upgrade):
 
 if __name__ == "__main__":
     skips.need_namespaces()
-    Rpm.earlier_packages = building.packaged(building.NEWEST) / "package"
+    Rpm.earlier_packages = building.packaged(building.RELEASE_0_1_0) / "package"
     machines.main(Rpm)

@@ -3,7 +3,7 @@ commit say, with all their drop-ins. Then they are upgraded to the package of to
 runs, and taken back.
 
 usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
-that class. ctest runs the classes that start from the newest release, and scripts/nightly the rest.
+that class. ctest runs the classes that start from release 0.1.0, and scripts/nightly the rest.
 
 All services tell this test 50 times a second that they run. So it knows where each of them ran, and
 for how long it was away.
@@ -419,20 +419,40 @@ class WithTakeoverDelay(Upgrade):
         self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
-class FromNewest:
-    """Starts from the newest release, whose pages have the same headings as today's."""
+class FromRelease:
+    """Starts from a numbered release, whose pages have the same headings as today's."""
 
-    commit = building.NEWEST
     install_heading = machines.NamesTest.install_heading
     last_heading = machines.NamesTest.last_heading
 
 
-class ServicesFromNewest(FromNewest, WithEachKindOfService):
-    pass
+class ServicesFrom010(FromRelease, WithEachKindOfService):
+    commit = building.RELEASE_0_1_0
 
 
-class GroupFromNewest(FromNewest, WithTakeoverDelay):
-    pass
+class GroupFrom010(FromRelease, WithTakeoverDelay):
+    commit = building.RELEASE_0_1_0
+
+
+class ServicesFrom020(FromRelease, WithEachKindOfService):
+    """Also checks that the record of a job's run survives the upgrade and the rollback."""
+
+    commit = building.RELEASE_0_2_0
+    job = "duckduckgoose only --job backup --every 1d --"
+
+    def setUp(self):
+        super().setUp()
+        # A second invocation on one machine starts a new run, so each machine invokes the job once.
+        first, *self.not_invoked = self.machines.values()
+        first.run(f"{self.job} true")
+
+    def replace(self, folder):
+        super().replace(folder)
+        self.not_invoked.pop().run(f"{self.job} false")  # Fails if the finished run is repeated.
+
+
+class GroupFrom020(FromRelease, WithTakeoverDelay):
+    commit = building.RELEASE_0_2_0
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """Builds the program of an earlier commit, from the history of this repository.
 
-Run as a script, it builds the package of the newest released commit, unless that is cached.
+Run as a script, it builds the package of 0.1.0, which `scripts/test --all` needs, unless it is
+cached.
 """
 
 import fcntl
@@ -10,7 +11,8 @@ import subprocess
 
 from tests.support import CACHE, ROOT, debian, skips
 
-NEWEST = "63b6baf8e0fed97cf3c9e33016fe88bbce20d6ff"  # The newest released commit.
+RELEASE_0_1_0 = "63b6baf8e0fed97cf3c9e33016fe88bbce20d6ff"
+RELEASE_0_2_0 = "9637d986168ab6f70d8e350a72652f5075a487a8"
 
 
 def git(*words, **more):
@@ -67,4 +69,4 @@ def packaged(commit):
 
 
 if __name__ == "__main__":
-    print(packaged(NEWEST))
+    print(packaged(RELEASE_0_1_0))
