@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# The common functions of the scripts in this folder. Source it first: it sets strict mode and goes
-# to the root of the repository.
+# Functions shared by the scripts in this directory. Source this file first: it enables strict mode
+# and changes to the repository root.
 
 set -euo pipefail
 shopt -s inherit_errexit
-unset CDPATH                           # With it `cd` prints a line.
-unset CFLAGS CPPFLAGS CXXFLAGS LDFLAGS # CMake would take these into the program.
+unset CDPATH                           # If it is set, `cd` prints the directory.
+unset CFLAGS CPPFLAGS CXXFLAGS LDFLAGS # CMake would apply these to the build.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$root"
 
@@ -16,15 +16,15 @@ die() {
   exit 1
 }
 
-# A command that ran with sudo before may have left files here that this user may not change. The
-# list of `sudo cmake --install` is in nobody's way.
+# An earlier command run with sudo might have left files that this user cannot modify. The manifest
+# written by `sudo cmake --install` is harmless.
 foreign=$(find build -maxdepth 2 ! -writable ! -name install_manifest.txt -print -quit \
   2>/dev/null) || true
 if [[ $foreign ]]; then
-  die "$foreign belongs to $(stat -c %U "$foreign"); type: sudo chown -R $(id -un) '$root/build'"
+  die "$foreign belongs to $(stat -c %U "$foreign"); run: sudo chown -R $(id -un) '$root/build'"
 fi
 
-# How many jobs can run at once: one for each core, but at most one for every 1.5 GiB of free
+# Prints the number of parallel build jobs: one per core, but at most one per 1.5 GiB of free
 # memory, because the largest file needs 1 GiB to compile.
 jobs_that_fit() {
   local cores kib_free by_memory
@@ -42,7 +42,8 @@ generator() { if command -v ninja >/dev/null; then echo Ninja; else echo 'Unix M
 pending_objects() (
   cd "build/$1" || exit
   shift
-  # Under another name, the manifest is not regenerated first, which would end a dry run.
+  # Including the manifest from another file stops Ninja from regenerating it, which would end the
+  # dry run.
   ninja -n -f <(echo 'include build.ninja') "$@" 2>/dev/null |
     sed -n 's/^.* Building CXX object //p' | while read -r object; do
     bytes=$(sed -n 's/^#include "\(.*\)"$/\1/p' "${object%.o}" 2>/dev/null |
@@ -51,8 +52,8 @@ pending_objects() (
   done
 )
 
-# Reads the output of a build, and reports each tenth of it: show_progress PRESET TARGET...
-# Counting steps would mislead, because some take a hundred times as long as others.
+# Reads the build output and reports progress every 10%: show_progress PRESET TARGET...
+# Counting steps would be misleading, because some take a hundred times as long as others.
 show_progress() {
   local line cost object began total=0 built=0 percent=0 shown=0 left
   local -A costs
@@ -78,15 +79,15 @@ show_progress() {
   done
 }
 
-# Differs as soon as somebody else has configured build/PRESET: by hand, in an editor, or before the
-# folder was moved.
+# Changes whenever build/PRESET is configured by anything else, such as by hand or by an editor, and
+# when the directory is moved.
 fingerprint() { { pwd -P && cat CMakePresets.json "build/$1/CMakeCache.txt"; } 2>&1 | sha256sum; }
 
-# Whether `configure` was the last to configure build/PRESET, and succeeded.
+# Succeeds if build/PRESET was last configured by `configure`, without errors.
 is_configured() { [[ $(tail -n 1 "build/$1/configured" 2>/dev/null) == "$(fingerprint "$1")" ]]; }
 
-# Deletes what was compiled with other versions of the compilers and libraries. Debian's files are
-# older than our objects even after an upgrade, so Ninja does not notice it.
+# Deletes objects that were built with other compiler or library versions. Ninja does not notice an
+# upgrade, because Debian's files still have older timestamps than our objects.
 forget_other_versions() {
   local build=build/$1 versions
   versions=$(dpkg-query --show 'g++*' 'clang-*' 'lib*-dev' 2>/dev/null | sha256sum) || true
@@ -98,8 +99,8 @@ forget_other_versions() {
   echo "$versions" >"$build/versions"
 }
 
-# configure PRESET [-DNAME=VALUE...]: CMake keeps each variable that an earlier command has set. So
-# this begins with an empty cache, unless it has filled the cache itself, with the same settings.
+# configure PRESET [-DNAME=VALUE...]: CMake remembers variables from earlier runs, so this starts
+# with an empty cache unless it created the current cache itself, with the same settings.
 configure() {
   local mark=build/$1/configured fresh=(--fresh)
   if is_configured "$1" && [[ $(head -n 1 "$mark") == "$*" ]]; then fresh=(); fi
@@ -109,8 +110,8 @@ configure() {
   printf '%s\n' "$*" "$(fingerprint "$1")" >"$mark"
 }
 
-# Two builds in one folder would break each other, so the second one waits for the first. This is
-# for a subshell, which unlocks the folder when it ends.
+# Concurrent builds in one directory would corrupt each other, so the second waits for the first.
+# Call this in a subshell: the lock is released when the subshell exits.
 lock() {
   mkdir -p build
   exec {lock}>"build/$1.lock"
@@ -131,17 +132,17 @@ build_preset() (
   cmake --build --preset "$preset" --parallel "$(jobs_that_fit)" "${targets[@]}"
 )
 
-# A warning of the user's compiler must not stop the user's build.
+# A warning from a user's compiler must not fail their build.
 for_users=(-DDDG_WERROR=OFF -DDDG_ALL_TESTS=OFF)
 
-# build_programs PRESET TARGET...: builds programs for users, without the packages that the tests
-# need. Tests that are configured stay so, because a scripts/test in another terminal may be about
-# to run them.
+# build_programs PRESET TARGET...: builds the shipped binaries, without requiring the test
+# dependencies. If tests are already configured they stay enabled, because scripts/test in another
+# terminal might be about to run them.
 build_programs() {
   local preset=$1 log=build/logs/programs.log
   shift
   mkdir -p build/logs
-  say 'building the program (some minutes the first time) ...'
+  say 'building duckduckgoose (the first build takes a few minutes) ...'
   if ! (
     lock "$preset" || exit
     forget_other_versions "$preset"
@@ -149,6 +150,6 @@ build_programs() {
     cmake --build --preset "$preset" --parallel "$(jobs_that_fit)" --target "$@"
   ) 2>&1 | tee "$log" | show_progress "$preset" "$@"; then
     tail -n 40 "$log" >&2
-    die "the build failed; all of its output lies in $log"
+    die "the build failed; see $log for the full output"
   fi
 }

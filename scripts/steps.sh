@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The steps that scripts/test and scripts/nightly count as tests. Source it after lib.sh. All output
-# goes to stderr and to build/logs/. Only the result goes to stdout.
+# Runs and counts the steps of scripts/test and scripts/nightly. Source this file after lib.sh. Only
+# the final result goes to stdout; all other output goes to stderr and build/logs/.
 
 logs=build/logs
 label=
@@ -11,7 +11,7 @@ failed=0
 failed_steps=()
 skips=() # One line for each skipped test: tests/support/skips.py explains how tests report them.
 
-# Adds the results of a step, and shows the output of a failed one:
+# Adds a step's results to the totals, and prints its output if it failed:
 # count STEP PASSED FAILED SECONDS LOG
 count() {
   passed=$((passed + $2))
@@ -20,7 +20,7 @@ count() {
   if (($3 > 0)); then
     failed_steps+=("$1")
     grep -vE '^ *[0-9]+/[0-9]+ Test .* Passed |^ +Start ' "$5" | tail -n 400 >&2
-    say "$1 failed; all of its output lies in $5"
+    say "$1 failed; see $5 for the full output"
   fi
 }
 
@@ -42,14 +42,14 @@ step() {
   count_step "$name" "$status" $((SECONDS - begin))
 }
 
-# Runs steps one after the other in the background. Each is given as "NAME COMMAND ARGUMENT...".
-# finish() waits for them. These steps compute and the tests beside them mostly wait, so these get
-# only the processor time that nothing else wants.
+# Runs steps sequentially in the background. Each is given as "NAME COMMAND ARGUMENT...", and
+# finish() waits for it. These steps are CPU-bound while the tests running alongside mostly wait, so
+# the steps get only idle CPU time.
 begin_beside() {
-  set -m # Their own process group can be killed at once.
+  set -m # A separate process group lets us kill all the steps together.
   coproc steps {
     chrt --idle --pid 0 "$BASHPID" || renice -n 19 "$BASHPID" >/dev/null
-    export DDG_SKIP_BOOTSTRAP=1 # Here sudo could ask nobody for a password.
+    export DDG_SKIP_BOOTSTRAP=1 # sudo cannot prompt for a password in the background.
     local words step begin status
     for words in "$@"; do
       read -ra step <<<"$words"
@@ -60,23 +60,23 @@ begin_beside() {
     done
   }
   set +m
-  # shellcheck disable=SC2064  # the number as it is now
+  # shellcheck disable=SC2064  # expand the process ID now
   trap "kill -- -$! 2>/dev/null || true" EXIT
   steps_group=$!
-  exec {finished}<&"${steps[0]}" # The one of coproc closes after the last step.
+  exec {finished}<&"${steps[0]}" # bash closes the original when the coprocess exits.
 }
 
 # Waits for the next step of begin_beside(), which must be NAME, and counts it: finish NAME
 finish() {
   local name status seconds process
   say "$1 ..."
-  # The tests are over. On a machine that is busy with other work, idle steps would never finish.
-  # Only root can raise their priority again.
+  # The tests have finished, so restore normal priority: on a busy machine, idle-priority steps
+  # would never finish. Only root can do this.
   for process in $(pgrep --pgroup "$steps_group"); do
     chrt --all-tasks --other --pid 0 "$process" 2>/dev/null || true
   done
   read -r -u "$finished" name status seconds
-  [[ $name == "$1" ]] || die "waited for the step $1, and $name ended"
+  [[ $name == "$1" ]] || die "expected step $1 to finish next, but got $name"
   count_step "$name" "$status" "$seconds"
 }
 
@@ -87,7 +87,7 @@ tests() {
   shift
   say "$name ..."
   rm -f "$results"
-  # More tests than cores by default, because many of them mostly wait.
+  # By default, run more tests than there are cores, because many of them mostly wait.
   ctest --preset "$preset" --parallel $((4 * $(nproc))) ${label:+--label-regex "$label"} \
     --no-tests=error --output-junit "$results" --test-output-size-passed 10000000 "$@" \
     >"$log" 2>&1 || status=$?
@@ -96,16 +96,16 @@ tests() {
   else
     status=1
   fi
-  # ctest fails without a failed test if there is no test, or if it cannot start one.
+  # ctest also fails if it finds no tests or cannot start one. Count that as one failure.
   if ((status != 0 && bad == 0)); then bad=1; fi
   count "$name" "$good" "$bad" $((SECONDS - begin)) "$log"
 }
 
-# Prints the links of /proc by which a process runs a program of the build, or works in its folder.
+# Prints the /proc links of processes whose executable or working directory is under build/.
 in_build() { find /proc/[0-9]*/exe /proc/[0-9]*/cwd -lname "$(pwd -P)/build/*" 2>/dev/null; }
 were_in_build=$(in_build) || true
 
-# No test may leave a process behind.
+# Fails if a test left a process running.
 nothing_left_running() {
   local link process test left=0
   while read -r link; do
@@ -119,7 +119,7 @@ nothing_left_running() {
   return "$left"
 }
 
-# Random worlds for the simulator, shared among the cores: worlds chaos|nodes SEEDS FROM [--names]
+# Splits random simulator runs across the cores: worlds chaos|nodes SEEDS FROM [--names]
 worlds() {
   local command=$1 seeds=$2 from=$3 workers worker share pids=() status=0
   workers=$(nproc)
@@ -133,7 +133,7 @@ worlds() {
   return "$status"
 }
 
-# Turns every skip that matches no pattern in this file into a failure: forbid_skips_except FILE
+# Turns every skip that matches no pattern in FILE into a failure: forbid_skips_except FILE
 forbid_skips_except() {
   local skip pattern patterns kept=()
   mapfile -t patterns < <(grep -vE '^(#|$)' "$1")
@@ -155,7 +155,7 @@ forbid_skips_except() {
 # Lists the skipped tests, and prints the result as the last line. Fails if a test failed.
 conclude() {
   local result="$passed passed, $failed failed"
-  say "all in $((SECONDS - started)) s${failed_steps[*]:+; failed: ${failed_steps[*]}}"
+  say "finished in $((SECONDS - started)) s${failed_steps[*]:+; failed: ${failed_steps[*]}}"
   if ((${#skips[@]} > 0)); then
     printf 'skipped: %s\n' "${skips[@]}" | sort >&2
     say 'To run a skipped test, provide what it needs and run this command again: use sudo for' \

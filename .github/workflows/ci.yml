@@ -12,10 +12,10 @@ jobs:
         debian: [12, 13]
     container:
       image: debian:${{ matrix.debian }}
-      # The tests make namespaces and boot machines, and somebody has to reap their orphans.
+      # The tests create namespaces and boot machines, and their orphans must be reaped.
       options: --privileged --init
     steps:
-      # Without git the next step would bring no history, from which earlier releases are built.
+      # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
         with:

@@ -17,7 +17,7 @@ jobs:
       # buildah cannot put an overlay file system on top of the container's own.
       STORAGE_DRIVER: vfs
     steps:
-      # The upgrade tests build earlier releases from the history, which checkout needs git to fetch.
+      # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
         with:

@@ -167,7 +167,7 @@ class Clone(unittest.TestCase):
         (self.root / "hide.cmake").write_text("set(CMAKE_DISABLE_FIND_PACKAGE_CLI11 ON)\n")
         done = self.call(*elsewhere, f"CMAKE_TOOLCHAIN_FILE={self.root}/hide.cmake", "scripts/demo")
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, "newer ones: CLI11 2.1.\n.*install cli11-devel\n.*-S cli11\n")
+        self.assertRegex(done.stderr, "or too old: CLI11 2.1.\n.*install cli11-devel\n.*-S cli11\n")
 
     def test_can_be_moved(self):
         self.run_demo()
@@ -207,7 +207,7 @@ class Clone(unittest.TestCase):
         (self.root / "build/logs").mkdir(parents=True)
         done = self.call("scripts/demo", "--once", user=65534, group=65534, extra_groups=[])
         self.assertEqual(done.returncode, 1)
-        self.assertIn("build belongs to root; type: sudo chown -R nobody", done.stderr)
+        self.assertIn("build belongs to root; run: sudo chown -R nobody", done.stderr)
 
 
 if __name__ == "__main__":
