@@ -1,20 +1,20 @@
-# How everything is compiled: language, warnings, sanitizers, linker and cache.
+# Compiler settings for all targets: language, warnings, sanitizers, linker and cache.
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scanned file is never joined to others.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # We use no modules, and scanning disables unity builds.
 
 include(CheckCXXSourceCompiles)
 check_cxx_source_compiles("#include <expected>\nint main() { return *std::expected<int, int>{}; }"
   DDG_HAS_EXPECTED)
 if(NOT DDG_HAS_EXPECTED)
-  unset(DDG_HAS_EXPECTED CACHE)  # The next run may have other flags.
-  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} does not compile std::expected of C++23 with these "
-    "flags: take g++ 12, clang 19 or a newer one")
+  unset(DDG_HAS_EXPECTED CACHE)  # The next run might use different flags.
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} cannot compile C++23 std::expected with these "
+    "flags; use g++ 12, clang 19 or newer")
 endif()
 
-option(DDG_FAST_TOOLS "Use ccache and lld, if they are there" OFF)
+option(DDG_FAST_TOOLS "Use ccache and lld if they are installed" OFF)
 if(DDG_FAST_TOOLS)
   find_program(DDG_CCACHE ccache)
   find_program(DDG_LLD ld.lld)
@@ -30,8 +30,8 @@ find_package(fmt 9 REQUIRED)
 find_package(CLI11 2.1 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 
-# All targets find the same headers, wherever the libraries lie, because they share precompiled
-# ones. tests/lint/tree.py says which folder may include which library.
+# All targets get the same include paths, wherever the libraries are installed, because they share
+# precompiled headers. tests/lint/tree.py defines which directory can include which library.
 add_library(ddg_options INTERFACE)
 target_include_directories(ddg_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_include_directories(ddg_options SYSTEM INTERFACE ${OPENSSL_INCLUDE_DIR}
@@ -46,27 +46,27 @@ target_compile_options(ddg_options INTERFACE
   $<$<BOOL:${DDG_WERROR}>:-Werror>
   $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor -Wold-style-cast -Woverloaded-virtual>)
 
-# No program names the folder of the clone. cached_compiler has the same option.
+# Keep the clone's path out of the binaries. cached_compiler passes the same option.
 if(NOT CMAKE_CXX_COMPILER_LAUNCHER MATCHES "cached_compiler")
   target_compile_options(ddg_options INTERFACE -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # With a precompiled header g++ 12 gives wrong warnings: that empty optionals and variants are
-  # read uninitialized, and that short strings are read beyond their end.
+  # With a precompiled header, g++ 12 falsely warns about uninitialized reads of empty optionals and
+  # variants, and about reads past the end of short strings.
   target_compile_options(ddg_options INTERFACE
     -Wduplicated-cond -Wlogical-op -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overread
     $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage> -fpch-preprocess)  # ccache needs the last one
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Without this a precompiled header has the times of its files in it. Then ccache finds nothing in
-  # a fresh clone, because the files of the build are new there.
+  # Otherwise a precompiled header embeds the timestamps of its inputs, and ccache always misses in
+  # a fresh clone, where the generated files are new.
   target_compile_options(ddg_options INTERFACE "SHELL:-Xclang -fno-pch-timestamp")
 endif()
 
-# CMAKE_UNITY_BUILD compiles several files of a folder as one, which takes half the time. -Wshadow
-# would then warn about names that are local to different files.
+# A unity build compiles several files as one, which halves the build time. -Wshadow would then warn
+# about names that are local to different files.
 if(CMAKE_UNITY_BUILD)
   target_compile_options(ddg_options INTERFACE -Wno-shadow)
 endif()

@@ -1,8 +1,8 @@
 # Keeps the build short. Most of the time goes into the standard library's templates, which every
 # unit instantiates and optimises again. bench/build measures the result.
 
-# By default, g++ collects its garbage from 128 MB upwards, whenever the heap has doubled. With
-# these values, most units need no collection, and the largest ones stay below 1 GiB.
+# By default, g++ collects garbage once its heap reaches 128 MB, and again whenever the heap
+# doubles. With these values, most units need no collection, and the largest stay below 1 GiB.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(ddg_options INTERFACE
     --param=ggc-min-heapsize=550000 --param=ggc-min-expand=20)
@@ -11,13 +11,14 @@ endif()
 # Each file still includes all headers that it needs. To check that, the preset `tidy` compiles
 # without precompiled headers. Do not add the project's own headers: g++ 12 gains little from them.
 #
-# No file needs <iomanip>. But newer standard libraries include it in <chrono>, and then a call of
-# our own quoted() may find std::quoted. With this header our older one has that error, too.
+# No file needs <iomanip>, but newer standard libraries include it from <chrono>, and a call to our
+# own quoted() might then resolve to std::quoted. Including it here exposes that error with older
+# libraries too.
 set(ddg_common_headers
   <algorithm> <array> <chrono> <cstdint> <expected> <functional> <iomanip> <map> <memory> <optional>
   <ranges> <set> <span> <string> <string_view> <utility> <variant> <vector> <fmt/format.h>)
 
-# A distribution's flags might insist on exceptions. So does the preset `tidy`.
+# A distribution's flags might require exceptions, as the `tidy` preset does.
 string(REGEX MATCH -fexceptions ddg_keeps_exceptions "${CMAKE_CXX_FLAGS}")
 
 # ddg_compile_lean(TARGET... [COLD])
@@ -33,7 +34,7 @@ function(ddg_compile_lean)
     endif()
     target_compile_options(${target} PRIVATE $<$<AND:$<BOOL:${arg_COLD}>,$<CONFIG:Release>>:-Og>)
 
-    # Precompiled headers fit only the options that they were compiled with.
+    # Precompiled headers work only with the options that they were compiled with.
     get_property(owner GLOBAL PROPERTY ddg_header_owner_${arg_COLD})
     if(owner)
       target_precompile_headers(${target} REUSE_FROM ${owner})

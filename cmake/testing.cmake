@@ -1,12 +1,12 @@
 # All programs that the quick tests need.
 add_custom_target(quick_tests DEPENDS duckduckgoose duckduckgoose-sim duckduckgoose_library)
 
-# ddg_use_googletest(NAME): compiles the program NAME like a test, with few optimisations, because
-# there are many tests and they need not be fast. The headers are parsed once for all of them.
+# ddg_use_googletest(NAME): compiles the target NAME as a test. Optimisation is off, because there
+# are many tests and they do not need to be fast. They all share one precompiled header.
 function(ddg_use_googletest name)
   if(NOT TARGET ddg_googletest)
     add_library(ddg_googletest OBJECT ${ddg_test_main})
-    # Without the second option, every std::move and std::forward becomes a function.
+    # Without the second option, every std::move and std::forward becomes a function call.
     target_compile_options(ddg_googletest PUBLIC
       -O0 $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
     target_link_libraries(ddg_googletest PUBLIC GTest::gmock GTest::gtest)
@@ -19,13 +19,13 @@ endfunction()
 
 # ddg_add_tests(NAME SOURCES file... [LIBS target...])
 #
-# One GoogleTest executable, and the tests of ctest that run it. Without DDG_UNIT_TESTS it is built
-# only by its name, and none of its tests is run.
+# Adds a GoogleTest executable and the ctest tests that run it. Without DDG_UNIT_TESTS, it is built
+# only on request, and its tests are not run.
 function(ddg_add_tests name)
   cmake_parse_arguments(arg "" "" "SOURCES;LIBS" ${ARGN})
   if(arg_UNPARSED_ARGUMENTS OR NOT arg_SOURCES)
     message(FATAL_ERROR
-      "ddg_add_tests(${name}): needs SOURCES, knows not: ${arg_UNPARSED_ARGUMENTS}")
+      "ddg_add_tests(${name}): missing SOURCES or unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
   endif()
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ${arg_LIBS})
@@ -40,8 +40,8 @@ endfunction()
 
 # ddg_run_tests(PROGRAM NAME [FILTER filter] [ENVIRONMENT variable...])
 #
-# Runs the tests of a GoogleTest executable in eight processes, NAME.1 to NAME.8. With a process for
-# each test, a third of the time would go into starting programs with sanitizers.
+# Runs a GoogleTest executable in eight shards, NAME.1 to NAME.8. With one process per test,
+# sanitizer builds would spend a third of their time starting processes.
 function(ddg_run_tests program name)
   cmake_parse_arguments(arg "" "FILTER" "ENVIRONMENT" FILTER "*" ${ARGN})
   foreach(shard RANGE 1 8)
@@ -56,8 +56,8 @@ endfunction()
 # ddg_add_python_test(NAME SCRIPT [ARGS argument...] [IMPORTS folder] [LABEL quick|slow]
 #                     [TIMEOUT seconds])
 #
-# A test of ctest that runs SCRIPT as a module of the package `tests`. IMPORTS is one more folder of
-# the repository whose modules the script imports.
+# Adds a ctest test that runs SCRIPT as a module of the `tests` package. IMPORTS is an additional
+# directory in the repository from which the script imports modules.
 function(ddg_add_python_test name script)
   cmake_parse_arguments(arg "" "IMPORTS;LABEL;TIMEOUT" "ARGS" LABEL quick TIMEOUT 60 ${ARGN})
   file(RELATIVE_PATH module ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${script})
@@ -98,9 +98,9 @@ endfunction()
 
 # ddg_add_fuzzer(NAME SOURCE LIB...)
 #
-# One fuzz target, and a test `fuzz.NAME` that runs it for FUZZ_SECONDS (an environment variable, 5
-# by default). It starts with the inputs in tests/fuzz/corpus/NAME. New inputs go to fuzz/found/NAME
-# in the build directory, and those that crash it to fuzz/crashes.
+# Adds a fuzz target, and a test `fuzz.NAME` that runs it for FUZZ_SECONDS (an environment variable,
+# 5 by default). The seed corpus is tests/fuzz/corpus/NAME. New inputs go to fuzz/found/NAME in the
+# build directory, and crashing inputs to fuzz/crashes.
 function(ddg_add_fuzzer name source)
   add_executable(${name}_fuzz ${source})
   target_link_libraries(${name}_fuzz PRIVATE ${ARGN})

@@ -1,12 +1,12 @@
-# What users get. `cmake --install` puts it below any folder, and scripts/package into the Debian
-# package.
+# The files that users get. `cmake --install` installs them under any prefix, and scripts/package
+# puts them into the Debian package.
 
-# After an installation with sudo this file belongs to root. Then the next one without sudo would
-# fail.
+# After an installation with sudo, root owns this file, which would make the next installation
+# without sudo fail.
 install(CODE "file(REMOVE \"${PROJECT_BINARY_DIR}/install_manifest.txt\")")
 
-install(TARGETS duckduckgoose RUNTIME DESTINATION bin)  # The units and the generator name bin/.
-# Not below share/doc: services run them, and small systems leave that folder out.
+install(TARGETS duckduckgoose RUNTIME DESTINATION bin)  # The units and the generator expect bin/.
+# Not under share/doc, because services run these scripts and minimal systems omit that directory.
 file(GLOB electors ${PROJECT_SOURCE_DIR}/examples/electors/*.sh)
 install(PROGRAMS ${electors} DESTINATION share/duckduckgoose/electors)
 install(PROGRAMS ${PROJECT_SOURCE_DIR}/examples/floating-ip.sh DESTINATION share/duckduckgoose)

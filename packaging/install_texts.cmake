@@ -1,6 +1,6 @@
-# Makes and installs the texts that belong to the program. This happens at each installation,
-# because some of them name the folder where the program lies.
-# Variable: program, the command that runs it.
+# Generates and installs the text files that accompany the binary. This happens at install time,
+# because some of them contain the installation prefix.
+# Variable: program, the command that runs the binary.
 
 cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX NORMALIZE OUTPUT_VARIABLE prefix)
 execute_process(COMMAND mktemp -d OUTPUT_VARIABLE made OUTPUT_STRIP_TRAILING_WHITESPACE

@@ -1,9 +1,9 @@
-# Makes a page of the sources fit for /usr/share/doc/duckduckgoose. It drops the comments for tests.
-# Links to files that lie elsewhere there get the right path. Other files are not installed, so
-# their links become plain text, and pictures disappear.
+# Adapts a Markdown page for /usr/share/doc/duckduckgoose. Drops the comments meant for tests, and
+# corrects links to files that are installed under a different path. Links to files that are not
+# installed become plain text, and images are removed.
 # Variable: page ("README.md", "docs/services.md").
 
-# Where a link leads, as seen from the installed page. Empty: that file is not installed.
+# Returns a link's target relative to the installed page, or "" if the file is not installed.
 function installed(link, path, up) {
   if (link ~ /^#|:\/\//) return link
   up = page ~ /\// ? "../" : ""
@@ -20,7 +20,7 @@ function installed(link, path, up) {
 { text = text $0 "\n" }
 
 END {
-  # A link may be broken into two lines.
+  # A link can span two lines.
   while (match(text, /\[[^][]*\]\([^()]*\)/)) {
     link = substr(text, RSTART, RLENGTH)
     middle = index(link, "](")
@@ -30,7 +30,7 @@ END {
     gsub(/^(\.\.\/)*|#.*/, "", target)
     before = substr(text, 1, RSTART - 1)
     if (to != "") words = "[" words "](" to ")"
-    else if (sub(/!$/, "", before)) words = ""  # a picture
+    else if (sub(/!$/, "", before)) words = ""  # an image
     else if (index(words, target) == 0) words = words " (`" target "` in the source tree)"
     printf "%s%s", before, words
     text = substr(text, RSTART + RLENGTH)

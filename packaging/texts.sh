@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Makes all files that are installed with the program: manual pages, completions, pages, examples
-# and the unit for systemd.
+# Generates the files that are installed with the binary: manual pages, shell completions,
+# documentation, examples and systemd units.
 #
 #   texts.sh FOLDER PREFIX PROGRAM...
 #
-# FOLDER gets them as they will lie below PREFIX. PROGRAM may be several words, to run it by an
-# emulator.
+# The files are written to FOLDER in the layout that they will have under PREFIX. PROGRAM can be
+# several words, so that it can run in an emulator.
 set -euo pipefail
 shopt -s inherit_errexit
 
@@ -13,7 +13,7 @@ folder=$1 prefix=${2%/} program=("${@:3}")
 doc=share/doc/duckduckgoose
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-# put PATH: makes a file of standard input. The sources name the pages as they lie below /usr.
+# put PATH: writes standard input to a file, replacing /usr with PREFIX in documentation paths.
 put() {
   local text
   text=$(cat)
@@ -21,11 +21,11 @@ put() {
   printf '%s\n' "${text//"/usr/$doc"/"$prefix/$doc"}" >"$folder/$1"
 }
 
-# put_unit PATH FILE: makes a file for systemd, which names the program, too.
+# put_unit PATH FILE: writes a systemd unit or drop-in, and also adjusts the path of the binary.
 put_unit() {
   local text path
   text=$(<"$2")
-  # A blank would end the path, and % has a meaning.
+  # systemd would split the path at a space, and treat % as a specifier.
   path=${prefix//%/%%}
   path=${path// /\\x20}
   put "$1" <<<"${text//"/usr/bin/duckduckgoose"/"$path/bin/duckduckgoose"}"
@@ -47,11 +47,11 @@ for file in duckduckgoose.service duckduckgoose@.service; do
   put_unit "lib/systemd/system/$file" "packaging/$file"
 done
 
-# systemd calls the program to read names.d: systemd.generator(7).
+# systemd runs the binary as a generator to read names.d; see systemd.generator(7).
 mkdir "$folder/lib/systemd/system-generators"
 ln -s ../../../bin/duckduckgoose "$folder/lib/systemd/system-generators"
 
-# Only the zsh of Debian's packages looks into the first folder, and only in /usr.
+# Only Debian's zsh searches vendor-completions, and only under /usr.
 if [[ $prefix == /usr ]]; then zsh=vendor-completions; else zsh=site-functions; fi
 "${program[@]}" completion bash | put share/bash-completion/completions/duckduckgoose
 "${program[@]}" completion zsh | put "share/zsh/$zsh/_duckduckgoose"

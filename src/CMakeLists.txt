@@ -1,4 +1,4 @@
-# Lowest layer first: a folder links only to folders above it in this list.
+# Lowest layer first: a directory links only to those above it in this list.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 foreach(layer base raft membership names jobs os datadir wire trust net log elector supervise kubernetes
@@ -6,8 +6,8 @@ foreach(layer base raft membership names jobs os datadir wire trust net log elec
   ddg_add_folder(${layer})
 endforeach()
 
-# Only the programs for users know the commit. Otherwise each commit would link all tests again. The
-# linker takes this version.cpp and not the one in ddg_datadir.
+# Only the shipped binaries embed the commit's version; otherwise every commit would relink all
+# tests. The linker uses this version.cpp instead of the one in ddg_datadir.
 set(version ${ddg_version})
 configure_file(datadir/version.cpp.in version.cpp @ONLY)
 add_library(ddg_version OBJECT ${CMAKE_CURRENT_BINARY_DIR}/version.cpp)

@@ -1,5 +1,5 @@
 find_package(GTest 1.12 REQUIRED)
-# The Python of the system comes first, because the modules of its packages belong to it.
+# Prefer the system Python, because the distribution's packages install their modules for it.
 find_program(Python3_EXECUTABLE python3 HINTS /usr/bin REQUIRED)
 
 cmake_path(APPEND CMAKE_CURRENT_SOURCE_DIR support/main.cpp OUTPUT_VARIABLE ddg_test_main)
@@ -9,8 +9,8 @@ file(GLOB present CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
   unit/*/CMakeLists.txt unit/supervise/*/CMakeLists.txt)
 list(TRANSFORM present REPLACE "/CMakeLists.txt" "")
 
-# Each kind of build runs the tests for which it is made. docs/testing.md says which ones. `lint`
-# means only that folder itself, not the folders in it.
+# Each build type runs only the tests that it is meant for; see docs/testing.md. `lint` means only
+# that directory itself, not its subdirectories.
 if(DDG_SANITIZE STREQUAL "thread")
   list(FILTER present INCLUDE REGEX "^(e2e/library|unit/(net|node|os|trust))$")
 elseif(DDG_SANITIZE)
@@ -23,7 +23,7 @@ if(NOT DDG_ALL_TESTS)
   list(REMOVE_ITEM present compat e2e/page fuzz lint mutants packaging)
 endif()
 
-# The mutants build the tests of other folders again.
+# The mutants rebuild the tests from other directories.
 if("mutants" IN_LIST present)
   list(REMOVE_ITEM present mutants)
   list(APPEND present mutants)

@@ -1,5 +1,5 @@
-# For scripts/bootstrap on a system whose packages it does not know: prints what the build would
-# miss. compile.cmake and tests/CMakeLists.txt ask for the same versions.
+# Prints the missing build dependencies, for distributions that scripts/bootstrap does not know.
+# compile.cmake and tests/CMakeLists.txt require the same versions.
 cmake_minimum_required(VERSION 3.25)
 project(needs LANGUAGES C CXX)
 

@@ -1,5 +1,5 @@
-# The node of a future release, for tests only. It has the usual libraries, but changed copies of a
-# few of their files. The linker takes these copies and not the files in the libraries.
+# A simulated future release of the node, for tests only. It links the usual libraries plus modified
+# copies of a few of their files, which the linker uses instead of the originals.
 set(weave ${CMAKE_CURRENT_SOURCE_DIR}/next_release.py)
 set(woven_dir ${CMAKE_CURRENT_BINARY_DIR}/woven)
 set(changed wire/frame.cpp node/peers/frame_link.cpp datadir/format.cpp)
@@ -11,7 +11,7 @@ add_custom_command(
   OUTPUT ${woven}
   COMMAND ${Python3_EXECUTABLE} -B ${weave} ${PROJECT_SOURCE_DIR}/src ${woven_dir}
   DEPENDS ${weave} ${originals}
-  COMMENT "Weaving the next release"
+  COMMENT "Generating the sources of the next release"
   VERBATIM)
 
 add_executable(next_release next_release.cpp ${PROJECT_SOURCE_DIR}/src/cli/main.cpp ${woven})

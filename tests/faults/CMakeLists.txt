@@ -2,7 +2,7 @@ foreach(name history overlap watch)
   ddg_add_python_test(faults.${name} ${name}_test.py)
 endforeach()
 
-# Tests of the program as users run it, without the slow sanitizers. scripts/nightly plays ten times
+# These test the binary as users run it, without the slow sanitizers. scripts/nightly runs ten times
 # as many rounds.
 if(NOT DDG_SANITIZE)
   set(program $<TARGET_FILE:duckduckgoose>)
@@ -20,10 +20,10 @@ if(NOT DDG_SANITIZE)
   ddg_add_process_test(faults.store_addresses store_addresses.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.link_state link_state.py LABEL slow ARGS ${program})
   ddg_add_process_test(faults.flood flood.py LONG LABEL slow ARGS ${program})
-  # After an outage of 8 s TCP alone would need some 5 s more.
+  # After an 8 s outage, TCP alone would need about 5 s more to recover.
   ddg_add_process_test(faults.outages outages.py TIMED LABEL slow ARGS ${program} --seconds 8 --cut all,goose,duck
     --late 3)
-  # For how much of the time there is a goose depends on the machine. scripts/nightly demands 99 %.
+  # The fraction of time with a goose depends on the machine. scripts/nightly requires 99%.
   ddg_add_process_test(faults.churn churn.py LABEL slow ARGS ${program} --seconds 20 --share 0)
   foreach(level pidns cgroup pid1 sweep)
     ddg_add_process_test(faults.run_${level} run_rounds.py LABEL slow

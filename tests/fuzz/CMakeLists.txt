@@ -1,9 +1,9 @@
-# A fuzz target is one file LIBRARY_WHAT.cpp with LLVMFuzzerTestOneInput in it. It links to
-# ddg_LIBRARY, and its stored inputs lie in corpus/LIBRARY_WHAT/.
+# Each fuzz target is one file, LIBRARY_WHAT.cpp, that defines LLVMFuzzerTestOneInput. It links to
+# ddg_LIBRARY, and its corpus is in corpus/LIBRARY_WHAT/.
 #
-# libFuzzer chooses its inputs by the branches that they reach. Only these files count them, because
-# that makes everything slower to compile and to run. The options are those of `fuzzer-no-link`,
-# which would need a precompiled header of its own.
+# libFuzzer is guided by branch coverage. Only these files are instrumented, because that slows down
+# both compiling and running. The options are equivalent to `fuzzer-no-link`, which would need its
+# own precompiled header.
 set(count_branches
   -fsanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth
   -fno-builtin-memcmp -fno-builtin-bcmp)

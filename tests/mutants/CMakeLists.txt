@@ -1,5 +1,6 @@
-# Builds the tests and the simulator from a copy of the sources that has every mutant of mutants.txt. DUCK_MUTANT
-# chooses one at run time. With each mutant, the test that mutants.txt names must fail.
+# Builds the tests and the simulator from a copy of the sources that contains every mutant in
+# mutants.txt. DUCK_MUTANT selects one at run time. With a mutant selected, the test that
+# mutants.txt lists for it must fail.
 
 set(weave ${CMAKE_CURRENT_SOURCE_DIR}/weave.py)
 set(listing ${CMAKE_CURRENT_SOURCE_DIR}/mutants.txt)
@@ -46,11 +47,11 @@ function(ddg_add_mutated name)
   target_link_libraries(mutated_${name} PRIVATE ddg_mutated)
   # The linker might also load an object without mutants, if only for a template instantiation.
   target_link_options(mutated_${name} PRIVATE -Wl,-z,muldefs)
-  # Before src/, where the same headers lie without mutants.
+  # Must come before src/, which has the unmutated versions of the same headers.
   target_include_directories(mutated_${name} BEFORE PRIVATE ${woven_dir})
   set_target_properties(mutated_${name} PROPERTIES
     OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/mutated
-    EXPORT_COMPILE_COMMANDS OFF)  # the sources that stand there twice are checked once
+    EXPORT_COMPILE_COMMANDS OFF)  # avoids checking the same sources twice
 endfunction()
 
 foreach(folder raft jobs membership keeper_core names)
@@ -63,8 +64,8 @@ foreach(folder raft jobs membership keeper_core names)
   set_tests_properties(mutants.none.${folder} PROPERTIES TIMEOUT 600 LABELS quick)
 endforeach()
 
-# The objects with mutants stand before the libraries without them, because the linker takes the first copy of each
-# function.
+# The mutated objects come before the unmutated libraries, because the linker uses the first
+# definition of each function.
 foreach(folder node runner datadir)
   add_library(ddg_mutated_${folder} OBJECT ${${folder}_units})
   target_include_directories(ddg_mutated_${folder} BEFORE PRIVATE ${woven_dir})
@@ -93,7 +94,7 @@ foreach(name keeper death_notice datadir)
   set_tests_properties(mutants.none.${name} PROPERTIES TIMEOUT 600 LABELS quick)
 endforeach()
 
-# Whole nodes in the simulator.
+# Complete nodes in the simulator.
 ddg_add_mutated(duckduckgoose-sim ${PROJECT_SOURCE_DIR}/simulator/program/main.cpp ${elector_units}
   ${keeper_units})
 get_target_property(tests cluster_tests SOURCES)
@@ -111,7 +112,7 @@ add_test(NAME mutants.none.job_seeds COMMAND mutated_duckduckgoose-sim nodes --j
 set_tests_properties(mutants.none.scenarios mutants.none.nodes mutants.none.job_seeds mutants.none.cluster
   PROPERTIES TIMEOUT 600 LABELS quick)
 
-# The runner on a fake machine, and the names of a node.
+# The runner on a fake machine, and the node's handling of services.
 file(GLOB tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/unit/runner/*.cpp)
 ddg_add_mutated(runner_tests ${tests})
 target_link_libraries(mutated_runner_tests PRIVATE ddg_mutated_runner)
@@ -126,14 +127,15 @@ foreach(name runner node supervisor)
   target_link_libraries(mutated_${name}_tests PRIVATE ddg_mutated_node ddg_cluster)
 endforeach()
 
-# The processes of this machine.
+# Tests with real processes.
 set(tests change_hook_test.cpp orphan_reaper_test.cpp)
 list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/os/)
 ddg_add_mutated(os_tests ${tests} ${os_units})
 target_link_libraries(mutated_os_tests PRIVATE ddg_processes)
 
-# Single files of a folder: the linker takes the first copy of each function here, too. Nothing in the library may call
-# these functions directly, because g++ lets a caller rely on the registers that the copy beside it leaves alone.
+# Mutates individual files of a directory. Here too, the linker uses the first definition of each
+# function. Nothing in the library can safely call these functions directly, because g++ lets a
+# caller assume that registers unused by the library's own copy are preserved.
 function(ddg_add_partly_mutated name folder)
   ddg_add_mutated(${name} ${ARGN})
   target_link_libraries(mutated_${name} PRIVATE ddg_${folder})
@@ -159,7 +161,7 @@ foreach(name elector runner node supervisor os net systemd cli)
   set_tests_properties(mutants.none.${name} PROPERTIES TIMEOUT 600 LABELS quick)
 endforeach()
 
-# With a mutant its tests must fail. Without one they must pass: mutants.none above.
+# Each mutant's tests must fail. The mutants.none tests above check that they pass without it.
 execute_process(COMMAND ${Python3_EXECUTABLE} -B ${weave} ${listing}
   OUTPUT_VARIABLE tests COMMAND_ERROR_IS_FATAL ANY)
 cmake_language(EVAL CODE "${tests}")

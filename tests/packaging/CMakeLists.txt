@@ -1,4 +1,4 @@
-# The packages are made only of the release programs.
+# Packages are built only from the release binaries.
 if(DDG_SANITIZE)
   return()
 endif()
@@ -42,7 +42,8 @@ ddg_add_process_test(packaging.hardening hardening_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose-static> ${folder})
 set_tests_properties(packaging.hardening PROPERTIES FIXTURES_REQUIRED packages)
 
-# Releases are built on Debian 12. A package from a newer system is not expected to fit Ubuntu 22.04.
+# Releases are built on Debian 12. A package built on a newer system is not expected to work on
+# Ubuntu 22.04.
 execute_process(COMMAND getconf GNU_LIBC_VERSION OUTPUT_VARIABLE libc ERROR_QUIET)
 if(libc MATCHES "^glibc 2\\.36")
   ddg_add_process_test(packaging.ubuntu ubuntu_test.py LABEL slow ARGS ${folder})

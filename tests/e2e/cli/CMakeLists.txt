@@ -1,5 +1,5 @@
-# Tests with real processes. Each has a folder and ports of its own. The sanitizers make the start of
-# a process slow, so only a few of these tests are quick.
+# Tests with real processes. Each has its own directory and ports. Sanitizers slow down process
+# startup, so only a few of these tests are quick.
 set(quick completion demo founding help main_job members only unit unit_group)
 set(long cordon death hooks job job_idioms job_status kubernetes membership probes recover run
   states takeover)
@@ -22,7 +22,7 @@ foreach(script IN LISTS scripts)
     ARGS $<TARGET_FILE:duckduckgoose>)
 endforeach()
 
-# Each class waits for DNS timeouts, so they run side by side.
+# Each class waits for DNS timeouts, so they run in parallel.
 ddg_add_process_test(cli.names names_test.py TIMED ARGS $<TARGET_FILE:duckduckgoose> Names)
 ddg_add_process_test(cli.names_dead_server names_test.py TIMED
   ARGS $<TARGET_FILE:duckduckgoose> DeadNameServer)
@@ -32,7 +32,7 @@ ddg_add_process_test(cli.service service_test.py LABEL slow ARGS $<TARGET_FILE:d
 
 ddg_add_process_test(cli.commands_page commands_page.py ARGS $<TARGET_FILE:duckduckgoose>)
 
-# The library of a sanitizer must be the first one of a process, and these are preloaded.
+# These tests preload a library, but a sanitizer's runtime must be the first one loaded.
 if(NOT DDG_SANITIZE)
   foreach(source endless_loop.cpp slow_save.cpp slow_sweep.cpp)
     cmake_path(GET source STEM name)

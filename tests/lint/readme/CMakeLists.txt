@@ -1,6 +1,6 @@
 ddg_add_python_test(readme.readme_test readme_test.py)
 
-# A reader of the README has only the release program.
+# Readers of the README use only the release binary.
 if(NOT DDG_SANITIZE)
   ddg_add_process_test(readme.commands readme.py LABEL slow
     ARGS ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_BINARY_DIR})

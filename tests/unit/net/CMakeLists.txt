@@ -8,8 +8,8 @@ ddg_add_tests(net_tests
     server_test.cpp server_time_test.cpp tls_test.cpp
   LIBS ddg_net)
 
-# Runs the tests of links and requests a second time, inside TLS. Some are left out: those with a
-# full server, because it refuses without TLS, and one that uses a connection in two threads.
+# Runs the link and request tests again over TLS. This excludes the tests with a server at capacity,
+# which refuses connections without TLS, and one test that uses a connection from two threads.
 if(DDG_UNIT_TESTS)
   string(JOIN ":" not_inside_tls
     *.keeps_ten_thousand_idle_connections *_files* *.answers_503_when_all_* *_single_slow_bytes_*)

@@ -1,5 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS *_test.cpp)
-# The thread sanitizer knows no processes that share their memory.
+# The thread sanitizer does not support processes that share an address space.
 if(DDG_SANITIZE STREQUAL "thread")
   list(FILTER sources EXCLUDE REGEX "/memory_holder_test")
 endif()

@@ -7,7 +7,7 @@ ddg_add_tests(cluster_tests
     replacing_test.cpp watching_duck_test.cpp wrong_name_test.cpp
   LIBS ddg_cluster)
 
-# sim.NAME LABEL TIMEOUT ARGUMENT...: one call of the program.
+# sim.NAME LABEL TIMEOUT ARGUMENT...: runs the simulator once.
 function(add_sim_test name label timeout)
   add_test(NAME sim.${name} COMMAND duckduckgoose-sim ${ARGN})
   set_tests_properties(sim.${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout})
@@ -19,8 +19,8 @@ foreach(scenario IN LISTS scenarios)
   add_sim_test(scenario.${name} quick 120 run ${scenario})
 endforeach()
 
-# The sanitizers make it ten times slower. All graphs are for the release build; there scripts/test
-# also runs the many seeds, on all cores.
+# Sanitizers make the simulator ten times slower, so only the release build checks all graphs.
+# scripts/test also runs its large batches of seeds in that build, on all cores.
 if(DDG_SANITIZE)
   add_sim_test(stores quick 600 stores --seeds 30 --from 100001)
   add_sim_test(chaos quick 600 chaos --seeds 300 --from 100001)
@@ -33,10 +33,10 @@ endif()
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 600 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
-  set_tests_properties(sim.graphs PROPERTIES COST 200)  # takes longest: is begun first
+  set_tests_properties(sim.graphs PROPERTIES COST 200)  # the longest test starts first
 endif()
 
-# Wrong usage is one sentence and exit code 2.
+# A usage error prints one sentence and exits with code 2.
 foreach(usage "chaos --seeds 0" "chaos --frm 1" "stores --only x" "replay x" "graphs --only directed:4096:0" "search --states 0" "search --only x" "run" "fly")
   string(MAKE_C_IDENTIFIER "${usage}" name)
   add_test(NAME sim.refuses.${name}

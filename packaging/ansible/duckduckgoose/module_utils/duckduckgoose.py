@@ -36,7 +36,7 @@ class Node:
         return dict(line.split("=", 1) for line in output.splitlines())
 
     def endpoint(self) -> tuple[str, int] | None:
-        """Where the node listens, whatever its file says by now. None: it is not running."""
+        """The running node's address, even if its file has changed since. None if it is stopped."""
         process = self.properties("duckduckgoose").get("MainPID", "0")
         try:
             text = pathlib.Path(f"/proc/{process}/environ").read_text(errors="replace")
@@ -48,11 +48,11 @@ class Node:
                 int(variables.get("DUCK_PORT") or DEFAULT_PORT))
 
     def status(self) -> dict[str, Any]:
-        """GET /status. Empty: the node did not respond."""
+        """The response to GET /status, or {} if the node did not respond."""
         return self._get("/status")
 
     def service(self, name: str) -> dict[str, Any]:
-        """The service's entry in GET /names. Empty: there is none, or there is no goose."""
+        """The service's entry in GET /names, or {} if there is no entry or no goose."""
         return next((it for it in self._get("/names").get("names", []) if it["name"] == name), {})
 
     def is_leader(self, service: str) -> bool:
@@ -61,7 +61,7 @@ class Node:
         return self._get(path).get("mode") == "goose"
 
     def record(self) -> dict[str, Any]:
-        """The state file. Empty: it is missing or unreadable."""
+        """The contents of the state file, or {} if it is missing or unreadable."""
         if not BINARY.exists():
             return {}
         code, output, _ = self._module.run_command(
