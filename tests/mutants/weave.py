@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
-"""Weaves the mutants into a copy of the sources, so that one build holds them all.
+"""Weaves the mutants into a copy of the sources, so that one build contains them all.
 
 usage: weave.py MUTANTS SOURCE_DIR OUTPUT_DIR FILE...
        weave.py MUTANTS
 
-MUTANTS lists them, and its first lines explain the format. Each FILE, relative to SOURCE_DIR, is
-copied to OUTPUT_DIR. The copy has the right and the wrong lines of each mutant, and the environment
-variable DUCK_MUTANT chooses at run time. The right lines must be found exactly once in the sources.
-So if a change of the sources removes them, the build stops, and the mutant is not lost unnoticed.
+MUTANTS is the list of mutants; its header explains the format. Each FILE, relative to SOURCE_DIR,
+is copied to OUTPUT_DIR. The copy contains both the original and the mutated code, and the
+environment variable DUCK_MUTANT selects a mutant at run time. The original code must match exactly
+once, so a change that removes it fails the build instead of silently dropping the mutant.
 
-Without a folder it prints the tests that must fail with the mutants, as commands of CMake.
+The second form prints CMake commands that add the tests that must fail with each mutant.
 """
 
 import itertools
@@ -17,7 +17,7 @@ import re
 import sys
 from pathlib import Path
 
-# The last line of Python's unittest. After an error instead of a failure the test itself is wrong.
+# The last line of unittest's output. An error, unlike a failure, means the test itself is broken.
 ONE_FAILED = "FAILED .failures=1."
 
 HEADER = """#pragma once
@@ -83,7 +83,7 @@ def read_mutants(path):
 
 
 def process_test(listing, tests):
-    """The command for tests of one script in tests/e2e/cli/: "only_test.py Hold.test_ends"."""
+    """The command that runs tests from one tests/e2e/cli/ script, each given as "SCRIPT TEST"."""
     module = "tests.e2e.cli." + tests[0].split()[0].removesuffix(".py")
     names = [test.split()[1] for test in tests]
     return " ".join(["/usr/bin/python3 -B", f'"{listing.parent}/with_mutant.py"',
@@ -91,7 +91,7 @@ def process_test(listing, tests):
 
 
 def test_of(mutant, killer, listing):
-    """The command that must fail with the mutant, and how ctest sees that it does."""
+    """The command that must fail with the mutant, and the ctest property that detects it."""
     program, _, what = killer.partition(" ")
     simulator = "mutated_duckduckgoose-sim"
     if program.endswith("_tests"):
@@ -127,7 +127,7 @@ def print_tests(mutants, listing):
 
 
 def print_process_tests(mutants, listing):
-    """The same tests without a mutant must pass."""
+    """Adds the same process tests without a mutant, where they must pass."""
     killers = sorted({killer.removeprefix("process ") for mutant in mutants
                       for killer in mutant.killers if killer.startswith("process ")})
     for script, tests in itertools.groupby(killers, lambda it: it.split()[0]):
@@ -138,7 +138,7 @@ def print_process_tests(mutants, listing):
 
 
 def find(mutant, source, where):
-    """The one passage of `source` that is the mutant's `good`, whatever its white space."""
+    """Returns the span of `source` that matches the mutant's `good`, ignoring whitespace."""
     start = 0
     if mutant.get("after"):
         start = source.find(mutant.get("after"))

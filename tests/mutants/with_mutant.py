@@ -2,8 +2,8 @@
 
     with_mutant.py PROGRAM MODULE TEST...
 
-The tests start their programs without variables such as this one. So this gives them a program that
-sets it.
+The tests remove variables such as DUCK_MUTANT from the environment of the programs they start, so
+this script gives them a wrapper that sets it again.
 """
 
 import os
