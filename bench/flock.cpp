@@ -17,19 +17,19 @@
 #include "node/node.hpp"
 #include "os/open_files.hpp"
 
-/// Many ducks in one process, for bench/ducks: whole nodes, each with a port, a record and links of
-/// its own, on one loop and without keepers.
+/// Runs many ducks in one process, for bench/ducks. Each is a complete node with its own port,
+/// state file and connections. They share one event loop and have no keepers.
 ///
 ///     duckduckgoose-flock COUNT FOLDER JOIN LINKS
 ///
-/// DUCK_SECRET_FILE names the secret that they share with the node that they join.
+/// DUCK_SECRET_FILE is the path of the cluster's shared secret.
 ///
-/// The program reads the logs of its ducks, and prints
+/// The program watches the ducks' logs and prints these lines:
 ///
-///     whole NANOSECONDS                each time all have LINKS links and know one goose again
-///     goose TOKEN FIRST LAST           when the first duck and when the last duck knew a new goose
+///     whole NANOSECONDS                whenever all have LINKS links and see one goose again
+///     goose TOKEN FIRST LAST           when the first and the last duck learned of a new goose
 ///
-/// with times of CLOCK_MONOTONIC. SIGUSR1 cuts all links at once.
+/// Times are from CLOCK_MONOTONIC. SIGUSR1 cuts all links simultaneously.
 namespace {
 
 namespace net = duckduckgoose::net;
@@ -53,11 +53,11 @@ class Flock {
  private:
   struct Duck {
     std::optional<node::Node> node;
-    std::uint64_t token = 0;  ///< Of the goose that it knows; 0: none.
+    std::uint64_t token = 0;  ///< The token of the goose that it sees, or 0 if there is none.
     std::size_t links = 0;
   };
 
-  /// Starts one duck in each turn of the loop. Between two turns the ducks that run do their work.
+  /// Starts one duck per loop iteration, so that the running ducks can make progress in between.
   void start_next() {
     if (ducks_.size() == count_) return;
     Duck& duck = ducks_.emplace_back();
@@ -131,8 +131,8 @@ class Flock {
   bool is_whole_ = false;
 };
 
-/// A signal handler that ends all connections. SHUT_WR does not stop a listening socket, and has no
-/// effect on files.
+/// A signal handler that shuts down all connections. SHUT_WR does not stop a listening socket, and
+/// has no effect on files.
 void cut_links(int /*signal*/) {
   constexpr int files_max = 1 << 16;
   const int error_before = errno;

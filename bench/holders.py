@@ -1,7 +1,7 @@
-"""Three machines that want the same name, and run a command while they have it.
+"""Three machines that compete for one service, and run a command while they hold it.
 
-`Names` uses `duckduckgoose run --name`, `Locks` uses `etcdctl lock`. Each start of a command writes
-a line to a pipe, so its time is known within a millisecond.
+`Names` uses `duckduckgoose run --name`, and `Locks` uses `etcdctl lock`. The command writes a line
+to a pipe when it starts, so its start time is known to within a millisecond.
 """
 
 import contextlib
@@ -44,7 +44,7 @@ def descendants(pid: int) -> list[int]:
 
 @dataclass
 class Contender:
-    """A member of the cluster, and the client that wants the name there."""
+    """A cluster member, and the client on its machine that competes for the service."""
 
     member: Member
     client: subprocess.Popen[bytes] | None = None
@@ -62,17 +62,17 @@ class Contender:
 
 
 class Holders:
-    """Three machines and one name. The faults hit the machine that has it."""
+    """Three machines and one service. Faults are injected on the active machine."""
 
     cluster: type[Cluster] = DdgCluster
     arguments: tuple[str, ...] = ()
 
     def words(self, member: Member, command: str) -> tuple[list[str], dict[str, str]]:
-        """What a client is started with, and its variables."""
+        """Returns a client's command line and environment variables."""
         raise NotImplementedError
 
     def clients_process(self, machine: Contender) -> int:
-        """The process of the client that speaks to the cluster."""
+        """Returns the PID of the client process that talks to the cluster."""
         return machine.client_pid()
 
     def __enter__(self) -> "Holders":
@@ -118,7 +118,7 @@ class Holders:
         self._groups.append(machine.client_pid())
 
     def next_start(self) -> tuple[float, int]:
-        """Waits for the next start of a command. Returns its time and its process."""
+        """Waits for the next command to start. Returns its start time and PID."""
         ready, _, _ = select.select([self._starts], [], [], LIMIT_S)
         now = time.monotonic()
         if not ready:
@@ -130,13 +130,13 @@ class Holders:
                     if it.client and self.command in descendants(it.client.pid))
 
     def again(self) -> None:
-        """Starts the clients that have ended, as a service manager would."""
+        """Restarts the clients that have exited, as a service manager would."""
         for machine in self.machines:
             if machine.client is None or machine.client.poll() is not None:
                 self._start(machine)
 
     def gap_after(self, pids: list[int], how: signal.Signals = signal.SIGKILL) -> float:
-        """Sends the signal to all of them at once. Returns the milliseconds until the next command
+        """Signals all the processes together. Returns the milliseconds until the next command
         starts.
         """
         for pid in pids[1:]:
@@ -148,14 +148,14 @@ class Holders:
         return 1000 * (now - begin)
 
     def command_ends(self) -> float:
-        """It succeeds. After a failure its machine would not get the name for a minute."""
+        """Makes the command exit with 0, because a failure would bar its machine for a minute."""
         return self.gap_after([self.command], signal.SIGTERM)
 
     def client_dies(self) -> float:
         return self.gap_after([self.clients_process(self.holder())])
 
     def machine_dies(self) -> float:
-        """The member, the client and the command. The machine does not come back."""
+        """Kills the member, the client and the command. The machine does not come back."""
         holder = self.holder()
         gap = self.gap_after([*holder.member.pids("both"), *descendants(holder.client_pid())])
         self.machines.remove(holder)
@@ -175,8 +175,8 @@ class Names(Holders):
         return children(machine.client_pid())[0]
 
     def node_restarts(self) -> bool:
-        """Kills the node of the holder, and starts it again after 100 ms. True: its command has
-        lived on.
+        """Kills the holder's node and restarts it after 100 ms. Returns whether the command
+        survived.
         """
         holder = self.holder()
         node = holder.member
@@ -188,12 +188,12 @@ class Names(Holders):
         node.process = subprocess.Popen(words, env=os.environ | {"DUCK_JOIN": ""},
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         wait_for(self.ddg.is_whole)
-        time.sleep(3)  # Without an answer its command would have ended by now.
+        time.sleep(3)  # Without a renewal, the command would have been stopped by now.
         return is_alive(self.command)
 
 
 class Locks(Holders):
-    """Each client is `etcdctl lock`, with the shortest time to live that etcd takes."""
+    """Each client is `etcdctl lock`, with the shortest TTL that etcd accepts."""
 
     cluster = Etcd
 

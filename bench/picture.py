@@ -4,7 +4,7 @@ import math
 import re
 
 SYSTEMS = ("duckduckgoose", "etcd", "ZooKeeper", "redis-sentinel")  # with their defaults
-# Each fault with its columns. The first one that a system has counts.
+# Maps each fault to its table columns. The first column that has a value for a system is used.
 CASES = {
     "Planned stop": ["SIGTERM"],
     "Process crash": ["kill -9 of the node"],
@@ -46,7 +46,7 @@ def place(ms: float) -> int:
 
 
 def drawn(found: Figures) -> str:
-    """An SVG. Its text needs no font of its own, and its colours follow the reader's."""
+    """Returns an SVG that needs no embedded font and follows the reader's colour scheme."""
     parts, y = [], 8
     for fault, times in found.items():
         y += LINE + 6

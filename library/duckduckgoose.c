@@ -31,7 +31,7 @@ static int64_t sooner(int64_t a, int64_t b) { return a < b ? a : b; }
 
 // ---- JSON parsing.
 
-// Finds the value of a top-level key. NULL: the key is missing.
+// Finds the value of a top-level key. Returns NULL if the key is missing.
 static const char* value_of(const char* json, const char* key) {
   int depth = 0;
   for (const char* at = json; *at != '\0'; ++at) {
@@ -94,8 +94,8 @@ struct rules {
   uint64_t number;                // The number of the last request.
   int64_t asked_at;               // When that request was sent.
   int64_t ask_at;                 // When to send the next request.
-  uint64_t token;                 // The token of the last turn. 0: there has been none.
-  int64_t until;                  // When the lease expires. 0: there is no turn.
+  uint64_t token;                 // The token of the last turn, or 0 if there was none.
+  int64_t until;                  // When the lease expires, or 0 if there is no turn.
   int64_t reserve;                // Without a renewal, the work must stop this long before `until`.
   int64_t last;                   // The deadline for the program to fetch the turn, or to end it.
   char cluster[cluster_max + 1];  // The cluster that issued the token.
@@ -221,7 +221,7 @@ struct ddg_election {
   struct rules rules;
   char places[places_max][path_max];  // The socket paths on which the node might be listening.
   int place;                          // The index of the next path to try.
-  int line;                           // The socket to the node. -1: not connected.
+  int line;                           // The socket to the node, or -1 if not connected.
   int is_greeted;                     // The node's hello has arrived.
   int is_refused;                     // That hello was a rejection, and `why` has the reason.
   int64_t retry_at;                   // When to try the next path if no hello has arrived.
@@ -466,7 +466,7 @@ static int is_name(const char* name) {
   return size > 0 && size <= 64 && name[size] == '\0' && strchr("._-", name[0]) == NULL;
 }
 
-// Lists the socket paths on which the node might be listening. 0: `where` is invalid.
+// Lists the socket paths on which the node might be listening. Returns 0 if `where` is invalid.
 static int find_places(ddg_election* e, const char* where) {
   static const struct {
     const char *variable, *before, *after;

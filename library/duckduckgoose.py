@@ -56,7 +56,7 @@ class _Handle:
 
     def __init__(self, pointer: int) -> None:
         self._as_parameter_ = ctypes.c_void_p(pointer)  # ctypes passes this to the library.
-        self.token = ctypes.c_uint64()  # Set by ddg_wait(). 0: there is no turn.
+        self.token = ctypes.c_uint64()  # Set by ddg_wait(); 0 if there is no turn.
         self._leave = _library.ddg_leave  # At exit, globals might be gone before __del__() runs.
 
     def stopped(self, token: int) -> None:
@@ -180,7 +180,7 @@ class Election:
             error = ctypes.get_errno()
             why = _text(_library.ddg_why, None) if error == errno.EINVAL else os.strerror(error)
             raise OSError(error, f"cannot join the election for {name!r}: {why}")
-        self._handle: Optional[_Handle] = _Handle(pointer)  # None: the election is closed.
+        self._handle: Optional[_Handle] = _Handle(pointer)  # None once the election is closed.
         self.turn: Optional[Turn] = None
         self._name = name
         self._is_woken = self._has_logged_refusal = False

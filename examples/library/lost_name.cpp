@@ -13,7 +13,7 @@ int main() {
   duckduckgoose::Election a{"mail", test}, b{"mail", test};
   auto turn = a.wait_for(1s);
   ddg_memory_move("mail");
-  assert(!turn->goes_on() && !b.wait_for(0ms));  // b waits until the work of a has ended
+  assert(!turn->goes_on() && !b.wait_for(0ms));  // b waits until a's work has stopped
   turn.reset();
   assert(b.wait_for(1s));
 }
