@@ -16,6 +16,7 @@ ddg_add_process_test(packaging.installed installed_test.py LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose> ${folder})
 ddg_add_process_test(packaging.machines machines.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.recipes recipes.py LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.failover failover_test.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.units units_test.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.groups groups_test.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.oneshot oneshot_test.py LONG LABEL slow ARGS ${folder})
@@ -25,7 +26,7 @@ ddg_add_process_test(packaging.upgrade_services upgrade_test.py TIMED LABEL slow
 ddg_add_process_test(packaging.upgrade_delay upgrade_test.py TIMED LABEL slow
   ARGS ${folder} GroupFrom010)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
-  packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
+  packaging.failover packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
 ddg_add_process_test(packaging.static static_test.py LONG LABEL slow

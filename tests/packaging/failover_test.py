@@ -1,0 +1,98 @@
+"""Runs the commands of docs/test-a-failover.md on three machines, and checks their results.
+
+usage: failover_test.py DIRECTORY-OF-THE-PACKAGE; needs what tests/packaging/machines.py needs
+"""
+
+import json
+
+from tests.lint.readme import readme
+from tests.packaging import machines
+from tests.support import harness, pages
+
+PAGE = "test-a-failover.md"
+FINDINGS_OF_A_BUSY_MACHINE = {"busy", "short_lease", "slow_answers", "slow_disk"}
+
+
+def blocks(title: str) -> list[readme.Block]:
+    return readme.blocks_of(pages.section(PAGE, title))
+
+
+class Failover(machines.MachinesTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.a, self.b, _ = self.machines.values()
+        self.follow(pages.section("install.md", "Set up three machines"))
+        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        # The harder case: the partition also forces an election.
+        harness.until("a is the goose", lambda: self.a.call(
+            "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)
+
+    def copies(self) -> list[tuple[str, str]]:
+        """The machine and the PID of each running copy of the service."""
+        return [(name, pid) for name, machine in self.machines.items()
+                for pid in machine.call("pgrep -xf 'sleep 999d'")[1].split()]
+
+    def findings(self) -> set[str]:
+        survey = json.loads(self.b.call("duckduckgoose status --all --json")[1])
+        return {it["code"] for it in survey["findings"]}
+
+    def until_only_on(self, *names: str) -> tuple[str, str]:
+        def only_copy() -> tuple[str, str] | None:
+            copies = self.copies()
+            return copies[0] if len(copies) == 1 and copies[0][0] in names else None
+        return harness.until(f"the service runs only on {' or '.join(names)}", only_copy)
+
+    def until_a_is_a_spare(self, active: tuple[str, str]) -> None:
+        for machine in self.a, self.b:
+            machine.until_printed(["... 3 of 3 voters, survives 1 failure",
+                                   f"drill ... {active[0]}:4001  running ... 3"],
+                                  "duckduckgoose status")
+        self.assertEqual(self.copies(), [active], "there is no failback")
+
+    def test_service_survives_a_crash_a_partition_and_a_reboot(self) -> None:
+        self.type(blocks("Create a test service"))
+        self.kill_the_process()
+        self.pull_the_cable()
+        self.reboot_the_machine()
+        self.type(blocks("Clean up"))
+        self.assertEqual(self.copies(), [])
+        harness.until("nothing is wrong", lambda: self.findings() <= FINDINGS_OF_A_BUSY_MACHINE)
+
+    def kill_the_process(self) -> None:
+        killed = self.until_only_on("a")
+        self.type(blocks("Kill the process"))
+        self.assertNotEqual(self.until_only_on("a"), killed)
+
+    def pull_the_cable(self) -> None:
+        pull, status = blocks("Pull the cable")
+        # The test decides when the outage ends, so that a busy machine cannot miss it.
+        self.assertIn("sleep 30;", pull.text)
+        pull.text = pull.text.replace("sleep 30;", "until [ -e /run/plug ]; do sleep 0.1; done;")
+        rules = "ip rule; ip -6 rule"
+        before = self.a.run(rules)
+        self.type([pull])
+        harness.until("b or c starts the service", lambda: dict(self.copies()).keys() - {"a"})
+        self.assertNotIn("a", dict(self.copies()), "a stops before another machine starts")
+        self.type([status])
+        active = self.until_only_on("b", "c")
+        self.a.run("touch /run/plug")
+        self.until_a_is_a_spare(active)
+        harness.until("the routing rules are as before", lambda: self.a.run(rules) == before)
+
+    def reboot_the_machine(self) -> None:
+        commands, history = blocks("Reboot the machine")
+        take_back, reboot = commands.text.split(" && ")
+        self.a.run(take_back)
+        self.until_only_on("a")
+        self.a.call(reboot)  # The shutdown might kill the shell, so ignore its exit code.
+        self.a.process.wait(harness.LIMIT)
+        # With --keep-unit, systemd-nspawn leaves the next boot to its caller.
+        self.a.cut_power()
+        self.a.start()
+        self.a.until_up()
+        self.until_a_is_a_spare(self.until_only_on("b", "c"))
+        self.type([history])
+
+
+if __name__ == "__main__":
+    machines.main(Failover)
