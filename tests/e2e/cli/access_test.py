@@ -1,7 +1,7 @@
-"""Tests of the rights at a node with a secret, for callers from other machines. Needs root.
+"""Access control on a node with a shared secret, for callers on other machines. Needs root.
 
-The tests run in a network of their own, in which this machine has one more address. A caller that
-connects to that address also comes from there, so the node takes it for another machine.
+The tests run in their own network namespace, which has one extra address. A connection to that
+address also has it as its source, so the node treats the caller as remote.
 """
 
 import contextlib
@@ -18,13 +18,13 @@ from tests.support import harness, skips
 from tests.support.secret_fixture import UNAUTHORISED, SecretTest
 
 ELSEWHERE = "192.0.2.77"
-MISLED = "elsewhere.example"  # The name of another machine. An attacker makes it lead here.
+MISLED = "elsewhere.example"  # Another machine's name, which an attacker points at this one.
 INSIDE = "ACCESS_TEST_INSIDE"
 MACHINE_SECRET = "/etc/duckduckgoose/secret"
 
 
 def enter():
-    """Starts this test again with its own network and its own copy of /etc."""
+    """Re-executes this script in a new network namespace, with a private copy of /etc."""
     if INSIDE in os.environ:
         return
     skips.need_namespaces()
@@ -38,9 +38,9 @@ def enter():
 
 class AccessTest(SecretTest):
     def reachable(self, *words, kind=harness.Node):
-        """A goose that other machines can reach."""
+        """Starts a goose that other machines can reach."""
         node = self.node(kind)
-        # With a long promise a job on a busy machine ends before its hold does.
+        # A long election timeout lets a job finish before its hold expires, even under load.
         words = ["--promise", harness.LONG, "--listen", "0.0.0.0",
                  "--advertise", f"{ELSEWHERE}:{node.port}", *words]
         code, _, err = harness.call("init", "--data", node.data, "--port", node.port, *words)
@@ -51,7 +51,7 @@ class AccessTest(SecretTest):
 
 
 class Table(AccessTest):
-    """The table of docs/security.md. The statuses 200 and 101 mean yes, 403 means no."""
+    """The permissions table in docs/security.md. 200 and 101 mean allowed, and 403 denied."""
 
     READ = ("GET", "/members")
     CHANGE = ("POST", "/settings", {"promise_ms": 5000})
@@ -62,7 +62,7 @@ class Table(AccessTest):
         self.goose = self.reachable("--secret-file", self.secret)
 
     def row(self, role, host):
-        """The statuses for: read, hold, confirm, change, be a peer."""
+        """Returns the HTTP statuses for reading, holding, confirming, changing and peering."""
         pem = self.certificate(role) if role else None
         node = f"node={ELSEWHERE}:{self.goose.port}"
         asked = [self.READ, ("GET", f"/status?hold=10&{node}"),
@@ -70,14 +70,14 @@ class Table(AccessTest):
         caller = self.caller(self.goose.port, pem, host)
         return [caller.ask(*it)[0] for it in asked] + [caller.link()]
 
-    def test_of_a_stranger(self):
+    def test_caller_without_a_certificate_can_only_read_unless_it_is_local(self):
         self.assertEqual(self.row(None, ELSEWHERE), [200, 403, 403, 403, 403])
         self.assertEqual(self.row(None, "127.0.0.1"), [200, 200, 200, 403, 403])
         for path in ("/status", "/metrics"):
             self.assertEqual(self.caller(self.goose.port, host=ELSEWHERE).ask("GET", path)[0], 200)
 
-    def test_of_another_machine_that_uses_route_localnet(self):
-        """The kernel's setting route_localnet allows that."""
+    def test_connection_from_another_machine_to_loopback_is_dropped(self):
+        """The kernel accepts such connections if route_localnet is set."""
         asker = http.client.HTTPConnection("127.0.0.1", self.goose.port, timeout=harness.LIMIT,
                                            source_address=(ELSEWHERE, 0))
         self.addCleanup(asker.close)
@@ -85,15 +85,15 @@ class Table(AccessTest):
             asker.request("GET", "/status")
             asker.getresponse()
 
-    def test_of_an_operator(self):
+    def test_operator_can_do_everything_except_connect_as_a_peer(self):
         for host in (ELSEWHERE, "127.0.0.1"):
             self.assertEqual(self.row("operator", host), [200, 200, 200, 200, 403])
 
-    def test_of_a_node(self):
+    def test_node_certificate_grants_full_access(self):
         for host in (ELSEWHERE, "127.0.0.1"):
             self.assertEqual(self.row("node", host), [200, 200, 200, 200, 101])
 
-    def test_of_leaving(self):
+    def test_only_a_local_operator_can_make_the_node_leave(self):
         pem = self.certificate("operator")
         for host, certificate in ((ELSEWHERE, None), ("127.0.0.1", None), (ELSEWHERE, pem)):
             caller = self.caller(self.goose.port, certificate, host)
@@ -103,14 +103,14 @@ class Table(AccessTest):
 
 
 class Poor(harness.Node):
-    """A node that may open so few files that it has room for 44 clients."""
+    """A node whose file descriptor limit leaves room for only 44 clients."""
     wrapper = ("prlimit", "--nofile=300")
 
 
 class Crowd(AccessTest):
-    def test_of_strangers_does_not_end_the_connections_of_voters(self):
+    def test_flood_of_connections_does_not_evict_a_voter(self):
         goose = self.reachable("--secret-file", self.secret, kind=Poor)
-        voter = self.caller(goose.port, host=ELSEWHERE)  # It has the address of the only voter.
+        voter = self.caller(goose.port, host=ELSEWHERE)  # from the only voter's address
         self.assertEqual(voter.ask("GET", "/ping")[0], 200)
         strangers = [socket.create_connection(("127.0.0.1", goose.port), timeout=harness.LIMIT)
                      for _ in range(50)]
@@ -125,17 +125,17 @@ class File(AccessTest):
         self.addCleanup(os.unlink, MACHINE_SECRET)
         return self.new_secret(MACHINE_SECRET)
 
-    def test_of_the_machine_is_used_if_other_machines_can_connect(self):
+    def test_default_secret_is_used_only_if_other_machines_can_connect(self):
         self.machine_secret()
         self.assertTrue(self.reachable().status()["secure"])
         self.assertFalse(self.first().status()["secure"], "it listens on loopback only")
 
-    def test_that_the_node_ignores_stops_no_job(self):
+    def test_default_secret_that_the_node_does_not_use_does_not_block_only(self):
         self.machine_secret()
         here = ["--node", self.first(DUCK_PROMISE=harness.LONG).address]
         self.assertEqual(harness.call("only", *here, "--", "echo", "ran"), (0, "ran\n", ""))
 
-    def test_that_the_node_ignores_is_needed_if_another_user_may_have_taken_the_port(self):
+    def test_default_secret_makes_only_require_tls_if_another_user_owns_the_port(self):
         self.machine_secret()
         node = self.node()
         node.wrapper = ["setpriv", "--reuid=65534", "--clear-groups"]
@@ -145,7 +145,7 @@ class File(AccessTest):
         self.assert_refused(harness.call("only", "--node", node.address, "--", "echo", "ran"),
                             harness.PROTOCOL, "without TLS, use --insecure")
 
-    def test_is_searched_in_this_order(self):
+    def test_secret_is_taken_from_the_option_then_credentials_then_the_default_path(self):
         places = [self.new_secret("named"), self.new_secret("credentials/secret"),
                   self.machine_secret()]
         env = harness.environment(CREDENTIALS_DIRECTORY=places[1].parent)
@@ -159,14 +159,14 @@ class File(AccessTest):
 
     @staticmethod
     def authority(pem):
-        """The name of the authority. It is made from the secret."""
+        """Returns the subject of the CA certificate, which is derived from the secret."""
         last = pem[pem.rindex("-----BEGIN"):]
         return subprocess.run(["openssl", "x509", "-noout", "-subject"], input=last, text=True,
                               capture_output=True, timeout=harness.LIMIT, check=True).stdout
 
 
 class Commands(AccessTest):
-    def test_ask_another_machine_inside_tls_if_they_know_a_secret(self):
+    def test_use_tls_for_a_remote_node_if_they_have_a_secret(self):
         secure, lab = self.reachable("--secret-file", self.secret), self.reachable("--insecure")
         with_secret = ["--secret-file", self.secret, "--node"]
         at_lab = [*with_secret, f"{ELSEWHERE}:{lab.port}"]
@@ -179,14 +179,14 @@ class Commands(AccessTest):
 
 
 class Port(AccessTest):
-    """The service may have another port than 4001. Only its settings file says so."""
+    """The node's systemd unit might use a port other than 4001, set in its configuration file."""
 
     def settings(self, name, text):
         path = pathlib.Path("/etc/default", name)
         path.write_text(text, encoding="ascii")
         self.addCleanup(path.unlink)
 
-    def test_of_the_service_is_asked_if_no_node_has_the_usual_one(self):
+    def test_port_in_the_configuration_file_is_the_fallback(self):
         node = self.first()
         self.settings("duckduckgoose", f'#DUCK_PORT=1\nDUCK_PORT="{node.port}"\nDUCK_HOST=a\n')
         name = f"job-{node.port}"
@@ -210,19 +210,19 @@ class Port(AccessTest):
         self.assertEqual(harness.call("only", "--", "printenv", "DUCK_TOKEN")[1].strip(),
                          str(node.status()["token"]), "a job asks the node of the service")
         node.kill()
-        # Each cluster has a goose. So the job would run twice if it took any of them.
+        # Each cluster has its own goose, so a job that accepted either would run twice.
         self.assert_refused(harness.call("only", "--", "true"), harness.NOBODY, node.address)
         usual.kill()
         self.assert_refused(harness.call("status"), harness.NOBODY, node.address)
 
-    def test_of_another_service_is_named(self):
+    def test_error_suggests_the_port_of_another_local_node(self):
         self.settings("report", "DUCK_PORT=4002\n")
         for words in (["only", "--", "true"], ["handover"]):
             self.assert_refused(harness.call(*words), harness.NOBODY, "localhost:4001 refused",
                                 "another node on this machine", "--node localhost:4002")
         self.assertNotIn("4002", harness.call("status", "--node", "localhost:4001")[2])
 
-    def test_of_the_service_may_be_in_a_file_that_this_user_cannot_read(self):
+    def test_unreadable_configuration_file_is_mentioned_in_the_error(self):
         self.settings("duckduckgoose", "DUCK_PORT=4002\n")
         os.chmod("/etc/default/duckduckgoose", 0o600)
         stranger = ["setpriv", "--reuid=65534", "--clear-groups", harness.PROGRAM, "status"]
@@ -233,8 +233,8 @@ class Port(AccessTest):
 
 
 class ManInTheMiddle:
-    """Leads connections to the given ports instead: the first to the first port, and so on; all
-    later ones to the last. Nodes may dial at any moment, so they always reach the last port.
+    """Forwards each connection to the next of the given ports, and keeps using the last one. Nodes
+    can connect at any moment, so their connections always go to the last port.
     """
 
     def __init__(self, test, *ports):
@@ -259,7 +259,7 @@ class ManInTheMiddle:
     def is_of_a_command(port):
         owner = subprocess.run(["ss", "-Htnp", f"sport = :{port}"], capture_output=True, text=True,
                                check=True).stdout
-        return '"duckduckgoose"' in owner  # A node has the name ddg-node.
+        return '"duckduckgoose"' in owner  # A node's process is named ddg-node.
 
     @staticmethod
     def pass_on(source, sink):
@@ -273,10 +273,10 @@ class Misled(AccessTest):
     def setUp(self):
         super().setUp()
         self.goose = self.reachable("--secret-file", self.secret)
-        # Two attacks: another port that leads to the goose, and a name server that lies.
+        # Two attacks: a proxy in front of the goose, and a spoofed DNS name.
         self.traps = [ManInTheMiddle(self, self.goose.port).address, f"{MISLED}:{self.goose.port}"]
 
-    def test_a_command_refuses_the_answer(self):
+    def test_commands_reject_a_response_from_a_spoofed_address(self):
         for trap in self.traps:
             there = ["--node", trap, "--secret-file", self.secret]
             self.assertEqual(harness.call("status", "--quiet", *there),
@@ -285,9 +285,9 @@ class Misled(AccessTest):
                 self.assert_refused(harness.call(*words, *there), harness.CONFIGURATION, trap)
         self.assertNotEqual(self.goose.status()["promise_ms"], 5000)
 
-    def test_leaving_removes_no_other_node(self):
-        """The first request, which asks for the node's id, goes to the goose. All others go to the
-        duck.
+    def test_leave_cannot_be_tricked_into_removing_another_node(self):
+        """The proxy sends the first request, for the node's ID, to the goose, and all later
+        requests to the duck.
         """
         duck = self.node()
         trap = ManInTheMiddle(self, duck.port)
@@ -299,7 +299,7 @@ class Misled(AccessTest):
         self.assert_refused(harness.call(*leave), harness.CONFIGURATION, trap.address)
         self.assertEqual(len(self.goose.status()["members"]), 2)
 
-    def test_a_job_does_not_run(self):
+    def test_only_does_not_run_its_command_through_a_spoofed_address(self):
         job = ["--secret-file", self.secret, "--", "echo", "ran"]
         for trap in self.traps:
             self.assert_refused(harness.call("only", "--node", trap, *job), harness.CONFIGURATION,
@@ -307,32 +307,30 @@ class Misled(AccessTest):
         to_goose = ["--node", f"{ELSEWHERE}:{self.goose.port}"]
         self.assertEqual(harness.call("only", *to_goose, *job), (0, "ran\n", ""))
 
-    def test_a_job_asks_its_own_machine_inside_tls_too(self):
-        """While a node is off, any process can listen on its port."""
+    def test_only_uses_tls_for_the_local_node_too(self):
+        """While the node is down, any process can listen on its port."""
         job = ["--secret-file", self.secret, "--", "echo", "ran"]
         own = ["--node", f"localhost:{self.goose.port}"]
         self.assertEqual(harness.call("only", *own, *job), (0, "ran\n", ""))
         self.assert_refused(harness.call("only", "--node", self.first().address, *job),
                             harness.PROTOCOL, "without TLS, use --insecure")
 
-    def test_a_job_does_not_trust_an_insecure_node(self):
+    def test_only_does_not_trust_an_insecure_remote_node(self):
         to_lab = ["--node", f"{ELSEWHERE}:{self.reachable('--insecure').port}"]
         job = ["--", "echo", "ran"]
         self.assert_refused(harness.call("only", *to_lab, *job), UNAUTHORISED,
                             "cannot verify responses", "without the shared secret")
         self.assertEqual(harness.call("only", *to_lab, "--insecure", *job), (0, "ran\n", ""))
 
-    def test_a_hold_that_names_no_node_is_refused(self):
+    def test_hold_request_with_a_missing_or_wrong_node_address_is_refused(self):
         caller = self.caller(self.goose.port, self.certificate("operator"), ELSEWHERE)
         for path in ("/status?hold=10", "/status?confirm=quorum"):
             self.assertEqual(caller.ask("GET", path)[0], 400)
             for trap in self.traps:
                 self.assertEqual(caller.ask("GET", f"{path}&node={trap}")[0], 421)
 
-    def test_a_hold_is_given_by_the_name_of_the_machine(self):
-        """A page in a browser may use that name too, because nobody outside can change where it
-        leads.
-        """
+    def test_hold_request_can_address_the_node_by_its_hostname(self):
+        """Web pages can use this name too, because an outsider cannot rebind it."""
         caller = self.caller(self.goose.port, self.certificate("operator"), ELSEWHERE)
         name = f"{socket.gethostname()}:{self.goose.port}"
         self.assertEqual(caller.ask("GET", f"/status?hold=10&node={name}",

@@ -68,7 +68,7 @@ class Probe(harness.ClusterTest):
                 self.assertIn(f"GET /?a=b&c HTTP/1.1\r\nHost: {server.address}\r\n",
                               request.decode())
 
-    def test_an_endless_response_ends_the_probe(self) -> None:
+    def test_probe_exits_even_if_the_response_is_endless(self) -> None:
         self.assertEqual(self.code_of(f"http://{Server(self, OK, b'x' * 999).address}"), 0)
         interim = b"HTTP/1.1 100 Continue\r\n\r\n"
         self.assertEqual(self.code_of(f"http://{Server(self, b'', interim).address}"), 4)
@@ -114,7 +114,7 @@ class Probe(harness.ClusterTest):
                 self.assert_refused(answer, harness.USAGE, option)
                 self.assertNotIn("me:password", answer[2])
 
-    def test_a_node_probes_a_url_and_outlives_a_server_that_never_responds(self) -> None:
+    def test_node_stays_the_goose_while_its_health_url_never_responds(self) -> None:
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         node = self.first(DUCK_HEALTH=f"http://127.0.0.1:{silent.getsockname()[1]}/")
         token = node.status()["token"]
@@ -128,7 +128,7 @@ class Checks(ServiceTest):
             return str(response.read().decode())
 
     def systemd(self) -> tuple[pathlib.Path, Callable[[str], None]]:
-        """Returns a NOTIFY_SOCKET, and a function that waits for a status with some text."""
+        """Returns a NOTIFY_SOCKET path, and a function that waits for a status with given text."""
         path = pathlib.Path(self.folder, "notify")
         listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         listener.bind(str(path))
@@ -194,7 +194,7 @@ class Checks(ServiceTest):
                              "--health-retries", "1", "--start-timeout", "10m")
         self.assert_says(runner, "waiting for the local node")
         self.assert_says(runner, "the readiness check failed")
-        # These two become warnings if they last, so only the first of each is judged.
+        # These two become warnings if they persist, so check only the first occurrence of each.
         for words in "waiting for the local node", "the readiness check failed":
             first = next(it for it in runner.words().splitlines() if words in it)
             self.assertIn("level=info", first)
@@ -213,7 +213,7 @@ class Checks(ServiceTest):
         self.until_state("running")
         self.assertEqual([self.lines().count(it) for it in ("ready", "health")], [3, 3])
 
-    def test_the_last_line_of_a_failing_check_stays_on_its_machine(self) -> None:
+    def test_last_line_of_a_failing_check_is_shown_only_on_its_own_machine(self) -> None:
         path, until_status = self.systemd()
         check = f"seq 200000; test -e {self.switch} || {{ echo $WORD-%s %s; exit 1; }}"
         runner = self.run_at(self.a.port, "--ready", check % ("ready", ">&2"), "--health",
@@ -241,7 +241,7 @@ class Checks(ServiceTest):
         until_status("password")
         self.assertNotIn("password", json.dumps(node.status()))
 
-    def test_a_service_that_expects_no_spare_is_green_without_one(self) -> None:
+    def test_service_that_expects_no_spare_has_no_finding_without_one(self) -> None:
         self.run_at(self.a.port, "--expect-spare", "no", "--ready", "true")
         self.until_state("running")
         self.run_at(self.b.port, "--expect-spare", "no", "--ready", "false")

@@ -1,10 +1,10 @@
-"""Compares docs/commands.md with what the program says about itself.
+"""Checks docs/commands.md against the binary's help text.
 
 usage: commands_page.py PROGRAM [--write]
 
 The tables of commands and options are generated from `--help`; --write updates them in the page.
-The other tables must list the same exit codes and settings as the program. The examples in
-packaging/ must set only variables that the program knows.
+The other tables must list the same exit codes and settings as the binary. The examples in
+packaging/ must set only variables that the binary supports.
 """
 
 import re
@@ -17,7 +17,7 @@ from tests.support.processes import output_of
 PROGRAM = sys.argv.pop(1)
 PAGE = ROOT / "docs/commands.md"
 COMMON = {"-h, --help"}
-# `run --name` is no node.
+# These options belong to `run --name`, which starts a runner rather than a node.
 NOT_OF_A_NODE = {"--name NAME", "--unit UNIT,...", "--takeover-delay TIME", "--ready CHECK",
                  "--expect-spare ANSWER"}
 
@@ -46,7 +46,7 @@ def prose(text):
 
 
 def value(text):
-    """Marks a default. It is one word, or a sentence with paths."""
+    """Formats a default, which is either a single word or a sentence that can contain paths."""
     return re.sub(r"[^\s,]*[$/][^\s,]*", r"`\g<0>`", text) if " " in text else code(text)
 
 
@@ -57,7 +57,7 @@ def command_rows():
 
 
 def own_options():
-    """The options that a node does not have, or that mean something else there."""
+    """Yields a row for each option that a node lacks, or that means something else for a node."""
     of_a_node = {it[:2] for it in options_of("run") if it[0] not in NOT_OF_A_NODE}
     found = {}
     for name in help_text.commands_in(help_of()):
@@ -80,7 +80,7 @@ def node_options():
 
 
 def made():
-    """The tables of the page, by heading."""
+    """Returns the generated tables, keyed by heading."""
     return {
         "Commands": table(("Group", "Command", "Description"), *command_rows()),
         "Node options": table(("Option", "Variable", "Description", "Default"), *node_options()),
@@ -111,7 +111,7 @@ class Page(unittest.TestCase):
     def setUp(self):
         self.page = PAGE.read_text(encoding="utf-8")
 
-    def test_has_the_tables_that_the_program_makes(self):
+    def test_generated_tables_are_up_to_date(self):
         for title, text in made().items():
             with self.subTest(title):
                 self.assertEqual(first_table(section(self.page, title)), text,
@@ -131,7 +131,7 @@ class Page(unittest.TestCase):
             text = (ROOT / "packaging" / name).read_text(encoding="utf-8")
             self.assertEqual(set(re.findall(r"DUCK_[A-Z_]+", text)) - known, set(), name)
 
-    def test_has_all_settings_of_the_cluster(self):
+    def test_lists_all_cluster_settings(self):
         settings = re.findall(r"(?m)^  ([a-z][a-z-]+)  +\w", help_of("set"))
         text = section(self.page, "Cluster settings")
         self.assertIn("promise", settings)

@@ -1,4 +1,4 @@
-"""The completions in the shells that are installed."""
+"""Shell completion scripts, checked with whichever shells are installed."""
 
 import shutil
 import subprocess
@@ -8,7 +8,7 @@ from tests.support import harness
 
 
 def completed(*words):
-    """The words that bash offers for the last word."""
+    """Returns bash's completions for the last word."""
     script = harness.call("completion", "bash")[1]
     script += """
         COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
@@ -21,7 +21,7 @@ def completed(*words):
 
 
 class Bash(unittest.TestCase):
-    def test_completes_commands_and_options_of_the_node_in_the_first_place(self):
+    def test_completes_commands_and_node_options_as_the_first_word(self):
         self.assertEqual(completed("sta"), ["status"])
         self.assertIn("--port", completed("--"))
         self.assertIn("demo", completed(""))
@@ -35,7 +35,7 @@ class Bash(unittest.TestCase):
     def test_completes_commands_after_help(self):
         self.assertEqual(completed("help", "han"), ["handover"])
 
-    def test_completes_words_and_folders_as_values(self):
+    def test_completes_choices_and_directories_as_values(self):
         self.assertEqual(completed("--log-format", "l"), ["logfmt"])
         self.assertEqual(completed("completion", "z"), ["zsh"])
         self.assertEqual(completed("reset", "--data", "/us"), ["/usr"])
@@ -50,20 +50,20 @@ class Others(unittest.TestCase):
         subprocess.run([shell, "-n"], input=script, text=True, check=True,
                        timeout=harness.LIMIT)
 
-    def test_zsh_takes_the_script(self):
+    def test_zsh_script_has_valid_syntax(self):
         self.check("zsh")
 
-    def test_fish_takes_the_script(self):
+    def test_fish_script_has_valid_syntax(self):
         self.check("fish")
 
-    def test_another_shell_is_refused(self):
+    def test_unsupported_shell_is_refused(self):
         code, out, err = harness.call("completion", "csh")
         self.assertEqual((code, out), (harness.USAGE, ""))
         self.assertIn("bash, zsh or fish", err)
 
 
 class Version(unittest.TestCase):
-    def test_version(self):
+    def test_prints_the_release_protocol_and_state_file_versions(self):
         code, out, _ = harness.call("version")
         self.assertEqual(code, 0)
         self.assertRegex(

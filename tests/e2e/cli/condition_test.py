@@ -1,6 +1,6 @@
-"""The question that a service of systemd asks before each start: "may I run here?"
+"""`only` as the condition that a systemd unit checks before each start.
 
-The on-goose hook starts the service, so the answer must be yes while the hook still runs.
+The on-goose hook starts the unit, so the condition must already hold while the hook is running.
 """
 
 from tests.support import harness
@@ -11,7 +11,7 @@ NO = 1
 
 class Condition(RunnersTest):
     def asks(self, *more):
-        """An on-goose hook that succeeds only if the answer is yes."""
+        """Returns an on-goose hook that succeeds only if the condition holds."""
         return self.hook(" ".join([harness.PROGRAM, "only", *more, f"-E {NO} -- true &&",
                                    "echo up >>$BOOK"]))
 
@@ -24,7 +24,7 @@ class Condition(RunnersTest):
         self.assert_no(second)
         self.assertNotIn("hook failed", first.words())
 
-    def test_is_true_for_a_name_while_its_on_goose_hook_runs(self):
+    def test_is_true_for_a_service_while_its_on_goose_hook_runs(self):
         first, second, _ = self.cluster(3)
         question = ["--name", self.name]
         runner = self.run_at(first.port, "--on-goose", self.asks(*question), DUCK_PORT=first.port)

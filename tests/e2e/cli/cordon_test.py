@@ -1,5 +1,5 @@
-"""`duckduckgoose cordon` returns when nothing is left on the machine, or says what is left. The
-runners speak as docs/protocol.md says.
+"""`duckduckgoose cordon` returns once the machine is drained, or reports what is still running. The
+fake runners follow docs/protocol.md.
 """
 
 import json
@@ -11,7 +11,7 @@ from tests.support import fake_runner, harness, run_fixture, runner_fixture
 
 
 class SlowRunner(fake_runner.FakeRunner):
-    """Its command ends when the test wants that, and not when it is asked to."""
+    """A runner that ignores a request to stop its command until the test sets `may_end`."""
 
     def __init__(self, *words):
         self.may_end, self.was_asked = threading.Event(), threading.Event()
@@ -34,7 +34,7 @@ class Cordon(fake_runner.FakeRunnersTest):
         self.nodes = self.cluster_for_services()
 
     def wait_for(self, name, node, kind=fake_runner.FakeRunner):
-        """Starts a runner, and returns it when the goose knows it."""
+        """Starts a runner, and returns it once the goose has registered it."""
         def runners():
             return sum(it["runners"] for it in self.ask(node, "/names")["names"])
         before = runners()
@@ -43,7 +43,7 @@ class Cordon(fake_runner.FakeRunnersTest):
                       self.book.holder(name))
         return self.runners[-1]
 
-    def test_returns_when_the_command_has_ended_and_not_before(self):
+    def test_returns_only_after_the_command_has_stopped(self):
         first, second, _ = self.nodes
         slow = self.wait_for("mail", first, SlowRunner)
         self.wait_for("mail", second)
@@ -59,7 +59,7 @@ class Cordon(fake_runner.FakeRunnersTest):
             self.assertEqual(command.wait(harness.LIMIT), 0)
         self.assertIsNot(self.book.holder("mail"), slow)
 
-    def test_says_what_is_left_when_its_time_is_over(self):
+    def test_reports_what_is_still_running_when_it_times_out(self):
         first, second, _ = self.nodes
         slow = self.wait_for("mail", first, SlowRunner)
         self.wait_for("mail", second)
@@ -77,7 +77,7 @@ class Cordon(fake_runner.FakeRunnersTest):
         self.assertIn("is already cordoned", out)
         self.assertIsNot(self.book.holder("mail"), slow)
 
-    def test_of_the_goose_waits_until_the_next_one_has_moved_its_names(self):
+    def test_on_the_goose_waits_until_the_next_goose_has_moved_its_services(self):
         goose = self.until_one_goose(self.nodes)
         other = next(it for it in self.nodes if it is not goose)
         self.wait_for("mail", goose)
@@ -87,7 +87,7 @@ class Cordon(fake_runner.FakeRunnersTest):
         holder = self.book.holder("mail")
         self.assertTrue(holder is None or holder.node is other)
 
-    def test_empties_machines_that_are_never_the_goose(self):
+    def test_drains_observers_and_witnesses(self):
         for setting in "DUCK_OBSERVER", "DUCK_WITNESS":
             node = self.joined(self.nodes[0], **{setting: "yes"})
             harness.until("it knows the goose", lambda it=node: (it.status() or {}).get("goose"))
@@ -105,14 +105,14 @@ class Cordon(fake_runner.FakeRunnersTest):
 
 
 class DecliningRunner(fake_runner.FakeRunner):
-    """Like a runner of an older version that stands aside: it does not report a state."""
+    """Mimics an older runner that is unavailable as a spare: it does not report a state."""
 
     def ask(self, line, state=None):
         super().ask(line, "over")
 
 
 class OlderRunner(fake_runner.FakeRunnersTest):
-    def test_that_does_not_take_the_service_makes_cordon_fail(self):
+    def test_cordon_fails_if_an_older_spare_declines_the_service(self):
         first, second, _ = self.cluster_for_services()
         self.runners += [fake_runner.FakeRunner(self.book, first, "mail"),
                          DecliningRunner(self.book, second, "mail")]
@@ -185,7 +185,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
 
 
 class Goose(run_fixture.RunTest):
-    def test_whose_command_cannot_move_fails_cordon_only_if_another_node_has_the_command(self):
+    def test_cordon_fails_on_an_unmovable_command_only_if_another_node_also_has_it(self):
         goose = self.run_one()
         self.started()
         plain = [self.joined(goose) for _ in range(2)]
@@ -204,7 +204,7 @@ class Goose(run_fixture.RunTest):
         self.assertIn("cannot move the goose's workload (a command) to another machine: "
                       f"{spare.address} is cordoned", err)
 
-    def test_that_hands_over_says_that_its_command_still_runs(self):
+    def test_handover_reports_that_the_command_is_still_stopping(self):
         goose = self.cluster_of_three(cmd=self.stays("trap '' TERM"), DUCK_STOP_TIMEOUT="60s")[0]
         self.started()
         self.assert_refused(goose.command("handover"), harness.TRY_AGAIN,

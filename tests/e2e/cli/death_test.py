@@ -1,5 +1,5 @@
-"""If the node or its keeper dies or stops, all processes of the goose are dead before there is
-another goose.
+"""If the node or its keeper dies or freezes, the goose's whole workload is dead before another node
+becomes the goose.
 """
 
 import contextlib
@@ -17,7 +17,7 @@ TEN_SECONDS = "10s"
 
 
 class Death(RunTest):
-    """CMD and its daemon are dead before another node is the goose, whichever process dies."""
+    """Whichever process dies, CMD and its daemon are dead before another node is the goose."""
 
     HOOK = 'echo "on-duck $DUCK_CAUSE" >>$BOOK'
 
@@ -26,8 +26,8 @@ class Death(RunTest):
             self.assertFalse(alive(pid), pathlib.Path(f"/proc/{pid}/stat"))
 
     def goose_meets(self, harm, *options, **variables):
-        """Does `harm` to a goose that runs CMD. When there is a new goose, CMD and its daemon must
-        be dead.
+        """Applies `harm` to a goose that runs CMD, and asserts that CMD and its daemon are dead
+        once there is a new goose.
         """
         first, *rest = self.cluster_of_three(*options, **variables)
         pids = self.started()
@@ -36,7 +36,7 @@ class Death(RunTest):
         self.assert_dead(*pids)
         return first, rest
 
-    def test_of_the_node(self):
+    def test_workload_dies_before_failover_if_the_node_is_killed(self):
         for level in ("cgroup", "sweep", "pidns"):
             with self.subTest(level):
                 self.need(level)
@@ -55,8 +55,8 @@ class Death(RunTest):
                 self.assertEqual(first.wait(), 137)
                 self.end_all()
 
-    def test_of_the_keeper_when_it_and_the_node_are_stopped(self):
-        """The kernel kills the keeper when the lease ends, and so CMD too."""
+    def test_pid_namespace_dies_if_both_node_and_keeper_are_frozen(self):
+        """The kernel kills the keeper when the lease expires, and CMD dies with it."""
         self.need("pidns")
         first, *rest = self.cluster_of_three("--contain", "pidns")
         self.started()
@@ -68,7 +68,7 @@ class Death(RunTest):
         self.assert_dead(*pids)
         harness.until("the node has been woken and stops", lambda: not processes.exists(node))
 
-    def test_of_the_node_or_the_keeper_with_hundreds_of_processes(self):
+    def test_hundreds_of_processes_die_before_failover_if_node_or_keeper_is_killed(self):
         many = self.script("""for _ in $(seq 300); do setsid sleep 1000 & done
             echo "start" >>$BOOK; while :; do sleep 0.1; done""")
         for level in ("cgroup", "sweep", "pidns"):
@@ -87,7 +87,7 @@ class Death(RunTest):
                     self.end_all()
 
     def marked(self, node):
-        """All processes of this machine that have the DUCK_RUN_ID of the node."""
+        """Returns the PIDs of all processes that have this node's DUCK_RUN_ID."""
         environments = {}
         for entry in pathlib.Path("/proc").iterdir():
             if entry.name.isdigit():
@@ -98,7 +98,7 @@ class Death(RunTest):
                    for entry in env if entry.startswith(b"DUCK_RUN_ID="))
         return [pid for pid, env in environments.items() if run in env]
 
-    def test_of_the_keeper(self):
+    def test_workload_dies_before_failover_if_the_keeper_is_killed(self):
         first, *rest = self.cluster_of_three("--on-duck", self.hook(self.HOOK),
                                              DUCK_PROMISE=TEN_SECONDS)
         command, daemon = self.started()
@@ -113,12 +113,12 @@ class Death(RunTest):
         harness.until("the node has stopped", lambda: not processes.exists(node))
         self.assert_says(first, "this node killed all of the workload's processes")
 
-    def test_of_the_keeper_when_killing_takes_longer_than_the_grace(self):
+    def test_failover_after_a_keeper_crash_waits_for_the_kill_even_without_a_grace_period(self):
         self.goose_meets(lambda goose: goose.process.kill(), "--grace", "0ms")
 
-    def test_of_the_tenure_while_the_keeper_cannot_hear_it(self):
-        """The keeper is stopped and its line is full when the node hands over. It wakes before the
-        node has given up the leadership.
+    def test_handover_kills_the_workload_even_if_the_keepers_socket_is_full(self):
+        """The keeper is frozen and its socket is full when the node starts to hand over. It resumes
+        before the node has stepped down.
         """
         first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.LONG)
         command, daemon = self.started()
@@ -127,16 +127,16 @@ class Death(RunTest):
             self.ask(first, "/status?hold=1")
         with subprocess.Popen([harness.PROGRAM, "handover", "--node", first.address],
                               env=harness.environment(), stdout=subprocess.DEVNULL) as handover:
-            time.sleep(0.3)  # the node tries to tell the keeper, in vain
+            time.sleep(0.3)  # The node tries and fails to notify the keeper.
             first.signal(signal.SIGCONT)
             self.until_one_goose(rest)
             handover.wait(harness.LIMIT)
         self.assert_dead(command, daemon)
 
-    def test_of_a_node_that_hangs(self):
+    def test_workload_dies_before_failover_if_the_node_hangs(self):
         self.goose_meets(lambda goose: os.kill(goose.pid(), signal.SIGSTOP))
 
-    def test_of_a_keeper_that_hangs(self):
+    def test_workload_dies_before_failover_if_the_keeper_hangs(self):
         first, rest = self.goose_meets(lambda goose: goose.signal(signal.SIGSTOP))
         new = self.until_one_goose(rest)
         self.assertIn("got no response from its keeper", new.status()["cause"])
@@ -144,7 +144,7 @@ class Death(RunTest):
         harness.until("it is guarded again", lambda: first.status()["guarded"])
         self.until_one_goose([first, *rest])
 
-    def test_of_both_at_once(self):
+    def test_pid_namespace_dies_if_node_and_keeper_are_killed_together(self):
         self.need("pidns")
         first, *rest = self.cluster_of_three("--contain", "pidns", cmd=self.stays("trap '' TERM"))
         self.started()
@@ -154,7 +154,7 @@ class Death(RunTest):
         harness.until("the kernel has killed them", lambda: not any(map(alive, mine)))
         self.until_one_goose(rest)
 
-    def test_comes_late_if_both_are_stopped_and_is_told_then(self):
+    def test_late_kill_is_logged_when_a_frozen_node_and_keeper_resume(self):
         first, *rest = self.cluster_of_three("--contain", "sweep")
         pids = *self.started(), first.pid(), first.process.pid
         for pid in pids[2:]:
@@ -166,9 +166,9 @@ class Death(RunTest):
         self.assert_says(first, "after its lease expired because this node and its keeper", 1)
         self.assert_dead(*pids[:2])
 
-    def test_of_the_lease(self):
-        """The goose is cut off from all others. CMD has to end, and another node runs it only after
-        that.
+    def test_workload_dies_when_the_lease_expires(self):
+        """The goose loses contact with all other nodes. CMD must stop before another node starts
+        it.
         """
         first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.SHORT_PROMISE)
         command, daemon = self.started()
@@ -182,8 +182,8 @@ class Death(RunTest):
         self.until_one_goose([first, *rest])
         self.started(2)
 
-    def test_of_the_lease_while_the_keeper_is_stopped(self):
-        """The keeper is stopped for too short a time to count as silent."""
+    def test_workload_dies_when_the_lease_expires_while_the_keeper_is_frozen(self):
+        """The keeper is frozen too briefly for the node to consider it unresponsive."""
         first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.SHORT_PROMISE)
         command, daemon = self.started()
         for node in rest:

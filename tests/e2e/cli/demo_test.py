@@ -1,4 +1,4 @@
-"""The demo: it shows the cluster, obeys its keys, and leaves nothing behind, however it ends."""
+"""`duckduckgoose demo` shows the cluster, responds to keys, and cleans up however it exits."""
 
 import contextlib
 import fcntl
@@ -39,7 +39,7 @@ class Demo(unittest.TestCase):
         return demo
 
     def until_printed(self, reading, pattern):
-        """Reads until the pattern occurs after the last match. Returns the new match."""
+        """Reads until the pattern occurs after the previous match, and returns the new match."""
         def look():
             try:
                 self.printed += os.read(reading, 65536).decode()
@@ -76,7 +76,7 @@ class Demo(unittest.TestCase):
             if str(self.folder) in pathlib.Path(f"/proc/{pid}/cmdline").read_text():
                 os.kill(pid, signal.SIGKILL)
 
-    def test_once_tells_the_gap_and_ends(self):
+    def test_once_reports_the_failover_time_and_exits(self):
         code, out, err = harness.call("demo", "--once", env=self.env, timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
         gap = re.search(r"failover from node 1 to node (\d) took (\d+) ms\n$", out)
@@ -88,19 +88,19 @@ class Demo(unittest.TestCase):
         self.assertEqual(len(pids), 3, out)
         self.assert_nothing_is_left(pids)
 
-    def test_once_with_five_nodes(self):
+    def test_once_works_with_five_nodes(self):
         code, out, err = harness.call("demo", "--once", "-n5", env=self.env,
                                       timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
         self.assertIn("of 5 voters connected", out)
 
-    def test_refuses_numbers_that_make_no_sense(self):
+    def test_refuses_an_invalid_node_count(self):
         for words in (["-n", "0"], ["-n", "10"], ["-n", "x"], ["--once", "-n", "2"]):
             code, out, err = harness.call("demo", *words, env=self.env)
             self.assertEqual((code, out), (harness.USAGE, ""), err)
             self.assertIn("--nodes: ", err)
 
-    def test_obeys_keys_from_a_pipe_line_by_line(self):
+    def test_accepts_keys_from_a_pipe_and_prints_one_line_per_event(self):
         demo = self.start_piped()
         out = demo.stdout.fileno()
         pids = self.pids_of_nodes(demo, 3)
@@ -131,8 +131,8 @@ class Demo(unittest.TestCase):
         self.until_printed(out, rf"resumed node {new[1]} ")
 
         self.type(demo, "gk")
-        # The keeper may report the death, and another node become the goose, before the keeper
-        # ends. On a busy machine the old goose has perhaps lost its lease just before.
+        # The keeper can report the death, and another node can become the goose, before the keeper
+        # exits. On a busy machine, the old goose might have lost its lease just before.
         killed = rf"node {newer[1]} was killed \(signal 9\)"
         newest = r"node (\d) is the goose, term \d+"
         newest = self.until_printed(out, rf"(?s){killed}.*?{newest}|{newest}.*?{killed}")
@@ -161,7 +161,7 @@ class Demo(unittest.TestCase):
                 self.assertEqual(demo.wait(harness.LIMIT), code)
                 self.assert_nothing_is_left(pids)
 
-    def test_draws_on_a_terminal_of_80_by_24_and_puts_it_back(self):
+    def test_fits_an_80_by_24_terminal_and_restores_it_on_exit(self):
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
         fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
@@ -169,10 +169,10 @@ class Demo(unittest.TestCase):
         before = termios.tcgetattr(theirs)
         demo = self.start("-n", "5", stdin=theirs, stdout=theirs)
         screen = r"\x1b\[H.*?\x1b\[J"
-        rest = r"(?:(?!\x1b\[H).)*"  # stays within one picture
+        rest = r"(?:(?!\x1b\[H).)*"  # stays within one frame
         picture = self.until_printed(
             ours, rf"(?s)\x1b\[H({rest}the goose is node \d, term \d{rest}5 of 5 voters.*?)\x1b\[J")
-        # The terminal puts a carriage return before each line end.
+        # The terminal translates each newline to CR LF.
         lines = [line.rstrip("\r") for line in picture[1].split("\n")]
         self.assertEqual(len(lines), 24)
         for line in lines:
@@ -187,7 +187,7 @@ class Demo(unittest.TestCase):
         os.close(theirs)
         self.assert_nothing_is_left([])
 
-    def test_without_colour_if_that_is_wanted(self):
+    def test_respects_no_color(self):
         self.env["NO_COLOR"] = "1"
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)

@@ -30,7 +30,7 @@ class DisableTest(ServiceTest):
         return sum(it.startswith("start ") for it in self.lines())
 
     def until_stopped(self):
-        """Waits until the goose knows that the service has stopped, when it could grant it."""
+        """Waits until the goose knows that the service has stopped, and could thus reassign it."""
         def has_stopped():
             code, out, _ = self.c.command("status", "--name", self.name, "--json")
             return code == harness.TRY_AGAIN and out and json.loads(out).get(
@@ -86,7 +86,7 @@ class Disable(DisableTest):
         self.assertEqual(self.entry()["disabled"]["because"], REASON)
         self.assertEqual(self.starts(), 1)
 
-        # a misses `enable`, and must not bring the old list back.
+        # Node a misses `enable`, and must not restore its stale list of disabled services.
         self.succeeds(self.b, "enable", self.name)
         self.started(2)
         self.b.kill()
@@ -107,7 +107,7 @@ class Disable(DisableTest):
         self.succeeds(self.a, "disable", self.name)
         self.assertFalse(alive(command))
 
-    def test_waits_for_the_lease_of_a_silent_holder(self):
+    def test_waits_for_the_lease_of_an_unreachable_holder_to_expire(self):
         self.start_service()
         pids = self.started()
         self.b.kill()
@@ -126,7 +126,7 @@ class Disable(DisableTest):
         self.switch.unlink()
         self.until_stopped()
 
-    def test_enable_accepts_a_name_whose_runners_are_gone(self):
+    def test_enable_accepts_a_service_whose_runners_are_gone(self):
         runners = self.start_service()
         self.succeeds(self.a, "disable", self.name)
         for runner in runners:
@@ -150,7 +150,7 @@ class Disable(DisableTest):
         self.ask(self.a, f"/names/{self.name}/enable", b"{}")
         self.started(2)
 
-    def test_refuses_an_unknown_name_and_a_bad_reason(self):
+    def test_refuses_an_unknown_service_and_an_invalid_reason(self):
         for command in ("disable", "enable"):
             self.assert_refused(self.b.command(command, "nothing"), 1, "nothing")
         self.assert_refused(self.b.command("disable", "x", "--because", "a\nb"), 2, "--because")
@@ -160,7 +160,7 @@ class Disable(DisableTest):
 
 
 class Recover(DisableTest):
-    def test_leaves_a_service_that_can_be_enabled(self):
+    def test_disabled_service_can_be_enabled_after_recovery(self):
         self.start_service()
         self.hand_over_to(self.b, self.a)  # The recovered cluster starts with a lower term.
         self.succeeds(self.b, "disable", self.name)

@@ -1,5 +1,5 @@
-"""`duckduckgoose run --elector` on two machines with a store in a file: one command lives, whatever
-happens to the runners and to the store.
+"""`duckduckgoose run --elector` on two machines with a file-backed store. At most one command runs,
+whatever happens to the runners or the store.
 """
 
 import pathlib
@@ -11,7 +11,7 @@ from tests.support.processes import alive, kill
 from tests.support.run_fixture import RunTest
 from tests.support.runner_fixture import Runner
 
-# Where a machine must take over at once, nothing can succeed by waiting for the end of the lease.
+# Long enough that a test of an immediate takeover cannot pass by waiting for the lease to expire.
 LEASE = 60
 SHORT = 5
 
@@ -28,21 +28,21 @@ class ElectorTest(RunTest):
 
     def run_one(self, lease=LEASE, runner=None, options=()):
         if runner is None:
-            runner = Runner(self.folder, harness.free_port())  # the port only names its files
+            runner = Runner(self.folder, harness.free_port())  # The port only names its files.
             self.nodes.append(runner)
         return runner.start_as(
             [harness.PROGRAM, "run", "--elector", self.store.elector, "--name", "mail", "--lease",
              f"{lease}s", *options, "--", *self.stays()], DUCK_DATA=runner.data)
 
     def two(self, lease=LEASE, options=()):
-        """`options`: for the first runner, which has the record."""
+        """Starts an active runner and a spare. `options` applies only to the active runner."""
         first = self.run_one(lease, options=options)
         pids = self.started()
         second = self.run_one(lease)
         self.assert_says(second, "waiting as a spare for mail, which is on")
         return first, second, pids
 
-    def test_first_start_ever_takes_one_wait(self):
+    def test_first_start_on_an_empty_store_waits_for_one_lease(self):
         self.store.record = ""
         began = time.monotonic()
         runner = self.run_one(SHORT)
@@ -50,7 +50,7 @@ class ElectorTest(RunTest):
         self.assertGreater(time.monotonic() - began, SHORT * 0.9)
         self.assertIn("in case another machine is still running the service", runner.words())
 
-    def test_moves_at_once_when_its_runner_stops_or_dies(self):
+    def test_service_moves_immediately_when_its_runner_stops_or_dies(self):
         first, second, pids = self.two()
         first.signal(signal.SIGTERM)
         self.started(2)
@@ -64,12 +64,12 @@ class ElectorTest(RunTest):
         self.assertFalse(any(map(alive, pids)))
         self.assertEqual(second.wait(), 128 + signal.SIGKILL)
 
-    def test_moves_after_one_wait_when_the_machine_dies(self):
+    def test_service_moves_after_the_lease_expires_when_its_machine_dies(self):
         first, _, _ = self.two(SHORT)
         first.crash()
         self.started(2)
 
-    def test_takes_its_own_record_back(self):
+    def test_restarted_runner_reclaims_its_own_lease_record(self):
         runner = self.run_one()
         pids = self.started()
         runner.kill()
@@ -77,7 +77,7 @@ class ElectorTest(RunTest):
         self.started(2)
         self.assertFalse(any(map(alive, pids)))
 
-    def test_keeps_the_record_of_a_crashed_run_until_its_work_is_undone(self):
+    def test_restarted_runner_keeps_the_lease_record_until_its_on_duck_hook_finishes(self):
         first, _, _ = self.two()
         first.kill()
         self.run_one(runner=first, options=["--on-duck", self.hook("sleep 2; echo undone >>$BOOK")])
@@ -85,8 +85,8 @@ class ElectorTest(RunTest):
         self.assertEqual([it.split()[0] for it in self.lines() if not it.startswith("daemon")],
                          ["start", "undone", "start"])
 
-    def test_lets_the_record_run_out_if_the_on_duck_hook_fails(self):
-        """A report of `watch` must not make the machine renew a record for which nothing runs."""
+    def test_lets_the_lease_expire_if_the_on_duck_hook_fails(self):
+        """An event from `watch` must not make the runner renew the lease of a stopped service."""
         hook = self.hook("! grep -q start $BOOK")
         first, _, (command, _) = self.two(SHORT, ["--on-exit", "handover", "--on-duck", hook])
         kill(command)
@@ -105,7 +105,7 @@ class ElectorTest(RunTest):
                             "if its on-duck hook failed")
         self.started(2)
 
-    def test_frees_the_record_of_a_dead_runner_when_the_store_is_back(self):
+    def test_keeper_releases_a_dead_runners_lease_once_the_store_is_back(self):
         first, _, _ = self.two(2 * LEASE)
         self.store.is_away = True
         kill(first.pid())
@@ -114,7 +114,7 @@ class ElectorTest(RunTest):
         self.store.is_away = False
         self.started(2)
 
-    def test_warns_of_a_store_that_drops_each_write(self):
+    def test_warns_if_the_store_drops_every_write(self):
         self.store.drops_writes = True
         runner = self.run_one(SHORT)
         self.assert_says(runner, "is not saving this runner's updates to the lease record, even "
@@ -124,7 +124,7 @@ class ElectorTest(RunTest):
         self.started()
         self.assert_says(runner, 'mail is on this machine"')
 
-    def test_survives_a_store_that_is_away_for_a_while(self):
+    def test_command_survives_a_short_store_outage_but_stops_during_a_long_one(self):
         lease = 3 * SHORT
         _, _, pids = self.two(lease)
         self.store.is_away = True
@@ -138,7 +138,7 @@ class ElectorTest(RunTest):
         self.store.is_away = False
         self.started(2)
 
-    def test_refuses_what_does_not_go_together(self):
+    def test_refuses_invalid_or_conflicting_options(self):
         script = self.store.elector
         plain = pathlib.Path(self.folder, "plain")
         plain.touch()

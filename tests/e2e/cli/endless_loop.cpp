@@ -1,6 +1,6 @@
 #include <csignal>
 
-// A library to preload. On SIGUSR2 a process loops for ever, as it would with a bug.
+// An LD_PRELOAD library that makes a process spin forever on SIGUSR2, to simulate a bug.
 namespace {
 
 void go_round(int /*signal*/) {

@@ -1,4 +1,4 @@
-"""A goose that loops for ever is killed like one that is stopped. With real processes."""
+"""The keeper kills a goose that is stuck in a busy loop, just as it kills a frozen one."""
 
 import contextlib
 import os
@@ -12,7 +12,7 @@ PRELOAD = harness.preloading(harness.path_argument(2))
 
 
 class EndlessLoop(RunTest):
-    def test_kills_the_goose_and_all_its_processes(self):
+    def test_keeper_kills_a_spinning_goose_and_all_its_processes(self):
         nodes = self.cluster_of_three(**PRELOAD)
         old = self.goose_of(nodes)
         command, daemon = self.started()

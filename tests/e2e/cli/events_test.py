@@ -1,4 +1,4 @@
-"""GET /events and GET /names/NAME/events with real processes: first the state, then each change."""
+"""GET /events and GET /names/NAME/events send the current state first, and then each change."""
 
 import json
 import re
@@ -22,7 +22,7 @@ class EventsTest(harness.ClusterTest):
             answer.close()
 
     def events(self, node, path="/events"):
-        """The events as they come, each with its name and its data."""
+        """Opens the stream, and returns an iterator of (event name, data) pairs."""
         answer = urllib.request.urlopen(f"http://{node.address}{path}", timeout=harness.LIMIT)
         self.answers.append(answer)
         self.assertEqual(answer.headers["Content-Type"], "text/event-stream")
@@ -39,12 +39,12 @@ class EventsTest(harness.ClusterTest):
                 event = {}
 
     def until_event(self, events, name):
-        """The data of the next event with that name."""
+        """Returns the data of the next event with this name."""
         return next(data for found, data in events if found == name)
 
 
 class Events(EventsTest):
-    def test_tell_of_another_goose(self):
+    def test_report_a_change_of_goose(self):
         nodes = self.cluster(3)
         old = self.until_one_goose(nodes)
         duck = next(node for node in nodes if node is not old)
@@ -61,7 +61,7 @@ class Events(EventsTest):
         self.assertEqual(told["previous"], {"id": state["goose"]["id"], "token": state["token"]})
         self.assertLess(told["gap_ms"], 4000, "a handover waits for no promise")
 
-    def test_tell_of_members_and_links(self):
+    def test_report_new_members_and_lost_connections(self):
         goose = self.first()
         events = self.events(goose)
         duck = self.joined(goose)
@@ -73,7 +73,7 @@ class Events(EventsTest):
         lost = ("link", {"id": added[0], "connected": False})
         self.assertEqual(next(event for event in events if event == lost), lost)
 
-    def test_can_be_read_with_curl_and_have_comments_while_nothing_changes(self):
+    def test_can_be_read_with_curl_and_include_keepalive_comments(self):
         node = self.first()
         with subprocess.Popen(["curl", "-sN", f"{node.address}/events"],
                               stdout=subprocess.PIPE) as curl:
@@ -81,7 +81,7 @@ class Events(EventsTest):
             self.assertEqual(curl.stdout.readline(), b":\n")
             curl.kill()
 
-    def test_tell_the_program_on_the_page_when_to_stop(self):
+    def test_tell_the_example_program_in_the_docs_when_to_stop(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         program = re.search("(?s)```python\n(.*?)```", PAGE.read_text(encoding="utf-8"))[1]
@@ -95,7 +95,7 @@ class Events(EventsTest):
         self.assertEqual(goose.command("handover")[0], 0)
         self.assertIn("stop\n", reader.stdout)
 
-    def test_have_a_limited_number_of_readers(self):
+    def test_are_limited_to_32_subscribers(self):
         node = self.first()
         readers = [self.events(node) for _ in range(32)]
         for reader in readers:
@@ -109,7 +109,7 @@ class Events(EventsTest):
 
 
 class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
-    def test_tell_on_each_machine_where_the_name_is(self):
+    def test_report_the_active_machine_on_every_node(self):
         nodes = self.cluster_for_services()
         all_events = [self.events(node, "/names/mail/events") for node in nodes]
         for events in all_events:
@@ -133,7 +133,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
         for events in all_events:
             self.assertIsNone(self.until_event(events, "no_goose")["goose"])
 
-    def test_go_on_without_a_goose_of_the_cluster(self):
+    def test_stream_stays_open_while_the_cluster_has_no_goose(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         goose = self.until_one_goose(nodes)
         asked, holder = (node for node in nodes if node is not goose)
@@ -148,7 +148,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             node.start(DUCK_PROMISE=harness.SHORT_PROMISE)
         self.assertEqual(self.until_event(events, "goose")["goose"]["address"], holder.address)
 
-    def test_have_a_limited_number_of_readers(self):
+    def test_have_their_own_limit_of_32_subscribers(self):
         node = self.first()
         for _ in range(32):
             self.assertEqual(next(self.events(node, "/names/mail/events"))[0], "state")

@@ -1,5 +1,6 @@
-"""The commands that move work say so if the on-duck hook has failed, because the next machine
-begins all the same."""
+"""Commands that move a workload report a failed on-duck hook, because the next machine starts the
+workload anyway.
+"""
 
 from tests.support import harness
 from tests.support.runner_fixture import RunnersTest
@@ -16,7 +17,7 @@ class FailedHook(RunnersTest):
         self.assertIn(f"{hook} failed on {node.address} (exit code 3)", err)
 
     def service_on_first(self, *options):
-        """Returns the node that has the service, and the one that waits for it."""
+        """Returns the node that runs the service, and the spare."""
         first, second, _ = self.cluster_for_services()
         self.run_at(first.port, *self.hook_words, *options)
         harness.until("the first has it", lambda: f"is on {first.address}" in
@@ -27,25 +28,25 @@ class FailedHook(RunnersTest):
                       second.command("status", "--name", self.name)[1])
         return first, second
 
-    def test_of_a_service_fails_handover_and_the_move_stays(self):
+    def test_fails_the_handover_of_a_service_but_does_not_undo_it(self):
         first, second = self.service_on_first()
         answer = second.command("handover", "--name", self.name)
         self.assert_told(answer, f"hook for {self.name}", first)
         self.assertIn(f"is on {second.address}", answer[1])
         self.started(2)
 
-    def test_of_a_warm_command_fails_handover(self):
+    def test_fails_the_handover_of_a_warm_service(self):
         self.hook_words = "--on-duck", self.hook("! grep -q promoted $BOOK || exit 3")
         first, second = self.service_on_first("--warm", "--on-goose",
                                               self.hook("echo promoted >>$BOOK"))
         self.until_line("promoted")
         self.assert_told(second.command("handover", "--name", self.name), f"for {self.name}", first)
 
-    def test_of_a_service_fails_cordon(self):
+    def test_fails_a_cordon_that_moves_a_service(self):
         first, second = self.service_on_first()
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
-    def test_of_the_goose_fails_handover(self):
+    def test_fails_the_handover_of_the_goose(self):
         first, *rest = self.cluster_of_three(*self.hook_words)
         self.started()
         self.assert_told(rest[0].command("handover"), "the on-duck hook", first)

@@ -1,4 +1,4 @@
-"""Nodes with the same settings found exactly one cluster together (docs/membership.md)."""
+"""Nodes with identical settings bootstrap exactly one cluster (docs/membership.md)."""
 
 import shutil
 import signal
@@ -9,7 +9,7 @@ from tests.support import harness
 
 class Founding(harness.ClusterTest):
     def slots(self, count):
-        """Nodes for founding a cluster together, not started yet, and their settings."""
+        """Returns unstarted nodes, and stores their bootstrap variables in `self.setting`."""
         nodes = [self.node() for _ in range(count)]
         self.setting = {"DUCK_JOIN": ",".join(it.address for it in nodes), "DUCK_EXPECT": count}
         return nodes
@@ -31,7 +31,7 @@ class Founding(harness.ClusterTest):
     def cluster_ids(self, nodes):
         return {node.status()["cluster_id"] for node in nodes}
 
-    def test_by_three_at_once(self):
+    def test_three_nodes_started_together_create_one_cluster(self):
         nodes = self.founded()
         self.assertEqual(len(self.cluster_ids(nodes)), 1)
         goose = self.until_one_goose(nodes)
@@ -39,19 +39,19 @@ class Founding(harness.ClusterTest):
         self.assertEqual(set(goose.status()["peers"]),
                          {it.address for it in nodes if it is not goose})
 
-    def test_by_one_and_by_five(self):
+    def test_works_with_one_or_five_nodes(self):
         for count in (1, 5):
             with self.subTest(nodes=count):
                 self.founded(count)
                 self.end_all()
 
-    def test_soon_after_the_last_node_has_started(self):
-        for _ in range(5):  # on a busy machine one try may take too long
+    def test_completes_soon_after_the_last_node_starts(self):
+        for _ in range(5):  # On a busy machine, one attempt might take too long.
             first, second, last = nodes = self.slots(3)
             self.start(first, second)
             self.until_waits(first, "waiting for all 3 nodes to create cluster default",
                              last.address)
-            time.sleep(7)  # after this time they would ask again only after 4 more seconds
+            time.sleep(7)  # By now, their retry backoff has grown to 4 s.
             self.assertFalse(any(it.status()["goose"] for it in (first, second)))
             self.start(last)
             harness.until("the last one is there", last.status)
@@ -62,7 +62,7 @@ class Founding(harness.ClusterTest):
             self.end_all()
         self.fail("they did not hurry when the last one came")
 
-    def test_with_hosts_in_small_and_in_capital_letters(self):
+    def test_hostnames_are_case_insensitive(self):
         nodes = self.slots(3)
         self.start(*nodes[:2])
         self.start(nodes[2], DUCK_JOIN=self.setting["DUCK_JOIN"].upper())
@@ -72,14 +72,14 @@ class Founding(harness.ClusterTest):
         code, out, err = duck.command("remove", duck.address.upper(), "--confirm", "default")
         self.assertEqual(code, 0, out + err)
 
-    def test_with_witnesses(self):
+    def test_works_with_witnesses(self):
         leader, *witnesses = nodes = self.slots(3)
         self.start(leader)
         self.start(*witnesses, DUCK_WITNESS=1)
         self.until_voters(nodes, 3)
         self.assertIs(self.until_one_goose(nodes), leader)
 
-    def test_waits_for_nodes_with_other_settings(self):
+    def test_waits_while_one_node_has_different_settings(self):
         for variables, why in (({"DUCK_EXPECT": ""}, "started without --expect 3"),
                                ({"DUCK_PROMISE": harness.SHORT_PROMISE}, "different --promise")):
             with self.subTest(told=variables):
@@ -92,7 +92,7 @@ class Founding(harness.ClusterTest):
                 self.assertIsNone(first.status()["goose"])
                 self.end_all()
 
-    def test_refuses_a_node_that_is_not_in_join(self):
+    def test_node_missing_from_the_join_list_becomes_an_observer(self):
         slots = self.slots(3)
         stranger = self.node()
         self.start(stranger, *slots[:2])
@@ -103,7 +103,7 @@ class Founding(harness.ClusterTest):
         self.assertEqual(self.cluster_ids([*slots, stranger]), self.cluster_ids(slots[:1]))
         self.assertEqual(stranger.status()["role"], "observer")
 
-    def test_goes_on_after_a_restart_of_all(self):
+    def test_cluster_survives_a_restart_of_all_nodes(self):
         nodes = self.founded()
         ids, token = self.cluster_ids(nodes), self.until_one_goose(nodes).status()["token"]
         self.end_all()
@@ -112,7 +112,7 @@ class Founding(harness.ClusterTest):
         self.assertEqual(self.cluster_ids(nodes), ids)
         self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
 
-    def test_is_not_repeated_by_a_node_that_lost_its_disk(self):
+    def test_node_that_lost_its_disk_rejoins_instead_of_creating_a_cluster(self):
         nodes = self.founded()
         ids, lost = self.cluster_ids(nodes), nodes[0]
         before = lost.status()["id"]
@@ -122,12 +122,12 @@ class Founding(harness.ClusterTest):
         harness.until("it is back", lambda: lost.status() and lost.status()["goose"])
         self.assertNotEqual(lost.status()["id"], before)
         self.assertEqual(self.cluster_ids(nodes), ids)
-        # The node votes again at once, and does not wait half a minute as for a lost voter.
+        # The node gets its vote back immediately, without the 30 s wait for an unreachable voter.
         harness.until("it votes again", lambda: lost.status()["role"] == "follower")
         self.until_voters(nodes, 3)
 
-    def test_does_not_make_a_node_leave_when_all_voters_were_replaced(self):
-        """The same for a duck that was off meanwhile, and for one that an operator has removed."""
+    def test_stopped_nodes_keep_their_identity_after_all_voters_are_replaced(self):
+        """This applies both to an observer and to a node that an operator has removed."""
         nodes = self.founded()
         self.assertEqual(nodes[0].command("set", "voters", 3)[0], 0)
         duck, removed = self.node(), self.node()
@@ -149,7 +149,7 @@ class Founding(harness.ClusterTest):
         harness.until("it is out", lambda: (removed.status() or {}).get("role") == "removed")
         self.assertEqual([it.status()["id"] for it in (duck, removed)], ids)
 
-    def test_under_another_name_after_a_restart(self):
+    def test_cluster_name_can_change_until_the_cluster_exists(self):
         nodes = self.slots(3)
         self.start(*nodes[:2])
         self.until_waits(nodes[0], "waiting for all 3 nodes to create cluster default")
@@ -158,7 +158,7 @@ class Founding(harness.ClusterTest):
         self.until_voters(nodes, 3)
         self.assertEqual({it.status()["cluster"] for it in nodes}, {"prod"})
 
-    def test_after_all_disks_were_lost_gives_larger_tokens(self):
+    def test_new_cluster_issues_higher_tokens_after_all_disks_are_lost(self):
         nodes = self.founded()
         ids, token = self.cluster_ids(nodes), self.until_one_goose(nodes).status()["token"]
         self.end_all()
@@ -169,7 +169,7 @@ class Founding(harness.ClusterTest):
         self.assertNotEqual(self.cluster_ids(nodes), ids)
         self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
 
-    def test_after_each_node_has_lost_its_disk_one_by_one(self):
+    def test_creates_a_new_cluster_after_the_nodes_lose_their_disks_in_turn(self):
         nodes = self.slots(3)
         self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
         self.until_voters(nodes, 3)
@@ -189,7 +189,7 @@ class Founding(harness.ClusterTest):
         self.assertNotEqual(self.cluster_ids(nodes), ids)
         self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
 
-    def test_is_refused_if_the_settings_contradict_each_other(self):
+    def test_is_refused_if_expect_is_invalid_or_contradicts_join(self):
         for join, expect, parts in (
                 ("localhost:1,localhost:2", "3", ("--expect 3", "all 3", "lists 2")),
                 ("", "3", ("--expect 3", "all 3", "lists none")),
@@ -201,7 +201,7 @@ class Founding(harness.ClusterTest):
                 self.assert_ends(node, harness.USAGE, *parts)
                 self.assertFalse((node.data / "record").exists())
 
-    def test_from_an_address_that_it_recognises_itself(self):
+    def test_node_recognises_its_own_address_in_the_join_list(self):
         nodes = self.slots(3)
         for node in nodes:
             node.start("--listen", "0.0.0.0", "--insecure", **self.setting)
@@ -213,8 +213,8 @@ class Founding(harness.ClusterTest):
         self.until_voters(nodes, 3)
         self.assertEqual(nodes[0].status()["address"], nodes[0].address)
 
-    # The node is no member any more, but its address in --join is still its own.
-    def test_from_an_address_that_it_recognised_before_it_was_demoted(self):
+    # The node is no longer a voter, but its address in --join is still its own.
+    def test_demoted_node_keeps_its_address_from_the_join_list_after_a_restart(self):
         nodes = self.slots(3)
         for node in nodes:
             node.start("--listen", "0.0.0.0", "--insecure", **self.setting)

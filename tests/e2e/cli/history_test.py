@@ -1,4 +1,4 @@
-"""`duckduckgoose history` with real processes: which node was the goose, for how long and why."""
+"""`duckduckgoose history` shows which node was the goose, for how long and why."""
 
 import json
 import signal
@@ -9,14 +9,14 @@ from tests.support.secret_fixture import SecretTest
 
 class History(SecretTest):
     def rows(self, node, *words):
-        """The table without its title, and the text of standard error."""
+        """Returns the table's rows without the header, and standard error."""
         code, out, err = node.command("history", *words)
         self.assertEqual(code, 0, err)
         title, *rows = out.splitlines()
         self.assertEqual(title.split(), ["GOOSE", "TOKEN", "FROM", "FOR", "GAP", "BECAUSE"])
         return rows, err
 
-    def test_joins_the_histories_of_all_nodes_and_names_those_that_do_not_answer(self):
+    def test_merges_the_histories_of_all_nodes_and_lists_unresponsive_ones(self):
         nodes = self.cluster(3)
         old = self.until_one_goose(nodes)
         rows, err = self.rows(old)
@@ -34,20 +34,20 @@ class History(SecretTest):
         self.assertEqual(len(self.rows(duck, "-n", "1")[0]), 1)
         self.assertEqual(len(self.rows(duck, "--since", "24h")[0]), 2)
 
-    def test_of_a_node_that_was_off_has_what_it_has_missed(self):
-        """Its page shows this history alone, and would say that there was no goose meanwhile."""
+    def test_restarted_node_learns_the_tenures_that_it_missed(self):
+        """The node's web UI shows only its own history, and would otherwise show a false outage."""
         first, *rest = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         first.signal(signal.SIGTERM)
         first.wait()
         goose = self.until_one_goose(rest)
         harness.until("its night is long",
                       lambda: goose.status()["since_ms"] > 1250 * harness.SHORT_PROMISE_S)
-        for _ in range(2):  # It may have heard of the first one before it ended.
+        for _ in range(2):  # The node might have seen the first tenure before it exited.
             self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
             goose = self.until_one_goose(rest)
 
         def seen_by(node):
-            """The last two tokens, and the last gap."""
+            """Returns the last two tokens and the last gap."""
             tenures = self.ask(node, "/history")["tenures"]
             return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
         first.start()
@@ -73,7 +73,7 @@ class History(SecretTest):
         self.assertEqual(tenures[-1]["token"], token)
         self.assertIn("until", tenures[-1])
 
-    def test_comes_from_another_node_or_from_the_disk_if_the_own_node_is_dead(self):
+    def test_falls_back_to_another_node_or_to_disk_if_the_local_node_is_down(self):
         nodes = self.cluster(3)
         old = self.until_one_goose(nodes)
         for node in nodes:
@@ -93,7 +93,7 @@ class History(SecretTest):
         self.assertIn(f"\n{old.address} ", out)
         self.assertIn("no node is responding; showing the history saved on this machine", err)
 
-    def test_shows_the_reasons_of_operators_to_operators_only(self):
+    def test_shows_handover_reasons_only_to_operators(self):
         secret = ("--secret-file", self.secret)
         first = self.node().start(*secret)
         harness.until("it is the goose", first.is_goose)
@@ -114,7 +114,7 @@ class History(SecretTest):
             self.assert_refused(node.command("handover", "--because", words), harness.USAGE,
                                 "--because")
 
-    def test_is_refused_with_the_rule(self):
+    def test_refuses_an_invalid_limit_or_duration_and_shows_the_expected_form(self):
         node = self.first()
         self.assert_refused(node.command("history", "-n", "0"), harness.USAGE, "--limit",
                             "1 to 100")

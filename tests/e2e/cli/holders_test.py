@@ -1,4 +1,4 @@
-"""Many names in one cluster, with runners that speak to the nodes as docs/protocol.md says."""
+"""Service placement in a real cluster, with fake runners that follow docs/protocol.md."""
 
 import json
 import os
@@ -10,7 +10,7 @@ from tests.support import fake_runner, harness, secret_fixture
 
 class HoldersTest(fake_runner.FakeRunnersTest):
     def wait_for(self, name, *nodes):
-        """Starts a runner for the name on each of these machines."""
+        """Starts a runner for the service on each of these nodes."""
         started = [fake_runner.FakeRunner(self.book, node, name) for node in nodes]
         self.runners += started
         return started
@@ -19,7 +19,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         return harness.until(f"{name} has a machine", lambda: next(
             (it for it in [self.book.holder(name)] if it and it != but), None))
 
-    def test_a_name_is_on_one_machine_and_moves_when_its_command_ends(self):
+    def test_service_runs_on_one_machine_and_moves_when_its_command_exits(self):
         nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         first = self.holder()
@@ -31,7 +31,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assert_says(first.node, "mail is no longer on this machine: it has stopped")
         self.assert_says(second.node, "mail is on this machine now")
 
-    def test_names_stay_when_the_goose_hands_over_or_its_node_crashes(self):
+    def test_services_do_not_move_when_the_goose_hands_over_or_crashes(self):
         nodes = self.cluster_for_services()
         names = ["mail", "report", "web"]
         for name in names:
@@ -41,7 +41,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         heir = next(node for node in nodes if node != goose)
         self.hand_over_to(heir, goose)
         self.assertEqual([self.holder(name).token for name in names], tokens)
-        os.kill(heir.pid(), signal.SIGKILL)  # its keeper tells the others
+        os.kill(heir.pid(), signal.SIGKILL)  # Its keeper notifies the other voters.
         heir.wait()
         heir.start()
         self.until_one_goose(nodes)
@@ -49,7 +49,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
                       lambda: self.goose_of(nodes).status()["since_ms"] > 2125 * harness.PROMISE_S)
         self.assertEqual([self.holder(name).token for name in names], tokens)
 
-    def test_the_names_of_a_dead_machine_go_to_others(self):
+    def test_services_of_a_dead_machine_fail_over(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         self.wait_for("mail", *nodes)
         for _ in range(2):
@@ -64,7 +64,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
             self.until_voters(nodes, 3)
             self.wait_for("mail", dead.node)
 
-    def test_a_cordoned_machine_gives_its_names_away(self):
+    def test_cordoned_machine_hands_its_services_over(self):
         nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         first = self.holder()
@@ -76,7 +76,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assertNotIn(third.node, (first.node, second.node))
 
     def test_set_promise_explains_the_limit_and_the_steps(self):
-        """PromiseOfNames in tests/unit/node/ follows the steps to their end."""
+        """PromiseOfNames in tests/unit/node/ covers the remaining steps."""
         nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         self.holder()
@@ -84,13 +84,13 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         self.assertEqual(code, harness.USAGE, err)
         self.assertIn("at most 5s", err)
         code, out, err = nodes[0].command("set", "promise", "1s")
-        self.assertEqual(code, harness.TRY_AGAIN, out + err)  # The grants get shorter first.
+        self.assertEqual(code, harness.TRY_AGAIN, out + err)  # Leases must shrink first.
         self.assertIn("It will be reduced to 1s as soon as", err)
 
 
 class StrangersTest(secret_fixture.SecretTest):
     @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
-    def test_another_user_of_the_machine_gets_no_name_if_there_is_a_secret(self):
+    def test_other_local_users_cannot_run_services_or_jobs_if_there_is_a_secret(self):
         def hello(node, user, **more):
             os.seteuid(user)
             try:

@@ -1,4 +1,4 @@
-"""The hooks of a node with real processes: when they run, and that they finish."""
+"""A node's hooks: when they run, and what happens if they fail or hang."""
 
 import contextlib
 import itertools
@@ -30,7 +30,7 @@ class Hooks(RunTest):
         self.assertEqual(self.lines()[1], f"down {me}")
         self.assertRegex(self.lines()[2], r"^up (?!%s)" % me)
 
-    def test_and_the_command_are_in_the_log_when_they_start_and_end(self):
+    def test_start_and_exit_of_hooks_and_command_are_logged(self):
         node = self.run_one("--on-goose", "true", "--on-duck", "true", "--health", "true")
         self.started()
         node.signal(signal.SIGTERM)
@@ -44,8 +44,8 @@ class Hooks(RunTest):
         for line, part in zip(lines, expected, strict=True):
             self.assertIn(part, line)
 
-    def test_of_windows_are_explained(self):
-        """The shell only says that such a script is "not found"."""
+    def test_windows_line_endings_are_diagnosed(self):
+        """The shell reports only "not found" for such a script."""
         script = pathlib.Path(self.folder, "of-windows")
         script.write_bytes(b"#!/bin/sh\r\nexit\r\n")
         script.chmod(0o755)
@@ -61,7 +61,7 @@ class Hooks(RunTest):
         self.assert_says(inline, "a command contains a carriage return")
         self.assert_says(inline, "from Windows line endings to Unix line endings")
 
-    def test_with_a_blank_in_their_path_are_explained(self):
+    def test_space_in_a_script_path_is_diagnosed(self):
         script = pathlib.Path(self.folder, "Media Server", "warm up")
         script.parent.mkdir()
         script.write_text("#!/bin/sh\n")
@@ -71,7 +71,7 @@ class Hooks(RunTest):
         self.assert_says(node, f'change the command to: exec "{script}" --now')
 
     def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
-        """No node becomes the goose before the hold is over."""
+        """No other node becomes the goose until the hold has expired."""
         first, *_ = self.cluster_of_three("--on-duck",
                                           self.as_former_goose("date +%s.%N >$BOOK.down"))
         self.started()
@@ -84,7 +84,7 @@ class Hooks(RunTest):
         down = float(pathlib.Path(f"{self.book}.down").read_text())
         self.assertGreater(down, asked + held)
 
-    def test_on_duck_that_fails_makes_the_others_wait_for_the_promise(self):
+    def test_failed_on_duck_hook_makes_the_others_wait_for_the_election_timeout(self):
         first, *rest = self.cluster_of_three("--on-duck", self.as_former_goose("false"))
         self.started()
         began = time.monotonic()
@@ -94,7 +94,7 @@ class Hooks(RunTest):
         self.assert_says(first, "the on-duck hook failed (exit code 1), so the workload might not "
                                 "have stopped completely; check this machine")
 
-    def test_on_goose_that_fails_makes_another_node_the_goose(self):
+    def test_failed_on_goose_hook_makes_the_goose_step_down(self):
         hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK; [ ! -e $BOOK.fail ]')]
         first, second, third = self.cluster_of_three(*hooks)
         self.started()
@@ -106,13 +106,13 @@ class Hooks(RunTest):
         harness.until("the third one gives it up",
                       lambda: "its on-goose hook failed" in third.words())
 
-    def test_health_does_not_fail_because_the_command_ends(self):
+    def test_health_check_does_not_fail_when_the_command_exits_during_it(self):
         node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
             "echo run >>$BOOK; while [ ! -e $BOOK.check ]; do sleep 0.02; done; rm $BOOK.check"))
         harness.until("it has run three times", lambda: self.lines().count("run") == 3)
         self.assertNotIn("event=health", node.words())
 
-    def test_on_goose_that_hangs_is_killed(self):
+    def test_hanging_on_goose_hook_is_killed_and_retried(self):
         hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
         node = self.run_one("--stop-timeout", "3s", "--start-timeout", "3s", "--on-goose", hook)
         harness.until("it is tried again", lambda: self.lines().count("up") == 2)
@@ -120,14 +120,14 @@ class Hooks(RunTest):
         pathlib.Path(f"{self.book}.well").touch()
         self.started()
 
-    def test_health_that_hangs_is_killed_after_two_seconds(self):
+    def test_hanging_health_check_is_killed_after_two_seconds(self):
         node = self.run_one("--health",
                             self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
         harness.until("the next one begins when the last is killed",
                       lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
         self.assert_says(node, "it timed out and was killed after 2.0 s (DUCK_HEALTH_TIMEOUT)")
 
-    def test_health_may_have_more_time_or_less(self):
+    def test_health_check_timeout_is_configurable(self):
         patient = self.run_one("--health", self.hook("sleep 2.5; echo well >>$BOOK"),
                                DUCK_HEALTH_TIMEOUT=harness.LONG)
         hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
@@ -138,11 +138,11 @@ class Hooks(RunTest):
                          harness.USAGE, "--health-timeout")
 
     def pauses(self):
-        """The seconds from the start of each check to the start of the next."""
+        """Returns the intervals, in seconds, between the starts of consecutive checks."""
         began = [float(line.split()[1]) for line in self.lines() if line.startswith("check")]
         return [later - earlier for earlier, later in itertools.pairwise(began)]
 
-    def test_health_that_fails_makes_another_node_the_goose(self):
+    def test_persistently_failing_health_check_makes_the_goose_step_down(self):
         first, *rest = self.cluster_of_three("--health", self.hook('[ ! -e $BOOK.ill ]'))
         self.assertTrue(first.status()["healthy"])
         pathlib.Path(f"{self.book}.ill").touch()
@@ -156,7 +156,7 @@ class Hooks(RunTest):
         self.assertEqual(self.until_one_goose([first, *rest]).status()["cause_code"], "unhealthy")
         self.assertFalse(first.status()["healthy"])
 
-    def test_health_that_fails_makes_a_lone_goose_unhealthy_until_it_succeeds(self):
+    def test_lone_goose_stays_but_is_unhealthy_while_its_health_check_fails(self):
         node = self.run_one("--start-timeout", "1s", "--health", self.hook("[ -e $BOOK.well ]"))
         harness.until("it may not give up",
                       lambda: "no other node can be the goose" in node.words())
@@ -167,7 +167,7 @@ class Hooks(RunTest):
 
 
 class OnDuck(RunTest):
-    """The on-duck hook is repeated until it succeeds. Until then no other node is the goose."""
+    """The on-duck hook is retried until it succeeds. Until then, its node cannot be the goose."""
 
     UP = 'echo "up $DUCK_ID" >>$BOOK'
     DOWN = 'echo "down $DUCK_ID $DUCK_CAUSE" >>$BOOK'
@@ -176,7 +176,7 @@ class OnDuck(RunTest):
         return ["--on-goose", self.hook(self.UP), "--on-duck", self.hook(down)]
 
     def of(self, node):
-        """The lines that the hooks of the node have written: ["down", "up"]."""
+        """Returns the first word of each line that this node's hooks wrote, such as "up"."""
         return [line.split()[0] for line in self.lines() if line.split()[1] == node.id]
 
     def cluster_with(self, *options, **variables):
@@ -198,7 +198,7 @@ class OnDuck(RunTest):
 
     @contextlib.contextmanager
     def stopped(self, *nodes):
-        """Stops the nodes and their keepers for a while."""
+        """Freezes the nodes and their keepers for the duration of the `with` block."""
         pids = [pid for node in nodes for pid in self.both(node)]
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
@@ -209,7 +209,7 @@ class OnDuck(RunTest):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGCONT)
 
-    def test_runs_before_its_node_may_be_the_goose(self):
+    def test_must_finish_before_its_node_can_become_the_goose(self):
         node = self.node().start(*self.hooks(
             'echo "down begins" >>$BOOK; while [ ! -e $BOOK.go ]; do sleep 0.02; done'))
         self.until_line("down")
@@ -219,7 +219,7 @@ class OnDuck(RunTest):
         self.until_line("up")
         self.assertTrue(node.is_goose())
 
-    def test_is_repeated_until_it_succeeds(self):
+    def test_is_retried_until_it_succeeds(self):
         node = self.node().start(*self.hooks(
             'echo "down" >>$BOOK; [ -e $BOOK.well ] || exit 3'))
         harness.until("three tries", lambda: self.lines().count("down") >= 3)
@@ -231,7 +231,7 @@ class OnDuck(RunTest):
         self.until_line("up")
         self.assertTrue(node.status()["healthy"])
 
-    def test_that_fails_on_all_nodes_leaves_the_last_goose_and_then_none(self):
+    def test_failing_everywhere_leaves_no_successor_for_the_last_goose(self):
         nodes = self.cluster_with(*self.hooks("[ ! -e $BOOK.fail ]"))
         pathlib.Path(f"{self.book}.fail").touch()
 
@@ -254,15 +254,15 @@ class OnDuck(RunTest):
         pathlib.Path(f"{self.book}.fail").unlink()
         self.until_one_goose([it for it in nodes if it is not last])
 
-    def test_runs_after_keeper_and_node_were_stopped(self):
+    def test_runs_when_a_frozen_node_and_keeper_resume(self):
         first, *rest = self.cluster_with(*self.hooks())
         with self.stopped(first):
             self.until_one_goose(rest)
         harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose([first, *rest])
 
-    def test_lets_its_node_end_after_keeper_and_node_were_stopped(self):
-        """The keeper and the node wake at the same time, and both kill the goose's processes."""
+    def test_succeeds_and_lets_the_node_exit_after_node_and_keeper_were_frozen(self):
+        """The keeper and the node resume together, and both kill the goose's processes."""
         for level in ("sweep", "cgroup") * 3:
             with self.subTest(level):
                 self.need(level)
@@ -271,44 +271,44 @@ class OnDuck(RunTest):
                 self.until_line("up")
                 with self.stopped(node):
                     self.book.write_text("")
-                    time.sleep(harness.SHORT_PROMISE_S + 0.3)  # the lease ends in this time
+                    time.sleep(harness.SHORT_PROMISE_S + 0.3)  # Let the lease expire.
                 self.until_line("down")
                 node.signal(signal.SIGTERM)
                 self.assertEqual(node.wait(), 0)
                 self.assertNotIn("hook failed", node.words())
                 self.book.write_text("")
 
-    def test_may_take_longer_than_the_lease(self):
+    def test_can_take_longer_than_the_lease(self):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         with self.stopped(*rest):
             harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
-        self.assertNotIn("on-duck hook failed", first.words())  # it ran once, and to its end
+        self.assertNotIn("on-duck hook failed", first.words())  # It ran once, to completion.
         self.until_one_goose([first, *rest])
 
-    def test_says_that_it_took_longer_than_the_lease_of_a_dead_node(self):
+    def test_warns_if_it_outlasts_the_lease_of_a_dead_node(self):
         first, *_ = self.cluster_with(*self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 4; ' + self.DOWN))
         os.kill(first.pid(), signal.SIGKILL)
         self.assert_says(first, "might have run on two machines at once")
 
-    def test_may_take_longer_than_the_lease_without_the_keeper(self):
+    def test_can_take_longer_than_the_lease_after_the_keeper_dies(self):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         first.process.kill()
         harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose(rest)
 
-    def test_that_hangs_without_the_keeper_has_failed(self):
+    def test_times_out_if_it_hangs_after_the_keeper_dies(self):
         node = self.run_one("--stop-timeout", "500ms",
                             "--on-duck", self.as_former_goose("sleep 1000"))
         self.started()
         node.process.kill()
-        # The node waits 20 ms for the death of the hook. A busy machine may need longer.
+        # The node waits only 20 ms for the killed hook to die. A busy machine might need longer.
         self.assert_says(node, "the on-duck hook failed (")
         self.assertRegex(node.words(),
                          r"failed \(it (timed out and was killed after 500 ms|could not be killed)")
 
-    def test_runs_at_the_start_after_keeper_and_node_were_killed(self):
+    def test_runs_at_startup_after_keeper_and_node_were_killed(self):
         node = self.node().start(*self.hooks("echo down >>$BOOK"))
         self.until_line("up")
         node.kill()
@@ -318,8 +318,7 @@ class OnDuck(RunTest):
 
 
 class Leftovers(RunTest):
-    """The keeper and the node were killed at once. The next run kills the processes that they left.
-    """
+    """After the keeper and the node are killed together, the next run kills their leftovers."""
 
     def kill_both(self, node):
         command, daemon = self.started()
@@ -345,7 +344,7 @@ class Leftovers(RunTest):
                 self.assert_says(node, f"sleep ({daemon})")
                 self.end_all()
 
-    def test_of_a_run_that_has_cleaned_up_itself_are_killed_too(self):
+    def test_are_killed_after_two_consecutive_crashes(self):
         node = self.run_one("--contain", "sweep")
         for run in 1, 2:
             _, daemon = self.started(run)
@@ -383,7 +382,7 @@ class Leftovers(RunTest):
         self.assertFalse(alive(daemon))
 
     def test_of_another_node_are_not_killed(self):
-        """Also if the data directory is a copy of that of a running node."""
+        """This holds even if the data directory is a copy of a running node's."""
         node = self.run_one("--contain", "sweep")
         _, daemon = self.started()
         other = self.node()

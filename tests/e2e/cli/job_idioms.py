@@ -1,4 +1,4 @@
-"""The idioms of backup and maintenance scripts that job_idioms_test.py runs."""
+"""Common idioms from backup and maintenance scripts, which job_idioms_test.py runs."""
 
 import dataclasses
 import enum

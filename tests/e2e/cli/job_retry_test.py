@@ -1,4 +1,4 @@
-"""`only --job`: which machine makes an attempt, what input it gets, and what a terminal shows."""
+"""`only --job`: which machine runs an attempt, what input it gets, and what a terminal shows."""
 
 import contextlib
 import json
@@ -14,7 +14,7 @@ from tests.support.runner_fixture import Runner
 
 class Retries(JobTest):
     def in_terminal(self, node: harness.Node, script: str = "", every: str = "1h") -> str:
-        """Returns what the invocation has printed."""
+        """Invokes the job with standard error on a terminal, and returns what it printed there."""
         reader, writer = pty.openpty()
         self.addCleanup(os.close, reader)
         subprocess.run([harness.PROGRAM, *self.words_for(node, script, every)], check=False,
@@ -27,7 +27,7 @@ class Retries(JobTest):
                 output += part
         return " ".join(output.decode().split())
 
-    def test_now_runs_on_a_machine_that_would_have_joined(self) -> None:
+    def test_now_starts_a_new_run_instead_of_joining_the_last_one(self) -> None:
         self.assertEqual(self.call(self.a, "exit 1")[0], 1)
         self.assertEqual(self.call(self.b, options="--now"), (0, "", ""))
         self.assertEqual([it[:2] for it in self.starts()], [[self.a.port, 1], [self.b.port, 1]])
@@ -44,7 +44,7 @@ class Retries(JobTest):
                          f"began .* ago failed with exit code 3 on {self.a.address}.*--now")
         self.assertIn("the other machines have a head start", self.in_terminal(self.a))
 
-    def test_a_witness_gives_a_head_start_but_still_runs_the_job(self) -> None:
+    def test_a_witness_gives_others_a_head_start_but_still_runs_the_job(self) -> None:
         first = self.first()
         witness = self.joined(first, DUCK_WITNESS="yes")
         self.until_voters([first, witness, self.joined(first)], 3)
@@ -92,7 +92,7 @@ class BesideService(JobTest):
         self.assertEqual((spare.wait(), spare.words()), (0, f"{self.name}\n"))
         self.assert_ends(active, ELSEWHERE, "interrupted because service")
 
-    def test_fails_like_any_job_while_the_service_stays(self) -> None:
+    def test_fails_like_any_job_while_the_service_keeps_running(self) -> None:
         self.service_on(self.b)
         self.assertEqual(self.beside(self.b, "exit 4").wait(), 4)
         self.assertEqual(self.record()["attempts"], 1)

@@ -24,7 +24,7 @@ class Status(JobTest):
         with urllib.request.urlopen(f"http://{node.address}/metrics") as page:
             self.assertNotIn("duckduckgoose_name_", page.read().decode())
 
-    def test_a_job_is_never_a_service_that_is_down(self) -> None:
+    def test_a_job_is_never_shown_as_a_service_that_is_down(self) -> None:
         first = self.invoke(self.b, f"{UNTIL_DONE}; exit 3")
         self.until_starts(1)
         second = self.waiting(self.c)
@@ -35,7 +35,7 @@ class Status(JobTest):
         second.wait()
         self.assert_is_not_a_service(self.a)
 
-    def test_neither_is_an_invocation_that_declines_the_lease(self) -> None:
+    def test_status_does_not_show_a_job_that_declines_the_lease_as_a_service(self) -> None:
         self.assertEqual(self.call(self.a)[0], 0)
         with fake_runner.connect_to(self.b) as line, line.makefile() as responses:
             line.settimeout(harness.LIMIT)
@@ -84,7 +84,7 @@ class Status(JobTest):
 
 
 class ElectionTimeout(JobTest):
-    def test_one_that_stops_jobs_is_set_with_a_warning_by_a_later_goose(self) -> None:
+    def test_later_goose_warns_if_a_new_timeout_prevents_jobs_from_running(self) -> None:
         self.hand_over_to(self.a, self.b)
         self.assertEqual(self.call(self.a)[0], 0)
         self.assertRegex(self.c.command("set", "promise", "6s")[2], f"warning: .* {self.name}\n")

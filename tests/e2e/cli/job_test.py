@@ -1,4 +1,4 @@
-"""`only --job`: real nodes, and one process for each machine's cron."""
+"""`only --job` against real nodes. One process per machine stands in for cron."""
 
 import json
 import os
@@ -52,7 +52,7 @@ class JobTest(RunnersTest):
                            **variables)
 
     def starts(self) -> list[list[int]]:
-        """For each start of the command: the node's port, the attempt and the token."""
+        """Returns the node's port, the attempt and the token for each start of the command."""
         path = self.home / "starts"
         lines = path.read_text().splitlines() if path.exists() else []
         return [list(map(int, it.split())) for it in lines]
@@ -103,7 +103,7 @@ class Runs(JobTest):
     def test_passes_its_input_to_the_command(self) -> None:
         self.assertEqual(self.call(self.b, "cat", typed="text"), (0, "text", ""))
 
-    def test_a_late_machine_joins_but_a_retry_runs(self) -> None:
+    def test_a_late_machine_joins_the_run_but_a_second_invocation_runs_again(self) -> None:
         results = [self.call(it) for it in (self.a, self.b, self.a, self.b)]
         self.assertEqual([(code, "invoked it twice" in err) for code, _, err in results],
                          [(0, False), (ELSEWHERE, False), (0, True), (0, True)])
@@ -117,7 +117,7 @@ class Runs(JobTest):
         self.finish()
         self.assertEqual((first.wait(), first.words()), (0, ""))
 
-    def test_warns_only_of_background_processes_that_it_has_to_kill(self) -> None:
+    def test_warns_only_about_background_processes_that_it_has_to_kill(self) -> None:
         self.assertEqual(self.call(self.a, "(sleep 0.1; echo late) &"), (0, "late\n", ""))
         code, _, err = self.call(self.a, "sleep 1000 &", "--now")
         self.assertEqual(code, 0)
@@ -182,7 +182,7 @@ class Interruptions(JobTest):
         self.assertEqual(self.invoke(self.b, "", PATH=path).wait(), 0)
         self.assertEqual((self.record()["state"], self.record()["attempts"]), ("succeeded", 2))
 
-    def test_killing_every_process_that_shows_the_job_kills_its_children(self) -> None:
+    def test_killing_every_process_with_job_in_its_arguments_kills_the_children(self) -> None:
         first = self.invoke(self.a, "sleep 1000 & echo $! >pid; wait")
         child = self.noted_pid()
         self.addCleanup(self.until_voters, self.machines, 3)
@@ -202,13 +202,13 @@ class Interruptions(JobTest):
         self.finish()
         self.assertEqual((second.wait(), self.record()["attempts"]), (0, 2))
 
-    def test_an_interrupted_run_that_nobody_waits_for_is_a_note(self) -> None:
+    def test_an_interrupted_run_that_no_machine_retries_is_reported_as_a_note(self) -> None:
         first = self.running(self.a)
         first.signal(signal.SIGTERM)
         self.assertEqual(first.wait(), 128 + signal.SIGTERM)
         harness.until("the note", lambda: "was interrupted" in "".join(self.notes()))
 
-    def test_ctrl_c_finishes_the_run(self) -> None:
+    def test_ctrl_c_ends_the_run_without_a_retry(self) -> None:
         first = self.running(self.a)
         second = self.waiting(self.b)
         first.signal(signal.SIGINT)
@@ -250,7 +250,7 @@ class Interruptions(JobTest):
 
 
 class Refusals(JobTest):
-    def test_of_bad_options(self) -> None:
+    def test_job_with_invalid_options_is_refused(self) -> None:
         for words, why in (("--job x", "requires --every"), ("--every 1d", "requires --job"),
                            ("--job x --every 1", "with a unit"), ("--job x --every 1s", "minimum"),
                            ("--job X --every 1d", "invalid job name"),
@@ -260,7 +260,7 @@ class Refusals(JobTest):
             self.assert_refused(harness.call("only", *words.split(), "--", "true"), 2, why)
 
     @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
-    def test_of_a_user_without_a_home_leaves_no_record(self) -> None:
+    def test_job_of_a_user_without_a_home_is_refused_and_not_recorded(self) -> None:
         self.home.chmod(0o755)
         program = shutil.copy(harness.PROGRAM, self.home)
         done = subprocess.run([program, *self.words_for(self.a, "")], user=12345, check=False,
@@ -269,17 +269,17 @@ class Refusals(JobTest):
         self.assert_refused((done.returncode, done.stdout, done.stderr), 77, "runuser")
         self.assertEqual(self.record(), {})
 
-    def test_of_the_name_of_a_service(self) -> None:
+    def test_job_with_the_name_of_a_service_is_refused(self) -> None:
         self.run_at(self.b.port, cmd=["sleep", "infinity"])
         harness.until("the service runs", lambda: '"running"' in self.a.command(
             "status", "--name", self.name, "--json")[1])
         self.assert_refused(self.call(self.a), harness.CONFIGURATION, "a service already has")
 
-    def test_of_a_long_election_timeout(self) -> None:
+    def test_job_is_refused_if_the_election_timeout_is_too_long(self) -> None:
         node = self.first(DUCK_PROMISE="6s")
         self.assert_refused(self.call(node), harness.CONFIGURATION, "at most 5s")
 
-    def test_without_a_quorum_is_a_missed_run_afterwards(self) -> None:
+    def test_run_without_a_quorum_fails_and_is_later_recorded_as_missed(self) -> None:
         nodes = self.cluster(3)
         for node in nodes[1:]:
             node.kill()
@@ -290,11 +290,11 @@ class Refusals(JobTest):
         self.until_one_goose(nodes[:2])
         harness.until("the run is missed", lambda: self.record(nodes[1]).get("state") == "missed")
 
-    def test_with_an_external_store_and_no_node(self) -> None:
+    def test_job_without_a_node_is_refused_even_with_an_external_store(self) -> None:
         self.assert_ends(self.invoke(self.node(), "", DUCK_ELECTOR="script:/bin/true"),
                          harness.CONFIGURATION, "jobs need a node")
 
-    def test_without_a_node(self) -> None:
+    def test_run_fails_if_the_local_node_is_not_running(self) -> None:
         self.assert_ends(self.invoke(self.node(), "", "2s"), harness.TRY_AGAIN, "is not running")
 
 

@@ -1,6 +1,4 @@
-"""The keeper with real processes: what the keeper and the node do when the other one dies or is
-stopped.
-"""
+"""What the keeper and the node each do when the other dies or freezes."""
 
 import contextlib
 import json
@@ -18,12 +16,12 @@ def kill_node(node, number=signal.SIGKILL):
 
 
 def command_line(pid):
-    """The words that ps(1) shows, without empty ones at the end."""
+    """Returns the arguments that ps(1) shows, without trailing empty ones."""
     return pathlib.Path(f"/proc/{pid}/cmdline").read_text().rstrip("\0").split("\0")
 
 
 def connections(pid):
-    """The ports at both ends of each TCP connection of this process."""
+    """Returns the local and remote port of each of this process's TCP connections."""
     files = set()
     for file in pathlib.Path(f"/proc/{pid}/fd").iterdir():
         with contextlib.suppress(FileNotFoundError):
@@ -35,14 +33,14 @@ def connections(pid):
 
 
 def links(one, other):
-    """The connections between two nodes, as the first one sees them."""
+    """Returns the connections between two nodes, as seen from the first."""
     there = connections(other.pid())
     return {ports for ports in connections(one.pid()) if ports[::-1] in there}
 
 
 class Keeper(harness.ClusterTest):
     def cause_of(self, nodes, old):
-        """Waits for a goose other than `old`. Returns it, and the cause that it gives."""
+        """Waits for a goose other than `old`, and returns its cause code and cause."""
         rest = [node for node in nodes if node is not old]
         status = self.until_one_goose(rest).status()
         return status["cause_code"], status["cause"]
@@ -58,7 +56,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "other voters were notified within")
 
-    def test_makes_voters_elect_the_next_goose_before_they_dial(self):
+    def test_voters_elect_the_next_goose_without_opening_new_connections(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         old = self.goose_of(nodes)
         rest = [node for node in nodes if node is not old]
@@ -68,7 +66,7 @@ class Keeper(harness.ClusterTest):
         self.cause_of(nodes, old)
         self.assertEqual(links(*rest), before)
 
-    def test_logs_its_end_in_the_format_of_the_log(self):
+    def test_logs_the_death_of_its_node_in_the_configured_format(self):
         node = self.first(DUCK_LOG_FORMAT="json", DUCK_LOG_LEVEL="off")
         kill_node(node)
         self.assertEqual(node.wait(), 128 + signal.SIGKILL)
@@ -76,7 +74,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual((said["level"], said["event"]), ("error", "keeper"))
         self.assertIn("the node was killed (signal 9)", said["msg"])
 
-    def test_logs_a_failed_start_in_the_format_of_the_log(self):
+    def test_logs_a_failed_start_in_the_configured_format(self):
         node = self.node().start("--listen", "0.0.0.0", DUCK_LOG_FORMAT="json")
         self.assertEqual(node.wait(), harness.CONFIGURATION)
         said = json.loads(node.words().splitlines()[-1])
@@ -102,7 +100,7 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "killing the node because it is not responding: it was stopped")
         self.assert_says(old, "stopped responding and was killed")
 
-    def test_names_a_short_promise_when_it_kills_a_goose(self):
+    def test_points_out_a_short_election_timeout_when_it_kills_a_goose(self):
         nodes = self.cluster(3, DUCK_PROMISE="900ms")
         old = self.goose_of(nodes)
         kill_node(old, signal.SIGSTOP)
@@ -110,16 +108,16 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "the timeout for a response is only 225ms")
         self.assert_says(old, "`duckduckgoose set promise`")
 
-    def test_does_not_kill_a_duck_that_is_stopped_for_a_while(self):
+    def test_does_not_kill_a_briefly_frozen_duck(self):
         nodes = self.cluster(3)
         duck = next(node for node in nodes if not node.is_goose())
         kill_node(duck, signal.SIGSTOP)
-        time.sleep(1)  # must not matter; a goose would be killed after a quarter of this
+        time.sleep(1)  # A goose would be killed after a quarter of this time.
         kill_node(duck, signal.SIGCONT)
         self.until_voters(nodes, 3)
         self.assertTrue(duck.runs())
 
-    def test_that_dies_makes_its_node_hand_over_and_end(self):
+    def test_node_hands_over_and_exits_if_its_keeper_dies(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         old = self.goose_of(nodes)
         node = old.pid()
@@ -129,7 +127,7 @@ class Keeper(harness.ClusterTest):
         harness.until("the node has ended", lambda: not processes.exists(node))
         self.assert_says(old, "the keeper (watchdog process) died")
 
-    def test_that_is_stopped_makes_the_goose_hand_over(self):
+    def test_goose_hands_over_if_its_keeper_freezes(self):
         nodes = self.cluster(3)
         old = self.goose_of(nodes)
         old.signal(signal.SIGSTOP)
@@ -140,20 +138,20 @@ class Keeper(harness.ClusterTest):
         harness.until("it is guarded again", lambda: old.status()["guarded"])
         self.assertTrue(old.runs())
 
-    def test_that_dies_with_its_node_makes_the_others_wait_for_the_promise(self):
+    def test_failover_waits_for_the_election_timeout_if_keeper_and_node_both_die(self):
         nodes = self.cluster(3)
         old = self.goose_of(nodes)
         old.kill()
         self.assertEqual(self.cause_of(nodes, old)[0], "promise_ran_out")
 
-    def test_passes_on_the_signal_to_stop(self):
+    def test_forwards_sigterm_to_its_node(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         old = self.goose_of(nodes)
         old.signal(signal.SIGTERM)
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
         self.assertEqual(old.wait(), 0)
 
-    def test_waits_for_the_end_of_a_hold_before_it_reports_a_death(self):
+    def test_waits_for_a_hold_to_expire_before_it_reports_a_death(self):
         nodes = self.cluster(3)
         old = self.goose_of(nodes)
         began = time.monotonic()
@@ -164,7 +162,7 @@ class Keeper(harness.ClusterTest):
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
         self.assertEqual(code, "proof_of_death", cause)
 
-    def test_waits_for_the_end_of_a_hold_when_it_is_stopped(self):
+    def test_shutdown_waits_for_a_hold_to_expire(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         old = self.goose_of(nodes)
         began = time.monotonic()
@@ -176,7 +174,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
 
-    def test_ends_at_once_on_a_second_signal_also_during_a_hold(self):
+    def test_exits_immediately_on_a_second_signal_even_during_a_hold(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         old = self.goose_of(nodes)
         began = time.monotonic()
@@ -187,14 +185,14 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(old.wait(), 128 + signal.SIGINT)
         self.assertLess(1000 * (time.monotonic() - began), held)
 
-    def test_stop_lets_a_waiting_handover_finish(self):
+    def test_shutdown_lets_a_pending_handover_finish(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         old = self.goose_of(nodes)
         self.assertGreater(self.ask(old, "/status?hold=1500")["held_for_ms"], 1000)
         handover = subprocess.Popen([harness.PROGRAM, "handover", "--node", old.address],
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(handover.wait)
-        # When it gives no more holds, the request for the handover has arrived.
+        # The node stops granting holds once the handover request has arrived.
         harness.until("it gives no hold",
                       lambda: not self.ask(old, "/status?hold=9")["held_for_ms"])
         old.signal(signal.SIGTERM)
@@ -212,26 +210,26 @@ class Keeper(harness.ClusterTest):
         kill_node(node)
         self.assertEqual(node.wait(), 128 + signal.SIGKILL)
 
-    def test_finds_voters_that_dialled_from_another_address(self):
+    def test_notifies_voters_that_connected_from_another_address(self):
         first = self.first(DUCK_PROMISE="10s")
         nodes = [first] + [self.joined(first, DUCK_LISTEN="127.0.0.1") for _ in range(2)]
         self.until_voters(nodes, 3)
         kill_node(first)
         self.assertEqual(self.cause_of(nodes, first)[0], "proof_of_death")
 
-    def test_of_a_duck_has_no_hold_to_wait_for(self):
+    def test_duck_grants_no_hold(self):
         node = self.first()
         duck = self.joined(node)
         harness.until("it knows the goose", lambda: (duck.status() or {}).get("goose"))
         self.assertEqual(self.ask(duck, "/status?hold=1000")["held_for_ms"], 0)
 
-    def test_has_the_exit_code_of_a_node_that_does_not_start(self):
+    def test_exits_with_the_code_of_a_node_that_fails_to_start(self):
         first = self.first()
         second = self.node()
         second.start(DUCK_PORT=first.port)
         self.assert_ends(second, harness.IN_USE, first.port)
 
-    def test_and_its_node_have_different_names_in_ps(self):
+    def test_keeper_and_node_have_different_names_in_ps(self):
         node = self.node()
         words = ["--log-level", "info", "--port", str(node.port), "--data", str(node.data)]
         node.start(*words)
@@ -239,7 +237,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(command_line(node.process.pid), [harness.PROGRAM, *words])
         self.assertEqual(command_line(node.pid()), ["ddg-node", *words])
 
-    def test_with_a_short_command_line_cuts_the_name_of_its_node(self):
+    def test_nodes_process_title_is_truncated_to_fit_a_short_command_line(self):
         node = self.node()
         short = pathlib.Path(self.folder, "d")
         short.symlink_to(harness.PROGRAM)

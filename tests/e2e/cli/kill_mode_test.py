@@ -1,4 +1,4 @@
-"""--kill-mode: the processes of a command that get SIGTERM."""
+"""--kill-mode selects which of a command's processes receive SIGTERM."""
 
 import json
 import pathlib
@@ -9,7 +9,7 @@ from tests.support import harness
 from tests.support.processes import alive
 from tests.support.runner_fixture import RunnersTest
 
-# The first process asks its worker to finish, as Celery does. A second child knows of nothing.
+# The main process asks its worker to finish, as Celery does. A second child is never told.
 POOL = """
 import os, signal, sys
 def note(text):
@@ -37,7 +37,7 @@ class KillMode(RunnersTest):
         self.line = f"{sys.executable} {self.pool} {self.book}"
 
     def stop(self, process):
-        """Returns what the worker says about its end."""
+        """Stops the process, and returns the worker's report of how it exited."""
         self.until_line("idle")
         process.signal(signal.SIGTERM)
         self.assertEqual(process.wait(), 0)
@@ -45,11 +45,11 @@ class KillMode(RunnersTest):
         self.book.write_text("")
         return said
 
-    def test_usual_one_sends_sigterm_to_all(self):
+    def test_default_mode_sends_sigterm_to_all_processes(self):
         node = self.run_one("--stop-timeout", "2s", cmd=self.line.split())
         self.assertEqual(self.stop(node), "worker was hit")
 
-    def test_mixed_leaves_the_workers_to_the_first_process_and_then_kills_the_rest(self):
+    def test_mixed_signals_only_the_main_process_and_then_kills_the_rest(self):
         for level in "sweep", "pidns":
             with self.subTest(level):
                 self.need(level)
@@ -59,12 +59,12 @@ class KillMode(RunnersTest):
                 self.assertEqual(self.stop(node), "worker has finished")
                 self.assertFalse(level == "sweep" and alive(idle))
 
-    def test_mixed_counts_for_a_warm_command(self):
+    def test_mixed_applies_to_a_warm_command(self):
         runner = self.run_at(self.first().port, "--warm", "--on-goose", "true", "--on-duck", "true",
                              "--kill-mode", "mixed", cmd=self.line.split())
         self.assertEqual(self.stop(runner), "worker has finished")
 
-    def test_mixed_warns_only_if_a_shell_stays_the_first_process(self):
+    def test_mixed_warns_only_if_the_main_process_is_a_shell(self):
         node = self.first()
         for text in self.line, f"cd / && exec {self.line}":
             runner = self.run_at(node.port, "--kill-mode", "mixed", cmd=["/bin/sh", "-c", text])
@@ -84,12 +84,12 @@ class KillMode(RunnersTest):
         self.assertEqual((note["code"], note["nodes"]), ("settings", [node.address]))
         self.assertIn("put `exec` before", note["what"])
 
-    def test_of_a_node_is_a_note_too(self):
+    def test_shell_warning_from_a_node_is_also_a_note_in_status(self):
         node = self.run_one("--kill-mode", "mixed", cmd=["/bin/sh", "-c", "sleep 1000; true"])
         harness.until("it is the goose", node.is_goose)
         self.assertIn(f"note: {node.address} reports: with", node.command("status", "--all")[1])
 
-    def test_that_is_unknown_is_refused(self):
+    def test_unknown_mode_is_refused(self):
         self.assert_ends(self.run_one("--kill-mode", "process"), harness.USAGE, "control-group or")
 
 

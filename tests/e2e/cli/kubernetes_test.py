@@ -29,11 +29,11 @@ class PodTest(RunTest):
                            DUCK_DATA=it.data, DUCK_PROBE_PORT=it.port, **self.api.variables)
 
     def token(self):
-        """The token of the last start of the command."""
+        """Returns the token with which the command was last started."""
         return [it.split()[1] for it in self.lines() if it.startswith("start ")][-1]
 
     def until_requests(self, method, path, count):
-        """Waits for so many more requests."""
+        """Waits for `count` more matching requests."""
         wanted = len(self.api.bodies(method, path)) + count
         harness.until(f"{count} times {method}",
                       lambda: len(self.api.bodies(method, path)) >= wanted)
@@ -46,7 +46,7 @@ class PodTest(RunTest):
 
 
 class LeaseTest(PodTest):
-    def test_missing_lease_is_made_with_a_record_that_makes_all_wait(self):
+    def test_missing_lease_is_created_with_a_record_that_makes_every_pod_wait(self):
         self.pod(lease="10s")
         self.started()
         made = self.api.bodies("PUT", LEASE)[0]
@@ -55,7 +55,7 @@ class LeaseTest(PodTest):
         self.assertEqual(made["spec"]["holderIdentity"], "nobody")
         self.assertEqual(self.api.server_names, {"localhost"})
 
-    def test_holder_makes_a_deleted_lease_again_and_goes_on(self):
+    def test_holder_recreates_a_deleted_lease_and_keeps_running(self):
         self.api.free_lease()
         self.pod()
         command, _ = self.started()
@@ -66,7 +66,7 @@ class LeaseTest(PodTest):
         self.assertEqual(self.api.bodies("PUT", LEASE)[0]["spec"]["holderIdentity"], "nobody")
         self.assertTrue(alive(command))
 
-    def test_command_moves_at_once_after_a_stop_or_a_crash(self):
+    def test_command_moves_immediately_after_a_stop_or_a_crash(self):
         self.api.free_lease()
         first = self.pod(lease="10m")
         self.started()
@@ -78,7 +78,7 @@ class LeaseTest(PodTest):
             self.started(number)
             first = second
 
-    def test_connection_is_kept_until_it_is_silent(self):
+    def test_connection_is_reused_until_it_stops_responding(self):
         self.api.free_lease()
         runner = self.pod()
         command, _ = self.started()
@@ -91,7 +91,7 @@ class LeaseTest(PodTest):
         self.until_requests("PATCH", LEASE, 1)
         self.assertTrue(alive(command))
 
-    def test_connection_that_the_server_has_closed_is_no_failure(self):
+    def test_connection_closed_by_the_server_is_not_an_error(self):
         self.api.free_lease()
         self.api.hangs_up = True
         runner = self.pod()
@@ -147,8 +147,8 @@ class LeaseTest(PodTest):
         self.api.free_lease()
         self.started()
 
-    def test_pod_that_is_refused_for_a_lease_is_not_healthy(self):
-        """The pods run at the same time, each with a server of its own."""
+    def test_pod_becomes_unhealthy_if_denied_access_for_a_whole_lease_period(self):
+        """The pods run concurrently, each with its own API server."""
         pods = {}
         for why, token, forbidden in (("rejected this pod's token", "other", None),
                                       ("is not allowed to patch", "good", "PATCH"),
@@ -170,7 +170,7 @@ class LeaseTest(PodTest):
         for runner, _ in pods.values():
             runner.kill()
 
-    def test_pod_is_healthy_in_the_first_lease_of_a_refusal_and_reads_a_new_token(self):
+    def test_pod_stays_healthy_during_a_brief_denial_and_rereads_its_token(self):
         self.api.free_lease()
         self.api.token = "new"
         runner = self.pod(lease="10m")
@@ -179,7 +179,7 @@ class LeaseTest(PodTest):
         (ACCOUNT / "token").write_text("new\n")
         self.started()
 
-    def test_pod_whose_token_is_dead_stops_without_waiting_for_its_lease(self):
+    def test_pod_with_a_rejected_token_exits_without_waiting_for_its_lease(self):
         self.api.free_lease()
         runner = self.pod(lease="10m")
         self.started()
@@ -187,14 +187,14 @@ class LeaseTest(PodTest):
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
 
-    def test_status_makes_no_lease(self):
+    def test_status_does_not_create_a_lease(self):
         code, _, errors = harness.call("status", "--elector", "kubernetes:mail",
                                        env=harness.environment(**self.api.variables))
         self.assertEqual(code, harness.NOBODY)
         self.assertIn("Lease shop/mail does not exist", errors)
         self.assertEqual(self.api.objects, {})
 
-    def test_lease_needs_a_namespace_outside_of_a_pod(self):
+    def test_lease_needs_a_namespace_outside_a_pod(self):
         (ACCOUNT / "namespace").unlink()
         code, _, errors = harness.call("run", "--elector", "kubernetes:mail", "--", "true")
         self.assertEqual(code, harness.CONFIGURATION)
@@ -216,7 +216,7 @@ class ServiceTest(PodTest):
             return it if has_token and it.get("endpoints") == wanted else None
         return harness.until("the EndpointSlice leads here", published)
 
-    def test_holder_makes_the_slice_without_endpoints_and_then_writes_itself_in(self):
+    def test_holder_creates_an_empty_slice_and_then_adds_its_endpoint(self):
         self.pod("--kubernetes-service", "mail:http=8080, dns=53/udp")
         self.started()
         written = self.until_published()
@@ -312,12 +312,12 @@ class ServiceTest(PodTest):
         self.until_published()
         self.fail_connections_until_request(500, SLICE)
 
-    def test_goose_of_own_nodes_writes_itself_in(self):
+    def test_goose_of_a_cluster_publishes_its_endpoint(self):
         self.run_one("--kubernetes-service", "mail:8080", **self.api.variables)
         self.started()
         self.until_published()
 
-    def test_endpoint_is_ready_when_the_check_has_succeeded(self):
+    def test_endpoint_is_ready_once_the_health_check_passes(self):
         up = pathlib.Path(self.folder, "up")
         launched = time.monotonic()
         self.pod("--kubernetes-service", "mail:8080", "--health", f"test -e {up}",
@@ -328,7 +328,7 @@ class ServiceTest(PodTest):
         up.touch()
         self.until_published()
 
-    def test_higher_token_stays_also_if_it_comes_between_read_and_write(self):
+    def test_higher_token_is_not_overwritten_even_if_it_arrives_between_read_and_write(self):
         later = {"metadata": {"annotations": {TOKEN: str(2 ** 53)}}, "endpoints": []}
         self.api.put(SLICE, {})
         self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
@@ -337,7 +337,7 @@ class ServiceTest(PodTest):
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(self.api.objects[SLICE]["endpoints"], [])
 
-    def test_pod_is_not_ready_until_it_may_write_the_slice(self):
+    def test_pod_is_not_ready_until_it_is_allowed_to_write_the_slice(self):
         self.api.forbidden = {("PATCH", SLICE)}
         runner = self.pod("--kubernetes-service", "mail:8080")
         until_probe(runner, "/readyz", 503, "grants get, patch and create")
@@ -347,7 +347,7 @@ class ServiceTest(PodTest):
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(probe(runner, "/readyz")[0], 200)
 
-    def test_refuses_what_is_no_service_with_ports(self):
+    def test_refuses_an_invalid_service_or_a_start_outside_a_pod(self):
         for text in "mail", "mail:", "Mail:80", "mail:0", "mail:80,81", "mail:80/x", "a/b:80":
             with self.subTest(text):
                 code, _, errors = harness.call("run", "--kubernetes-service", text, "--", "true")
@@ -368,7 +368,7 @@ class NoShellTest(PodTest):
         return it.start_as([harness.PROGRAM, "run", "--elector", "kubernetes:mail", *words],
                            DUCK_DATA=it.data, **self.api.variables)
 
-    def test_library_gets_its_turn_under_warm(self):
+    def test_warm_library_program_becomes_active_without_a_shell(self):
         worker = pathlib.Path(self.folder, "worker")
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", worker], check=True)
@@ -393,7 +393,7 @@ class NoShellTest(PodTest):
 
 
 class CopyTest(harness.ClusterTest):
-    def test_copy_is_a_program_for_all_users_and_replaces_one_that_runs(self):
+    def test_copy_is_executable_by_everyone_and_can_replace_a_running_binary(self):
         copy = pathlib.Path(self.folder, "duckduckgoose")
         self.assertEqual(harness.call("copy-to", self.folder)[0], 0)
         self.assertEqual((os.listdir(self.folder), copy.stat().st_mode & 0o777),
@@ -404,7 +404,7 @@ class CopyTest(harness.ClusterTest):
         subprocess.run([copy, "copy-to", self.folder], check=True, stdout=subprocess.DEVNULL)
         self.assertEqual(copy.read_bytes(), pathlib.Path(harness.PROGRAM).read_bytes())
 
-    def test_names_a_folder_that_is_missing(self):
+    def test_reports_a_missing_directory(self):
         code, _, errors = harness.call("copy-to", f"{self.folder}/none")
         self.assertEqual(code, harness.DISK)
         self.assertIn("No such file or directory", errors)

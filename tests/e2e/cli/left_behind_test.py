@@ -1,5 +1,5 @@
-"""What a runner leaves behind when it is killed together with its keeper. Mostly that is nothing.
-Otherwise the node of its machine kills it before another machine gets the name.
+"""Processes left behind when a runner and its keeper are killed together. Usually there are none.
+If there are, the local node kills them before another machine gets the service.
 """
 
 import json
@@ -19,17 +19,18 @@ OTHER_USER = 1234  # Needs no entry in /etc/passwd.
 
 class LeftBehindTest(RunnersTest):
     def begin(self, **variables):
-        """Starts a cluster, and a runner on its first machine. Returns both, and all processes of
-        the command."""
+        """Starts a cluster and a runner on its first node. Returns the nodes, the runner and the
+        command's PIDs.
+        """
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE, **variables)
         runner = self.run_at(nodes[0].port)
         return nodes, runner, self.started()
 
     def cause(self, node):
-        """The trouble of the name on the machine of this node."""
+        """Returns the problem that this node reports for the service."""
         return self.ask(node, f"/names/{self.name}/status").get("cause", "")
 
-    def test_dies_before_another_machine_gets_the_name(self):
+    def test_leftovers_die_before_another_machine_gets_the_service(self):
         nodes, runner, (command, daemon) = self.begin()
         self.run_at(nodes[1].port, cmd=self.script(f"""
             for pid in {command} {daemon}; do [ -e /proc/$pid ] && echo "overlap $pid" >>$BOOK; done
@@ -39,7 +40,7 @@ class LeftBehindTest(RunnersTest):
         self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
         self.assert_says(nodes[0], "its leftover processes have now been stopped")
 
-    def test_dies_although_its_keeper_is_stopped(self):
+    def test_leftovers_are_killed_even_if_the_keeper_is_frozen(self):
         nodes, runner, (command, daemon) = self.begin()
         runner.signal(signal.SIGSTOP)
         kill(runner.pid())
@@ -52,8 +53,8 @@ class LeftBehindTest(RunnersTest):
         self.assertLess(took, 2 * harness.SHORT_PROMISE_S,
                         "without a goose another machine may have the name by then")
 
-    def test_keeps_the_name_if_the_node_may_not_kill_it(self):
-        program = pathlib.Path("/run/ddg")  # the other user can read it there
+    def test_service_is_not_released_if_the_node_cannot_kill_the_leftovers(self):
+        program = pathlib.Path("/run/ddg")  # The other user can read it there.
         shutil.copy(harness.PROGRAM, program)
         self.addCleanup(program.unlink)
         pathlib.Path(self.folder).chmod(0o777)
@@ -68,7 +69,8 @@ class LeftBehindTest(RunnersTest):
         runner.kill()
         harness.until("it is named", lambda: f"({daemon})" in self.cause(node))
         self.assertTrue(alive(daemon))
-        # Whoever may have another name has no say in this one, although anybody can read the mark.
+        # Anyone can read the run ID, but another service's runner must not be able to use it to
+        # release this service.
         environment = pathlib.Path(f"/proc/{daemon}/environ").read_text(encoding="utf-8")
         mark = environment.split("DUCK_RUN_ID=")[1][:16]
         hello = {"type": "runner", "protocol": [1, 1], "version": "1", "run": mark + 16 * "0",
@@ -79,13 +81,13 @@ class LeftBehindTest(RunnersTest):
             self.assertNotIn(b"refused", line.recv(4096) or b"refused")
         self.assertIn(f"({daemon})", self.cause(node))
         second = self.run_at(node.port, "--on-duck", "true", DUCK_DATA=node.data)
-        self.until_dead(daemon)  # the next runner is root, and kills it
+        self.until_dead(daemon)  # The next runner runs as root, so it can kill the daemon.
         self.started(2)
         self.assertTrue(second.runs())
 
 
 class CommandTest(RunnersTest):
-    """The line CMD= in the file of a name."""
+    """The CMD= line in a service file."""
 
     def setUp(self):
         super().setUp()
@@ -102,11 +104,11 @@ class CommandTest(RunnersTest):
     def test_runs_without_a_shell_and_dies_with_its_keeper(self):
         runner = self.run_file("CMD=sleep '1000'")
         pid = harness.until("it runs", lambda: processes.child_named(runner.process.pid, "sleep"))
-        self.machine.kill()  # so that nobody is there to kill it
+        self.machine.kill()  # so that the node cannot be the one that kills it
         runner.kill()
         self.until_dead(pid)
 
-    def test_runs_as_in_a_shell(self):
+    def test_has_the_same_syntax_and_exit_codes_as_sh(self):
         script = pathlib.Path(self.folder, "script")
         script.write_text('echo "[$0] [$1] [$PWD]"; exit 7\n')
         script.chmod(0o755)

@@ -1,4 +1,4 @@
-"""The commands find a node that listens on one address only, as its settings say."""
+"""Commands find a node that listens on a single address, by reading its configuration."""
 
 import pathlib
 
@@ -15,7 +15,7 @@ class ListenAddress(harness.ClusterTest):
         self.goose.start(DUCK_LISTEN="127.0.0.9")
         harness.until("it is the goose", self.goose.is_goose)
 
-    def test_of_the_service(self):
+    def test_is_read_from_the_configuration_file(self):
         self.settings.write_text(f"DUCK_PORT={self.goose.port}\nDUCK_LISTEN=\"127.0.0.9\"\n")
         self.assertEqual(harness.call("only", "--", "echo", "quack"), (0, "quack\n", ""))
         for words in "status", "status --all", "wait", "members", "history":
@@ -23,7 +23,7 @@ class ListenAddress(harness.ClusterTest):
         self.goose.kill()
         self.assert_refused(harness.call("only", "--", "true"), harness.NOBODY, self.goose.address)
 
-    def test_of_the_environment(self):
+    def test_is_read_from_the_environment(self):
         env = harness.environment(DUCK_PORT=self.goose.port, DUCK_LISTEN="127.0.0.9")
         self.assertEqual(harness.call("status", "--quiet", env=env)[0], 0)
 

@@ -1,5 +1,5 @@
-"""The socket at which the runners of a machine find their node comes back, whatever has removed it:
-a logout, somebody who cleans /run, or another program.
+"""The node recreates the socket that local runners connect to, whether it was removed by a logout,
+a cleanup of /run or another program.
 """
 
 import os
@@ -21,7 +21,7 @@ class LostSocketTest(RunnersTest):
         self.path = FOLDER / f"{self.machine.port}.sock"
 
     def assert_found(self, name):
-        """A new runner for this name gets it."""
+        """Asserts that a new runner can reach the node and start this service."""
         self.nodes.append(Runner(self.folder, self.machine.port))
         runner = self.nodes[-1]
         runner.log = pathlib.Path(self.folder, f"{name}.log")
@@ -30,7 +30,7 @@ class LostSocketTest(RunnersTest):
         self.until_line(name)
 
     def replace(self, listens):
-        """In one step, because the node would take the path back if it were free for a moment."""
+        """Replaces the socket atomically, because the node would reclaim a briefly free path."""
         other = socket.socket(socket.AF_UNIX)
         other.bind(str(FOLDER / "other"))
         if listens:
@@ -40,7 +40,7 @@ class LostSocketTest(RunnersTest):
             other.close()
         (FOLDER / "other").rename(self.path)
 
-    def test_comes_back(self):
+    def test_socket_is_recreated_after_it_is_removed(self):
         self.assertTrue(self.path.is_socket())
         for name, remove in (
                 ("file", self.path.unlink),
@@ -54,7 +54,7 @@ class LostSocketTest(RunnersTest):
                 harness.until("it is there again", lambda: self.path.is_socket())
                 self.assert_found(name)
 
-    def test_is_elsewhere_while_another_program_listens_there(self):
+    def test_socket_moves_to_the_data_directory_while_another_program_uses_its_path(self):
         self.replace(listens=True)
         elsewhere = self.machine.data / "runners.sock"
         harness.until("it is in the data directory", elsewhere.is_socket)

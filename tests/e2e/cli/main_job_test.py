@@ -1,12 +1,12 @@
-"""The main job of the program: three processes elect one goose, lose it, elect another one, take
-the old one back as a duck, accept new nodes, and forget nothing.
+"""The core scenario: three nodes elect a goose, lose it and elect another. The old goose rejoins as
+a duck, new nodes join, and the cluster survives a full restart.
 """
 
 from tests.support import harness
 
 
 class MainJob(harness.ClusterTest):
-    def test_from_one_node_to_five_voters_and_a_restart_of_all(self):
+    def test_cluster_fails_over_grows_to_five_voters_and_survives_a_full_restart(self):
         nodes = self.three_as_in_the_readme()
         old = self.lose_the_goose_and_take_it_back(nodes)
         nodes = self.take_newcomers_in(nodes)
@@ -15,9 +15,9 @@ class MainJob(harness.ClusterTest):
 
     def three_as_in_the_readme(self):
         first = self.node().start()
-        # The first node does not wait for others, and is the goose at once.
+        # The first node becomes the goose immediately, without waiting for others.
         self.assertEqual(first.command("wait", "--goose", "--timeout", "40s")[0], 0)
-        # New nodes may join through any node: the third one joins through the second.
+        # A node can join through any member: the third joins through the second.
         second = self.joined(first)
         third = self.joined(second)
         nodes = [first, second, third]
@@ -41,7 +41,8 @@ class MainJob(harness.ClusterTest):
         self.assertGreater(after["token"], before["token"])
         self.assertIn(after["cause_code"], ["promise_ran_out", "lost_majority"])
         self.assertTrue(after["cause"])
-        # The old goose starts with its data and without DUCK_JOIN. The new goose stays the goose.
+        # The old goose restarts with its data but without DUCK_JOIN, and does not depose the new
+        # one.
         old.start()
         self.assertIs(self.until_one_goose(nodes), new)
         self.assertEqual(new.status()["term"], after["term"])
@@ -75,7 +76,7 @@ class MainJob(harness.ClusterTest):
         self.assertEqual(after["cluster_id"], before["cluster_id"])
         self.assertGreater(after["token"], before["token"])
 
-    def test_without_a_majority_there_is_no_goose_and_the_node_says_why(self):
+    def test_goose_steps_down_without_a_quorum_and_reports_why(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         for node in nodes:

@@ -1,4 +1,4 @@
-"""`members` asks for page after page, and refuses a list that never ends."""
+"""`members` follows pagination, and rejects a list that never ends."""
 
 import json
 import unittest
@@ -14,7 +14,7 @@ def member(number):
 
 class Members(unittest.TestCase):
     def fake(self, count, page, next_of=None):
-        """A node with many members. `next_of(page)` says where its next page begins."""
+        """Starts a fake node with many members. `next_of(last)` returns the next page's cursor."""
         next_of = next_of or (lambda last: last if last < count else None)
 
         def answer(_, path, __):
@@ -30,7 +30,7 @@ class Members(unittest.TestCase):
         server.more = {}
         return server, ("members", "--node", server.address)
 
-    def test_are_asked_for_page_by_page(self):
+    def test_are_fetched_page_by_page(self):
         server, command = self.fake(1050, 500)
         code, out, err = harness.call(*command)
         self.assertEqual(code, 0, err)
@@ -41,34 +41,34 @@ class Members(unittest.TestCase):
         self.assertEqual([path for _, path in server.asked[:3]],
                          ["/members", f"/members?after={500:016x}", f"/members?after={1000:016x}"])
 
-    def test_as_json_are_one_line_a_page(self):
+    def test_json_output_has_one_line_per_page(self):
         _, command = self.fake(7, 3)
         code, out, err = harness.call(*command, "--json")
         self.assertEqual(code, 0, err)
         pages = [json.loads(line) for line in out.splitlines()]
         self.assertEqual([len(page["members"]) for page in pages], [3, 3, 1])
 
-    def test_of_a_node_that_does_not_vote_may_be_incomplete(self):
+    def test_list_from_an_observer_warns_that_it_might_be_incomplete(self):
         server, command = self.fake(3, 3)
-        goose = f"127.0.0.1:{harness.free_port()}"  # Nobody answers there.
+        goose = f"127.0.0.1:{harness.free_port()}"  # Nothing listens on this port.
         server.more = {"role": "observer", "goose": {"id": member(2)["id"], "address": goose}}
         code, out, err = harness.call(*command)
         self.assertEqual(code, 0, err)
         self.assertEqual(len(out.splitlines()), 4)
         self.assertIn("might be missing", err)
-        # So nobody can say that the cluster has no such node.
+        # So `remove` cannot conclude that the node does not exist.
         code, out, err = harness.call("remove", "nowhere.invalid", *command[1:])
         self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
         self.assertIn("might be missing", err)
 
-    def test_that_repeat_a_page_are_refused(self):
+    def test_list_that_repeats_a_page_is_rejected(self):
         server, command = self.fake(9, 3, next_of=lambda last: min(last, 6))
         code, out, err = harness.call(*command)
         self.assertEqual((code, out), (76, ""))
         self.assertIn("has too many pages or repeats itself", err)
         self.assertLess(len(server.asked), 5)
 
-    def test_without_an_end_are_refused(self):
+    def test_endless_list_is_rejected(self):
         server, command = self.fake(10**9, 1, next_of=lambda last: last)
         code, out, err = harness.call(*command)
         self.assertEqual((code, out), (76, ""))
@@ -88,9 +88,9 @@ class Members(unittest.TestCase):
 
 
 class Service(unittest.TestCase):
-    """People type the name of a service where a NODE may stand."""
+    """Users sometimes pass a service name where a NODE is expected."""
 
-    def test_in_the_place_of_a_node_gets_the_right_option(self):
+    def test_name_given_in_place_of_a_node_suggests_the_name_option(self):
         names = {"names": [{"name": "mail", "runners": 1, "waiting": [],
                             "goose": {"id": member(2)["id"], "address": "localhost:2"}}]}
         node = fake_node.start(self, lambda _, path, __: {

@@ -1,5 +1,5 @@
-"""GET /metrics of real nodes: its format, its description in the docs, and its numbers. Also the
-tables of alerts and of the log's events in docs/monitoring.md.
+"""GET /metrics on real nodes: its format, documentation and values. Also checks the tables of
+alerts and log events in docs/monitoring.md.
 """
 
 import os
@@ -19,42 +19,42 @@ OF_PROMETHEUS = ("application/openmetrics-text;version=1.0.0,"
 
 
 def scrape(node, accept=OF_PROMETHEUS):
-    """The content type and the text of /metrics."""
+    """Returns the content type and body of /metrics."""
     request = urllib.request.Request(f"http://{node.address}/metrics", headers={"Accept": accept})
     with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:
         return answer.headers["Content-Type"], answer.read().decode()
 
 
 def figures(node):
-    """The values of the metrics, by their names without the prefix."""
+    """Returns the metrics' values, keyed by name without the prefix."""
     found = openmetrics.samples(openmetrics.parse(scrape(node)[1]))
     return {name.removeprefix(PREFIX): value for name, value in found.items()}
 
 
 def section(page, title):
-    """The text of a page of docs/ below this heading."""
+    """Returns the section with this heading from a page in docs/."""
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")
     return text.split(f"\n## {title}\n")[1].split("\n## ")[0]
 
 
 def first_cells(text):
-    """The words in `backticks` that the rows of all tables begin with."""
+    """Returns the `backticked` words in the first column of every table."""
     rows = re.findall("^\\| (`.*?) \\|", text, re.MULTILINE)
     return [word for row in rows for word in re.findall("`(.*?)`", row)]
 
 
 def names_in(text):
-    """All names of metrics in `text`, such as rules for Prometheus."""
+    """Returns all metric names in `text`, for example in Prometheus rules."""
     return set(re.findall(PREFIX + "[a-z_]+", text))
 
 
 class Stalls(harness.ClusterTest):
-    def test_are_a_reason_against_a_short_promise(self):
+    def test_cause_a_warning_about_a_short_election_timeout(self):
         node = self.first()
 
         def has_stalled():
             os.kill(node.pid(), signal.SIGSTOP)
-            time.sleep(0.4)  # this is the stall
+            time.sleep(0.4)  # the stall
             os.kill(node.pid(), signal.SIGCONT)
             seen = figures(node)
             return seen["loop_stall_seconds_count"] - seen["loop_stall_seconds_bucket{le=0.1}"] > 2
@@ -90,10 +90,10 @@ class Format(harness.ClusterTest):
 
 
 class Docs(harness.ClusterTest):
-    # Only a node with --vip has these, and --vip needs root.
+    # Only a node with --vip exports these, and --vip needs root.
     WITH_VIP = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} gauge\n{PREFIX}{it} 0\n"
                        for it in ("has_vip", "vip_trouble"))
-    # Only a cluster with names has these, and only a runner with a store the last two.
+    # Only a cluster with services exports these. The last two come from a runner with a store.
     WITH_NAMES = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
                          f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
                          for it, kind, end in (("name_is_goose", "gauge", ""),
@@ -126,7 +126,7 @@ class Docs(harness.ClusterTest):
                  for name, it in self.metrics.items()}
         self.assertEqual(listed, there)
 
-    def test_and_alerts_use_names_that_exist(self):
+    def test_docs_and_alerts_refer_only_to_existing_metrics(self):
         there = set(openmetrics.samples(self.metrics)) | set(self.metrics)
         there |= {name.split("{")[0] for name in there}
         alerts = names_in((ROOT / "packaging/alerts.yml").read_text(encoding="utf-8"))
@@ -139,15 +139,15 @@ class Docs(harness.ClusterTest):
 
 
 class Tables(unittest.TestCase):
-    """Tables of docs/monitoring.md that have one row for each name."""
+    """The tables in docs/monitoring.md have one row for each alert and each log event."""
 
-    def test_has_all_alerts(self):
+    def test_list_all_alerts(self):
         alerts = (ROOT / "packaging/alerts.yml").read_text(encoding="utf-8")
         self.assertCountEqual(first_cells(section("monitoring.md", "Alerts")),
                               re.findall("- alert: (\\w+)", alerts))
 
-    def test_has_all_events_of_the_log(self):
-        # The event is the first text in a call such as log.warn("hook", "the hook failed").
+    def test_list_all_log_events(self):
+        # The event is the first string in a call such as log.warn("hook", "the hook failed").
         call = re.compile(r"(?:(?:\b(?:log_?|words|step)|[)}])\s*\."
                           r"(?:write|debug|info|warn|error|repeat)|\bnote|\btext_of"
                           r"|\blog\.emplace_back|\bwrite(?=\(level))"
@@ -161,7 +161,7 @@ class Tables(unittest.TestCase):
 
 
 class Figures(harness.ClusterTest):
-    def test_are_those_of_status(self):
+    def test_match_the_values_in_status(self):
         for node in self.cluster(3):
             harness.until("it has its links", lambda it=node: it.status()["voters_connected"] == 3)
             status, told = node.status(), figures(node)
@@ -176,7 +176,7 @@ class Figures(harness.ClusterTest):
             self.assertEqual(told["lease_remaining_seconds"] > 0, status["mode"] == "goose")
             self.assertGreater(told["process_resident_memory_bytes"], 1e6)
 
-    def test_name_voters_and_no_observers(self):
+    def test_per_peer_metrics_cover_voters_but_not_observers(self):
         goose, *ducks = self.cluster(4)
         harness.until("the goose knows the observer", lambda: goose.status()["observers"] == 1)
         voters = {it["id"] for it in goose.status()["members"] if it["voter"]}
@@ -221,7 +221,7 @@ class Figures(harness.ClusterTest):
 
 
 class Command(RunTest):
-    def test_is_counted_when_it_starts_and_ends(self):
+    def test_starts_and_exits_are_counted(self):
         node = self.run_one(cmd=self.script("echo start >>$BOOK; [ $(wc -l <$BOOK) -gt 1 ] && "
                                             "exec sleep 1000; exit 3"))
         harness.until("it runs again", lambda: len(self.lines()) == 2)

@@ -1,4 +1,4 @@
-"""All nodes are stopped, and start again at other addresses with their old data."""
+"""All nodes stop, and restart at new addresses with their old data."""
 
 from tests.support import harness
 
@@ -18,14 +18,14 @@ class Moved(harness.ClusterTest):
 
     @staticmethod
     def move(*nodes):
-        """Gives the nodes ports that no node had before."""
+        """Assigns each node a port that no node has used before."""
         for node in nodes:
             node.port = harness.free_port()
             node.address = f"localhost:{node.port}"
 
     def assert_same_cluster(self, nodes, voters):
-        """The cluster has a goose again. All nodes know that goose, and it has the right address
-        for each of them.
+        """Asserts that the same cluster has a goose again, and that every node knows the voters'
+        new addresses.
         """
         self.until_voters(nodes, voters)
         goose = self.until_one_goose(nodes)
@@ -37,7 +37,7 @@ class Moved(harness.ClusterTest):
             harness.until(f"{node.address} knows where the voters are", lambda it=node: mine >= {
                    member["address"] for member in it.status()["members"] if member["voter"]})
 
-    def test_except_one_whose_address_all_nodes_know(self):
+    def test_cluster_recovers_if_one_known_node_keeps_its_address(self):
         for count in (3, 5):
             with self.subTest(nodes=count):
                 nodes = self.stopped(count)
@@ -47,7 +47,7 @@ class Moved(harness.ClusterTest):
                 self.assert_same_cluster(nodes, count)
                 self.end_all()
 
-    def test_and_all_nodes_know_the_new_address_of_one(self):
+    def test_cluster_recovers_if_all_nodes_know_one_new_address(self):
         for count in (3, 5):
             with self.subTest(nodes=count):
                 nodes = self.stopped(count)
@@ -57,7 +57,7 @@ class Moved(harness.ClusterTest):
                 self.assert_same_cluster(nodes, count)
                 self.end_all()
 
-    def test_and_all_nodes_know_only_a_witness(self):
+    def test_cluster_recovers_if_all_nodes_know_only_a_witness(self):
         first = self.first()
         nodes = [first, self.joined(first), self.joined(first, DUCK_WITNESS=1)]
         self.until_voters(nodes, 3)
@@ -67,7 +67,7 @@ class Moved(harness.ClusterTest):
             node.start(DUCK_JOIN=nodes[-1].address)
         self.assert_same_cluster(nodes, 3)
 
-    def test_and_all_nodes_know_only_an_observer(self):
+    def test_cluster_recovers_if_all_nodes_know_only_an_observer(self):
         nodes = self.stopped(4)
         observer = next(it for it in nodes if it.address not in self.voters)
         self.move(*nodes)
@@ -75,7 +75,7 @@ class Moved(harness.ClusterTest):
             node.start(DUCK_JOIN=observer.address)
         self.assert_same_cluster(nodes, 3)
 
-    def test_to_addresses_that_other_nodes_had(self):
+    def test_cluster_recovers_if_the_nodes_rotate_their_addresses(self):
         nodes = self.stopped(3)
         ports = [it.port for it in nodes]
         for node, port in zip(nodes, [*ports[1:], ports[0]]):
@@ -83,17 +83,17 @@ class Moved(harness.ClusterTest):
             node.start()
         self.assert_same_cluster(nodes, 3)
 
-    def test_and_two_of_them_exchange_addresses(self):
+    def test_cluster_recovers_if_two_nodes_swap_addresses(self):
         first, second, third = nodes = self.stopped(3)
         first.port, second.port = second.port, first.port
         first.address, second.address = second.address, first.address
         for node in nodes:
             node.start()
         self.assert_same_cluster(nodes, 3)
-        third.kill()  # So the other two need each other.
+        third.kill()  # Now the other two need each other for a quorum.
         self.until_one_goose([first, second])
 
-    def test_a_goose_alone_is_found_through_a_duck(self):
+    def test_new_node_finds_a_moved_sole_voter_through_a_duck(self):
         goose = self.first()
         duck = self.joined(goose)
         harness.until("it has joined", lambda: (duck.status() or {}).get("goose"))

@@ -1,5 +1,5 @@
-"""A file of names.d with DUCK_ELECTOR: who gets its variables, who asks its store, and whether its
-unit starts a node. Also a file that is far too long. Needs root.
+"""A service file with DUCK_ELECTOR: which processes get its variables, which commands query its
+store, and whether its unit starts a node. Also covers an oversized file. Needs root.
 """
 
 import os
@@ -17,7 +17,7 @@ from tests.support.runner_fixture import Runner
 FILE = pathlib.Path("/etc/duckduckgoose/names.d/mail")
 UNIT = ROOT / "packaging/duckduckgoose@.service"
 NOBODY = 65534
-# It only finds its store with the variables of the file.
+# This script can reach its store only with the variables from the service file.
 SCRIPT = """#!/bin/sh
 [ "$password" = 'a b' ] || { echo "no password" >&2; exit 1; }
 case $1 in
@@ -44,7 +44,7 @@ class NameStoreTest(RunTest):
         return f"script:{path}"
 
     def run_name(self, *options):
-        runner = Runner(self.folder, harness.free_port())  # the port only names its files
+        runner = Runner(self.folder, harness.free_port())  # The port only names its files.
         self.nodes.append(runner)
         return runner.start_as([harness.PROGRAM, "run", "--name", "mail", *options],
                                DUCK_DATA=runner.data)
@@ -54,7 +54,7 @@ class NameStoreTest(RunTest):
         self.assertEqual(done[0], code, done)
         self.assertIn(sentence, done[1] + done[2])
 
-    def test_only_the_script_gets_the_variables(self):
+    def test_only_the_store_script_gets_the_files_variables(self):
         tell = 'echo "{} has <$password$STORE>" >>' + str(self.book)
         FILE.write_text(f"{self.lines_of_store}CMD={tell.format('command')}; exec sleep 1000\n"
                         f"DUCK_ON_GOOSE={tell.format('hook')}\n")
@@ -68,19 +68,19 @@ class NameStoreTest(RunTest):
         self.check(harness.NOBODY, "localhost:4001", "status", "localhost:4001")
         kill(runner.pid())
         runner.wait()
-        self.check(harness.TRY_AGAIN, "mail is down", "status")  # by the keeper's script
+        self.check(harness.TRY_AGAIN, "mail is down", "status")  # released by the keeper
 
-    def test_another_script_does_not_get_them(self):
+    def test_another_script_does_not_get_the_files_variables(self):
         FILE.write_text(f"{self.lines_of_store}HOLD=yes\n")
         other = self.write_script("other.sh")
         self.check(harness.NOBODY, "no password", "status", "--elector", other)
         runner = self.run_name("--elector", other)
         self.assert_says(runner, "no password")
-        runner.signal(signal.SIGTERM)  # If it is killed, its keeper asks the store for a minute.
+        runner.signal(signal.SIGTERM)  # After SIGKILL, its keeper would retry for a minute.
         runner.wait()
 
     def test_status_runs_no_script_that_another_user_has_chosen(self):
-        # The other user may not reach the build.
+        # The build directory might be inaccessible to the other user.
         program = shutil.copy(harness.PROGRAM, self.folder)
         as_nobody = {"user": NOBODY, "executable": program}
         FILE.write_text(self.lines_of_store)
@@ -97,11 +97,11 @@ class NameStoreTest(RunTest):
         FILE.write_text(self.lines_of_store.replace(self.elector, "script:store.sh"))
         self.check(harness.NOBODY, "relative path", "status", cwd=self.folder)
 
-    def test_a_unit_of_systemd_is_refused(self):
+    def test_a_systemd_unit_with_a_store_is_refused(self):
         FILE.write_text(f"{self.lines_of_store}UNIT=nginx\n")
         self.check(harness.CONFIGURATION, "requires a local node", "run")
 
-    def test_its_service_starts_the_node_only_without_a_store(self):
+    def test_its_systemd_unit_starts_the_node_only_if_there_is_no_store(self):
         unit = UNIT.read_text().replace("\\\n", " ")
         self.assertNotRegex(unit, r"(?m)^(Wants|Requires)=.*duckduckgoose")
         line, = re.findall(r"(?m)^ExecStartPre=-\+(.*)", unit)
@@ -120,9 +120,9 @@ class NameStoreTest(RunTest):
 
     def test_a_huge_file_is_refused_and_its_unit_stays_guarded(self):
         FILE.write_text("UNIT=nginx\n")
-        os.truncate(FILE, 2**40)  # It takes no room.
-        # A program that reads it all must not take the memory of the machine. The sanitizer needs
-        # more addresses than this.
+        os.truncate(FILE, 2**40)  # The file is sparse.
+        # Limit memory, so that reading the whole file cannot exhaust the machine. AddressSanitizer
+        # needs more address space than this limit allows.
         has_sanitizer = b"__asan_init" in pathlib.Path(harness.PROGRAM).read_bytes()
         limited = [] if has_sanitizer else ["prlimit", f"--as={2**29}"]
 

@@ -1,7 +1,6 @@
-"""Names that lead to another address later, and name servers that do not answer. Needs root.
+"""Hostnames whose address changes, and name servers that do not respond. Needs root.
 
-Each node sees its own hosts file, or its own resolv.conf. Addresses of 127.0.0.0/8 stand for
-machines.
+Each node sees its own hosts file or resolv.conf. Addresses in 127.0.0.0/8 stand in for machines.
 """
 
 import contextlib
@@ -17,7 +16,7 @@ import unittest
 
 from tests.support import harness
 
-GIVEN_UP_AFTER_S = 20  # How long a lookup hangs if the name server is silent.
+GIVEN_UP_AFTER_S = 20  # How long a lookup blocks if the name server does not respond.
 
 
 def can_mount():
@@ -26,7 +25,7 @@ def can_mount():
 
 
 def seeing(**files):
-    """The words before a command that make only that command see these files as /etc/hosts or
+    """Returns a command prefix that privately mounts these files over /etc/hosts or
     /etc/resolv.conf.
     """
     binds = "".join(f"mount --bind '{file}' /etc/{name.replace('_', '.')} && "
@@ -35,12 +34,12 @@ def seeing(**files):
 
 
 def silent_name_server(test):
-    """A resolv.conf with a silent name server, and the socket of that server, which shows the
-    questions.
+    """Returns a resolv.conf for a name server that never responds, and that server's socket, from
+    which the test can read the queries.
     """
     server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     test.addCleanup(server.close)
-    ip = f"127.77.{os.getpid() >> 7 & 255}.{os.getpid() % 128 + 1}"  # Only this test has it.
+    ip = f"127.77.{os.getpid() >> 7 & 255}.{os.getpid() % 128 + 1}"  # unique to this test
     server.bind((ip, 53))
     server.settimeout(harness.LIMIT)
     resolv_conf = pathlib.Path(test.folder, "resolv.conf")
@@ -50,7 +49,7 @@ def silent_name_server(test):
 
 
 class NamedHost(harness.Node):
-    """A node that others reach by its name, at an address that may change."""
+    """A node that the others reach by hostname, and whose address can change."""
 
     def __init__(self, folder, number, port):
         super().__init__(folder, port)
@@ -67,7 +66,7 @@ class NamedHost(harness.Node):
         return super().start(**place | variables)
 
     def knows(self, *machines):
-        """Writes to the same file, because a new one would not be the file that is mounted."""
+        """Rewrites the hosts file in place, because the bind mount would not see a new file."""
         lines = ["127.0.0.1 localhost", *(f"{it.ip} {it.name}" for it in machines)]
         self.hosts.write_text("\n".join(lines) + "\n", encoding="ascii")
 
@@ -91,14 +90,14 @@ class Names(harness.ClusterTest):
 
     def move(self, node, ip):
         node.be_at(ip)
-        node.knows()  # So it cannot dial the others; they have to find it.
+        node.knows()  # It cannot resolve the other nodes, so they have to find it.
         node.start()
         for other in self.nodes:
             if other is not node:
                 other.knows(*self.nodes)
         self.until_voters(self.nodes, 3)
 
-    def test_may_lead_to_a_new_address(self):
+    def test_nodes_follow_a_hostname_to_its_new_address(self):
         self.together()
         first, second, moved = self.nodes
         for which, ip in ((moved, "127.0.0.23"), (first, "127.0.0.21")):
@@ -106,16 +105,16 @@ class Names(harness.ClusterTest):
                 which.kill()
                 self.move(which, ip)
         self.assertEqual(second.status()["starts"], 1, "it found both without a restart")
-        # The keepers find the new address too. Without the proof of death the promise would have to
-        # end first.
+        # The keepers must find the new address too. Without a proof of death, the failover would
+        # wait for the election timeout.
         self.hand_over_to(second, second)
         os.kill(second.pid(), signal.SIGKILL)
         heir = self.until_one_goose([first, moved])
         self.assertEqual(heir.status()["cause_code"], "proof_of_death")
 
-    def test_may_lead_to_the_old_address_for_the_keeper_of_the_goose(self):
-        """The other nodes have dialled the goose, and it can dial none of them. Here they do not
-        even speak from where they listen, but from 127.0.0.1.
+    def test_keeper_reaches_the_voters_even_if_their_hostnames_resolve_to_old_addresses(self):
+        """The other nodes have connected to the goose, but it cannot connect to them by name. Their
+        connections even come from 127.0.0.1 rather than from their listen addresses.
         """
         self.together()
         first, second, third = self.nodes
@@ -130,7 +129,7 @@ class Names(harness.ClusterTest):
         heir = self.until_one_goose([first, third])
         self.assertEqual(heir.status()["cause_code"], "proof_of_death")
 
-    def test_may_lead_to_a_new_address_while_many_lookups_hang(self):
+    def test_new_address_is_found_while_many_other_lookups_hang(self):
         resolv_conf, server = silent_name_server(self)
         for node in self.nodes:
             node.wrapper = seeing(hosts=node.hosts, resolv_conf=resolv_conf)
@@ -141,13 +140,13 @@ class Names(harness.ClusterTest):
             node.start(DUCK_JOIN=",".join(f"duck{i}.example:4001" for i in range(20)))
         self.until_voters(self.nodes, 3)
         moved.kill()
-        for _ in range(2 * 2 * 20):  # Both have asked for A and AAAA of each name, and hang.
+        for _ in range(2 * 2 * 20):  # Both have sent A and AAAA queries for each name.
             server.recv(512)
         self.move(moved, "127.0.0.23")
 
-    def test_with_several_addresses_lead_to_another_node(self):
+    def test_node_joins_through_a_hostname_with_several_addresses(self):
         first, *others = self.nodes
-        for node in self.nodes:  # The first address is that of the node itself.
+        for node in self.nodes:  # Each node's own address comes first.
             places = sorted(self.nodes, key=lambda it, me=node: it is not me)
             node.hosts.write_text("".join(f"{it.ip} {it.name} ducks\n" for it in places))
         first.start(DUCK_ALLOWED_HOSTS="ducks")
@@ -157,7 +156,7 @@ class Names(harness.ClusterTest):
         self.assertEqual({it["address"] for it in first.status()["members"]},
                          {f"{it.name}:{it.port}" for it in self.nodes})
 
-    def test_mean_a_node_that_the_cluster_lists_by_its_number(self):
+    def test_commands_accept_either_the_hostname_or_the_ip_address_of_a_member(self):
         self.together()
         first, second, third = self.nodes
         third.kill()
@@ -179,25 +178,25 @@ class Names(harness.ClusterTest):
         self.assertEqual(code, 0, words)
         self.assertIn(f"{second.name}:{second.port} is cordoned", words)
 
-    def test_that_no_longer_exist_lead_to_their_last_address(self):
+    def test_last_known_address_is_used_if_a_hostname_no_longer_resolves(self):
         self.together()
 
         def has_written_down(node, other):
             return f'"{other.ip}:{other.port}"' in harness.call("record", "--data", node.data)[1]
-        # All connections come from 127.0.0.1. So of two nodes only the one that dialled knows the
-        # address of the other.
+        # All connections come from 127.0.0.1, so in each pair only the node that connected knows
+        # the other's address.
         for one, other in itertools.combinations(self.nodes, 2):
             harness.until(f"of {one.name} and {other.name} one has written down where the other is",
                           lambda a=one, b=other: has_written_down(a, b) or has_written_down(b, a))
         for node in self.nodes:
-            node.knows()  # The same as a dead name server.
+            node.knows()  # equivalent to a dead name server
         for node in self.nodes:
             node.kill()
         for node in self.nodes:
             node.start()
         self.until_voters(self.nodes, 3)
 
-    def test_that_do_not_exist_yet_are_looked_up_again(self):
+    def test_hostname_that_does_not_resolve_yet_is_retried(self):
         first, second, _ = self.nodes
         first.start()
         harness.until("the first is the goose", first.is_goose)
@@ -227,7 +226,7 @@ class DeadNameServer(harness.ClusterTest):
         return self.node().start(DUCK_JOIN=f"{to.address},{self.NAMES}", **variables)
 
     def until_asked(self, times):
-        """Waits for this many new questions."""
+        """Waits for this many new DNS queries."""
         self.server.setblocking(False)
         with contextlib.suppress(BlockingIOError):
             while self.server.recv(512):
@@ -237,7 +236,7 @@ class DeadNameServer(harness.ClusterTest):
             self.server.recv(512)
 
     def assert_answers(self, nodes, seconds):
-        """The nodes answer all the time, and faster than this name server is given up."""
+        """Asserts that the nodes keep responding, faster than a DNS lookup times out."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             for node in nodes:
@@ -249,18 +248,18 @@ class DeadNameServer(harness.ClusterTest):
         self.assertEqual(node.wait(), 0, node.words())
         self.assertLess(time.monotonic() - began, GIVEN_UP_AFTER_S)
 
-    def test_for_all_names_in_join_does_not_stop_a_fresh_node(self):
+    def test_new_node_stays_responsive_while_all_join_lookups_hang(self):
         node = self.node().start(DUCK_JOIN=self.NAMES, DUCK_LISTEN="127.0.0.1")
         self.until_asked(4)
         harness.until("it waits", lambda: "is waiting to join cluster" in node.words())
         self.assert_answers([node], 3)
         self.assert_stops(node)
 
-    def test_for_some_names_in_join_delays_no_election(self):
+    def test_hanging_join_lookups_do_not_delay_an_election(self):
         nodes = self.cluster(5, DUCK_LISTEN="127.0.0.1", DUCK_PROMISE=harness.LONG)
         goose = self.until_one_goose(nodes)
         missing = next(it for it in nodes if it is not goose)
-        missing.kill()  # The others look for it, and for that they dial all names of --join.
+        missing.kill()  # The others look for it by resolving every name in --join.
         self.until_asked(16)
         os.kill(goose.pid(), signal.SIGKILL)
         left = [it for it in nodes if it not in (goose, missing)]

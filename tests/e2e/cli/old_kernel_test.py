@@ -1,4 +1,4 @@
-"""Commands are killed, and hooks are awaited, without the system calls that Linux 4.4 lacks."""
+"""Killing commands and waiting for hooks works without the system calls that Linux 4.4 lacks."""
 
 import json
 import platform
@@ -40,7 +40,7 @@ class OldKernel(RunnersTest):
         self.until_dead(*processes)
         self.assert_says(runner, "killed all of the workload's processes")
 
-    def test_the_node_kills_what_a_dead_runner_has_left(self):
+    def test_the_node_kills_the_leftovers_of_a_dead_runner(self):
         node = self.first_for_services()
         runner = self.run_swept(node)
         processes = self.started()
@@ -48,7 +48,7 @@ class OldKernel(RunnersTest):
         self.until_dead(*processes)
         self.assert_says(node, "its leftover processes have now been stopped")
 
-    def test_a_restarted_node_kills_what_its_previous_run_has_left(self):
+    def test_a_restarted_node_kills_the_leftovers_of_its_previous_run(self):
         node = self.run_one("--contain", "sweep")
         _, daemon = self.started()
         node.kill()
@@ -56,7 +56,7 @@ class OldKernel(RunnersTest):
         self.started(2)
         self.assertFalse(alive(daemon))
 
-    def test_a_job_dies_with_only(self):
+    def test_a_job_dies_when_only_is_killed(self):
         node = self.first()
         only = self.node().start("only", "--node", node.address, "--contain", "sweep", "--",
                                  *self.stays())
@@ -82,7 +82,7 @@ class OldKernel(RunnersTest):
         self.started()
         self.assertEqual(self.until_line("test"), "test 1")
 
-    def test_the_node_and_the_runner_warn_and_the_machine_has_one_note(self):
+    def test_the_node_and_the_runner_both_warn_but_status_has_one_note(self):
         node = self.first_for_services()
         runner = self.run_swept(node)
         self.started()
@@ -99,14 +99,14 @@ class BlockedCalls(OldKernel):
 
 
 class Notes(RunnersTest):
-    def test_name_an_old_release_of_linux(self):
+    def test_mention_an_old_kernel(self):
         node = self.node()
         node.wrapper = ("setarch", "--uname-2.6")
         harness.until("it is the goose", node.start().is_goose)
         self.assert_says(node, "is older than 5.9")
         self.assertRegex(" ".join(notes_of(node)), r"Linux 2\.6\.\S+ is older than 5\.9")
 
-    def test_name_a_virtual_ip_on_a_link_without_arp(self):
+    def test_mention_a_virtual_ip_on_an_interface_without_arp(self):
         for line in ("link add tunnel type veth peer name cable", "link set tunnel arp off up",
                      "link set cable up"):
             subprocess.run(["ip", *line.split()], check=True)

@@ -1,5 +1,4 @@
-"""--on-change with real processes: each node reports a new goose, and no failover waits for that.
-"""
+"""--on-change: each node reports a new goose, and a failover never waits for the hook."""
 
 import os
 import signal
@@ -13,7 +12,7 @@ class OnChange(RunTest):
     TELL = 'echo "$DUCK_ID $DUCK_GOOSE $DUCK_TOKEN" >>$BOOK'
 
     def until_told(self, nodes, goose):
-        """Waits until the hook of each node has reported the present goose."""
+        """Waits until every node's hook has reported the current goose."""
         token = goose.status()["token"]
         lines = [f"{node.status()['id']} {goose.address} {token}" for node in nodes]
         harness.until("all have told", lambda: set(lines) <= set(self.lines()))
@@ -32,7 +31,7 @@ class OnChange(RunTest):
         self.until_told(nodes, self.until_one_goose(nodes))
         self.assertEqual(len(self.lines()), 6, "a restart is no change")
 
-    def test_runs_when_there_is_no_goose_for_long(self):
+    def test_runs_when_there_has_been_no_goose_for_a_while(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE,
                              DUCK_ON_CHANGE=self.hook(self.TELL))
         goose = self.until_one_goose(nodes)
@@ -42,7 +41,7 @@ class OnChange(RunTest):
                 node.kill()
         self.until_line(f"{id}  ")
 
-    def test_that_hangs_delays_no_failover_and_ends_with_its_node(self):
+    def test_hanging_hook_does_not_delay_failover_and_dies_with_its_node(self):
         hook = self.hook("trap '' TERM; setsid sleep 1000 & echo \"hook $!\" >>$BOOK; wait")
         nodes = self.cluster_of_three("--on-change", hook, DUCK_PROMISE=harness.LONG)
         first, *rest = nodes
@@ -58,7 +57,7 @@ class OnChange(RunTest):
             node.wait()
         harness.until("the hooks are dead", lambda: not any(alive(pid) for pid in hanging))
 
-    def test_that_fails_is_in_the_log(self):
+    def test_failure_is_logged(self):
         node = self.first(DUCK_ON_CHANGE="exit 3")
         harness.until("it says so",
                       lambda: "the on-change hook failed: exit code 3" in node.words())

@@ -1,4 +1,4 @@
-"""`duckduckgoose only` with real processes: for crontabs."""
+"""`duckduckgoose only`, as used in crontabs."""
 
 import os
 import pathlib
@@ -17,7 +17,7 @@ class OnlyTest(BookTest):
 
     def begin(self, node, cmd, *options):
         """Starts `only` in the background, and waits until its command has written `start PID` to
-        the book.
+        $BOOK.
         """
         process = subprocess.Popen([harness.PROGRAM, "only", "--node", node.address, *options, "--",
                                     *cmd],
@@ -39,8 +39,8 @@ class Only(OnlyTest):
         self.assertEqual(self.only(duck, "--exit-code", "1", cmd=cmd), (1, "", ""))
         self.assertEqual(self.book.read_text(), "")
 
-    def test_says_on_the_last_goose_that_perhaps_no_machine_ran_the_command(self):
-        """Cron starts it everywhere at the same time. The next goose may have been a duck then."""
+    def test_warns_on_the_previous_goose_that_the_command_might_have_run_nowhere(self):
+        """Cron starts `only` on all machines at once; the next goose might still be a duck."""
         nodes = self.cluster(3)
         cmd = self.script("echo ran >>$BOOK")
 
@@ -67,7 +67,7 @@ class Only(OnlyTest):
         self.assert_refused(self.only(first, "-E", "3", cmd=cmd), harness.TRY_AGAIN, "no goose")
         self.assertEqual(self.book.read_text(), "")
 
-    def test_exits_with_75_if_the_goose_is_lost(self):
+    def test_exits_with_75_if_the_goose_is_unreachable(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         goose = self.goose_of(nodes)
         duck = next(node for node in nodes if node is not goose)
@@ -80,14 +80,14 @@ class Only(OnlyTest):
         self.assert_refused(self.only(duck, cmd=cmd), harness.TRY_AGAIN, "no contact")
         self.assertEqual(self.book.read_text(), "")
 
-    def test_succeeds_if_the_command_ended_in_time_while_the_node_hung(self):
+    def test_succeeds_if_the_command_finishes_in_time_while_the_node_hangs(self):
         goose = self.first(DUCK_PROMISE="10s")
         process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; sleep 0.5"))
         for stopped in goose.process.pid, goose.pid():
             os.kill(stopped, signal.SIGSTOP)
         self.assertEqual(process.wait(harness.LIMIT), 0)
 
-    def test_keeps_its_hold_while_the_promise_becomes_shorter(self):
+    def test_keeps_its_hold_while_the_election_timeout_is_reduced(self):
         goose = self.first()
         process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; sleep 3"))
         code, _, err = goose.command("set", "promise", "500ms")
@@ -104,7 +104,7 @@ class Only(OnlyTest):
         self.assertEqual(self.only(goose, cmd=["sh", "-c", "kill -9 $$"])[0], 137)
         self.assertEqual(self.only(goose, cmd=["true"]), (0, "", ""))
 
-    def test_passes_its_standard_input_on(self):
+    def test_passes_standard_input_to_the_command(self):
         done = subprocess.run([harness.PROGRAM, "only", "--node", self.first().address, "--",
                                "cat"],
                               env=harness.environment(), input="a dump", capture_output=True,
@@ -130,21 +130,21 @@ class Only(OnlyTest):
         self.assertIn("killed the background processes that sh left behind", err)
         self.assertEqual(self.only(goose, cmd=self.script("true | true & wait")), (0, "", ""))
 
-    def test_refuses_a_goose_that_names_no_promise(self):
+    def test_rejects_a_status_without_an_election_timeout(self):
         status = fake_node.STATUS | {"mode": "goose", "token": 1001, "held_for_ms": 1000,
                                      "goose": {"id": fake_node.STATUS["id"]}}
         status.pop("promise_ms", None)
         node = fake_node.start(self, lambda *_: status)
         self.assert_refused(self.only(node, cmd=["true"]), harness.PROTOCOL, "promise_ms")
 
-    def test_passes_sigterm_on(self):
+    def test_forwards_sigterm_to_the_command(self):
         goose = self.first()
         process, _ = self.begin(goose, self.script(
             "trap 'exit 9' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
         process.terminate()
         self.assertEqual(process.wait(harness.LIMIT), 9)
 
-    def test_lets_the_programs_of_a_shell_finish(self):
+    def test_lets_the_children_of_a_shell_finish_after_sigterm(self):
         worker = ('trap "sleep 0.1; echo finished >>$BOOK; exit" TERM; echo start $$ >>$BOOK; '
                   "while :; do sleep 0.02; done")
         process, _ = self.begin(self.first(), self.script(
@@ -177,7 +177,7 @@ class Only(OnlyTest):
         self.assertEqual(process.wait(harness.LIMIT), 128 + signal.SIGTERM)
         self.assertNotIn("could not be renewed", process.stderr.read())
 
-    def test_exits_with_75_on_a_goose_that_hands_over(self):
+    def test_exits_with_75_on_a_goose_that_is_handing_over(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         goose = self.goose_of(nodes)
         self.assertGreater(self.ask(goose, "/status?hold=50000")["held_for_ms"], 40000)
@@ -208,21 +208,21 @@ class Only(OnlyTest):
         with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
                               env=harness.environment(), stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as handover:
-            time.sleep(0.5)  # for something that must not happen
+            time.sleep(0.5)  # Give a premature handover time to happen.
             self.assertTrue(goose.is_goose())
             pathlib.Path(f"{self.book}.end").touch()
             self.assertEqual(process.wait(harness.LIMIT), 6)
             handover.wait(harness.LIMIT)
         harness.until("another one is the goose", lambda: not goose.is_goose())
 
-    def test_that_a_cordon_stops_does_not_blame_the_lease(self):
+    def test_blames_the_handover_and_not_the_lease_when_a_cordon_stops_it(self):
         goose = self.goose_of(self.cluster(3))
         process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; exec sleep 1000"))
         self.assertEqual(goose.command("cordon")[0], 0)
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
         self.assertIn("is handing over", process.stderr.read())
 
-    def test_ends_its_command_before_another_node_is_the_goose(self):
+    def test_kills_its_command_before_another_node_becomes_the_goose(self):
         nodes = self.cluster(3)
         goose = self.goose_of(nodes)
         process, command = self.begin(goose, self.script(
@@ -233,8 +233,8 @@ class Only(OnlyTest):
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
         self.assertIn("could not be renewed", process.stderr.read())
 
-    def test_cannot_be_stopped_by_the_terminal(self):
-        """If Ctrl-Z stopped `only`, its command would go on without a hold."""
+    def test_ignores_sigtstp(self):
+        """If Ctrl-Z suspended `only`, its command would keep running without a hold."""
         goose = self.first()
         process, _ = self.begin(goose, self.script(
             "echo start $$ >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done"))
@@ -242,7 +242,7 @@ class Only(OnlyTest):
         pathlib.Path(f"{self.book}.end").touch()
         self.assertEqual(process.wait(harness.LIMIT), 0)
 
-    def test_that_is_killed_takes_all_processes_with_it(self):
+    def test_killing_it_kills_all_processes_of_the_command(self):
         goose = self.first()
         for options in [(), ("--contain", "sweep")]:
             process, daemon = self.begin(goose, self.script(
@@ -253,16 +253,15 @@ class Only(OnlyTest):
             self.book.write_text("")
 
     @unittest.skipIf(os.geteuid(), "only root can run a job as another user")
-    def test_that_is_killed_takes_a_job_of_another_user_with_it(self):
-        """When a process changes its user, the kernel forgets that it should die with its parent.
-        """
+    def test_killing_it_kills_a_command_that_has_changed_its_user(self):
+        """The kernel clears a process's parent-death signal when the process changes its user."""
         process, job = self.begin(self.first(), self.script(
             'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
             'echo start \\$\\$ >&3; while :; do sleep 0.02; done"'))
         process.kill()
         harness.until("the job is dead", lambda: not processes.exists(job))
 
-    def test_that_is_stopped_loses_its_command_before_the_hold_is_over(self):
+    def test_freezing_it_kills_the_command_before_the_hold_expires(self):
         first, *rest = self.cluster(3)
         process, command = self.begin(first, self.script(
             "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
@@ -276,10 +275,12 @@ class Only(OnlyTest):
 
 
 class Hold(OnlyTest):
-    """Each answer has a hold of 1.9 s. The command writes down until when it lives."""
+    """A fake node grants holds of 1.9 s. The command logs timestamps for as long as it runs."""
 
     def end_after(self, held):
-        """Runs `only` until the hold is lost, and returns when the command was alive last."""
+        """Runs `only` until it loses the hold. Returns the times of its requests, and the command's
+        last timestamp.
+        """
         asked = []
 
         status = fake_node.STATUS | {"mode": "goose", "token": 1001, "promise_ms": 2000,
@@ -297,7 +298,7 @@ class Hold(OnlyTest):
         self.assertIn("could not be renewed", process.stderr.read())
         return asked, float(self.book.read_text().split()[-1])
 
-    def test_counts_from_the_question(self):
+    def test_is_measured_from_the_request_and_not_the_response(self):
         def held(number):
             if number == 2:
                 time.sleep(0.9)
@@ -305,7 +306,7 @@ class Hold(OnlyTest):
         asked, last = self.end_after(held)
         self.assertLess(last, asked[1] + 1.9)
 
-    def test_is_lost_with_the_turn_of_the_machine_although_that_gets_the_next_one(self):
+    def test_is_lost_when_the_token_changes_even_on_the_same_machine(self):
         asked, last = self.end_after(lambda number: {"token": 1001 if number < 2 else 1002})
         self.assertLess(last, asked[0] + 1.9)
 

@@ -1,11 +1,10 @@
-"""Pages in a browser on the machine of a node. Pages of other sites may read, and do nothing else.
-"""
+"""Requests from a browser on the node's machine. Cross-site pages have read-only access."""
 
 from tests.support import harness
 
 
 class Pages(harness.ClusterTest):
-    def test_of_another_site_change_nothing_and_get_no_hold(self):
+    def test_cross_site_requests_cannot_change_anything_or_get_a_hold(self):
         goose = self.first()
         json = {"Content_Type": "application/json", "Origin": "http://elsewhere.example"}
         for headers in {"Sec_Fetch_Site": "cross-site"}, {"Origin": "http://elsewhere.example"}:
@@ -15,7 +14,7 @@ class Pages(harness.ClusterTest):
         for target in "/hold", "/death", "/handover", "/leave":
             self.assertEqual(harness.code_of(goose, "POST", target, "{}", **json), 403, target)
 
-    def test_whose_name_was_rebound_to_this_machine_read_nothing(self):
+    def test_dns_rebinding_cannot_read_anything(self):
         goose = self.first()
         for target in "/status", "/status?hold=400":
             self.assertEqual(harness.code_of(goose, "GET", target, Host="elsewhere.example"), 421)

@@ -1,4 +1,6 @@
-"""What Kubernetes and Prometheus see of a runner with --probe-port, and of a node's command."""
+"""Kubernetes probes and Prometheus metrics for a runner with --probe-port, and for a node's
+command.
+"""
 
 import pathlib
 import socket
@@ -24,7 +26,7 @@ class ProbesTest(RunTest):
         metrics = metrics_of(runner)
         return [metrics[f"duckduckgoose_{it}{{name=mail}}"] for it in names]
 
-    def test_holder_is_ready_without_the_store_and_a_spare_only_with_it(self):
+    def test_holder_stays_ready_during_a_store_outage_but_a_spare_does_not(self):
         holder = self.runner()
         self.started()
         spare = self.runner()
@@ -44,7 +46,7 @@ class ProbesTest(RunTest):
         self.store.is_away = False
         until_probe(spare, "/readyz", 200)
 
-    def test_command_that_keeps_failing_is_not_healthy_until_it_runs(self):
+    def test_command_that_keeps_failing_is_unhealthy_until_it_runs(self):
         repaired = pathlib.Path(self.folder, "repaired")
         runner = self.runner(cmd=self.script(f"[ -e {repaired} ] && exec sleep 1000; exit 3"))
         until_probe(runner, "/healthz", 503, "its command")
@@ -54,7 +56,7 @@ class ProbesTest(RunTest):
         until_probe(runner, "/readyz", 200, seconds=2 * harness.LIMIT)
         self.assertEqual(probe(runner, "/healthz")[0], 200)
 
-    def test_runner_whose_failing_command_has_moved_is_not_healthy(self):
+    def test_runner_stays_unhealthy_after_its_failing_command_has_moved(self):
         broken = self.runner(cmd=self.script("echo tried >>$BOOK; exit 3"))
         self.until_line("tried")
         good = self.runner()
@@ -63,7 +65,7 @@ class ProbesTest(RunTest):
         self.assertEqual(probe(broken, "/readyz")[0], 503)
         until_probe(good, "/readyz", 200)
 
-    def test_holder_is_ready_when_its_check_has_succeeded(self):
+    def test_holder_is_ready_once_its_health_check_passes(self):
         up = pathlib.Path(self.folder, "up")
         runner = self.runner("--health", f"test -e {up}", "--start-timeout", "10m")
         self.started()
@@ -86,18 +88,18 @@ class ProbesTest(RunTest):
                 for it in runner, spare:
                     it.crash()
 
-    def test_hook_that_fails_before_its_timeout_is_not_healthy(self):
+    def test_hook_that_fails_before_its_timeout_makes_the_runner_unhealthy(self):
         runner = self.runner("--on-goose", "false", "--start-timeout", "80s")
         until_probe(runner, "/healthz", 503, "hook")
 
-    def test_check_that_fails_after_a_successful_start_is_not_healthy(self):
+    def test_check_that_fails_after_a_successful_start_makes_the_runner_unhealthy(self):
         down = pathlib.Path(self.folder, "down")
         runner = self.runner("--health", f"test ! -e {down}")
         harness.until("it runs", lambda: self.lines() and probe(runner, "/readyz")[0] == 200)
         down.touch()
         until_probe(runner, "/healthz", 503, "health")
 
-    def test_port_only_shows(self):
+    def test_probe_port_does_not_expose_the_node_api(self):
         runner = self.runner()
         until_probe(runner, "/status", 404, "/readyz")
         self.assertEqual(harness.code_of(runner, "DELETE", "/healthz"), 405)
@@ -105,7 +107,7 @@ class ProbesTest(RunTest):
                                          Upgrade="websocket", Sec_WebSocket_Version="13",
                                          Sec_WebSocket_Key="A" * 22 + "=="), 404)
 
-    def test_refuses_a_port_that_it_cannot_have(self):
+    def test_refuses_an_invalid_or_occupied_probe_port(self):
         store = "--elector", self.store.elector, "--name", "mail", "--data", self.folder
         with socket.create_server(("127.0.0.1", harness.free_port())) as other:
             taken = other.getsockname()[1]

@@ -1,5 +1,5 @@
-"""What an attacker between the nodes can read, and what running nodes do with false, repeated or
-changed proofs of death.
+"""What an eavesdropper between the nodes can read, and how running nodes handle forged, replayed or
+altered proofs of death.
 """
 
 import contextlib
@@ -27,14 +27,14 @@ def pass_on(source, target, note=lambda part: None):
 
 
 class Tap(socketserver.ThreadingTCPServer):
-    """A proxy in front of a node. It passes all bytes on and keeps them."""
+    """A proxy in front of a node that forwards and records all traffic."""
 
     allow_reuse_address = daemon_threads = True
 
     def __init__(self, port, node):
         super().__init__(("127.0.0.1", port), self.listen_in)
         self.node = node
-        self.heard = []  # For each connection the bytes of the caller and those of the node.
+        self.heard = []  # For each connection: the caller's bytes and the node's bytes.
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def proofs(self):
@@ -63,7 +63,7 @@ def as_request(body):
 
 
 def show(node, request):
-    """The status with which the node answers."""
+    """Sends a raw request to the node, and returns the HTTP status."""
     with socket.create_connection(("localhost", node.port), timeout=harness.LIMIT) as connection:
         connection.sendall(request)
         return int(connection.recv(4096).split()[1])
@@ -83,8 +83,8 @@ class Tapped(SecretTest):
 
 class Wire(Tapped):
     def heard(self, **variables):
-        """The ids of two nodes, and all bytes between them until a third node is dead. The proofs
-        of its keeper come last and are left out.
+        """Kills the first of three nodes. Returns the IDs of the other two and their recorded
+        traffic, without the keeper's proofs of death.
         """
         first = self.first(**variables)
         nodes, taps = zip(*(self.tapped(first, **variables) for _ in range(2)))
@@ -96,7 +96,7 @@ class Wire(Tapped):
                  if pair[0] and not pair[0].startswith(b"POST /death")]
         return [node.status()["id"].encode() for node in nodes], heard
 
-    def test_shows_only_proofs_of_death_if_there_is_a_secret(self):
+    def test_secret_encrypts_everything_except_proofs_of_death(self):
         for variables, can_be_read in (({}, True), ({"DUCK_SECRET_FILE": self.secret}, False)):
             ids, heard = self.heard(**variables)
             said = b"".join(part for pair in heard for part in pair)
@@ -109,7 +109,7 @@ class Proof(Tapped):
         status = self.ask(goose, "/status?confirm=quorum")
         self.assertEqual((status["mode"], status["token"]), ("goose", token))
 
-    def test_for_future_starts_does_not_stop_a_cluster(self):
+    def test_forged_proof_for_a_future_start_does_not_disrupt_the_cluster(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         token, ids = goose.status()["token"], {node: node.status()["id"] for node in nodes}
@@ -124,7 +124,7 @@ class Proof(Tapped):
                 self.hand_over_to(node, goose)
                 self.assertIs(self.until_one_goose(nodes), node)
 
-    def test_that_is_repeated_or_altered_changes_nothing(self):
+    def test_replayed_or_altered_proof_has_no_effect(self):
         first = self.first()
         tapped, tap = self.tapped(first)
         nodes = [first, tapped, self.joined(first)]

@@ -48,7 +48,7 @@ class Ready(ServiceTest):
         self.assertIn(f"{self.b.address} is not available as a spare: the readiness check "
                       "(DUCK_READY) is failing",
                       self.a.command("status", "--name", self.name)[1])
-        # The holder keeps the service. Its old success does not count after the move.
+        # The holder keeps the service. After the move, its earlier success no longer counts.
         self.file_of(self.a).unlink()
         self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
         self.started(2)
@@ -65,7 +65,7 @@ class Ready(ServiceTest):
                       lambda: self.goose().status()["since_ms"] > 5000)
         self.assertEqual((self.entry()["waiting"], self.lines()), ([], []))
 
-    def test_a_repaired_machine_does_not_stand_aside_for_its_minute(self):
+    def test_a_repaired_machine_is_a_spare_again_without_the_one_minute_wait(self):
         for node in (self.a, self.b):
             self.file_of(node).touch()
             self.run_ready(node, "--health", CHECK)
@@ -75,7 +75,7 @@ class Ready(ServiceTest):
         self.started(2)
         self.until_machines("running", "aside")
         self.file_of(self.a).touch()
-        self.until_machines("running", "waiting")  # The limit of this wait is less than a minute.
+        self.until_machines("running", "waiting")  # This wait times out in less than a minute.
 
     def test_a_check_that_never_failed_does_not_make_an_unhealthy_machine_a_spare_again(self):
         self.switch.touch()
@@ -92,7 +92,7 @@ class Ready(ServiceTest):
         self.assertEqual(self.entry()["waiting"], [])
         self.until_aside("its health check failed")
 
-    def test_a_machine_that_stands_aside_is_a_last_resort_only_while_it_is_ready(self):
+    def test_an_unhealthy_machine_is_a_last_resort_only_while_it_is_ready(self):
         self.switch.touch()
         self.file_of(self.a).touch()
         self.run_at(self.a.port, "--ready", f"test -e {self.file_of(self.a)}",
@@ -142,7 +142,7 @@ class Ready(ServiceTest):
         os.kill(checker, signal.SIGCONT)
         self.until_machines("running", "waiting")
 
-    def test_the_next_runner_frees_the_service_of_a_dead_one_although_it_is_not_ready(self):
+    def test_restarted_runner_releases_a_dead_runners_service_even_if_it_is_not_ready(self):
         self.file_of(self.a).touch()
         first = self.run_ready(self.a, "--on-duck", "true")
         self.started()
@@ -152,7 +152,7 @@ class Ready(ServiceTest):
         self.run_ready(self.a, "--on-duck", "true")
         self.started(2)
 
-    def test_a_check_that_hangs_has_failed_and_one_that_cannot_run_ends_the_runner(self):
+    def test_hanging_check_fails_and_a_dead_helper_process_makes_the_runner_exit(self):
         runner = self.run_at(self.a.port, "--ready", "sleep 1000", "--health-timeout", "100ms")
         self.assert_says(runner, "(DUCK_READY) is failing: it timed out")
         kill(child_named(runner.process.pid, "ddg-ready"))
@@ -161,7 +161,7 @@ class Ready(ServiceTest):
 
 
 class WithStore(RunnersTest):
-    def test_the_record_is_taken_only_by_a_machine_that_is_ready(self):
+    def test_only_a_ready_machine_acquires_the_lease(self):
         script, ready = pathlib.Path(self.folder, "store.sh"), pathlib.Path(self.folder, "ready")
         script.write_text(SCRIPT)
         script.chmod(0o755)

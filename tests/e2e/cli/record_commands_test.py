@@ -1,4 +1,4 @@
-"""The commands that ask the store of `run --elector`: `status`, `handover` and `try-elector`."""
+"""Commands that query an external store: `status`, `handover` and `try-elector`."""
 
 import pathlib
 
@@ -6,7 +6,7 @@ from tests.support import harness
 from tests.support.run_fixture import RunTest
 from tests.support.runner_fixture import Runner
 
-# A record in a file. While $STORE.away is there, the store does not answer.
+# Keeps the lease record in a file. The store is unreachable while $STORE.away exists.
 SCRIPT = """#!/bin/sh
 [ ! -e "$STORE.away" ] || exit 1
 case $1 in
@@ -41,7 +41,7 @@ class RecordCommandsTest(RunTest):
         return f"script:{file}"
 
     def run_one(self):
-        runner = Runner(self.folder, harness.free_port())  # the port only names its files
+        runner = Runner(self.folder, harness.free_port())  # The port only names its files.
         self.nodes.append(runner)
         return runner.start_as([harness.PROGRAM, "run", "--elector", self.file, "--name", "mail",
                                 "--lease", "5s", "--", *self.stays()],
@@ -52,7 +52,7 @@ class RecordCommandsTest(RunTest):
         self.assertEqual(done[0], code, done)
         self.assertIn(sentence, done[1] + done[2])
 
-    def test_says_where_a_name_is_and_moves_it(self):
+    def test_status_shows_where_a_service_runs_and_handover_moves_it(self):
         def check(code, sentence, command, *words):
             self.check(code, sentence, command, "--elector", self.file, "--name", "mail", *words)
         check(harness.TRY_AGAIN, "has no lease record for mail", "status")
@@ -72,9 +72,10 @@ class RecordCommandsTest(RunTest):
         pathlib.Path(f"{self.store}.away").touch()
         check(harness.NOBODY, "is not responding", "status")
 
-    def test_tries_a_script(self):
+    def test_try_elector_accepts_a_correct_script_and_diagnoses_broken_ones(self):
         compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
-        # Two swaps that wait equally long may write at once, and then only one sees its record.
+        # With equal delays, two swaps might write simultaneously, and only one would see its
+        # record.
         uneven = 'mkdir "$STORE.turn" && sleep 0.3 || { rmdir "$STORE.turn"; sleep 1; }'
         for code, sentence, old, new in [
                 (0, "passed the test", "", ""),

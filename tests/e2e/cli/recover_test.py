@@ -1,4 +1,4 @@
-"""`duckduckgoose recover`: one node goes on alone when the majority of its cluster is lost."""
+"""`duckduckgoose recover` lets one node continue alone after its cluster has lost its quorum."""
 
 import os
 import pathlib
@@ -11,14 +11,14 @@ from tests.support import harness
 
 class Recover(harness.ClusterTest):
     def cluster(self, count, **variables):
-        """The goose counts a new voter before the others have saved that in their records."""
+        """Waits until every node has saved the voters, which the goose does first."""
         nodes = super().cluster(count, **variables)
         harness.until("all have saved the voters", lambda: all(
             (it.status() or {}).get("voters") == 3 for it in nodes))
         return nodes
 
     def lost(self, before=lambda nodes: None, **variables):
-        """Three stopped nodes. All but the first have lost their disks."""
+        """Returns three stopped nodes, all but the first of which have lost their disks."""
         nodes = self.cluster(3, **variables)
         self.token = self.until_one_goose(nodes).status()["token"]
         self.cluster_id = nodes[0].status()["cluster_id"]
@@ -32,7 +32,7 @@ class Recover(harness.ClusterTest):
     def recover(self, node, *words, typed=""):
         return harness.call("recover", "--data", node.data, *words, typed=typed)
 
-    def test_makes_a_cluster_of_one_that_others_join(self):
+    def test_creates_a_single_node_cluster_that_others_can_join(self):
         left, *others = self.lost()
         code, out, err = self.recover(left, typed="default\n")
         self.assertEqual(code, 0, err)
@@ -51,15 +51,15 @@ class Recover(harness.ClusterTest):
             node.start(DUCK_JOIN=left.address)
         self.until_voters([left, *others], 3)
 
-    def test_ends_the_cordon_of_the_node(self):
-        """Only a goose can end a cordon, and a cordoned node is none."""
+    def test_uncordons_the_node(self):
+        """Only a goose can lift a cordon, and a cordoned node cannot become the goose."""
         left, *_ = self.lost(before=lambda nodes: harness.call("cordon", nodes[0].address))
         self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
         left.start()
         harness.until("it is the goose", left.is_goose)
 
-    def test_by_root_keeps_the_owner_of_the_record(self):
-        """systemd runs the node as this user, which must be able to read the record."""
+    def test_keeps_the_owner_of_the_state_file_when_run_as_root(self):
+        """systemd runs the node as this user, who must be able to read the state file."""
         if os.geteuid() != 0:
             self.skipTest("needs root")
         left, *_ = self.lost()
@@ -68,8 +68,8 @@ class Recover(harness.ClusterTest):
         self.assertEqual((left.data / "record").stat().st_uid, 12345)
 
     def test_works_after_new_nodes_have_joined_the_last_voter(self):
-        """The new nodes have the addresses of the lost voters, so all three answer in one cluster.
-        The new ones leave it ten promises after the recovery.
+        """The new nodes reuse the lost voters' addresses, so all three respond as members of one
+        cluster. They leave that cluster ten election timeouts after the recovery.
         """
         left, *others = self.lost(DUCK_PROMISE=harness.SHORT_PROMISE)
         left.start()
@@ -88,8 +88,8 @@ class Recover(harness.ClusterTest):
         left.start()
         self.until_voters([left, *others], 3)
 
-    def test_asks_the_others_again_after_the_operator_has_typed(self):
-        """They may come back while the question stands, and elect a goose."""
+    def test_checks_the_other_voters_again_after_the_confirmation(self):
+        """They might come back and elect a goose while the prompt is waiting."""
         first, *others = self.cluster(3)
         self.until_one_goose([first, *others])
         self.end_all()
@@ -110,8 +110,8 @@ class Recover(harness.ClusterTest):
         self.assertEqual(asked.returncode, 78, err)
         self.assertIn(b"does not need recovery", err)
 
-    def test_of_a_second_voter_is_refused(self):
-        """Otherwise there would be two geese."""
+    def test_is_refused_on_a_second_voter(self):
+        """Recovering two voters would cause a split brain."""
         first, second, _ = self.cluster(3)
         self.end_all()
         self.assertEqual(self.recover(first, "--confirm", "default")[0], 0)
@@ -120,13 +120,13 @@ class Recover(harness.ClusterTest):
         self.assert_refused(self.recover(second, "--confirm", "default"), harness.CONFIGURATION,
                             f"{first.address} belongs to another cluster named default", "reset")
 
-    def test_takes_the_name_as_an_option(self):
+    def test_accepts_the_confirmation_as_an_option(self):
         left = self.lost()[0]
         code, _, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
 
-    def test_waits_for_the_longest_grant_of_a_name(self):
-        """The last goose may have died just before, and its grants last for up to 10 s."""
+    def test_waits_until_all_service_leases_have_expired(self):
+        """The last goose might have only just died, and its leases last for up to 10 s."""
         left = self.lost()[0]
         began = time.monotonic()
         code, out, err = self.recover(left, "--confirm", "default")
@@ -134,7 +134,7 @@ class Recover(harness.ClusterTest):
         self.assertRegex(out, r"Waiting \d+ s so that any services on other machines")
         self.assertGreaterEqual(time.monotonic() - began, 10)
 
-    def test_without_the_right_name_changes_nothing(self):
+    def test_changes_nothing_unless_confirmed_with_the_cluster_name(self):
         left = self.lost()[0]
         before = (left.data / "record").read_bytes()
         for words, typed in (((), ""), ((), "yes\n"), (("--confirm", "pond"), "default\n")):
@@ -144,7 +144,7 @@ class Recover(harness.ClusterTest):
                 self.assertIn("default", err)
                 self.assertEqual((left.data / "record").read_bytes(), before)
 
-    def test_of_a_running_cluster_is_refused(self):
+    def test_is_refused_while_the_cluster_is_running(self):
         nodes = self.cluster(3)
         stopped = next(node for node in nodes if not node.is_goose())
         code, _, err = self.recover(stopped, "--confirm", "default")
@@ -156,7 +156,7 @@ class Recover(harness.ClusterTest):
         stopped.start()
         self.until_voters(nodes, 3)
 
-    def test_is_refused_if_enough_voters_answer(self):
+    def test_is_refused_if_enough_voters_respond(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         first, second, _ = nodes
         self.end_all()
@@ -166,7 +166,7 @@ class Recover(harness.ClusterTest):
         self.assertEqual(code, harness.CONFIGURATION)
         self.assertIn("2 of 3 voters are available", err)
 
-    def test_is_refused_if_no_majority_is_lost(self):
+    def test_is_refused_on_a_sole_voter_or_without_a_state_file(self):
         alone = self.first()
         alone.kill()
         code, _, err = self.recover(alone, "--confirm", "default")
@@ -177,14 +177,14 @@ class Recover(harness.ClusterTest):
         self.assertEqual(code, harness.CONFIGURATION)
         self.assertIn("no state file", err)
 
-    def test_of_an_observer_is_refused(self):
+    def test_is_refused_on_an_observer(self):
         nodes = self.cluster(4)
         observer = next(it for it in nodes if it.status()["role"] == "observer")
         self.end_all()
         self.assert_refused(self.recover(observer, "--confirm", "default"), harness.CONFIGURATION,
                             "was not a voter", "if there is none left, reset all nodes")
 
-    def test_of_a_missing_directory_does_not_create_it(self):
+    def test_does_not_create_a_missing_data_directory(self):
         missing = f"{self.folder}/no/such"
         for path in (missing, "/proc/no/such"):
             self.assert_refused(harness.call("recover", "--data", path, "--confirm", "default"),
@@ -193,9 +193,9 @@ class Recover(harness.ClusterTest):
             self.assertEqual(harness.call("reset", "--data", path)[0], 0)
         self.assertFalse(pathlib.Path(missing).parent.exists())
 
-    def test_is_noticed_by_old_voters_that_come_back(self):
-        """The other voters were not lost after all. They are a majority of the old cluster, but
-        elect no goose.
+    def test_old_voters_that_return_detect_the_recovery(self):
+        """The other voters were not lost after all. They are a quorum of the old cluster, but must
+        not elect a goose.
         """
         left, *others = self.cluster(3)
         self.end_all()

@@ -1,4 +1,4 @@
-"""Each failure ends with one clear sentence and the documented exit code."""
+"""Each failure produces one clear message and the documented exit code."""
 
 import json
 import os
@@ -11,22 +11,22 @@ from tests.support import harness
 
 
 class JsonLog(harness.ClusterTest):
-    """A collector of logs refuses each line that is no JSON."""
+    """Log collectors reject any line that is not JSON."""
 
     def assert_only_json(self, words, *parts):
         lines = [json.loads(line) for line in words.splitlines()]
         for level, part in parts:
             self.assertTrue(any(it["level"] == level and part in it["msg"] for it in lines), words)
 
-    def test_has_the_warnings_before_the_start(self):
+    def test_startup_warnings_are_json(self):
         node = self.node()
         node.start("--port", str(node.port), DUCK_PORT="tcp://10.0.0.1:80", DUCK_LOG_FORMAT="json",
-                   DUCK_JION="a:4001", DUCK_ON_CHANGE=": M\udcfcnster")  # one byte is no UTF-8
+                   DUCK_JION="a:4001", DUCK_ON_CHANGE=": M\udcfcnster")  # invalid UTF-8
         harness.until("it is the goose", node.is_goose)
         self.assert_only_json(node.log.read_bytes().decode(), ("warn", "Kubernetes"),
                               ("warn", "did you mean DUCK_JOIN?"))
 
-    def test_has_the_reason_why_a_node_does_not_start(self):
+    def test_startup_errors_are_json(self):
         env = harness.environment(DUCK_LOG_FORMAT="json")
         for words, part in ((["--promise", "5"], "invalid duration"), (["--prot", "5"], "--port"),
                             (["run", "--", "no-such-program"], "no-such-program")):
@@ -38,7 +38,7 @@ class JsonLog(harness.ClusterTest):
 
 
 class Start(harness.ClusterTest):
-    def test_beyond_loopback_is_refused_without_a_secret(self):
+    def test_listening_beyond_loopback_is_refused_without_a_secret(self):
         for host in ("0.0.0.0", "::", "192.0.2.1"):
             with self.subTest(host=host):
                 node = self.node().start("--listen", host, "--advertise", f"192.0.2.1:{4001}")
@@ -46,18 +46,18 @@ class Start(harness.ClusterTest):
                                  "`duckduckgoose secret /etc/duckduckgoose/secret`", "--insecure")
                 self.assertFalse((node.data / "record").exists())
 
-    def test_beyond_loopback_founds_no_cluster_without_init(self):
+    def test_listening_beyond_loopback_does_not_create_a_cluster_without_init(self):
         node = self.node().start("--listen", "0.0.0.0", "--insecure", "--advertise", "127.0.0.1:1")
         self.assert_ends(node, harness.CONFIGURATION, "init", "join")
 
-    def test_beyond_loopback_needs_an_address_to_found_a_cluster(self):
+    def test_init_on_all_addresses_requires_an_advertised_address(self):
         node = self.node()
         self.assert_refused(harness.call("init", "--data", node.data, "--port", node.port,
                                          "--listen", "0.0.0.0", "--insecure"),
                             harness.CONFIGURATION, "--advertise", f":{node.port}")
         self.assertFalse((node.data / "record").exists())
 
-    def test_to_join_another_host_listens_on_all_addresses(self):
+    def test_joining_a_remote_host_listens_on_all_addresses_and_needs_a_secret(self):
         for host in ("n1", "192.0.2.1", "[2001:db8::1]"):
             with self.subTest(host=host):
                 node = self.node().start("--join", f"localhost:1,{host}:4001")
@@ -65,7 +65,7 @@ class Start(harness.ClusterTest):
                                  f"listen on all addresses to communicate with {host}:4001",
                                  "--insecure", "--listen localhost")
 
-    def test_beyond_loopback_works_with_init_and_insecure(self):
+    def test_listening_beyond_loopback_works_with_init_and_insecure(self):
         node = self.node()
         words = ["--listen", "0.0.0.0", "--insecure", "--advertise", f"127.0.0.1:{node.port}"]
         code, out, err = harness.call("init", "--data", node.data, "--port", node.port,
@@ -78,7 +78,7 @@ class Start(harness.ClusterTest):
         self.assertEqual(status["cluster"], "lab")
         self.assertIn("insecure", node.command("status")[1])
 
-    def test_in_another_cluster_is_refused(self):
+    def test_is_refused_if_the_state_file_belongs_to_another_cluster(self):
         first = self.first(DUCK_CLUSTER="one")
         node = self.node()
         code, _, err = harness.call("init", "--data", node.data, "--cluster", "two",
@@ -87,7 +87,7 @@ class Start(harness.ClusterTest):
         node.start(DUCK_CLUSTER="three", DUCK_JOIN=first.address)
         self.assert_ends(node, harness.CONFIGURATION, "two", "three")
 
-    def test_to_join_other_hosts_with_a_cluster_of_one_on_loopback(self):
+    def test_single_node_cluster_on_loopback_must_be_reset_to_join_remote_hosts(self):
         node = self.first()
         before = node.status()["cluster_id"]
         node.kill()
@@ -99,13 +99,13 @@ class Start(harness.ClusterTest):
         harness.until("it is the goose", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], before)
 
-    def test_join_of_a_cluster_with_another_name_joins_nothing(self):
+    def test_joining_a_cluster_with_a_different_name_is_refused(self):
         first = self.first(DUCK_CLUSTER="one")
         node = self.node().start(DUCK_CLUSTER="two", DUCK_JOIN=first.address)
         self.assert_ends(node, harness.CONFIGURATION, "one", "two")
         self.assertEqual(first.status()["peers"], [])
 
-    def test_in_a_directory_that_is_in_use(self):
+    def test_is_refused_if_the_data_directory_is_in_use(self):
         first = self.first()
         node = self.node()
         node.data = first.data
@@ -115,7 +115,7 @@ class Start(harness.ClusterTest):
                             harness.IN_USE, first.data, first.pid())
         self.assertTrue(first.is_goose())
 
-    def test_with_a_copy_of_a_running_nodes_data_is_refused(self):
+    def test_copy_of_a_running_node_displaces_the_original(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         first = next(it for it in nodes if it is not goose)
@@ -134,7 +134,7 @@ class Start(harness.ClusterTest):
         self.assertEqual(status["id"], first.status()["id"])
         self.assertEqual(sum(it.is_goose() for it in self.nodes), 1)
 
-    def test_with_an_old_copy_of_its_data_is_advised_to_reset(self):
+    def test_node_restored_from_a_backup_is_advised_to_reset(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         duck = next(it for it in nodes if it is not goose)
@@ -149,7 +149,7 @@ class Start(harness.ClusterTest):
             it["nodes"] for it in json.loads(goose.command("status", "--all", "--json")[1])[
                 "findings"] if it["code"] == "old_copy" and "reset" in it["command"]])
 
-    def test_with_a_damaged_record(self):
+    def test_is_refused_if_the_state_file_is_corrupt(self):
         node = self.first()
         node.kill()
         record = node.data / "record"
@@ -160,7 +160,7 @@ class Start(harness.ClusterTest):
         self.assert_ends(node, harness.CONFIGURATION, record)
         self.assert_refused(harness.call("record", "--data", node.data), harness.CONFIGURATION,
                             record)
-        # The user can reset the directory. The damaged record is kept.
+        # `reset` recovers from this, and keeps a copy of the corrupt state file.
         code, out, err = harness.call("reset", "--data", node.data)
         self.assertEqual(code, 0, err)
         self.assertEqual((node.data / "record.reset-1").read_bytes(), bytes(text))
@@ -168,14 +168,14 @@ class Start(harness.ClusterTest):
         node.start()
         harness.until("it is the goose", node.is_goose)
 
-    def test_with_a_record_that_vanished(self):
+    def test_is_refused_if_the_state_file_has_disappeared(self):
         node = self.first()
         node.kill()
         (node.data / "record").unlink()
         node.start()
         self.assert_ends(node, harness.CONFIGURATION, node.data)
 
-    def test_in_a_directory_that_cannot_be_written(self):
+    def test_fails_if_the_data_directory_is_not_writable(self):
         node = self.node()
         node.data.mkdir()
         os.chmod(node.data, stat.S_IRUSR | stat.S_IXUSR)
@@ -184,7 +184,7 @@ class Start(harness.ClusterTest):
         node.start()
         self.assert_ends(node, harness.DISK, node.data)
 
-    def test_on_a_port_that_is_in_use(self):
+    def test_fails_if_the_port_is_in_use(self):
         for family, host in ((socket.AF_INET, "127.0.0.1"), (socket.AF_INET6, "::1")):
             with self.subTest(host=host), socket.socket(family) as taken:
                 node = self.node()
@@ -194,7 +194,7 @@ class Start(harness.ClusterTest):
                 self.assert_ends(node, harness.IN_USE, node.port, host, "already in use")
                 self.assertFalse((node.data / "record").exists(), "it listens before it writes")
 
-    def test_with_a_bad_value(self):
+    def test_is_refused_if_an_option_is_invalid(self):
         for words, variables, parts in (
                 (["--promise", "1000"], {}, ["--promise", "1000", "unit"]),
                 ([], {"DUCK_PROMISE": "1h"}, ["DUCK_PROMISE", "1h", "50ms"]),
@@ -212,7 +212,7 @@ class Start(harness.ClusterTest):
 
 
 class Warnings(harness.ClusterTest):
-    def test_name_unknown_variables_and_the_port_of_kubernetes(self):
+    def test_report_unknown_variables_and_a_port_injected_by_kubernetes(self):
         node = self.node()
         words = ["--port", str(node.port), "--data", str(node.data)]
         node.start(*words, DUCK_JION="localhost:1", DUCK_INIT="yes", DUCK_SERVICE_HOST="10.0.0.1",
@@ -224,11 +224,11 @@ class Warnings(harness.ClusterTest):
         self.assert_says(node, "tcp://10.0.0.1:80")
         self.assertNotIn("DUCK_SERVICE_HOST", node.words())
 
-    def test_name_trusted_hosts_that_fit_no_host(self):
+    def test_report_a_wildcard_in_allowed_hosts(self):
         node = self.first(DUCK_ALLOWED_HOSTS="*.example.org")
         self.assert_says(node, "DUCK_ALLOWED_HOSTS: wildcards (*) never match")
 
-    def test_name_a_host_that_nothing_has_replaced(self):
+    def test_report_an_unexpanded_placeholder_as_the_failure_domain(self):
         node = self.first(DUCK_HOST="$(hostname)")
         self.assert_says(node, 'ignoring DUCK_HOST: "$(hostname)" is an unexpanded placeholder')
 
@@ -245,7 +245,7 @@ class Warnings(harness.ClusterTest):
 
 
 class Clients(harness.ClusterTest):
-    def test_exit_with_69_if_no_node_answers(self):
+    def test_exit_with_69_if_no_node_responds(self):
         address = f"localhost:{harness.free_port()}"
         for words in (["status"], ["members"], ["remove", "0123456789abcdef"], ["handover"],
                       ["leave"], ["wait", "--timeout", "100ms"]):
@@ -253,7 +253,7 @@ class Clients(harness.ClusterTest):
                 self.assert_refused(harness.call(*words, "--node", address), harness.NOBODY,
                                     address)
 
-    def test_with_quiet_print_nothing(self):
+    def test_print_nothing_with_quiet(self):
         self.assertEqual(harness.call("status", "--quiet", "--node",
                                       f"localhost:{harness.free_port()}"),
                          (harness.NOBODY, "", ""))
@@ -282,7 +282,7 @@ class Clients(harness.ClusterTest):
             self.assert_refused(harness.call("status", "--timeout", "200ms", "--node", address),
                                 harness.TRY_AGAIN, address)
 
-    def test_of_wait_say_what_a_node_answered_before_it_fell_silent(self):
+    def test_wait_reports_the_last_response_before_the_node_stopped_responding(self):
         with socket.socket() as listener:
             listener.bind(("127.0.0.1", 0))
             listener.listen()
@@ -301,7 +301,7 @@ class Clients(harness.ClusterTest):
                                              "--node", address), harness.TRY_AGAIN,
                                 "No machine has mail. Gave up waiting after 1s.")
 
-    def test_say_what_to_write_in_place_of_a_name_that_leads_nowhere(self):
+    def test_suggest_a_fix_for_an_invalid_node_argument(self):
         self.assert_refused(harness.call("status", "--node", "nowhere.invalid:1"), harness.NOBODY,
                             "check the hostname")
         for port in self.first().port, harness.free_port():
@@ -316,14 +316,14 @@ class Clients(harness.ClusterTest):
         self.assertTrue(out.startswith(f"GOOSE  {node.address}  term 1  token "), out)
         self.assertNotIn("\x1b", out, "no colour in a pipe")
 
-    def test_print_json_exactly_as_the_node_gave_it(self):
+    def test_print_json_exactly_as_the_node_sent_it(self):
         node = self.first()
         code, out, _ = node.command("status", "--json")
         self.assertEqual(code, 0)
         self.assertEqual(out.count("\n"), 1)
         self.assertTrue(out.startswith('{"mode":"goose","peers":[]'), out)
 
-    def test_print_the_record(self):
+    def test_record_prints_the_state_file(self):
         node = self.first()
         code, out, err = harness.call("record", "--data", node.data)
         self.assertEqual(code, 0, err)
@@ -333,12 +333,12 @@ class Clients(harness.ClusterTest):
         none = node.data / "none"
         self.assert_refused(harness.call("record", "--data", none), 1, none)
 
-    def test_reset_of_nothing_is_no_error(self):
+    def test_reset_of_a_missing_directory_succeeds(self):
         code, out, _ = harness.call("reset", "--data", f"{self.folder}/none")
         self.assertEqual(code, 0)
         self.assertIn("nothing to reset", out)
 
-    def test_init_founds_once_only(self):
+    def test_init_refuses_to_run_twice(self):
         words = ["init", "--data", f"{self.folder}/data", "--port", harness.free_port()]
         self.assertEqual(harness.call(*words)[0], 0)
         before = harness.call("record", "--data", f"{self.folder}/data")[1]

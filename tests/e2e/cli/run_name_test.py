@@ -1,5 +1,5 @@
-"""`duckduckgoose run --name` on three machines, each with a node and a runner: whatever is killed,
-one command lives, and the next one starts when the old one is dead.
+"""`duckduckgoose run --name` on three machines, each with a node and a runner. Whatever is killed,
+at most one command runs, and the next starts only after the previous one is dead.
 """
 
 import os
@@ -9,8 +9,8 @@ from tests.support import harness, processes
 from tests.support.processes import alive, kill
 from tests.support.runner_fixture import RunnersTest
 
-# Notes each process of earlier commands that still lives when this one starts. A zombie has no
-# memory.
+# Records any process of an earlier command that is still alive when this one starts. Zombies have a
+# size of 0, and are ignored.
 NO_OTHER = """
     for pid in $(sed -n 's/^start [0-9]* //p; s/^daemon //p' $BOOK); do
       read -r size _ 2>/dev/null </proc/$pid/statm && [ "$size" != 0 ] &&
@@ -36,24 +36,24 @@ class RunNameTest(RunnersTest):
         return [int(line.split()[1]) for line in self.lines() if line.startswith("start ")]
 
     def command(self, times):
-        """Waits for this start. Returns the ids of the processes, and the runner that has it."""
+        """Waits until the command has started `times` times. Returns its PIDs and its runner."""
         pids = self.started(times)
         return pids, next(it for it in self.runners
                           if it.runs() and pids[0] in processes.children(it.process.pid))
 
     def replace(self, runner):
-        """Starts a runner at the node of this one, which has ended."""
+        """Replaces an exited runner with a new one on the same node."""
         runner.wait()
         node = next(it for it in self.machines if it.port == runner.port)
         self.runners[self.runners.index(runner)] = self.start_runner(node)
 
-    def test_command_starts_again_on_its_machine(self):
+    def test_crashed_command_restarts_on_the_same_machine(self):
         (pid, _), runner = self.command(1)
         kill(pid)
         self.assertIs(self.command(2)[1], runner)
         self.assertEqual(len(set(self.tokens())), 1)
 
-    def test_moves_when_its_runner_dies(self):
+    def test_service_moves_when_its_runner_or_keeper_dies(self):
         _, runner = self.command(1)
         kill(runner.pid())
         _, second = self.command(2)
@@ -64,12 +64,12 @@ class RunNameTest(RunnersTest):
         left, third = self.command(3)
         self.assertIsNot(third, second)
         self.replace(second)
-        third.kill()  # both, so that nobody is there to kill the command
+        third.kill()  # both runner and keeper, so that neither can kill the command
         self.assertIsNot(self.command(4)[1], third)
         self.assertFalse(any(map(alive, left)))
         self.assertEqual(len(set(self.tokens())), 4)
 
-    def test_goes_on_while_its_node_restarts(self):
+    def test_service_keeps_running_while_its_node_restarts(self):
         pids, runner = self.command(1)
         node = next(it for it in self.machines if it.port == runner.port)
         node.signal(signal.SIGTERM)
@@ -85,7 +85,7 @@ class RunNameTest(RunnersTest):
         self.assertTrue(all(map(alive, pids)), runner.words())
         self.assertEqual(len(self.tokens()), 1)
 
-    def test_moves_when_its_runner_stops(self):
+    def test_service_moves_when_its_runner_stops(self):
         pids, runner = self.command(1)
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0, runner.words())

@@ -1,5 +1,4 @@
-"""`duckduckgoose run --name`, at a fake node: what the runner says, and when its command runs.
-"""
+"""`duckduckgoose run --name` against a fake node: what it sends, and when its command runs."""
 
 import os
 import pathlib
@@ -31,7 +30,7 @@ class RunnerTest(RunnersTest):
         return self.run_at(self.port, *words, cmd=cmd, **self.home | variables)
 
     def until_asked(self, node, **keys):
-        """Waits for a question with these keys, and returns it."""
+        """Waits for a request with these fields, and returns it."""
         return harness.until(f"a question with {keys}", lambda: next(
             (it for it in node.asks() if keys.items() <= it.items()), None))
 
@@ -43,7 +42,7 @@ class RunnerTest(RunnersTest):
 
 
 class Turn(RunnerTest):
-    def test_begins_with_the_answer_and_ends_with_sigterm(self):
+    def test_starts_when_the_lease_is_granted_and_ends_on_sigterm(self):
         node = self.fake_node()
         runner = self.runner("--priority", "7", cmd=self.script(
             'echo "start $DUCK_TOKEN $DUCK_NAME $DUCK_CLUSTER ${DUCK_TERM-none}" >>$BOOK\n'
@@ -60,7 +59,7 @@ class Turn(RunnerTest):
         self.assertEqual(node.asks()[-1]["is"], "over")
         self.assertEqual(node.asks()[-1]["token"], 1001)
 
-    def test_ends_for_another_machine_when_all_processes_are_dead(self):
+    def test_lease_is_released_only_after_all_processes_are_dead(self):
         node = self.fake_node()
         self.runner()
         node.give(1001)
@@ -76,7 +75,7 @@ class Turn(RunnerTest):
         node.give(1002)
         self.started(2)
 
-    def test_outlives_a_start_of_the_node(self):
+    def test_command_survives_a_restart_of_the_node(self):
         node = self.fake_node()
         self.runner()
         node.give(1001)
@@ -99,7 +98,7 @@ class Death(RunnerTest):
         self.until_asked(node, **{"is": "runs"})
         return node, runner, pids
 
-    def test_of_the_runner_is_told_by_its_keeper(self):
+    def test_keeper_releases_the_lease_if_the_runner_dies(self):
         node, runner, pids = self.begin()
         kill(runner.pid())
         over = self.until_asked(node, **{"is": "over", "token": 1001, "cluster_id": CLUSTER})
@@ -107,7 +106,7 @@ class Death(RunnerTest):
         self.assertEqual(over["number"], 1)
         self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
 
-    def test_of_the_keeper_is_told_by_the_runner(self):
+    def test_runner_releases_the_lease_if_the_keeper_dies(self):
         node, runner, pids = self.begin()
         child = runner.pid()
         kill(runner.process.pid)
@@ -115,8 +114,8 @@ class Death(RunnerTest):
         self.assertFalse(any(map(alive, pids)))
         self.until_dead(child)
 
-    def test_is_assumed_of_a_keeper_that_stands_still(self):
-        """When it goes on, this machine wants the name again."""
+    def test_runner_releases_the_lease_if_the_keeper_freezes(self):
+        """Once the keeper resumes, the runner requests the lease again."""
         node, runner, pids = self.begin()
         runner.signal(signal.SIGSTOP)
         self.addCleanup(runner.signal, signal.SIGCONT)
@@ -127,7 +126,7 @@ class Death(RunnerTest):
         node.give(1002)
         self.started(2)
 
-    def test_is_assumed_of_a_keeper_that_stands_still_while_the_runner_waits(self):
+    def test_spare_withdraws_while_its_keeper_is_frozen(self):
         node = self.fake_node()
         runner = self.runner()
         self.until_asked(node, **{"is": "waits"})
@@ -140,7 +139,7 @@ class Death(RunnerTest):
         node.give(1001)
         self.started()
 
-    def test_is_assumed_of_a_keeper_that_stands_still_when_the_name_comes(self):
+    def test_runner_returns_a_lease_granted_while_its_keeper_is_frozen(self):
         node = self.fake_node()
         runner = self.runner()
         self.until_asked(node, **{"is": "waits"})
@@ -153,7 +152,7 @@ class Death(RunnerTest):
         node.give(1002)
         self.started()
 
-    def test_of_both_leaves_the_rest_to_the_next_runner(self):
+    def test_next_runner_kills_the_leftovers_if_runner_and_keeper_both_die(self):
         node, runner, pids = self.begin()
         node.token = None
         runner.kill()
@@ -166,8 +165,8 @@ class Death(RunnerTest):
         self.assertEqual(seen[0], [False, False])
 
     @unittest.skipIf(os.geteuid(), "only root can start a process that it may not kill then")
-    def test_of_a_command_that_survives_is_awaited_by_all_later_runners(self):
-        """Also if one of them ends before that process does."""
+    def test_every_later_runner_waits_for_a_command_that_it_cannot_kill(self):
+        """This holds even if one of those runners exits before the command does."""
         node = self.fake_node()
         first = self.runner("--contain", "sweep", cmd=self.script(
             'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
@@ -189,18 +188,18 @@ class Death(RunnerTest):
 
 
 class Node(RunnerTest):
-    def test_that_is_missing_is_named(self):
+    def test_runner_reports_a_missing_node_and_waits_for_it(self):
         runner = self.runner()
         self.assert_says(runner, f"duckduckgoose --port {self.port}")
         self.assertEqual(self.lines(), [])
         self.fake_node(token=1001)
         self.started()
 
-    def test_of_another_version_ends_the_runner(self):
+    def test_runner_exits_if_the_node_has_an_incompatible_protocol(self):
         self.fake_node(protocol=[2, 3], version="9.0")
         self.assert_ends(self.runner(), harness.PROTOCOL, "9.0")
 
-    def test_that_refuses_is_quoted(self):
+    def test_runner_logs_why_the_node_refused_it(self):
         node = self.fake_node(refused="this node has 256 services already")
         runner = self.runner()
         self.assert_says(runner, "this node has 256 services already")
@@ -208,7 +207,7 @@ class Node(RunnerTest):
 
 
 class Service(RunnerTest):
-    def test_is_ready_while_there_is_no_node(self):
+    def test_runner_notifies_systemd_of_readiness_even_without_a_node(self):
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.settimeout(harness.LIMIT)
             manager.bind(str(pathlib.Path(self.folder, "notify")))
@@ -223,7 +222,7 @@ class Service(RunnerTest):
 
 
 class Hook(RunnerTest):
-    def test_that_fails_at_the_end_is_left_to_the_keeper(self):
+    def test_keeper_reports_the_stop_if_on_duck_fails_during_shutdown(self):
         node = self.fake_node()
         runner = self.runner("--on-duck", self.as_former_goose("exit 1"))
         node.give(1001)
@@ -235,8 +234,8 @@ class Hook(RunnerTest):
         self.until_dead(child)
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
 
-    def test_runs_when_the_machine_wakes_after_its_turn(self):
-        """Then all that would kill the hook in time is late, too."""
+    def test_on_duck_runs_when_the_machine_resumes_after_its_lease_expired(self):
+        """By then, every deadline for killing the hook has passed too."""
         node = self.fake_node()
         node.lasts_us = 1_000_000
         runner = self.runner("--on-duck", self.as_former_goose("sleep 0.3; echo undo >>$BOOK"))
@@ -254,7 +253,7 @@ class Hook(RunnerTest):
         node.give(1002)
         self.started(2)
 
-    def test_that_fails_before_the_first_turn_is_reported(self):
+    def test_on_duck_failure_at_startup_is_reported_and_blocks_the_command(self):
         node = self.fake_node(token=1001)
         runner = self.runner("--on-duck", "exit 3", cmd=self.script("echo start >>$BOOK"))
         self.until_reported(node, "the on-duck hook is failing (exit code 3), so this machine "
@@ -264,7 +263,7 @@ class Hook(RunnerTest):
 
 
 class Command(RunnerTest):
-    def test_once_gives_its_exit_code(self):
+    def test_once_exits_with_the_commands_exit_code(self):
         node = self.fake_node()
         runner = self.runner("--once", cmd=["sh", "-c", "exit 7"])
         node.give(1001)
@@ -273,7 +272,7 @@ class Command(RunnerTest):
 
 
 class Warm(RunnerTest):
-    """A command that runs on all machines, and hears from its hooks when it is its turn."""
+    """A warm command runs on every machine, and its hooks tell it when it is active."""
 
     def warm(self, *words, goose="", duck="", cmd=None):
         return self.runner(
@@ -281,7 +280,7 @@ class Warm(RunnerTest):
             "--on-duck", self.hook(f"echo duck >>$BOOK; {duck}"), cmd=cmd)
 
     def ready(self, *words, **hooks):
-        """A standby whose machine waits for the name, and the processes of its command."""
+        """Starts a warm spare. Returns the fake node, the runner and the command's PIDs."""
         node = self.fake_node()
         runner = self.warm(*words, **hooks)
         self.until_asked(node, **{"is": "waits"})
@@ -290,7 +289,7 @@ class Warm(RunnerTest):
     def told(self):
         return [it.split()[0] for it in self.lines() if it.startswith(("duck", "goose"))]
 
-    def test_command_stays_when_the_name_comes_and_goes(self):
+    def test_command_keeps_running_when_the_lease_is_gained_and_lost(self):
         node, _, pids = self.ready()
         node.give(1001)
         self.until_line("goose 1001")
@@ -300,7 +299,7 @@ class Warm(RunnerTest):
         self.assertEqual(self.told(), ["duck", "goose", "duck"])
         self.assertTrue(all(map(alive, pids)))
 
-    def test_command_that_ends_frees_the_name_at_once(self):
+    def test_lease_is_released_immediately_if_the_command_exits(self):
         node, _, pids = self.ready()
         node.give(1001)
         self.until_line("goose 1001")
@@ -311,7 +310,7 @@ class Warm(RunnerTest):
         self.started(2)
         self.assertEqual(self.told(), ["duck", "goose", "duck"])
 
-    def test_command_ends_if_its_on_duck_hook_fails(self):
+    def test_command_is_stopped_if_its_on_duck_hook_fails(self):
         node, _, pids = self.ready(duck="[ -z \"$DUCK_TOKEN\" ]")
         node.give(1001)
         self.until_line("goose 1001")
@@ -320,7 +319,7 @@ class Warm(RunnerTest):
         self.assertFalse(any(map(alive, pids)))
         self.until_asked(node, **{"is": "waits", "token": 1001})
 
-    def test_command_dies_if_its_on_duck_hook_is_late(self):
+    def test_command_is_killed_if_its_on_duck_hook_times_out(self):
         node, _, pids = self.ready("--stop-timeout", "300ms",
                                    duck="[ -z \"$DUCK_TOKEN\" ] || sleep 99")
         node.give(1001)
@@ -329,13 +328,13 @@ class Warm(RunnerTest):
         self.until_asked(node, **{"is": "over", "token": 1001})
         self.assertFalse(any(map(alive, pids)))
 
-    def test_command_without_hooks_and_library_is_told_what_to_write(self):
+    def test_command_without_hooks_or_the_library_gets_configuration_advice(self):
         runner = self.run_at(self.first().port, "--warm", cmd=["sleep", "1000"])
         self.assert_says(runner,
                          "set DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)")
         self.assertNotIn("on-duck hook", runner.words())
 
-    def test_command_ends_with_its_runner(self):
+    def test_command_stops_with_its_runner(self):
         """It gets SIGTERM, and SIGKILL after --stop-timeout."""
         _, runner, pids = self.ready("--stop-timeout", "3s",
                                      cmd=self.stays("trap 'echo term >>$BOOK' TERM"))
@@ -361,7 +360,7 @@ class Warm(RunnerTest):
 
 
 class Second(RunnerTest):
-    def test_runner_of_a_machine_waits_for_the_first(self):
+    def test_runner_on_the_same_machine_waits_for_the_first(self):
         node = self.fake_node()
         first = self.runner()
         node.give(1001)

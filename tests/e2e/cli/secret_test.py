@@ -1,4 +1,4 @@
-"""The secret of a cluster: how it is made and shared, and replaced while the cluster runs."""
+"""The cluster's shared secret: generating it, using it, and rotating it without downtime."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from tests.support.secret_fixture import UNAUTHORISED, SecretTest, trusting
 
 
 class Command(SecretTest):
-    def test_makes_a_secret_that_only_its_owner_can_read(self):
+    def test_generates_a_secret_that_only_its_owner_can_read(self):
         self.assertEqual(self.secret.stat().st_mode & 0o777, 0o600)
         self.assertRegex(self.secret.read_text(), r"\Aduckduckgoose_[a-z2-7]{56}\n\Z")
 
@@ -29,7 +29,7 @@ class Command(SecretTest):
         for words in ((), ("--for", "operator", self.secret), ("--for", "nobody")):
             self.assert_refused(harness.call("secret", *words), harness.USAGE, "operator")
 
-    def test_prints_a_certificate_its_key_and_the_authority(self):
+    def test_prints_a_certificate_its_key_and_the_ca_certificate(self):
         env = harness.environment(CREDENTIALS_DIRECTORY=self.folder)
         for role in ("node", "operator"):
             code, out, err = harness.call("secret", "--for", role, env=env)
@@ -37,7 +37,7 @@ class Command(SecretTest):
             self.assertEqual(re.findall("BEGIN (.*)-----", out),
                              ["CERTIFICATE", "PRIVATE KEY", "CERTIFICATE"])
 
-    def test_says_if_the_certificate_could_not_be_written(self):
+    def test_fails_if_the_certificate_cannot_be_written(self):
         with open("/dev/full", "wb") as full:
             done = subprocess.run(
                 [harness.PROGRAM, "secret", "--for", "operator", "--secret-file", self.secret],
@@ -56,7 +56,7 @@ class Command(SecretTest):
 
 
 class Node(SecretTest):
-    def test_does_not_start_with_a_secret_that_cannot_be_used(self):
+    def test_does_not_start_with_an_unusable_secret_file(self):
         self.secret.chmod(0o622)
         node = self.node().start(DUCK_SECRET_FILE=self.secret)
         self.assert_ends(node, harness.CONFIGURATION, f"chmod go-w {self.secret}")
@@ -67,7 +67,7 @@ class Node(SecretTest):
             node.start(DUCK_SECRET_FILE=self.secret)
             self.assert_ends(node, harness.CONFIGURATION, self.secret, why)
 
-    def test_does_not_show_a_secret_that_stands_in_place_of_its_file(self):
+    def test_does_not_log_a_secret_given_in_place_of_its_path(self):
         secret = self.secret.read_text().strip()
         for text in (secret, f'"{secret}"', f"{secret}\r", f" {secret} "):
             with self.subTest(text=text):
@@ -88,15 +88,15 @@ class Node(SecretTest):
         self.assertNotIn("need the same secret", stranger.words())
         self.assertEqual(len(first.status()["members"]), 3)
 
-    def test_is_replaced_at_once_when_it_dies(self):
+    def test_proof_of_death_works_with_a_secret(self):
         nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
         goose = self.until_one_goose(nodes)
         os.kill(goose.pid(), signal.SIGKILL)
         heir = self.until_one_goose([node for node in nodes if node is not goose])
         self.assertEqual(heir.status()["cause_code"], "proof_of_death")
 
-    def test_speaks_no_older_tls_and_gives_no_ticket(self):
-        """A client without a ticket can send no early data. An attacker could repeat such data."""
+    def test_requires_tls_1_3_and_issues_no_session_tickets(self):
+        """Without a ticket, a client cannot send early data, which an attacker could replay."""
         node = self.first(DUCK_SECRET_FILE=self.secret)
         certificate = self.certificate("operator")
         caller = self.caller(node.port, certificate)
@@ -110,7 +110,7 @@ class Node(SecretTest):
                 self.assertRaisesRegex(ssl.SSLError, "PROTOCOL_VERSION"):
             older.wrap_socket(connection, server_hostname="localhost")
 
-    def test_redirects_a_tls_client_to_the_goose_by_tls(self):
+    def test_redirects_a_tls_client_to_the_goose_over_tls(self):
         first = self.first(DUCK_SECRET_FILE=self.secret)
         duck = self.joined(first, DUCK_SECRET_FILE=self.secret)
         self.until_one_goose([first, duck])
@@ -118,7 +118,7 @@ class Node(SecretTest):
                                     context=trusting(self.certificate("operator"))) as answer:
             self.assertEqual(answer.url, f"https://{first.address}/goose")
 
-    def test_is_changed_by_commands_only_with_the_secret(self):
+    def test_accepts_changes_from_commands_only_with_the_secret(self):
         first = self.first(DUCK_SECRET_FILE=self.secret)
         second = self.joined(first, DUCK_SECRET_FILE=self.secret)
         harness.until("both are there", lambda: len(first.status()["members"]) == 2)
@@ -128,7 +128,7 @@ class Node(SecretTest):
             code, out, err = first.command(*words, "--secret-file", self.secret)
             self.assertEqual(code, 0, out + err)
 
-    def test_is_changed_by_curl_with_a_certificate_of_an_operator(self):
+    def test_accepts_changes_from_curl_with_an_operator_certificate(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)
         pem = self.certificate("operator")
         done = subprocess.run(["curl", "-sS", "--fail-with-body", "--cert", pem, "--cacert", pem,
@@ -144,7 +144,7 @@ class Rotation(SecretTest):
         harness.until(f"all show {expected}", lambda: all(
                {it.get("key") for it in node.status()["members"]} == {*expected} for node in nodes))
 
-    def test_replaces_the_secret_while_the_goose_stays(self):
+    def test_replaces_the_secret_without_a_failover(self):
         early = pathlib.Path(shutil.copy(self.secret, f"{self.folder}/early"))
         first = self.first(DUCK_SECRET_FILE=early)
         nodes = [first, *(self.joined(first, DUCK_SECRET_FILE=self.secret) for _ in range(2))]
@@ -160,7 +160,7 @@ class Rotation(SecretTest):
             file.write_text(old + new)
         for node in nodes:
             harness.until("it trusts both", lambda: "and trusting 1 more" in node.words())
-        early.write_text(new + old)  # If all got it at once, "old" would last only a moment.
+        early.write_text(new + old)  # If all nodes switched together, "old" would be too brief.
         self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
         self.until_keys(nodes, "current")
@@ -176,7 +176,7 @@ class Rotation(SecretTest):
         self.until_keys(nodes, "current")
         self.assertEqual(self.until_one_goose(nodes).status()["token"], token)
 
-    def test_ends_the_link_to_a_node_with_a_removed_secret(self):
+    def test_disconnects_a_node_that_uses_a_removed_secret(self):
         old = self.new_secret("old")
         self.secret.write_text(old.read_text())
         first = self.first(DUCK_SECRET_FILE=self.secret)
@@ -189,7 +189,7 @@ class Rotation(SecretTest):
         self.assertCountEqual(codes, [None, "other_secret"])
 
     def test_names_a_secret_that_was_removed_too_early_as_the_cause(self):
-        """Two of three voters forget the old secret while the goose still uses it."""
+        """Two of the three voters drop the old secret while the goose is still using it."""
         old, new = self.secret.read_text(), self.new_secret("new").read_text()
         files = [pathlib.Path(self.folder, name) for name in "abc"]
         for file in files:
@@ -210,7 +210,7 @@ class Rotation(SecretTest):
                    f"rejecting connections from .*{goose.address}.*: their secret has been removed",
                    log()))
 
-    def test_goes_on_when_the_file_is_half_written_or_gone(self):
+    def test_node_stays_secure_if_the_file_is_truncated_or_deleted(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)
         text = self.secret.read_text()
         for broken, why in (("", "does not contain a secret"), (text[:40], "is truncated")):
@@ -222,7 +222,7 @@ class Rotation(SecretTest):
         self.assertEqual(node.command("handover")[0], UNAUTHORISED)
         self.assertTrue(node.status()["secure"])
 
-    def test_gives_an_insecure_cluster_a_secret_node_by_node(self):
+    def test_adds_a_secret_to_an_insecure_cluster_one_node_at_a_time(self):
         nodes = self.cluster(3, DUCK_INSECURE="yes")
         for variables in ({"DUCK_INSECURE": "yes"}, {}):
             for node in nodes:
@@ -237,7 +237,7 @@ class Rotation(SecretTest):
 
 
 class Leak(SecretTest):
-    def test_is_in_no_log_answer_or_command(self):
+    def test_secret_does_not_appear_in_logs_responses_or_the_commands_environment(self):
         seen = pathlib.Path(self.folder, "seen")
         look = f"env >{seen}; ls -l /proc/$$/fd >>{seen}; echo END >>{seen}; sleep 60"
         node = self.node().start("run", "--", "sh", "-c", look, DUCK_SECRET_FILE=self.secret,

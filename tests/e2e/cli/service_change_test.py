@@ -28,7 +28,7 @@ class ServiceChanges(ServiceTest):
         return [it.split("|") for it in path.read_text().splitlines()] if path.exists() else []
 
     def until_told(self, node, *states):
-        """Returns the causes."""
+        """Waits until the hook has reported these states, and returns their causes."""
         harness.until(f"the hook has reported {states}",
                       lambda: len(self.told(node)) >= len(states))
         self.assertEqual([it[:2] for it in self.told(node)], [[self.name, it] for it in states])
@@ -111,7 +111,7 @@ class ServiceChanges(ServiceTest):
         self.assertEqual(runner.wait(), 0)
         self.assertIn("runner is stopping", self.until_told(self.a, "running", "stopped")[1])
 
-    def test_that_hangs_holds_up_nothing(self):
+    def test_hanging_hook_blocks_neither_handover_nor_shutdown(self):
         runner = self.run_told(self.a, hook=f"{TELL}; sleep 1000")
         self.until_told(self.a, "running")
         self.run_told(self.b)
@@ -122,14 +122,14 @@ class ServiceChanges(ServiceTest):
         self.assertEqual(runner.wait(), 0)
         self.until_told(self.a, "running")
 
-    def test_of_the_node_is_not_inherited(self):
+    def test_nodes_hook_is_not_inherited(self):
         runner = self.run_at(self.a.port, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
         self.assertEqual(self.told(self.a), [])
 
-    def test_of_the_node_is_not_inherited_with_an_external_store(self):
+    def test_nodes_hook_is_not_inherited_with_an_external_store(self):
         store = pathlib.Path(self.folder, "store.sh")
         store.write_text(STORE)
         store.chmod(0o755)

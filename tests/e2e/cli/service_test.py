@@ -1,5 +1,5 @@
-"""Tests packaging/duckduckgoose.service. They start the program as systemd would, to check that the
-unit is right about it.
+"""Starts the binary as systemd would, to check that packaging/duckduckgoose.service matches its
+behaviour.
 """
 
 import configparser
@@ -32,8 +32,8 @@ class Unit(configparser.ConfigParser):
 
 
 class Service(harness.ClusterTest):
-    """`started` is the process that systemd would run, in a folder of its own, with a socket to
-    report to. Its arguments are the lines of /etc/default/duckduckgoose, which win over the unit.
+    """`started` runs the unit's ExecStart= with its own state directory and notify socket. Its
+    arguments stand for lines in /etc/default/duckduckgoose, which override the unit's variables.
     """
 
     def setUp(self):
@@ -60,7 +60,7 @@ class Service(harness.ClusterTest):
         variables = {name: value for name, value in variables.items() if value is not None}
         return node.start_as([harness.PROGRAM, *words], **variables)
 
-    def test_without_its_settings_founds_no_cluster(self):
+    def test_does_not_create_a_cluster_without_configuration(self):
         what_to_write = "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes"
         for lines, why in (({}, "no cluster is configured"), ({"DUCK_JOIN": ""}, "no cluster"),
                            ({"DUCK_EXPECT": 3}, "no cluster is configured"),
@@ -73,7 +73,7 @@ class Service(harness.ClusterTest):
                 self.assert_ends(node, harness.CONFIGURATION, why, *what_to_write)
                 self.assertFalse((self.state / "record").exists())
 
-    def test_whose_settings_name_only_itself_founds_no_cluster(self):
+    def test_does_not_create_a_cluster_if_join_lists_only_itself(self):
         node = self.node()
         itself = {"DUCK_JOIN": f"127.0.0.1:{node.port}", "DUCK_EXPECT": 1}
         self.configured(node, **itself)
@@ -87,8 +87,8 @@ class Service(harness.ClusterTest):
         warning = "the only member of its cluster, and --join lists no other node"
         harness.until("it warns", lambda: warning in node.command("status")[1])
 
-    def test_that_founded_alone_before_goes_on_and_warns(self):
-        """Before the unit had DUCK_ALONE=no, a node whose settings were lost founded a cluster."""
+    def test_existing_single_node_cluster_keeps_running_with_a_warning(self):
+        """Before the unit set DUCK_ALONE=no, an unconfigured node created a cluster."""
         warning = "other machines cannot join this node's single-node cluster"
         node = self.configured(DUCK_ALONE=None)
         harness.until("it is the goose", node.is_goose)
@@ -104,7 +104,7 @@ class Service(harness.ClusterTest):
             if warns:
                 self.assert_says(node, f'event=alone msg="--join is not set, and {warning}')
 
-    def test_after_init_needs_no_settings(self):
+    def test_needs_no_configuration_after_init(self):
         node = self.node()
         words = "init", "--data", self.state, "--advertise", f"127.0.0.1:{node.port}"
         self.assertEqual(harness.call(*words)[0], 0)
@@ -112,13 +112,13 @@ class Service(harness.ClusterTest):
         harness.until("it is the goose", node.is_goose)
 
     def hear(self):
-        """Waits for the next report. Returns its text and the id of its sender."""
+        """Waits for the next notification, and returns its text and the sender's PID."""
         words, control, _, _ = self.manager.recvmsg(4096, socket.CMSG_SPACE(12))
         sender = next(data for _, kind, data in control if kind == socket.SCM_CREDENTIALS)
         return words.decode(), int.from_bytes(sender[:4], sys.byteorder)
 
     def hear_until(self, part):
-        """All reports up to the first with this part in it."""
+        """Returns all notifications up to and including the first that contains `part`."""
         heard = []
         while not heard or part not in heard[-1]:
             words, sender = self.hear()
@@ -127,10 +127,10 @@ class Service(harness.ClusterTest):
         return heard
 
     def fill(self):
-        """Fills the queue of the socket. Returns the number of messages in it."""
+        """Fills the notify socket's queue, and returns the number of messages sent."""
         count = 0
         while True:
-            # A new socket for each message, because the kernel limits each sender too.
+            # Keep opening new sockets, because the kernel also has a limit per sender.
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sender:
                 sender.setblocking(False)
                 before = count
@@ -145,7 +145,7 @@ class Service(harness.ClusterTest):
         for _ in range(count):
             self.assertEqual(self.hear(), ("of somebody else", os.getpid()))
 
-    def test_gets_the_status_from_its_main_process(self):
+    def test_notifications_come_from_the_main_process(self):
         self.assertEqual((self.unit.says("Type"), self.unit.says("NotifyAccess")),
                          ("notify", "main"))
         node = self.started()
@@ -159,7 +159,7 @@ class Service(harness.ClusterTest):
         with self.assertRaises(BlockingIOError):
             self.fail(f"{self.hear()[0]} after STOPPING=1")
 
-    def test_gets_the_status_later_if_its_queue_was_full(self):
+    def test_notification_is_retried_if_the_queue_was_full(self):
         count = self.fill()
         node = self.started()
         self.main = node.process.pid
@@ -171,7 +171,7 @@ class Service(harness.ClusterTest):
         if "created the cluster" not in words:
             self.hear_until("created the cluster")
 
-    def test_with_a_full_queue_delays_nothing(self):
+    def test_full_notification_queue_does_not_block_the_node(self):
         self.fill()
         node = self.started()
         harness.until("it is the goose", node.is_goose)
@@ -194,12 +194,12 @@ class Service(harness.ClusterTest):
         self.assertEqual(self.started(DUCK_PROMISE="soon").wait(), harness.USAGE)
         self.assertEqual(self.started(DUCK_CLUSTER="other").wait(), harness.CONFIGURATION)
         self.assertEqual(useless, {harness.USAGE, harness.CONFIGURATION})
-        # While the machine boots, its address may still be missing.
+        # During boot, the listen address might not be configured yet.
         late = self.started(DUCK_LISTEN="192.0.2.1", DUCK_INSECURE="yes")
         self.assertNotIn(late.wait(), {0} | useless)
 
     def assert_fine(self, *words):
-        """systemd-analyze has no complaint about the unit."""
+        """Asserts that systemd-analyze finds no problem with the unit."""
         if shutil.which("systemd-analyze") is None:
             self.skipTest("no systemd here")
         program = self.unit.says("ExecStart").split()[0]
@@ -209,11 +209,11 @@ class Service(harness.ClusterTest):
                               timeout=harness.LIMIT, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
-    def test_is_valid_for_systemd(self):
+    def test_passes_systemd_analyze_verify(self):
         self.assert_fine("verify", "--man=no")
 
-    def test_has_few_rights(self):
-        """The score of a service that may do everything is 100."""
+    def test_has_a_low_security_exposure_score(self):
+        """A completely unrestricted unit scores 100."""
         self.assert_fine("security", "--no-pager", "--offline=true", "--threshold=15")
 
 

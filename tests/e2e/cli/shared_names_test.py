@@ -1,4 +1,4 @@
-"""The commands for names, with real nodes and runners that speak as docs/protocol.md says."""
+"""Commands that manage services, with real nodes and fake runners that follow docs/protocol.md."""
 
 import json
 import re
@@ -13,7 +13,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.goose = self.until_one_goose(self.nodes)
 
     def wait_for(self, name, *nodes):
-        """Starts a runner for the name on each of these machines. The first one gets the name."""
+        """Starts a runner on each of these nodes. The first one gets the service."""
         for node in nodes:
             self.runners.append(fake_runner.FakeRunner(self.book, node, name))
             harness.until(f"{name} has a machine", lambda: self.book.holder(name))
@@ -27,7 +27,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
     def machines(self):
         return [it["goose"]["address"] for it in self.ask(self.goose, "/names")["names"]]
 
-    def test_status_has_a_table_only_if_there_are_names(self):
+    def test_status_has_a_service_table_only_if_there_are_services(self):
         first, second, _ = self.nodes
         code, before, err = second.command("status")
         self.assertEqual((code, err), (0, ""))
@@ -50,7 +50,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         shown = json.loads(first.command("status", "--name", "mail", "--json")[1])
         self.assertEqual((shown["mode"], shown["name"]), ("goose", "mail"))
 
-    def test_wait_returns_when_a_machine_has_the_name(self):
+    def test_wait_returns_once_a_machine_has_the_service(self):
         first, second, _ = self.nodes
         code, _, err = first.command("wait", "--name", "mail", "--timeout", "200ms")
         self.assertEqual(code, harness.TRY_AGAIN)
@@ -64,7 +64,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(code, harness.TRY_AGAIN)
         self.assertIn(f"mail is still not on {second.address}", err)
 
-    def test_handover_moves_a_name_and_not_the_goose(self):
+    def test_handover_moves_the_service_and_not_the_goose(self):
         first, second, third = self.nodes
         self.wait_for("mail", first, second)
         self.assert_refused(first.command("handover", "--name", "mail", "--to", third.address), 1,
@@ -75,7 +75,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
             self.assertEqual(self.machines(), [words[-1]])
         self.assertTrue(self.goose.is_goose())
 
-    def test_only_runs_the_command_where_the_name_is(self):
+    def test_only_runs_the_command_on_the_active_machine(self):
         first, second, third = self.nodes
 
         def only(node, *options):
@@ -97,7 +97,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
                               "sh", "-c", cordon)
         self.assert_refused(answer, harness.TRY_AGAIN, f"report is stopping on {first.address}")
 
-    def test_spread_moves_names_to_the_machines_with_few(self):
+    def test_spread_moves_services_to_the_least_loaded_machines(self):
         names = ["a", "b", "c", "d", "e"]
         for name in names:
             self.wait_for(name, *self.nodes)
@@ -113,7 +113,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(sorted(self.machines().count(it.address) for it in self.nodes), [1, 2, 2])
         self.assertEqual(self.nodes[2].command("spread")[1], last + "\n")
 
-    def test_spread_leaves_names_where_an_operator_prefers_them(self):
+    def test_spread_respects_priorities(self):
         first, second, _ = self.nodes
         for name in "a", "b":
             for node, priority in (first, 200), (second, 100):
@@ -126,7 +126,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertCountEqual(out.strip().split(", "), [f"{first.address} has 2 services",
                                                         f"{second.address} has 0 services"])
 
-    def test_history_says_where_a_name_was_and_why_it_moved(self):
+    def test_history_shows_where_a_service_ran_and_why_it_moved(self):
         first, second, third = self.nodes
         self.wait_for("mail", first, second)
         harness.until("it has moved", lambda: first.command(
@@ -148,7 +148,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         harness.until(f"the rows are {expected}",
                       lambda: [it.split()[:4] for it in rows()] == expected)
 
-    def test_cordon_says_which_names_stay(self):
+    def test_cordon_lists_the_services_that_have_no_spare(self):
         first, second, _ = self.nodes
         self.wait_for("alone", first)
         self.wait_for("mail", first, second)

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <thread>
 
-// A library to preload. It makes each sync slower by the milliseconds in the file $SLOW_SAVE.
+// An LD_PRELOAD library that delays each sync by the number of milliseconds in the file $SLOW_SAVE.
 namespace {
 
 int slowly(const char* call, int file) {

@@ -1,4 +1,4 @@
-"""Slow saves with real processes. A goose whose save ends before its lease stays the goose."""
+"""Slow writes of the state file. The goose stays the goose if a write finishes within its lease."""
 
 import itertools
 import pathlib
@@ -22,17 +22,17 @@ class SlowSave(harness.ClusterTest):
         self.until_voters([self.goose, *self.ducks], 3)
 
     def save(self, milliseconds):
-        """Makes the goose save once, this slowly: an observer is removed for ever."""
+        """Makes the goose save its state once, with this delay, by removing an observer."""
         observer = self.joined(self.goose)
         harness.until("it has joined", lambda: (observer.status() or {}).get("role") == "observer")
         id = observer.status()["id"]
-        self.slowness.write_text(str(milliseconds // 2))  # a save syncs a file and a folder
+        self.slowness.write_text(str(milliseconds // 2))  # A save syncs a file and its directory.
         code, _, words = self.goose.command("remove", id)
         self.slowness.write_text("0")
         observer.kill()
         return code, words
 
-    def test_that_ends_before_the_lease_has_no_effect(self):
+    def test_save_that_finishes_within_the_lease_has_no_effect(self):
         before = self.goose.status()
         for milliseconds in (5, 50, 1200):
             code, words = self.save(milliseconds)
@@ -41,9 +41,9 @@ class SlowSave(harness.ClusterTest):
                              (0, before["token"], before["starts"], "goose"),
                              f"{milliseconds} ms: {words}")
 
-    def test_that_outlives_the_lease_ends_the_tenure_but_not_the_node(self):
+    def test_save_that_outlasts_the_lease_ends_the_tenure_but_not_the_node(self):
         before = self.goose.status()
-        self.save(7_000)  # longer than the lease, but its keeper does not kill it yet
+        self.save(7_000)  # longer than the lease, but too short for the keeper to kill the node
         harness.until("a newer goose is known", lambda: (
                (self.goose.status() or {}).get("token", 0) > before["token"]))
         self.assertEqual(self.goose.status()["starts"], before["starts"], "it was not killed")
@@ -51,13 +51,13 @@ class SlowSave(harness.ClusterTest):
 
 
 class SlowDisk(harness.ClusterTest):
-    def test_is_found_by_the_command_that_asks_all_nodes(self):
+    def test_is_reported_by_status_all(self):
         slowness = pathlib.Path(self.folder, "slowness")
-        slowness.write_text("0")  # The goose would not make a slow node a voter.
+        slowness.write_text("0")  # The goose would not promote a slow node to voter.
         goose = self.first()
         slow = self.joined(goose, **PRELOAD, SLOW_SAVE=slowness)
         self.until_voters([goose, slow, self.joined(goose)], 3)
-        slowness.write_text("300")  # twice a save, which is more than a tenth of the promise
+        slowness.write_text("300")  # Two syncs per save exceed a tenth of the election timeout.
         values = itertools.count(100)
 
         def is_found():
@@ -67,8 +67,8 @@ class SlowDisk(harness.ClusterTest):
 
 
 class SlowSaveOfRun(RunTest):
-    def test_with_little_lease_left_starts_no_command(self):
-        """The first save of its tenure takes nearly all of the goose's lease."""
+    def test_command_waits_for_a_renewal_if_little_lease_is_left(self):
+        """The goose's first save after its election uses up nearly all of its lease."""
         slowness = pathlib.Path(self.folder, "slowness")
         slowness.write_text("2000")
         node = self.run_one("--once", "--grace", "2s", cmd=["true"], **PRELOAD,
@@ -76,7 +76,7 @@ class SlowSaveOfRun(RunTest):
         self.assertEqual(node.wait(), 0, node.words())
         self.assert_says(node, "waiting for the next lease renewal before starting the command")
 
-    def test_does_not_save_the_command_when_the_keeper_dies(self):
+    def test_command_is_killed_if_the_keeper_dies_during_a_slow_save(self):
         slowness = pathlib.Path(self.folder, "slowness")
         slowness.write_text("0")
         goose = self.run_one(DUCK_PROMISE=harness.LONG, **PRELOAD, SLOW_SAVE=slowness)

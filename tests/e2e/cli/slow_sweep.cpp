@@ -6,8 +6,8 @@
 #include <string>
 #include <thread>
 
-// A library to preload. It makes each look at all processes slower by SLOW_SWEEP milliseconds, as
-// if there were thousands of processes.
+// An LD_PRELOAD library that delays each scan of /proc by SLOW_SWEEP milliseconds, as if there were
+// thousands of processes.
 extern "C" DIR* opendir(const char* path) {
   const char* const milliseconds = std::getenv("SLOW_SWEEP");  // NOLINT(concurrency-mt-unsafe)
   if (milliseconds != nullptr && std::string{path} == "/proc") {

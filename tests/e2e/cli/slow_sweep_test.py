@@ -1,5 +1,5 @@
-"""A look at all processes that takes longer than the lease, with real processes. The lease is
-renewed meanwhile.
+"""A scan of /proc that takes longer than the lease. The node must keep renewing its lease during
+the scan.
 """
 
 import signal
@@ -12,7 +12,7 @@ PRELOAD = harness.preloading(harness.path_argument(2))
 
 
 class SlowSweep(RunTest):
-    def test_has_killed_all_before_another_node_is_the_goose(self):
+    def test_kills_all_processes_before_another_node_becomes_the_goose(self):
         nodes = self.cluster_of_three("--contain", "sweep", **PRELOAD,
                                       SLOW_SWEEP=1250 * harness.PROMISE_S)
         old = self.goose_of(nodes)

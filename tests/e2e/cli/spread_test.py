@@ -1,4 +1,4 @@
-"""`spread` moves one name after the other, and waits for each: it asks a fake node."""
+"""`spread` moves services one at a time and waits for each move. Uses a fake node."""
 
 import itertools
 import threading
@@ -10,15 +10,15 @@ A, B = ({"id": f"{it:016x}", "address": f"localhost:{it}"} for it in (1, 2))
 
 
 def name(word, machine, *waiting, **more):
-    """One name as GET /names shows it. `machine`: none has it."""
+    """Returns one entry of GET /names. `machine` is None if the service is not running anywhere."""
     has = {"goose": machine, "token": 1, "since_ms": 1} if machine else {}
     return {"name": word, "runners": 2, "waiting": list(waiting)} | has | more
 
 
 class Spread(unittest.TestCase):
     def spread(self, *looks, on_move=lambda: {"detail": "done"}, options=()):
-        """Types `spread` at a node that shows these names, one list after the other. The last one
-        stays. Returns the result, and the paths of the node that were asked for.
+        """Runs `spread` against a node that returns each of these service lists in turn, and then
+        repeats the last. Returns the result and the requested paths.
         """
         shown = itertools.chain(looks, itertools.repeat(looks[-1]))
         places = itertools.chain([(7, 1)] * 4, itertools.repeat((8, 2)))
@@ -33,7 +33,7 @@ class Spread(unittest.TestCase):
         done = harness.call("spread", "--node", node.address, *options)
         return done, [path for _, path in node.asked if path.startswith("/names")]
 
-    def test_waits_until_a_name_is_on_the_next_machine(self):
+    def test_waits_until_the_service_is_on_its_new_machine(self):
         before = [name("x", A, B), name("y", A, B), name("z", A, B)]
         after = [name("x", B, A), *before[1:]]
         late = 202, {"in_force": False, "detail": "x leaves localhost:1."}
@@ -44,14 +44,14 @@ class Spread(unittest.TestCase):
         self.assertEqual(asked.count("/names/x/handover"), 1)
         self.assertEqual(asked.count("/names/x/status"), 5, "it looks until the name has moved")
 
-    def test_says_why_a_name_cannot_get_a_machine(self):
+    def test_reports_why_no_machine_can_take_a_service(self):
         why = "the goose b:4001 is of an older release"
         done, asked = self.spread([name("x", A, B), name("y", None, B, cause=why)])
         error = f"duckduckgoose: no machine can take over y right now: {why}\n"
         self.assertEqual(done, (harness.TRY_AGAIN, "", error))
         self.assertEqual(asked, ["/names"])
 
-    def test_says_where_a_command_still_stops(self):
+    def test_reports_where_a_service_is_still_stopping_on_timeout(self):
         is_over = threading.Event()
         self.addCleanup(is_over.set)
         (code, _, err), _ = self.spread([name("x", A, B), name("y", A, B)],

@@ -1,5 +1,5 @@
-"""`status` knows whether a service runs: its states, its settings on several machines, and runners
-that have failed. Needs root, for an /etc and a /run of its own.
+"""What `status` reports about a service: its state, settings that differ between machines, and
+failed runners. Needs root, for a private /etc and /run.
 """
 
 import json
@@ -28,7 +28,7 @@ class StatesTest(ServiceTest):
 
 
 class States(StatesTest):
-    def test_runs_only_while_its_check_succeeds(self):
+    def test_service_is_running_only_while_its_health_check_passes(self):
         self.run_at(self.a.port, "--health", f"test -e {self.switch}", "--start-timeout", "1m")
         self.until_state("starting", "its health check has not passed yet")
         self.assertEqual(harness.code_of(self.a, "GET", f"/names/{self.name}/goose"), 200)
@@ -54,7 +54,7 @@ class States(StatesTest):
             for it in service["tenures"][0].get("outages", []) if "until" in it])
         self.assertEqual(outage["why"], "its health check is failing: exit code 1")
 
-    def test_fails_if_its_command_does_not_stay(self):
+    def test_service_is_failing_if_its_command_does_not_keep_running(self):
         for command, why in (("exit 3", "its command failed with exit code 3"),
                              ("true", "its command exited immediately"),
                              ("sleep 1000 &", "its command forked into the background")):
@@ -64,9 +64,9 @@ class States(StatesTest):
             runner.wait()
             self.until_findings()
 
-    def test_is_stopping_until_its_command_has_ended(self):
-        # A `sleep` that the shell forks just now may miss the SIGTERM. With `mixed` it is killed
-        # when the shell has ended, and otherwise it would have the whole minute.
+    def test_service_is_stopping_until_its_command_has_exited(self):
+        # A `sleep` that the shell has only just forked might miss the SIGTERM. With `mixed`, it is
+        # killed as soon as the shell exits, instead of after the full minute.
         command = self.stays(f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM")
         runner = self.run_at(self.a.port, "--stop-timeout", "1m", "--kill-mode", "mixed",
                              cmd=command)
@@ -76,7 +76,7 @@ class States(StatesTest):
         self.switch.touch()
         self.assertEqual(runner.wait(), 0)
 
-    def test_a_broken_machine_gives_way_to_one_that_comes_later(self):
+    def test_failing_machine_hands_over_to_a_spare_that_starts_later(self):
         self.run_at(self.a.port, cmd=self.script('echo try >>$BOOK; exit 1'))
         self.until_state("failing")
         harness.until("it has found no other machine", lambda: len(self.lines()) >= 4)
@@ -86,7 +86,7 @@ class States(StatesTest):
         self.until_machines("running", "aside")
         self.assertIn("its command failed repeatedly", self.until_findings("name_unhealthy"))
 
-    def test_other_words_are_a_note_and_another_kind_is_a_fault(self):
+    def test_different_commands_are_a_note_and_different_service_types_a_finding(self):
         self.run_at(self.a.port, cmd=["sleep", "1000"])
         self.until_state("running")
         for options, command, codes, notes in (
@@ -119,7 +119,7 @@ class States(StatesTest):
 
 
 class Units(StatesTest):
-    """The test plays systemd: it runs the commands of duckduckgoose@.service."""
+    """The test stands in for systemd by running the commands in duckduckgoose@.service."""
 
     def setUp(self):
         super().setUp()
@@ -137,7 +137,7 @@ class Units(StatesTest):
         self.file.write_text(text)
         self.run_folder.mkdir(parents=True, exist_ok=True)
         self.starts += 1
-        self.nodes.append(Runner(self.folder, harness.free_port()))  # the port names its log
+        self.nodes.append(Runner(self.folder, harness.free_port()))  # The port names its log.
         return self.nodes[-1].start_as([harness.PROGRAM, "run", "--name", self.name],
                                        **self.variables())
 
@@ -164,7 +164,7 @@ class Units(StatesTest):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=20\n")
         self.assertEqual(self.delay_of_disabled(), 300_000)
 
-    def test_disable_fails_while_an_exited_runner_has_left_a_failed_stop(self):
+    def test_disable_fails_while_an_exited_runner_has_a_failed_stop_marker(self):
         runner = self.start_unit("CMD=sleep 1000\n")
         self.until_state("running")
         runner.signal(signal.SIGTERM)
@@ -196,7 +196,7 @@ class Units(StatesTest):
         self.until_machines("stopped")
         self.assertEqual(self.b.command("disable", self.name)[0], 0)
 
-    def test_a_runner_that_has_failed_is_known_until_it_is_repaired_or_disabled(self):
+    def test_a_runner_that_has_failed_is_reported_until_it_is_repaired_or_disabled(self):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
         self.assertIn(f"journalctl -u duckduckgoose@{self.name}", text)
@@ -277,15 +277,15 @@ class Units(StatesTest):
         self.until_machines("running")
         self.assertEqual(self.b.command("cordon")[0], 0)
 
-    def test_a_runner_that_is_enabled_and_has_not_started_is_missed(self):
+    def test_a_runner_that_is_enabled_but_has_not_started_is_reported(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\n")
         self.assertIn("has not started", self.until_findings("name_nowhere"))
 
-    def test_a_runner_that_could_not_write_its_record_is_missed(self):
+    def test_a_runner_that_could_not_write_its_record_is_reported_as_not_started(self):
         pathlib.Path("/run/duckduckgoose-names", self.name).mkdir(parents=True, exist_ok=True)
-        self.test_a_runner_that_is_enabled_and_has_not_started_is_missed()
+        self.test_a_runner_that_is_enabled_but_has_not_started_is_reported()
 
-    def test_a_runner_of_another_cluster_or_of_a_store_is_no_fault(self):
+    def test_a_runner_of_another_cluster_or_of_a_store_is_not_a_finding(self):
         port = harness.free_port()
         for line in f"DUCK_PORT={port}", "DUCK_ELECTOR=script:/nowhere":
             self.end_unit(self.start_unit(f"CDM=sleep 1000\n{line}\n"))
@@ -320,7 +320,7 @@ class IgnoredVariables(StatesTest):
                          "--kill-mode, --takeover-delay instead$")
         self.assertNotIn("password", warning)
 
-    def test_leave_out_those_from_the_configuration_file_of_the_node(self):
+    def test_exclude_those_from_the_nodes_configuration_file(self):
         defaults = pathlib.Path("/etc/default/duckduckgoose")
         self.addCleanup(defaults.unlink)
         defaults.write_text('DUCK_ON_GOOSE="echo \\"a b\\""\nDUCK_PRIORITY=10\n')
@@ -338,7 +338,7 @@ class IgnoredVariables(StatesTest):
 
 
 class Disk(harness.ClusterTest):
-    def test_that_is_full_is_a_finding(self):
+    def test_full_disk_is_a_finding(self):
         node = self.node()
         node.data.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", node.data], check=True)

@@ -1,4 +1,4 @@
-"""How a node ends, and what a frozen node answers when it wakes."""
+"""How a node shuts down, and how a frozen node responds when it resumes."""
 
 import contextlib
 import os
@@ -10,7 +10,7 @@ from tests.support import harness, processes
 
 
 class Stop(harness.ClusterTest):
-    def test_of_the_goose_hands_over_at_once(self):
+    def test_goose_hands_over_immediately(self):
         for number in (signal.SIGTERM, signal.SIGINT):
             with self.subTest(signal=number):
                 nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
@@ -24,7 +24,7 @@ class Stop(harness.ClusterTest):
                 self.assertEqual(status["voters"], 3, "it stays a member")
                 self.end_all()
 
-    def test_of_a_duck_changes_nothing(self):
+    def test_restarting_a_duck_causes_no_election(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]
@@ -35,8 +35,8 @@ class Stop(harness.ClusterTest):
         self.until_voters(nodes, 3)
         self.assertEqual(self.until_one_goose(nodes).status()["term"], term)
 
-    def test_of_all_nodes_one_after_the_other_leaves_the_cluster_a_goose(self):
-        """After `wait` the restarted voter can vote, so the next one may be stopped."""
+    def test_rolling_restart_with_wait_keeps_the_quorum(self):
+        """Once `wait` returns, the restarted voter can vote, so it is safe to stop the next one."""
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         for node in nodes:
             node.signal(signal.SIGTERM)
@@ -46,18 +46,18 @@ class Stop(harness.ClusterTest):
             self.assertEqual(code, 0, err)
             self.assertNotEqual(node.status()["role"], "restarting")
 
-    def test_of_a_lone_goose_is_quick(self):
+    def test_lone_goose_stops_and_restarts_without_delay(self):
         node = self.first(DUCK_PROMISE=harness.LONG)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
-        # A single voter that gave no hold waits for no old promise.
+        # A sole voter that granted no hold does not wait for the election timeout.
         node.start()
         harness.until("it is the goose again", node.is_goose)
 
 
 class Hangup(harness.ClusterTest):
     def in_terminal(self, *wrapper):
-        """A goose with a terminal of its own, and the descriptor that keeps this terminal."""
+        """Starts a goose on its own pseudoterminal. Returns the node and the master descriptor."""
         ours, theirs = os.openpty()
         node = self.node()
         node.wrapper, node.input = ("setsid", "--ctty", *wrapper), theirs
@@ -66,7 +66,7 @@ class Hangup(harness.ClusterTest):
         harness.until("it is the goose", node.is_goose)
         return node, ours
 
-    def test_of_its_terminal_stops_the_node(self):
+    def test_closing_the_terminal_stops_the_node(self):
         node, terminal = self.in_terminal()
         os.close(terminal)
         self.assertEqual(node.wait(), 0, node.words())
@@ -76,13 +76,13 @@ class Hangup(harness.ClusterTest):
         node, terminal = self.in_terminal("nohup")
         node.signal(signal.SIGHUP)
         os.close(terminal)
-        for _ in range(50):  # With each answer SIGHUP has had more time to stop the node.
+        for _ in range(50):  # Each request gives SIGHUP more time to stop the node.
             self.assertFalse(node.status()["draining"])
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
 
-    def test_without_a_terminal_changes_nothing(self):
-        """logrotate sends it to the services of all machines in the same minute."""
+    def test_is_ignored_without_a_terminal(self):
+        """logrotate can send SIGHUP to the nodes on all machines within the same minute."""
         for variables in {"DUCK_ON_CHANGE": "true", "DUCK_ON_GOOSE": "true"}, {"DUCK_NO_KEEPER": 1}:
             with self.subTest(told=variables):
                 node = self.node()
@@ -92,7 +92,7 @@ class Hangup(harness.ClusterTest):
                 if "DUCK_ON_GOOSE" in variables:
                     self.assert_says(node, "the on-goose hook succeeded")
                 before = node.status()
-                # As `systemctl kill`, which sends it to all processes of the service.
+                # Signal every process of the unit, as `systemctl kill` does.
                 everybody = node.process.pid, *processes.children(node.process.pid)
                 self.assertEqual(len(everybody), 1 if "DUCK_NO_KEEPER" in variables else 3)
                 for number in signal.SIGHUP, signal.SIGUSR1:
@@ -107,8 +107,8 @@ class Hangup(harness.ClusterTest):
                 node.signal(signal.SIGTERM)
                 self.assertEqual(node.wait(), 0)
 
-    def test_without_a_terminal_does_not_end_a_node_that_starts(self):
-        """The node wants to warn of a setting, and waits because nobody reads its warnings."""
+    def test_is_ignored_without_a_terminal_during_startup(self):
+        """The node is held in startup because it writes a warning to a full pipe."""
         node = self.node()
         warnings = pathlib.Path(self.folder, "warnings")
         os.mkfifo(warnings)
@@ -130,7 +130,7 @@ class Hangup(harness.ClusterTest):
 
 
 class LeaveOnStop(harness.ClusterTest):
-    def test_removes_the_node_that_is_stopped_also_the_goose(self):
+    def test_removes_the_stopped_node_even_if_it_is_the_goose(self):
         nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         goose = self.until_one_goose(nodes)
         token = goose.status()["token"]
@@ -157,8 +157,8 @@ class LeaveOnStop(harness.ClusterTest):
         self.assert_says(needed, "left the cluster")
         self.until_voters([goose, *newcomers], 3)
 
-    def test_is_cancelled_if_the_node_is_needed_after_all(self):
-        """One voter is stopped when another one leaves, and no node knows that yet."""
+    def test_is_cancelled_if_the_node_turns_out_to_be_needed_for_a_quorum(self):
+        """One voter freezes just as another leaves, before any node has noticed."""
         nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         goose = self.until_one_goose(nodes)
         still, needed = [node for node in nodes if node is not goose]
@@ -174,7 +174,7 @@ class LeaveOnStop(harness.ClusterTest):
             os.kill(pid, signal.SIGCONT)
         self.until_voters(nodes, 3)
 
-    def test_of_the_last_node_keeps_the_cluster(self):
+    def test_last_node_keeps_its_cluster(self):
         node = self.first(DUCK_LEAVE_ON_STOP=1)
         cluster = node.status()["cluster_id"]
         node.signal(signal.SIGTERM)
@@ -184,7 +184,7 @@ class LeaveOnStop(harness.ClusterTest):
         harness.until("it is the goose again", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], cluster)
 
-    def test_without_a_majority_gives_up_after_the_time_for_a_change(self):
+    def test_times_out_without_a_quorum(self):
         nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         last = self.until_one_goose(nodes)
         for node in nodes:
@@ -196,7 +196,7 @@ class LeaveOnStop(harness.ClusterTest):
 
 
 def ask_ahead(node):
-    """Sends a request and returns the connection. A frozen node answers when it wakes."""
+    """Sends a request and returns the connection. A frozen node responds once it resumes."""
     connection = socket.create_connection(("127.0.0.1", node.port), timeout=harness.LIMIT)
     connection.sendall(b"GET /status HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
     return connection
@@ -211,8 +211,9 @@ def answer_of(connection):
 
 
 class Frozen(harness.ClusterTest):
-    # The request came while another node may have been the goose for long.
-    def test_goose_is_a_duck_as_soon_as_it_wakes(self):
+    # The requests queue up while the node is frozen. By the time it reads them, another node might
+    # long have been the goose.
+    def test_goose_reports_itself_as_a_duck_as_soon_as_it_resumes(self):
         nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         old = self.until_one_goose(nodes)
         before = old.status()
@@ -229,7 +230,7 @@ class Frozen(harness.ClusterTest):
             self.assertFalse(old.is_goose())
         self.assertIs(self.until_one_goose(nodes), new)
 
-    def test_duck_does_not_depose_the_goose_when_it_wakes(self):
+    def test_duck_does_not_depose_the_goose_when_it_resumes(self):
         nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]

@@ -1,4 +1,4 @@
-"""`duckduckgoose status --all`: what is wrong in a cluster, and what to type."""
+"""`duckduckgoose status --all` reports what is wrong in a cluster and how to fix it."""
 
 import datetime
 import http.server
@@ -14,12 +14,12 @@ import time
 from tests.support import harness
 from tests.support.secret_fixture import SecretTest
 
-WRONG = 1  # There is a goose, and something is wrong.
+WRONG = 1  # There is a goose, but also at least one finding.
 
 
 class SurveyTest(SecretTest):
     def survey(self, node, *words, **variables):
-        """The exit code, the codes of the findings, and the answer of --json."""
+        """Returns the exit code, the codes of the findings, and the parsed JSON output."""
         words = words or ("--node", node.address)
         code, out, err = harness.call("status", "--all", "--json", *words,
                                       env=harness.environment(**variables))
@@ -29,7 +29,7 @@ class SurveyTest(SecretTest):
         return code, {it["code"] for it in answer["findings"]}, answer
 
     def until_found(self, node, *codes):
-        """Waits until exactly these troubles are found. Returns the answer."""
+        """Waits until there are exactly these findings, and returns the parsed output."""
         def found():
             code, present, answer = self.survey(node)
             return answer if (code, present) == (WRONG, set(codes)) else None
@@ -37,7 +37,7 @@ class SurveyTest(SecretTest):
 
 
 class Survey(SurveyTest):
-    def test_of_a_healthy_cluster_names_the_goose_and_finds_nothing(self):
+    def test_healthy_cluster_shows_the_goose_and_no_findings(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         duck = next(node for node in nodes if node is not goose)
@@ -55,7 +55,7 @@ class Survey(SurveyTest):
         self.assertLessEqual(max(map(len, out.splitlines())), 80)
         self.assertEqual(duck.command("status", "--all", "--quiet"), (0, "", ""))
 
-    def test_says_how_to_start_dead_nodes_until_there_is_no_goose(self):
+    def test_explains_how_to_restart_dead_nodes_and_reports_quorum_loss(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         one, two = (node for node in nodes if node is not goose)
@@ -101,7 +101,7 @@ class Survey(SurveyTest):
         self.assertIn("restart it with the same --data option", " ".join(out.split()))
         self.assertNotIn("DUCK_PORT=", out)
 
-    def test_finds_the_others_if_the_node_of_this_machine_is_dead(self):
+    def test_queries_the_other_nodes_if_the_local_node_is_down(self):
         nodes = self.cluster(3)
         nodes[0].kill()
         goose = self.until_one_goose(nodes[1:])
@@ -116,13 +116,13 @@ class Survey(SurveyTest):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         duck = next(node for node in nodes if node is not goose)
-        duck.signal(signal.SIGSTOP)  # its keeper would end it
+        duck.signal(signal.SIGSTOP)  # Otherwise the keeper would kill the node.
         os.kill(duck.pid(), signal.SIGSTOP)
         _, found, answer = self.survey(None, "--node", goose.address, "--timeout", "1s")
         self.assertIn("unreachable", found)
         self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
 
-    def test_finds_a_node_with_another_secret(self):
+    def test_finds_a_node_with_a_different_secret(self):
         own = pathlib.Path(self.folder, "third")
         shutil.copy2(self.secret, own)
         first = self.first(DUCK_SECRET_FILE=self.secret)
@@ -136,7 +136,7 @@ class Survey(SurveyTest):
         answer = self.until_found(first, "other_secret")
         self.assertEqual(answer["findings"][0]["nodes"], [third.address])
 
-    def test_finds_a_node_with_another_job(self):
+    def test_finds_a_node_with_a_different_workload(self):
         first = self.first(DUCK_ON_GOOSE="true")
         same = self.joined(first, DUCK_ON_GOOSE="true")
         other = self.joined(first, DUCK_ON_GOOSE="true # as before")
@@ -153,7 +153,7 @@ class Survey(SurveyTest):
         harness.until("it knows that", lambda: (removed.status() or {}).get("role") == "removed")
         alone = self.first()
         join = ",".join(node.address for node in [*nodes, alone])
-        for asked in goose, alone:  # the larger cluster is the right one, whoever is asked
+        for asked in goose, alone:  # Whichever node is queried, the larger cluster wins.
             code, found, answer = self.survey(None, "--timeout", "20s", DUCK_JOIN=join,
                                               DUCK_PORT=asked.port)
             self.assertEqual((code, found), (WRONG, {"not_a_member", "other_cluster"}))
@@ -161,7 +161,7 @@ class Survey(SurveyTest):
             self.assertEqual({it["code"]: it["nodes"] for it in answer["findings"]}, {
                 "not_a_member": [removed.address], "other_cluster": [alone.address]})
 
-    def test_finds_that_no_node_can_follow_the_goose(self):
+    def test_finds_that_no_node_can_succeed_the_goose(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         for node in nodes:
@@ -169,14 +169,14 @@ class Survey(SurveyTest):
                 self.assertEqual(goose.command("cordon", node.address)[0], 0)
         self.until_found(goose, "no_successor")
 
-    def test_finds_a_host_with_too_many_votes(self):
+    def test_finds_a_failure_domain_with_too_many_voters(self):
         first = self.first(DUCK_HOST="rack1")
         self.until_voters([first, self.joined(first, DUCK_HOST="rack1"),
                            self.joined(first, DUCK_HOST="rack2")], 3)
         answer = self.until_found(first, "fatal_host")
         self.assertIn("rack1 hosts 2 of the 3 voters", answer["findings"][0]["what"])
 
-    def test_finds_work_that_nobody_does(self):
+    def test_finds_a_workload_that_no_node_runs(self):
         first = self.first()
         able = self.joined(first, DUCK_ON_GOOSE="true")
         self.until_voters([first, able, self.joined(first)], 3)
@@ -193,7 +193,7 @@ class Survey(SurveyTest):
 
 
 class Node(http.server.BaseHTTPRequestHandler):
-    """Answers each path with what its function in `server.answers` returns."""
+    """Responds to each path with the result of its function in `server.answers`."""
 
     def do_GET(self):
         body = self.server.answers[self.path.split("?")[0]]().encode()
@@ -207,7 +207,7 @@ class Node(http.server.BaseHTTPRequestHandler):
 
 
 class WithFakeNode(SurveyTest):
-    """Nodes whose machines have troubles that a test cannot make."""
+    """Fake nodes report problems that a test cannot cause on a real machine."""
 
     def setUp(self):
         super().setUp()
@@ -245,7 +245,7 @@ class WithFakeNode(SurveyTest):
         server.answers = {"/status": lambda: json.dumps(status), "/history": history,
                           "/members": lambda: json.dumps({"members": self.members})}
 
-    def test_troubles_are_found(self):
+    def test_finds_version_skew_clock_skew_overload_and_disagreement(self):
         first, second, third = self.servers
         self.assertEqual(self.survey(first)[:2], (0, set()))
         self.answer(second, 1, version="0.1.0")
@@ -256,14 +256,14 @@ class WithFakeNode(SurveyTest):
                                         "timers": {"all": 100, "slow": 10}, "names": [],
                                         "ill_names": []})
         self.assertEqual(self.survey(first)[:2], (WRONG, {"busy"}))
-        # Its address would stand in a command that somebody copies.
+        # The address would otherwise appear in a suggested command that a user might paste.
         self.answer(second, 1, address="b:1; rm x")
         self.assertEqual(self.survey(first)[:2], (WRONG, {"unreachable"}))
         self.answer(second, 1)
         self.answer(third, 2, goose=None, cause="2 of 3 voters unreachable")
         self.assertEqual(self.survey(first)[:2], (WRONG, {"disagrees"}))
 
-    def test_a_node_that_never_answers_costs_one_limit(self):
+    def test_unresponsive_node_is_reported_after_the_timeout(self):
         first = self.servers[0]
         with socket.create_server(("127.0.0.1", 0)) as silent:
             self.members[2]["address"] = f"127.0.0.1:{silent.getsockname()[1]}"
@@ -273,7 +273,7 @@ class WithFakeNode(SurveyTest):
         self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
         self.assertEqual([it.get("error") is None for it in answer["nodes"]].count(False), 1)
 
-    def test_200_nodes_that_never_answer_cost_one_limit(self):
+    def test_200_unresponsive_nodes_are_queried_concurrently(self):
         first = self.servers[0]
         for number in range(1, 201):
             silent = socket.create_server((f"127.0.0.{number}", 0))

@@ -11,8 +11,8 @@ from tests.support.runner_fixture import ServiceTest
 
 class TakeoverTest(ServiceTest):
     def two_runners(self, delay, *options, cmd=None):
-        """Starts runners at b and c, and returns them when b runs the command. A first runner
-        without the delay hands the service to b, because a cold start would cost the delay.
+        """Starts runners on b and c, and returns them once b runs the command. A temporary runner
+        without the delay hands the service to b, because a cold start would wait for the delay.
         """
         first = self.run_at(self.a.port, cmd=["sleep", "1000"])
         self.until_state("running")
@@ -27,7 +27,7 @@ class TakeoverTest(ServiceTest):
         return runners
 
     def stops_slowly(self):
-        """A CMD that ends only when the test says so."""
+        """Returns a CMD that, after SIGTERM, exits only once the test allows it."""
         return self.stays(f"trap 'echo term >>$BOOK; until [ -e {self.switch} ]; do sleep 0.1; "
                           "done; echo clean >>$BOOK; exit' TERM")
 
@@ -40,7 +40,7 @@ class TakeoverTest(ServiceTest):
 
 
 class Delay(TakeoverTest):
-    def test_a_service_that_is_cut_off_stops_cleanly_and_its_confirmation_frees_it(self):
+    def test_partitioned_service_stops_cleanly_and_moves_once_the_stop_is_confirmed(self):
         self.two_runners("300s", cmd=self.stops_slowly())
         command, _ = self.started()
         self.b.kill()
@@ -56,7 +56,7 @@ class Delay(TakeoverTest):
         self.started(2)
         self.assertIn("clean", self.lines())
 
-    def test_a_planned_move_has_the_time_of_a_cut_and_costs_no_delay(self):
+    def test_handover_gives_the_service_the_delay_to_stop_but_does_not_wait_it_out(self):
         self.two_runners("300s", "--stop-timeout", "1ms", cmd=self.stops_slowly())
         code, out, err = self.a.command("handover", "--name", self.name, "--timeout", "8s")
         self.assertEqual(code, 75, err)
@@ -65,11 +65,11 @@ class Delay(TakeoverTest):
         self.started(2)
         self.assertIn("clean", self.lines())
 
-    def test_the_next_machine_waits_for_a_dead_one(self):
+    def test_spare_waits_for_the_full_delay_if_the_active_machine_dies(self):
         holder, _ = self.two_runners("8s")
         died = time.monotonic()
         self.b.kill()
-        holder.signal(signal.SIGTERM)  # Its confirmation reaches nobody.
+        holder.signal(signal.SIGTERM)  # Its confirmation cannot reach the goose.
         self.started(2)
         self.assertGreater(time.monotonic() - died, 8)
 
@@ -87,7 +87,7 @@ class FailingHook(TakeoverTest):
     def until_blocked(self):
         self.until_status(f"run `systemctl stop duckduckgoose@{self.name}`")
 
-    def test_keeps_the_service_from_the_others_also_at_a_new_goose(self):
+    def test_blocks_the_takeover_even_after_the_goose_changes(self):
         self.until_blocked()
         self.hand_over_to(self.c, self.a)
         harness.until("the wait of the new goose and the delay are over",
@@ -97,7 +97,7 @@ class FailingHook(TakeoverTest):
         self.broken.unlink()
         self.started(2)
 
-    def test_blocks_after_each_restart_of_its_runner_and_not_while_that_is_stopped(self):
+    def test_blocks_the_takeover_after_a_runner_restart_but_not_once_the_runner_stops(self):
         def restarted():
             runner = self.run_at(self.b.port, "--takeover-delay", "1s", "--on-duck", "false")
             self.assert_says(runner, "might still be running here and no other machine can "
@@ -113,7 +113,7 @@ class FailingHook(TakeoverTest):
 
 
 class Warm(TakeoverTest):
-    """The delay is longer than any wait of these tests, so only a confirmed stop lets them pass."""
+    """The delay exceeds every timeout here, so these tests need a confirmed stop to pass."""
 
     def setUp(self):
         super().setUp()
@@ -153,7 +153,7 @@ class Warm(TakeoverTest):
         kill(self.holder.pid())  # Its keeper confirms the stop.
         self.holder.wait()
         self.until_works(2)
-        self.b.kill()  # The next start of this node knows nothing about that stop.
+        self.b.kill()  # After its restart, this node knows nothing about that stop.
         self.b.start()
         self.restart("false")
         self.run_at(self.a.port, "--takeover-delay", "300s", *self.options("true"))
@@ -164,7 +164,7 @@ class Warm(TakeoverTest):
 
 
 class Refusals(harness.ClusterTest):
-    def test_say_what_to_write(self):
+    def test_misused_options_are_refused_with_advice(self):
         for words, code, text in (
                 (["--name", "db", "--takeover-delay", "301s"], 2, "maximum takeover delay is 5m"),
                 (["--name", "db", "--takeover-delay", "9s", "--elector", "script:/bin/true"], 2,

@@ -1,5 +1,5 @@
-"""A change may need longer than its command waits. Then the command says what goes on, and where to
-see the end.
+"""A change can outlast the command's timeout. The command then reports what is in progress, and how
+to check the outcome.
 """
 
 import itertools
@@ -13,11 +13,11 @@ SLOW = ["--timeout", "1s"]
 
 
 class Handover(unittest.TestCase):
-    """A node answers after 5 s at the latest, and a command may need longer to end."""
+    """A node responds within 5 s, but the workload can take longer than that to stop."""
 
     def hand_over(self, name, *looks, options=()):
-        """Types `handover` at a node that accepts it. After that the goose has each of these tokens
-        and places when somebody looks. The last one stays.
+        """Runs `handover` against a node that accepts it. Later status requests return each (token,
+        machine) pair in `looks` in turn, and then repeat the last.
         """
         shown = itertools.chain(looks, itertools.repeat(looks[-1]))
         late = {"in_force": False, "detail": "It ends as soon as its command has ended."}
@@ -41,7 +41,7 @@ class Handover(unittest.TestCase):
                 self.assertEqual((code, json.loads(out)),
                                  (0, {"in_force": True, "detail": f"{text}."}))
 
-    def test_is_refused_if_the_same_or_another_machine_takes_over(self):
+    def test_fails_if_the_same_machine_or_the_wrong_one_takes_over(self):
         code, _, err = self.hand_over("db", (7, 1), (8, 1))
         self.assertEqual(code, 1)
         self.assertIn("no other machine took over, so db is on localhost:1 again", err)
@@ -49,7 +49,7 @@ class Handover(unittest.TestCase):
         self.assertEqual(code, 1)
         self.assertIn("the requested node did not take over; localhost:2 is the goose", err)
 
-    def test_waits_no_longer_than_it_may(self):
+    def test_stops_waiting_after_its_timeout(self):
         for name in "", "db":
             code, out, err = self.hand_over(name, (7, 1), options=SLOW)
             self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
@@ -59,7 +59,7 @@ class Handover(unittest.TestCase):
 
 class Unfinished(unittest.TestCase):
     def change(self, *words, answers=True):
-        """Types a command at a node that works on it for longer than the command waits."""
+        """Runs a command against a node that takes longer than the command's timeout."""
         is_over = threading.Event()
         self.addCleanup(is_over.set)
 
@@ -72,13 +72,13 @@ class Unfinished(unittest.TestCase):
         self.assertEqual((code, out), (harness.TRY_AGAIN, ""), err)
         return err
 
-    def test_says_where_a_name_or_the_goose_still_is(self):
+    def test_handover_reports_where_the_service_or_the_goose_still_is(self):
         err = self.change("handover", "--name", "db")
         self.assertIn("db is on localhost:1 and must stop there before it can move", err)
         self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
         self.assertIn("The goose, localhost:1, must stop its workload", self.change("handover"))
 
-    def test_says_where_the_end_of_another_change_is_seen(self):
+    def test_other_commands_say_how_to_check_the_outcome(self):
         for words, look in ((["set", "promise", "2s"], "status --json"), (["cordon"], "status"),
                             (["remove", "0" * 15 + "2", "--confirm", "default"], "members"),
                             (["leave", "--confirm", "default"], "members")):
@@ -87,7 +87,7 @@ class Unfinished(unittest.TestCase):
                 self.assertIn("has not answered the request yet", err)
                 self.assertIn(f"`duckduckgoose {look} --node {self.node.address}`", err)
 
-    def test_is_not_said_of_a_node_that_answers_nothing(self):
+    def test_unresponsive_node_is_reported_as_such(self):
         self.assertIn("did not send a complete response",
                       self.change("set", "promise", "2s", answers=False))
 

@@ -1,7 +1,7 @@
-"""UNIT= with several units and with oneshot units, and --unit. As in unit_test.py a script stands
-for systemctl, and a folder for each control group.
+"""UNIT= with several units and with oneshot units, and --unit. As in unit_test.py, a script stands
+in for systemctl, and a directory for each control group.
 
-tests/packaging/groups_test.py has a real systemd.
+tests/packaging/groups_test.py uses a real systemd.
 """
 
 import pathlib
@@ -42,7 +42,7 @@ class WithGroup(unit_test.WithScript):
         unit_test.replace(self.stack / "cgroup.events", f"populated {int(has_any)}\n")
 
     def delay_is(self, seconds: int) -> None:
-        """As a runner with this takeover delay and an equal stop timeout records it."""
+        """Writes the file that a runner with this takeover delay and stop timeout would write."""
         (RUN / "times").write_text(f"{seconds}000000 {seconds}000000")
 
     def units_are(self, *states: str, **more: object) -> None:
@@ -58,7 +58,7 @@ class WithGroup(unit_test.WithScript):
 
 
 class Follow(WithGroup):
-    def test_starts_and_stops_each_unit_after_the_other(self) -> None:
+    def test_starts_the_units_in_order_and_stops_them_in_reverse(self) -> None:
         self.units_are("activating", "inactive")
         follow = self.start("follow")
         self.goes_on(follow)
@@ -139,7 +139,7 @@ class Follow(WithGroup):
                 self.units_are("inactive", "inactive")
                 follow.wait()
 
-    def test_lets_leftovers_hold_up_the_next_unit_for_a_third_of_the_delay(self) -> None:
+    def test_lets_leftovers_delay_the_next_stop_by_a_third_of_the_takeover_delay(self) -> None:
         self.stack_has_processes(True)
         for delay, holds_up in (1000, True), (1, False):
             self.delay_is(delay)
@@ -158,7 +158,7 @@ class Follow(WithGroup):
                 follow.kill()
         self.until_job(STOP.format("web"))
 
-    def test_waits_for_the_end_of_a_reload(self) -> None:
+    def test_waits_for_a_reload_to_finish(self) -> None:
         self.stopping("reloading")
         self.assertNotIn(STOP_ONESHOT, self.jobs())
 
@@ -186,7 +186,7 @@ class End(WithGroup):
         self.stack_is("inactive")
         self.assertEqual(self.start("end").wait(), 0)
 
-    def test_succeeds_if_the_oneshot_unit_has_failed_before_it_belonged_to_the_name(self) -> None:
+    def test_succeeds_if_the_oneshot_unit_failed_before_the_service_managed_it(self) -> None:
         self.stack_is("failed")
         self.assertEqual(self.start("end").wait(), 0)
 
@@ -207,7 +207,7 @@ class End(WithGroup):
         self.assertEqual(end.wait(), 0)
         (self.stack / "cgroup.kill").write_text("")
 
-    def test_kills_what_outlives_the_stop_only_when_the_stop_time_is_over(self) -> None:
+    def test_kills_leftover_processes_only_after_the_stop_timeout(self) -> None:
         (NAMES / "web").write_text("DUCK_TAKEOVER_DELAY=5m")  # an older runner records no times
         self.stack_has_processes(True)
         self.stack_is("inactive")
@@ -218,7 +218,7 @@ class End(WithGroup):
         (RUN / "started").write_text("stopping -1000000000\n")
         self.until_stack_is_killed(self.start("end"))
 
-    def test_does_not_kill_a_stop_command_after_the_stop_time(self) -> None:
+    def test_does_not_kill_a_stop_command_after_the_stop_timeout(self) -> None:
         self.stack_has_processes(True)
         self.stack_is("deactivating", SubState="stop")
         end = self.start("end")
@@ -255,7 +255,7 @@ class End(WithGroup):
 
 
 def guarded(folder: pathlib.Path) -> dict[str, list[str]]:
-    """The lines After= of each unit that has the guard below this folder."""
+    """Returns the After= lines of each unit that has a guard drop-in under this directory."""
     return {it.parent.stem: [line for line in it.read_text().splitlines() if "After" in line]
             for it in folder.glob("*/zz-duckduckgoose-web.conf")
             if " ".join(GUARD) in it.read_text()}
@@ -279,7 +279,7 @@ class Option(unit_test.WithScript):
         return self.node().start_as([harness.PROGRAM, "run", "--name", "web", "--port",
                                      str(harness.free_port()), *words], **self.variables)
 
-    def test_guards_its_unit_until_the_file_of_the_name_does(self) -> None:
+    def test_guards_its_unit_until_a_service_file_takes_over(self) -> None:
         runner = self.runner("--unit", "web")
         self.assert_says(runner, "waiting for the local node")
         runner.signal(signal.SIGTERM)
@@ -290,7 +290,7 @@ class Option(unit_test.WithScript):
         self.assert_says(self.runner(), "waiting for the local node")
         self.assertEqual(guarded(self.runtime), {})
 
-    def test_refuses_and_leaves_no_guard(self) -> None:
+    def test_refuses_an_unsuitable_unit_and_leaves_no_guard_behind(self) -> None:
         other = LOADED["DropInPaths"].replace("-web.conf", "-db.conf")
         oneshot = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
         for words, more, code, why in (

@@ -35,7 +35,7 @@ class UnitRunnerTest(unit_test.WithRunner):
 
 
 class Restart(UnitRunnerTest):
-    def test_that_hangs_is_not_shown_as_running(self) -> None:
+    def test_hanging_restart_is_not_shown_as_running(self) -> None:
         self.runs(self.goose)
         self.until_state("running")
         self.unit_is("activating", SubState="start", Job=17)
@@ -44,7 +44,7 @@ class Restart(UnitRunnerTest):
 
 
 class Disabled(UnitRunnerTest):
-    def test_is_the_reason_that_the_guard_gives(self) -> None:
+    def test_guard_reports_that_the_service_is_disabled(self) -> None:
         runner = self.runs(self.goose)
         self.until_state("running")
         self.addCleanup(self.goose.command, "enable", "web")
@@ -56,14 +56,14 @@ class Disabled(UnitRunnerTest):
 
 class ShortRun(UnitRunnerTest):
     def start_permitted(self, lines: str) -> Runner:
-        """Starts a runner whose unit passes the guard, and exits before anybody sees it run."""
+        """Starts a runner whose unit passes the guard, but exits before it is seen running."""
         (self.home / "own-group").write_text("0::/system.slice/web.service\n")
         self.on("start", shlex.join([
             "unshare", "--mount", "sh", "-ec", 'mount --bind own-group /proc/$$/cgroup; exec "$@"',
             "sh", os.path.realpath(harness.PROGRAM), *unit_test.GUARD]))
         return self.runner(self.goose.port, lines)
 
-    def test_is_a_success_if_the_runner_is_to_stop_afterwards(self) -> None:
+    def test_is_a_success_with_on_exit_stop(self) -> None:
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), 0)
 
     def test_is_a_failure_if_another_condition_follows_the_guard(self) -> None:
@@ -81,7 +81,7 @@ class FailedStop(UnitRunnerTest):
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
         self.assertEqual(hook.read_text(), "ran\n", "only at the start of the runner")
 
-    def test_is_assumed_after_a_start_that_fails_before_anybody_sees_it(self) -> None:
+    def test_is_assumed_if_a_start_fails_before_the_runner_sees_it(self) -> None:
         self.unit_is("inactive", **ONESHOT)
         self.unit_is("inactive", "queued", Job=17, **ONESHOT)
         self.on("start", "cp queued unit")
@@ -94,7 +94,7 @@ class FailedStop(UnitRunnerTest):
         runner.process.terminate()
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
 
-    def test_of_a_masked_unit_keeps_a_restarted_runner_blocking(self) -> None:
+    def test_masked_unit_keeps_blocking_the_service_after_a_runner_restart(self) -> None:
         runner = self.runs(self.goose, DELAY, **ONESHOT)
         self.until_state("running")
         self.unit_is("active", LoadState="masked")
@@ -106,14 +106,14 @@ class FailedStop(UnitRunnerTest):
         self.unit_is("inactive", **ONESHOT)
         self.until_state("running")
 
-    def test_that_the_unit_would_hide_from_the_recorder_is_refused(self) -> None:
+    def test_unit_that_could_hide_a_failed_stop_is_refused(self) -> None:
         self.unit_is("inactive", **ONESHOT | {"SuccessExitStatus": 1})
         self.assert_ends(self.runner(self.goose.port, DELAY), harness.CONFIGURATION,
                          "could hide a failed stop")
 
 
 class LostGuard(UnitRunnerTest):
-    def test_is_refused_at_the_start(self) -> None:
+    def test_is_refused_at_startup(self) -> None:
         self.unit_is("inactive", ExecCondition="")
         self.assert_ends(self.runner(self.goose.port), harness.CONFIGURATION,
                          "overrides the ExecCondition=")
@@ -145,7 +145,7 @@ class WorkingDirectory(UnitRunnerTest):
         return runner.start_as(["setpriv", "--bounding-set=-dac_override,-dac_read_search",
                                 harness.PROGRAM, "run", "--name", "web"], **self.variables)
 
-    def test_that_root_cannot_enter_is_refused_unless_it_is_optional(self) -> None:
+    def test_inaccessible_directory_is_refused_unless_it_is_optional(self) -> None:
         share = self.home / "my share"
         share.mkdir(mode=0)
         self.assert_ends(self.runner_without_access(str(share)), harness.CONFIGURATION,
@@ -174,7 +174,7 @@ class WithoutPidsController(unit_test.WithScript):
 
 class SafetyNet(UnitRunnerTest):
     def test_stops_and_then_kills_a_unit_that_has_started_on_a_spare(self) -> None:
-        # The runner's own cleanup kills the group too, and it is over when `disable` returns.
+        # The runner's own cleanup also kills the group, but has finished once `disable` returns.
         runner = self.runs(self.goose)
         self.until_state("running")
         self.addCleanup(self.goose.command, "enable", "web")
@@ -188,7 +188,7 @@ class SafetyNet(UnitRunnerTest):
         self.assert_says(runner, "level=error event=name_twice")
         harness.until("it kills the unit", self.is_killed)
 
-    def test_gives_up_a_stop_once_the_service_is_active_here(self) -> None:
+    def test_gives_up_stopping_the_unit_once_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose)
         self.until_state("running")
         self.addCleanup(self.goose.command, "enable", "web")
@@ -227,7 +227,7 @@ class SecondServiceFile(UnitRunnerTest):
     def other_runner_is(self, state: str) -> None:
         self.on("show", f'case $2 in *@web.bak*) echo ActiveState={state}; exit;; esac')
 
-    def test_without_a_runner_is_a_note_and_blocks_no_start(self) -> None:
+    def test_without_a_runner_is_a_note_and_does_not_block_a_start(self) -> None:
         self.other_runner_is("inactive")
         runner = self.runs(self.goose, **WITH_COPY)
         self.assertEqual(ask_guard(self.home, "web.service", "web.bak"), 0)
@@ -253,7 +253,7 @@ class SecondServiceFile(UnitRunnerTest):
         self.addCleanup(link.unlink)
         self.until_surveyed("findings", "web and web.bak")
 
-    def test_that_has_taken_the_unit_over_calls_for_a_restart(self) -> None:
+    def test_that_has_taken_over_the_unit_requires_a_runner_restart(self) -> None:
         self.other_runner_is("active")
         self.runs(self.goose)
         self.unit_is("active", DropInPaths="/a/zz-duckduckgoose-web.bak.conf")

@@ -1,7 +1,7 @@
-"""UNIT= without systemd: a script stands for systemctl, and a folder for the control group.
+"""UNIT= without systemd: a script stands in for systemctl, and a directory for the control group.
 
-The test says what `systemctl show` prints, and reads what the program has asked for.
-tests/packaging/units_test.py has a real systemd.
+Each test sets what `systemctl show` prints, and inspects the recorded calls.
+tests/packaging/units_test.py uses a real systemd.
 """
 
 import fcntl
@@ -44,7 +44,7 @@ def ask_guard(home: pathlib.Path, unit: str, name: str = "web", parent: str = "s
 
 
 def replace(path: pathlib.Path, text: str) -> None:
-    """No reader sees a part of the text."""
+    """Replaces the file atomically, so that no reader sees partial content."""
     new = path.with_name("new")
     new.write_text(text)
     new.rename(path)
@@ -84,7 +84,7 @@ class WithScript(harness.ClusterTest):
         replace(self.home / f"on-{job}", script)
 
     def calls(self) -> list[list[str]]:
-        """For each call: cgroup.freeze, pids.max, and the words."""
+        """Returns cgroup.freeze, pids.max and the arguments for each systemctl call."""
         return [it.split(" ", 2) for it in (self.home / "calls").read_text().splitlines()]
 
     def jobs(self) -> list[str]:
@@ -104,7 +104,7 @@ class WithScript(harness.ClusterTest):
                                     DUCK_NAME="web", **self.variables)
 
     def goes_on(self, command: harness.Node) -> None:
-        """The command has acted on the present state of the unit, and asks again."""
+        """Waits until the command has acted on the unit's current state, and is still polling."""
         count = len(self.calls())
         harness.until("it asks", lambda: len(self.calls()) > count + 2 or not command.runs())
         self.assertTrue(command.runs(), command.words())
@@ -117,7 +117,7 @@ class Follow(WithScript):
         self.start("follow").wait()
         self.assertEqual(self.calls()[0], ["0", "max", "start --no-block web.service"])
 
-    def test_waits_for_a_start_that_waits_for_another_unit(self) -> None:
+    def test_waits_for_a_start_that_is_queued_behind_another_unit(self) -> None:
         self.unit_is("inactive", Job=17)
         follow = self.start("follow")
         self.goes_on(follow)
@@ -129,7 +129,7 @@ class Follow(WithScript):
     def test_fails_if_systemd_skips_the_start(self) -> None:
         self.assert_ends(self.start("follow"), harness.TRY_AGAIN, "web.service did not start")
 
-    def test_stops_the_unit_once_and_ends_with_it(self) -> None:
+    def test_stops_the_unit_once_and_exits_when_it_has_stopped(self) -> None:
         self.unit_is("active")
         follow = self.start("follow")
         self.goes_on(follow)
@@ -143,13 +143,13 @@ class Follow(WithScript):
         self.assertEqual(len(self.jobs()), 2)
         self.assertFalse((RUN / "started").exists())
 
-    def test_stops_the_unit_also_if_the_signal_hits_its_question(self) -> None:
+    def test_stops_the_unit_even_if_sigterm_interrupts_a_query(self) -> None:
         self.unit_is("active")
         follow = self.start("follow")
         self.on("show", f"rm on-show; kill {follow.process.pid}; exit 1")
         self.until_job("stop --no-block web.service")
 
-    def test_fails_with_the_unit(self) -> None:
+    def test_fails_if_the_unit_fails(self) -> None:
         self.unit_is("failed", Result="core-dump")
         self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
                          "web.service failed with result core-dump")
@@ -159,13 +159,13 @@ class Follow(WithScript):
         self.start("follow")
         self.until_job("stop --no-block web.service")
 
-    def test_tells_why_systemd_refuses(self) -> None:
+    def test_reports_why_systemd_refused_the_start(self) -> None:
         self.on("start", "echo 'Unit web.socket is masked.' >&2; exit 1")
         follow = self.start("follow")
         self.assert_ends(follow, harness.TRY_AGAIN, "` failed: Unit web.socket is masked.")
         self.assertNotIn("is not responding", follow.words())
 
-    def test_ends_without_an_answer_only_if_the_unit_has_no_process(self) -> None:
+    def test_exits_without_a_response_from_systemd_only_if_the_group_is_empty(self) -> None:
         self.group_has(7)
         self.on("show", "echo - - show >>calls; exit 1")
         follow = self.start("follow")
@@ -176,7 +176,7 @@ class Follow(WithScript):
 
 
 class End(WithScript):
-    def test_is_the_only_word_that_kills(self) -> None:
+    def test_is_the_only_subcommand_that_kills(self) -> None:
         self.group_has(7)
         self.assertEqual(self.start("status").wait(), harness.USAGE)
         self.assertFalse(self.is_frozen() or self.is_killed())
@@ -194,7 +194,7 @@ class End(WithScript):
         self.assertEqual(end.wait(), 0)
         self.assertEqual(self.jobs(), [])
 
-    def test_kills_and_fails_if_systemd_does_not_answer(self) -> None:
+    def test_kills_and_fails_if_systemd_does_not_respond(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7)
         self.on("show", "exit 1")
@@ -206,7 +206,7 @@ class End(WithScript):
         self.start("end")
         self.until_job("stop --no-block web.service")
 
-    def test_does_not_thaw_what_may_belong_to_a_start(self) -> None:
+    def test_does_not_thaw_processes_that_might_belong_to_a_start(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7, 8)
         self.unit_is("deactivating", **CLEANS_UP)
@@ -222,7 +222,7 @@ class End(WithScript):
         self.assertEqual({frozen for frozen, *_ in self.calls()}, {"1"})
 
     def cleans_up(self) -> harness.Node:
-        """The keeper has frozen the group, and systemd has put ExecStopPost= there."""
+        """Simulates a group that the keeper has frozen, in which systemd runs ExecStopPost=."""
         (RUN / "started").touch()
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7)
@@ -247,7 +247,7 @@ class End(WithScript):
         self.unit_is("activating", SubState="start")
         harness.until("it kills", lambda: self.is_frozen() and self.is_killed())
 
-    def test_has_the_cleaning_repeated_if_it_was_killed(self) -> None:
+    def test_reruns_exec_stop_post_if_it_was_killed(self) -> None:
         (RUN / "started").touch()
         self.unit_is("failed", ExecStopPost="{ code=killed }\nExecStopPost={ code=exited }")
         self.unit_is("activating", "next", SubState="condition")
@@ -259,7 +259,7 @@ class End(WithScript):
         self.unit_is("inactive")
         self.assertEqual(end.wait(), 0)
 
-    def test_has_a_cleaning_that_hangs_repeated_only_once(self) -> None:
+    def test_reruns_a_hanging_exec_stop_post_only_once(self) -> None:
         (RUN / "started").touch()
         self.unit_is("deactivating", "next", **CLEANS_UP)
         self.unit_is("failed", ExecStopPost="{ code=killed }")
@@ -271,7 +271,7 @@ class End(WithScript):
         self.assertEqual(self.start("end").wait(), 0)
         self.assertEqual(self.jobs(), [START_AGAIN])
 
-    def test_asks_for_a_start_only_if_that_is_refused_and_needed(self) -> None:
+    def test_requests_a_start_only_if_cleanup_is_due_and_the_guard_will_refuse_it(self) -> None:
         for has_started, more, jobs in (
                 (True, {"ExecStopPost": "{ code=(null) }"}, [START_AGAIN]),
                 (False, {"ExecStopPost": "{ code=killed }"}, []),
@@ -290,7 +290,7 @@ class Generator(WithScript):
         folders = [f"{self.folder}/generator{it}" for it in ("", ".early", ".late")]
         return self.node().start_as([harness.PROGRAM, *folders])
 
-    def test_guards_the_unit_of_each_name(self) -> None:
+    def test_guards_the_unit_of_each_service(self) -> None:
         for name, text in {"web": "UNIT=nginx\noops", "mail": "CMD=x", "db~": "UNIT=db"}.items():
             (NAMES / name).write_text(text)
         self.assertEqual(self.generate().wait(), 0)
@@ -312,7 +312,7 @@ class Generator(WithScript):
         self.assertEqual([it for it in ordered if ordered[it]],
                          ["app.service.d/zz-duckduckgoose-web.conf"])
 
-    def test_fails_and_leaves_no_part_of_a_file_that_it_cannot_write(self) -> None:
+    def test_fails_and_leaves_no_partial_file_if_a_write_fails(self) -> None:
         for name in "web", "db":
             (NAMES / name).write_text(f"UNIT={name}")
         full = self.home / "generator/web.service.d/zz-duckduckgoose-web.conf"
@@ -324,7 +324,7 @@ class Generator(WithScript):
 
 
 class WithRunner(WithScript):
-    """Most tests share one node, because a new one gives no name for two promises."""
+    """Most tests share one node, because a new node grants no lease for two election timeouts."""
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -333,7 +333,7 @@ class WithRunner(WithScript):
         cls.addClassCleanup(cls.goose.kill)
 
     def tearDown(self) -> None:
-        """Lets the runners give the name back."""
+        """Lets the runners release the service."""
         super().tearDown()
         self.on("show", ":")
         self.group_has()
@@ -344,7 +344,7 @@ class WithRunner(WithScript):
                 it.wait()
 
     def make_group(self) -> pathlib.Path:
-        """A tmpfs hides the control groups, in the mount namespace of this test."""
+        """Hides the real control groups under a tmpfs, in this test's mount namespace."""
         mounts = pathlib.Path("/proc/self/mounts").read_text().splitlines()
         top = next((it.split()[1] for it in mounts if it.split()[2] == "cgroup2"), None)
         if top is None:
@@ -365,7 +365,7 @@ class WithRunner(WithScript):
         return runner.start_as([harness.PROGRAM, "run", "--name", "web"], **self.variables)
 
     def runs(self, node: harness.Node, lines: str = "", **more: object) -> Runner:
-        """Starts a runner whose unit obeys, and waits until that has started."""
+        """Starts a runner whose unit starts and stops on request, and waits for the start."""
         self.unit_is("inactive", **more)
         self.on("start", "sed -i s/=inactive/=active/ unit")
         self.on("stop", "sed -i s/=active/=inactive/ unit")
@@ -374,7 +374,7 @@ class WithRunner(WithScript):
         return runner
 
     def may_start(self) -> bool:
-        """Asks as a unit with PrivateNetwork=yes does."""
+        """Runs the guard without a network, as a unit with PrivateNetwork=yes would."""
         code = subprocess.run(["unshare", "--net", harness.PROGRAM, *GUARD],
                               env=harness.environment(),
                               capture_output=True, timeout=harness.LIMIT, check=False).returncode
@@ -383,7 +383,7 @@ class WithRunner(WithScript):
 
 
 class Runs(WithRunner):
-    def test_lets_the_unit_start_only_in_its_turn(self) -> None:
+    def test_lets_the_unit_start_only_while_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
         self.assertEqual(self.jobs()[0], "stop web.service", "it may have run without the name")
         self.assertTrue(self.may_start())
@@ -399,11 +399,11 @@ class Runs(WithRunner):
         self.assertTrue(self.is_frozen())
         self.assertEqual((self.home / "undone").read_text(), "undone\n" * 2)
 
-    def test_refuses_a_start_without_the_name(self) -> None:
+    def test_refuses_a_start_without_the_lease(self) -> None:
         self.assert_says(self.runner(harness.free_port()), "waiting for the local node")
         self.assert_refused(harness.call(*GUARD), 1, "only on the active machine for service web")
 
-    def test_refuses_a_start_while_the_name_is_given_away(self) -> None:
+    def test_refuses_a_start_while_the_service_is_being_handed_over(self) -> None:
         first, second = self.goose, self.joined(self.goose)
         self.runs(first)
         other = Runner(self.folder, second.port)
@@ -440,16 +440,16 @@ class Runs(WithRunner):
         harness.until("the keeper kills the unit", lambda: self.is_frozen() and self.is_killed())
         self.assertFalse(self.may_start())
 
-    def test_gives_the_unit_its_own_time_to_stop(self) -> None:
+    def test_gives_the_unit_its_own_stop_timeout(self) -> None:
         runner = self.runs(self.goose)
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
-        self.assertRaises(subprocess.TimeoutExpired, runner.wait, 9)  # A command would have 8 s.
+        self.assertRaises(subprocess.TimeoutExpired, runner.wait, 9)  # CMD= would get only 8 s.
         self.assertFalse(self.is_frozen())
         self.unit_is("inactive")
         self.assertEqual(runner.wait(), 0)
 
-    def test_takes_the_time_to_stop_from_its_file_first(self) -> None:
+    def test_stop_timeout_in_the_service_file_overrides_that_of_the_unit(self) -> None:
         runner = self.runs(self.goose, "DUCK_STOP_TIMEOUT=2s")
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
@@ -465,7 +465,7 @@ class Runs(WithRunner):
         harness.until("the node says yes", lambda: harness.call(
                *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
 
-    def test_has_a_note_as_long_as_its_cause(self) -> None:
+    def test_has_a_note_only_while_its_cause_persists(self) -> None:
         node = self.goose
         runner = self.runs(node, UnitFileState="enabled")
         advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")

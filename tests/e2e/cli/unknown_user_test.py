@@ -1,6 +1,4 @@
-"""A node in a user namespace, as in a container: there the kernel shows all users of the machine as
-the same one.
-"""
+"""A node in a user namespace, as in a container, where all of the host's users appear as one."""
 
 import json
 import os
@@ -15,8 +13,8 @@ class Contained(harness.Node):
 
 class UnknownUser(secret_fixture.SecretTest):
     @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
-    def test_gets_no_name_if_there_is_a_secret(self):
-        """There is no file for the name, so its owner is not known either."""
+    def test_cannot_run_a_service_if_there_is_a_secret(self):
+        """The service has no file, so the file's owner is not known either."""
         node = self.node(Contained).start(DUCK_SECRET_FILE=self.secret)
         harness.until("it listens", lambda: "event=goose" in node.words() or not node.runs())
         if not node.runs():

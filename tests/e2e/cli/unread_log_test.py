@@ -1,4 +1,4 @@
-"""A log that nobody reads, as after Ctrl-S or with a log driver that hangs. It has no effect on the
+"""A log that is not being read, as after Ctrl-S or with a hung log driver, must not affect the
 node.
 """
 
@@ -11,12 +11,12 @@ import termios
 
 from tests.support import harness
 
-ROOM = 4096  # The smallest size of a pipe.
-NEARLY_FULL = ROOM - 600  # Then the next lines do not fit.
+ROOM = 4096  # The minimum capacity of a pipe.
+NEARLY_FULL = ROOM - 600  # Leaves too little room for the next lines.
 
 
 class Unread(harness.Node):
-    """A node whose standard error, with its keeper's, is a small pipe. Only read() reads it."""
+    """A node that shares a small stderr pipe with its keeper. Only read() drains the pipe."""
 
     def start_as(self, command, restore_signals=True, **variables):
         self.out, log = os.pipe()
@@ -32,14 +32,14 @@ class Unread(harness.Node):
         return waiting[0] > NEARLY_FULL
 
     def read(self):
-        """Reads their log until both have ended."""
+        """Reads the log until both node and keeper have exited."""
         with open(self.out, errors="replace", encoding="utf-8") as out:
             return out.read()
 
 
 class UnreadLog(harness.ClusterTest):
     def begin(self):
-        """Starts a goose whose log is full, and two ducks."""
+        """Starts a goose whose log pipe is full, and two ducks."""
         self.goose = self.node(Unread).start(DUCK_LOG_LEVEL="debug")
         harness.until("it is the goose", self.goose.is_goose)
         self.ducks = [self.joined(self.goose) for _ in range(2)]
@@ -51,7 +51,7 @@ class UnreadLog(harness.ClusterTest):
         for to in (self.ducks[0], self.goose):
             self.hand_over_to(to, self.ducks[1])
 
-    def test_does_not_stop_a_goose(self):
+    def test_does_not_block_the_goose(self):
         self.begin()
         before = self.goose.status()
         for _ in range(3):
@@ -64,7 +64,7 @@ class UnreadLog(harness.ClusterTest):
         handovers = words.count("event=goose ")
         self.assertGreater(handovers, 2 * 3, words)
 
-    def test_does_not_stop_a_keeper(self):
+    def test_does_not_block_the_keeper(self):
         self.begin()
         node = self.goose.pid()
         os.kill(node, signal.SIGKILL)

@@ -1,4 +1,4 @@
-"""`duckduckgoose validate`. Needs root, for an /etc and a /run of its own."""
+"""`duckduckgoose validate`. Needs root, for a private /etc and /run."""
 
 import os
 import pathlib
@@ -44,7 +44,7 @@ class Validate(unit_test.WithScript):
         self.assertFalse((self.home / "ran").exists())
         self.assertEqual(sorted(pathlib.Path("/run").rglob("*")), before)
 
-    def test_errors_are_those_of_the_runner(self) -> None:
+    def test_errors_match_those_of_the_runner(self) -> None:
         for text in ("CDM=true", "CMD=true\nHOLD=yes", "HOLD=yes\nDUCK_VIP=10.0.0.7",
                      "HOLD=yes\nDUCK_VIP=10.0.0.7@none0", "HOLD=yes\nDUCK_READY=tcp://localhost",
                      "HOLD=yes\nDUCK_PRIORITY=0", "CMD=true\nDUCK_WARM=yes\nDUCK_ONCE=yes",
@@ -60,7 +60,7 @@ class Validate(unit_test.WithScript):
         code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
         self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
 
-    def test_warns_of_what_can_never_work_as_the_runner_does(self) -> None:
+    def test_warns_like_the_runner_about_settings_that_can_never_work(self) -> None:
         (NAMES / "proxy").write_text("HOLD=yes\nDUCK_VIP=10.0.0.6@lo, 10.0.0.7/32@lo")
         self.addCleanup((NAMES / "proxy").unlink)
         for text, warning in (
@@ -90,7 +90,7 @@ class Validate(unit_test.WithScript):
             self.assertEqual((code, "web and shop" in err), (expected, expected != 0), err)
         self.assertEqual(self.check("UNIT=web", "--name", "shop"), (0, ""))
 
-    def test_tells_the_order_of_the_units_from_that_of_the_installed_service(self) -> None:
+    def test_tells_a_units_own_ordering_apart_from_the_generated_drop_in(self) -> None:
         own, ours = self.home / "web.service", self.home / "zz-duckduckgoose-web.conf"
         ours.write_text("[Unit]\nAfter=db.service\n")
         self.unit_is("active", "both", After="db.service", FragmentPath=own, DropInPaths=ours)
@@ -137,7 +137,7 @@ class Validate(unit_test.WithScript):
             code, err = self.check(text)
             self.assertEqual((code, str(DEFAULTS) in err), (INVALID, is_inherited), err)
 
-    def test_name_says_which_service_the_file_is_for(self) -> None:
+    def test_name_option_selects_the_service_that_the_file_is_for(self) -> None:
         text = "CMD=true\nDUCK_ELECTOR=kubernetes:default/mail"
         self.assertEqual([self.check(text, "--name", it)[0] for it in ("mail", "web", "Mail")],
                          [0, INVALID, INVALID])
