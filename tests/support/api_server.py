@@ -1,7 +1,7 @@
-"""A real API server of Kubernetes with its etcd, in namespaces of this process. The process
-is like a pod there: it has the service account of packaging/kubernetes-account.yml.
+"""Runs a real Kubernetes API server and its etcd in this process's own namespaces.
 
-It needs root, and the programs PROGRAMS. Debian has only etcd. micromamba installs the others.
+The process looks like a pod with the service account from packaging/kubernetes-account.yml. It
+needs root and the binaries in PROGRAMS. Debian packages only etcd; micromamba installs the others.
 """
 
 import os
@@ -25,7 +25,7 @@ def missing():
 
 
 def enter():
-    """Starts this program again in namespaces of its own."""
+    """Re-executes this program in new network, mount and PID namespaces."""
     os.environ["PATH"] += f":{INSTALLED}/bin"
     if missing() and shutil.which("micromamba"):
         subprocess.run(["micromamba", "create", "--yes", "--quiet", f"--prefix={INSTALLED}",
@@ -43,7 +43,7 @@ def enter():
 
 
 class ApiServer:
-    """Its processes end with this process, because that is the first one of its namespace."""
+    """The server's processes die when this process exits, because it is PID 1 of the namespace."""
 
     def __init__(self):
         self.home = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
@@ -73,7 +73,7 @@ class ApiServer:
             subprocess.Popen([name, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kubectl(self, *words, check=True):
-        """As an administrator."""
+        """Runs kubectl as the cluster administrator and returns its stdout."""
         return subprocess.run(
             ["kubectl", f"--server=https://{ADDRESS}:{PORT}", "--token=admin",
              f"--certificate-authority={self.folder}/keys/apiserver.crt", *words], check=check,

@@ -1,6 +1,6 @@
-"""A real Chromium without a window, driven by its DevTools protocol over two pipes.
+"""Drives headless Chromium through the DevTools protocol, over two pipes.
 
-It needs no other program and no library: https://chromedevtools.github.io/devtools-protocol/
+No driver or library is needed: https://chromedevtools.github.io/devtools-protocol/
 """
 
 import base64
@@ -12,7 +12,7 @@ import shutil
 import subprocess
 import time
 
-LIMIT = 50  # seconds, for each answer
+LIMIT = 50  # Timeout for each response, in seconds.
 
 
 class CommandError(AssertionError):
@@ -20,12 +20,12 @@ class CommandError(AssertionError):
 
 
 def program():
-    """The path of the browser. None: there is none."""
+    """Returns the path of the browser, or None if none is installed."""
     return shutil.which("chromium") or shutil.which("google-chrome")
 
 
 class Browser:
-    """One page. `folder` is empty and takes the profile."""
+    """A browser with one tab. `folder` is an empty directory for the profile."""
 
     def __init__(self, folder):
         words = [program(), "--headless", "--remote-debugging-pipe", f"--user-data-dir={folder}",
@@ -63,7 +63,7 @@ class Browser:
         os.close(self.output)
 
     def read(self, seconds):
-        """The next message. None: there was none in this time."""
+        """Returns the next message, or None on timeout."""
         end = time.monotonic() + seconds
         while b"\0" not in self.rest:
             if not select.select([self.input], [], [], max(0, end - time.monotonic()))[0]:
@@ -76,7 +76,7 @@ class Browser:
         return json.loads(message)
 
     def call(self, method, **parameters):
-        """Carries out one command of the protocol, and returns its result."""
+        """Sends one DevTools command and returns its result."""
         self.number += 1
         message = {"id": self.number, "method": method, "params": parameters}
         if self.session:
@@ -95,7 +95,7 @@ class Browser:
             self.events.append(answer)
 
     def event(self, method, fits=lambda _: True):
-        """Waits for an event that fits, and returns its parameters."""
+        """Waits for an event for which `fits` is true, and returns its parameters."""
         end = time.monotonic() + LIMIT
         while True:
             for event in self.events:
@@ -112,7 +112,7 @@ class Browser:
             raise AssertionError(f"cannot open {url}: {error}")
 
     def run(self, script):
-        """The value of a JavaScript expression. None also while another page is loading."""
+        """Evaluates a JavaScript expression. Returns None while another page is loading."""
         try:
             answer = self.call("Runtime.evaluate", expression=script, returnByValue=True,
                                awaitPromise=True, userGesture=True)
@@ -121,11 +121,11 @@ class Browser:
         return answer["result"].get("value")
 
     def text(self):
-        """All that a reader sees."""
+        """Returns the visible text of the page."""
         return self.run("document.body?.innerText") or ""
 
     def errors(self):
-        """What the browser has complained of, such as a breach of the content security policy."""
+        """Returns the logged errors, such as CSP violations, and the uncaught exceptions."""
         self.run("0")
         logged = [event["params"]["entry"]["text"] for event in self.events
                   if event.get("method") == "Log.entryAdded"]
@@ -140,7 +140,7 @@ class Browser:
         self.call("Emulation.setEmulatedMedia", features=[scheme])
 
     def picture(self, path, whole=False):
-        """Writes a PNG file of what is seen, or of the whole page."""
+        """Saves a PNG screenshot of the viewport, or of the whole page."""
         data = self.call("Page.captureScreenshot", format="png", captureBeyondViewport=whole)
         with open(path, "wb") as file:
             file.write(base64.b64decode(data["data"]))

@@ -1,10 +1,10 @@
-"""A Debian 12 of their own for the machines of the tests. Needs root and debootstrap.
+"""Builds Debian 12 root file systems for the test machines. Needs root and debootstrap.
 
 Set DEBIAN_SUITE=trixie to get Debian 13 instead.
 
-Each set of packages is installed once, from the sources of this system's apt, and is kept in
-~/.cache/duckduckgoose/debian/ for all clones. Remove that folder while no test runs, to get newer
-packages or the space back.
+Each set of packages is installed once from the host's apt sources, and is cached for all clones in
+~/.cache/duckduckgoose/debian/. To get newer packages or to free the space, remove that directory
+while no test is running.
 """
 
 import fcntl
@@ -19,7 +19,7 @@ from .processes import output_of
 
 SUITE = os.environ.get("DEBIAN_SUITE", "bookworm")
 ROOTS = CACHE / "debian"
-# Each machine has these packages.
+# The packages that every machine has.
 USUAL = ("systemd-sysv", "dbus", "libpam-systemd", "iproute2", "procps", "cron", "curl", "jq",
          "haproxy", "python3")
 SECONDS_MAX = 1200
@@ -47,7 +47,7 @@ rm -r usr/sbin/policy-rc.d etc/apt/apt.conf.d/proxies var/lib/apt/lists/*
 
 
 def sources():
-    """The addresses, suites and components from which this system gets Debian's packages."""
+    """Returns the URI, suite and component of each of the host's Debian apt sources."""
     form = "$(ORIGIN) $(REPO_URI) $(CODENAME) $(COMPONENT)"
     lines = output_of("apt-get", "indextargets", "--format", form, "Created-By: Packages")
     found = (it.split()[1:] for it in lines.splitlines() if it.startswith("Debian "))
@@ -60,21 +60,21 @@ def sources_list():
 
 
 def mirror():
-    """The address of the base system."""
-    if not sources():  # An image of a container comes without the lists of apt.
+    """Returns the URL of the mirror for debootstrap."""
+    if not sources():  # Container images ship without apt's package lists.
         subprocess.run(["apt-get", "-qq", "update"], check=False)
     found = [uri for uri, suite, _ in sources() if suite == SUITE]
     return found[0] if found else skips.skip_all(f"needs an apt source for Debian {SUITE}")
 
 
 def proxies():
-    """The lines of apt's configuration that lead to this system's proxies."""
+    """Returns the proxy settings from the host's apt configuration."""
     return "".join(f"{it}\n" for it in output_of("apt-config", "dump").splitlines()
                    if re.match(r"Acquire::\w+::.*Proxy", it))
 
 
 def variables():
-    """The environment of the scripts. debootstrap does not read the configuration of apt."""
+    """Returns the scripts' environment. debootstrap does not read apt's configuration."""
     known = {f"{scheme}_proxy": proxy for scheme, proxy in re.findall(
         r'(?m)^Acquire::(https?)::Proxy "(http.*)";', proxies())}
     return known | {key: it for key, it in os.environ.items() if key.endswith("_proxy")} | {
@@ -83,16 +83,16 @@ def variables():
 
 
 def kept(script, *words, environment=dict):
-    """The folder that this script has filled, now or in an earlier run.
+    """Returns the directory that the script populates, running the script unless it is cached.
 
-    The folder gets its name only when the script has succeeded. The script has its own mounts and
-    processes, and they hold the lock as well. So nothing is mounted below the folder of an
-    interrupted run, and nothing writes there, when the next run removes it.
+    The directory gets its final name only once the script has succeeded. The script runs in its own
+    mount and PID namespaces, and its processes inherit the lock. So when the next run removes the
+    directory of an interrupted run, nothing is mounted below it and nothing is writing to it.
     """
     done = ROOTS / hashlib.sha256(repr((script, words)).encode()).hexdigest()[:16]
     if done.exists():
         return done
-    ROOTS.mkdir(mode=0o700, parents=True, exist_ok=True)  # It has programs with the setuid bit.
+    ROOTS.mkdir(mode=0o700, parents=True, exist_ok=True)  # It contains setuid binaries.
     partial, log = done.with_suffix(".partial"), done.with_suffix(".log")
     with open(done.with_suffix(".lock"), "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -116,7 +116,7 @@ def kept(script, *words, environment=dict):
 
 
 def root_with(*packages):
-    """The root of a Debian that also has these packages. Nobody may write there."""
+    """Returns a Debian root with these extra packages. Callers must not write to it."""
     usual = kept(BASE + INSTALL, *USUAL, environment=variables)
     if not packages:
         return usual

@@ -1,5 +1,6 @@
-"""An API server of Kubernetes that has only Leases and EndpointSlices, and the service account of a
-pod. It answers as the real one does in tests/e2e/kubernetes/lease_test.py. Use it in a sandbox.
+"""A fake Kubernetes API server with only Leases and EndpointSlices, plus a pod's service account.
+
+It responds as the real server does in tests/e2e/kubernetes/lease_test.py. Use it in a sandbox.
 """
 
 import contextlib
@@ -20,7 +21,7 @@ FREE = "holder=,token=7,wait_ms=0,nonce=0000000000000001"
 
 
 def merged(old, patch):
-    """RFC 7396, without null."""
+    """Applies a JSON merge patch (RFC 7396), without support for null."""
     if not isinstance(old, dict) or not isinstance(patch, dict):
         return patch
     return old | {key: merged(old.get(key), value) for key, value in patch.items()}
@@ -41,8 +42,8 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
             generate_certificate()
         for name, text in ("token", "good"), ("namespace", NAMESPACE):
             (ACCOUNT / "new").write_text(text)
-            (ACCOUNT / "new").rename(ACCOUNT / name)  # Runners may read the file meanwhile.
-        self.server_names = set()  # The names in the hellos of TLS.
+            (ACCOUNT / "new").rename(ACCOUNT / name)  # Runners might be reading it.
+        self.server_names = set()  # The SNI names that clients have sent.
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(ACCOUNT / "ca.crt", ACCOUNT / "key")
         tls.sni_callback = lambda _, name, __: self.server_names.add(name)
@@ -51,23 +52,23 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
                           "KUBERNETES_SERVICE_PORT": self.server_address[1]}
         self.objects, self.version = {}, 0
         self.changed = threading.Condition()
-        self.requests = []  # Each as (port of the client, method, path, body), without watches.
+        self.requests = []  # (client port, method, path, body) of each request except watches.
         self.token = "good"
-        self.forbidden = set()  # Each as (method, path).
-        self.fails_once = set()  # Each as (method, path). The next such request gets status 500.
-        self.is_away = False  # Connections are closed without an answer.
-        self.hangs_up = False  # A connection is closed after each write, without a word about it.
-        self.silent_ports = set()  # The connections from these ports get no answer.
+        self.forbidden = set()  # (method, path) pairs that get status 403.
+        self.fails_once = set()  # (method, path) pairs whose next request gets status 500.
+        self.is_away = False  # If true, connections are closed without a response.
+        self.hangs_up = False  # If true, the connection is closed unannounced after each PATCH.
+        self.silent_ports = set()  # Requests from these client ports get no response.
         self.silent_paths = set()  # Requests for these paths get no response.
         self.failing_ports = {}  # The error status for all requests from each of these ports.
         self.watches_fail = False  # Open watches are cut off, and new ones get status 500.
         self.failed_watches = []  # The client port of each watch that got status 500.
         self.watchers = set()  # The client ports of the open watches that have sent an event.
-        self.before_patch = {}  # For a path: a function that runs once before the next PATCH.
+        self.before_patch = {}  # Maps a path to a function that runs before its next PATCH.
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request, client_address):
-        """Clients are killed in the middle of a request."""
+        """Suppresses the traceback, because tests kill clients in the middle of a request."""
 
     def rotate_certificate(self):
         generate_certificate()
@@ -87,7 +88,7 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         return [it[3] for it in self.requests if it[1:3] == (method, path)]
 
     def perform(self, method, path, body, is_apply):
-        """Returns the status."""
+        """Applies the request and returns its HTTP status."""
         old = self.objects.get(path)
         if method == "GET":
             return 200 if old else 404

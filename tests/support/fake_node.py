@@ -1,4 +1,4 @@
-"""A fake node over HTTP, for tests of commands: it answers what the test says."""
+"""A fake node with a scripted HTTP API, for testing the client commands."""
 
 import contextlib
 import http.server
@@ -12,7 +12,7 @@ STATUS = {"mode": "duck", "peers": [], "id": "0" * 15 + "1", "cluster": "default
 
 
 def status_of(name, token, place):
-    """GET /status, or that of a name, while the goose is at `place`."""
+    """Returns a status body for the cluster or service `name`, with the goose on port `place`."""
     goose = {"token": token, "goose": {"id": f"{place:016x}", "address": f"localhost:{place}"}}
     if not name:
         return STATUS | goose
@@ -29,7 +29,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         answer = self.server.answer(self.command, self.path, said)
         status, answer = answer if isinstance(answer, tuple) else (200, answer)
         body = json.dumps(answer).encode()
-        with contextlib.suppress(OSError):  # the command may have given up
+        with contextlib.suppress(OSError):  # The client might have timed out.
             self.send_response(status)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(body)))
@@ -43,9 +43,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 def start(test, answer):
-    """Starts a node that lives as long as the test. `answer(method, path, said)` returns what it
-    says, or its HTTP status and that. `asked` has all questions so far, and `address` is where it
-    listens.
+    """Starts a fake node that runs until the end of the test.
+
+    `answer(method, path, said)` gets the request and its JSON body, and returns either the response
+    body or (HTTP status, body). The server listens on `address` and records all requests in
+    `asked`.
     """
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     server.answer, server.asked = answer, []

@@ -1,4 +1,4 @@
-"""A fake node: it serves the real page, and says what the test wants."""
+"""A fake node that serves the real web UI with data that the test controls."""
 
 import contextlib
 import http.server
@@ -6,14 +6,15 @@ import json
 import queue
 import threading
 
-EVERY = 1  # second, as a real node
+EVERY = 1  # Seconds between state events, as on a real node.
 
 
 class FakePageNode:
-    """`page` is the text of the page, and `headers` are those of its answer. `status`, `history`,
-    `members`, `names` and `jobs` are what the node answers to GET requests for these paths. With a
-    `prefix` it stands behind a web server, which shows it below that path. `wants_login`: that
-    server sends each reader to its own page first.
+    """Serves the HTML in `page` with the response headers in `headers`.
+
+    `status`, `history`, `members`, `names` and `jobs` are the bodies of the endpoints with those
+    names. Set `prefix` to imitate a reverse proxy that serves the node under that path, and
+    `wants_login` to make that proxy redirect every request to its login page.
     """
 
     def __init__(self, page, headers, port=0):
@@ -21,8 +22,8 @@ class FakePageNode:
         self.status, self.history, self.members = {}, {"tenures": []}, None
         self.names, self.jobs = {"names": []}, {"jobs": []}
         self.asked = []     # The paths of all requests.
-        self.readers = []   # A queue for each reader of /events.
-        self.has_room = True  # For one more reader.
+        self.readers = []   # One queue for each subscriber to /events.
+        self.has_room = True  # If false, /events rejects new subscribers.
         self.prefix, self.wants_login = "", False
         self.is_closed = False
         node = self
@@ -34,7 +35,7 @@ class FakePageNode:
                 pass
 
             def do_GET(self):  # noqa: N802
-                if node.is_closed:  # A connection that was kept is not answered any more.
+                if node.is_closed:  # Stop responding on keep-alive connections too.
                     self.close_connection = True
                     return
                 node.asked.append(self.path)
@@ -92,7 +93,7 @@ class FakePageNode:
                 status = self.status
 
     def say(self, **changes):
-        """The state changes, and all readers hear of it at once."""
+        """Updates the status and pushes it to all subscribers immediately."""
         self.status = self.status | changes
         for reader in self.readers:
             reader.put(self.status)

@@ -1,5 +1,7 @@
-"""A runner as docs/protocol.md describes it: it wants a name on the machine of its node, and has a
-fake command while the machine has the name. A Book sees that no name has two of them.
+"""A fake runner that follows docs/protocol.md.
+
+It requests a service from its local node, and pretends to run a command while it has the grant. A
+Book checks that no service is ever active on two runners.
 """
 
 import contextlib
@@ -17,14 +19,14 @@ QUESTIONS_IN_GRANT = 8
 
 
 def sockets_of(node):
-    """The paths at which the node may listen for runners, the likeliest first."""
+    """Returns the possible paths of the node's runner socket, the most likely first."""
     name = pathlib.Path("duckduckgoose", f"{node.port}.sock")
     own = os.environ.get("XDG_RUNTIME_DIR")
     return ["/run" / name, *([own / name] if own else []), node.data / "runners.sock"]
 
 
 def connect_to(node):
-    """A line to the node. None: it listens nowhere."""
+    """Connects to the node's runner socket. Returns None if the node is not listening."""
     for path in sockets_of(node):
         line = socket.socket(socket.AF_UNIX)
         with contextlib.suppress(OSError):
@@ -35,12 +37,12 @@ def connect_to(node):
 
 
 class Book:
-    """Notes each turn of each name."""
+    """Records each turn of each service, and detects overlaps and stale tokens."""
 
     def __init__(self):
         self.lock = threading.Lock()
-        self.turns = []  # (name, token, runner), in their order
-        self.running = {}  # the runner by its name
+        self.turns = []  # (service, token, runner), in chronological order.
+        self.running = {}  # Maps each service to the runner that started it last.
         self.errors = []
 
     def begin(self, runner, token):
@@ -68,7 +70,7 @@ class FakeRunner(threading.Thread):
     def __init__(self, book, node, name, priority=100):
         super().__init__(daemon=True)
         self.book, self.node, self.name, self.priority = book, node, name, priority
-        self.hello = {}  # of the node
+        self.hello = {}  # The hello message that the node has sent.
         self.token = self.cluster = self.until = None
         self.number, self.asked_at, self.ask_at = 0, 0.0, None
         self.is_over = self.is_killed = False
@@ -80,17 +82,17 @@ class FakeRunner(threading.Thread):
         return until is not None and time.monotonic() < until
 
     def end(self):
-        """As when the command of a `--once` has ended: the name is free at once."""
+        """Imitates the exit of a `--once` command, which releases the service immediately."""
         self.is_over = True
         self.wake()
 
     def kill(self):
-        """As when the machine loses its power: nothing is said, and the command is dead."""
+        """Imitates a power failure: the command dies, and the runner sends nothing."""
         self.is_killed = True
         self.wake()
 
     def wake(self):
-        with contextlib.suppress(OSError):  # it has ended before
+        with contextlib.suppress(OSError):  # The thread might already have exited.
             self.waker.send(b"x")
         self.join(harness.LIMIT)
 
@@ -136,7 +138,7 @@ class FakeRunner(threading.Thread):
         return max(0.0, min(times) - time.monotonic()) if times else None
 
     def lapse(self):
-        """True: the time of the turn has just ended, and the command is dead."""
+        """Stops the fake command if the grant has just expired. Returns True if so."""
         if self.until is None or self.is_holder():
             return False
         self.until = self.ask_at = None
@@ -174,12 +176,12 @@ class FakeRunner(threading.Thread):
             elif self.is_holder() and said["token"] == self.token:
                 self.until = max(self.until, until)
             if said.get("end") and self.until:
-                self.until = self.ask_at = None  # the command ends at once
+                self.until = self.ask_at = None  # The fake command stops immediately.
                 self.ask(line)
 
 
 class FakeRunnersTest(harness.ClusterTest):
-    """A test whose runners are in one book. At its end no name may have had two of them."""
+    """A test whose runners share one Book. It fails if a service was ever active twice."""
 
     def setUp(self):
         super().setUp()

@@ -1,5 +1,6 @@
-"""The end of a node's local socket, for tests of a runner: it speaks docs/protocol.md, section 12,
-and does what the test says. So it also does what a real node shows rarely.
+"""The node's end of the local socket (docs/protocol.md, section 12), for testing a runner.
+
+The test scripts its behaviour, so it can produce situations that are rare with a real node.
 """
 
 import contextlib
@@ -14,11 +15,11 @@ HELLO = {"type": "node", "protocol": [1, 1], "version": "0.2.0", "cluster": "def
 
 
 class Connection:
-    """One runner, or the keeper of a dead one."""
+    """A connection from a runner, or from the keeper of a dead runner."""
 
     def __init__(self, node, connection):
         self.node, self.connection = node, connection
-        self.heard = []  # All that it has said, as objects.
+        self.heard = []  # Every message received, parsed from JSON.
 
     def say(self, **line):
         with contextlib.suppress(OSError):
@@ -36,7 +37,7 @@ class Connection:
 
 
 class FakeSocketNode:
-    """Gives its name to the runner that asks, while `token` is set."""
+    """Grants the service to any runner that requests it, as long as `token` is set."""
 
     def __init__(self, path, token=None, **hello):
         self.path = pathlib.Path(path)
@@ -44,10 +45,10 @@ class FakeSocketNode:
         self.path.unlink(missing_ok=True)
         self.hello = HELLO | hello
         self.lines = []
-        self.token = token  # The name is on this machine, with this token.
-        self.more = {}  # More keys of each answer.
+        self.token = token  # If set, the service is granted to this machine with this token.
+        self.more = {}  # Extra fields for each grant.
         self.lasts_us = 4_000_000
-        self.answers = True  # False: this node hears the questions, and says nothing.
+        self.answers = True  # If false, the node records `ask` messages but does not respond.
         self.listener = socket.socket(socket.AF_UNIX)
         self.listener.bind(str(self.path))
         self.listener.listen()
@@ -78,7 +79,7 @@ class FakeSocketNode:
         return answer
 
     def give(self, token, **more):
-        """Gives the name to the runner, and calls it."""
+        """Grants the service with this token, and prompts the runners to ask for it."""
         self.token, self.more = token, more
         self.call()
 
@@ -87,11 +88,11 @@ class FakeSocketNode:
             line.say(type="call")
 
     def asks(self):
-        """All questions so far, of all lines."""
+        """Returns all `ask` messages received so far, on any connection."""
         return [it for line in list(self.lines) for it in list(line.heard) if it["type"] == "ask"]
 
     def close(self):
-        """Like a node that ends."""
+        """Imitates the exit of the node."""
         self.listener.close()
         self.path.unlink(missing_ok=True)
         for line in list(self.lines):

@@ -1,4 +1,4 @@
-"""A store for `duckduckgoose run --elector`. It may be away, slow, and repeat writes."""
+"""A fake external store for `run --elector` that can be down, be slow or replay writes."""
 
 import contextlib
 import pathlib
@@ -15,12 +15,12 @@ read -r record <&3 && echo "$record"
 
 
 def held_record(holder, number):
-    """The text of a record that has a holder."""
+    """Returns the text of a lease record that `holder` holds."""
     return f"holder={holder}.1,token={number},wait_ms=60000,nonce={number:016x}"
 
 
 class FakeStore(socketserver.ThreadingTCPServer):
-    """Holds one record. Writes may come late and twice, also after their client has ended."""
+    """Holds one lease record. Writes can be delayed or replayed, even after the client exits."""
     daemon_threads = True
 
     def __init__(self, folder):
@@ -48,7 +48,7 @@ class FakeStore(socketserver.ThreadingTCPServer):
                 self.changed.notify_all()
 
     def report_change(self):
-        """`watch` may also report a change that is none."""
+        """Sends a spurious change notification, which `watch` is allowed to do."""
         with self.changed:
             self.changed.notify_all()
 

@@ -1,4 +1,4 @@
-"""The faults that a test can do to a node with a keeper, and to the command that it runs."""
+"""Faults that a test can inject into a node, its keeper and the command that it runs."""
 
 import resource
 import signal
@@ -8,16 +8,16 @@ from . import harness, processes
 from .processes import send
 
 PATIENCE_S = 60  # How long a test waits for an event.
-A_TURN_S = 0.0002  # Time on a core that is enough to notice another process's death.
+A_TURN_S = 0.0002  # Enough CPU time to notice another process's death.
 
 
 class Kept(harness.Node):
-    """A node with a keeper and commands. Finds each of these processes."""
+    """A node that runs under a keeper, with access to the PIDs of both."""
 
     child_name = "ddg-node"  # The name of the keeper's child in /proc.
 
     def keeper(self):
-        """The keeper: the started process, or its child if the wrapper keeps running."""
+        """Returns the keeper's PID: the started process, or its child if the wrapper forks."""
         if not self.runs():
             return None
         started = self.process.pid
@@ -30,7 +30,7 @@ class Kept(harness.Node):
         return keeper and processes.child_named(keeper, self.child_name)
 
     def kill(self):
-        # First the node, because the death of its keeper would wake it if it were stopped.
+        # Kill the node first, because its keeper's death would resume it if it were stopped.
         both = [pid for pid in (self.pid(), self.keeper()) if pid]
         processes.kill_at_once(both)
         if self.process is not None:
@@ -40,22 +40,21 @@ class Kept(harness.Node):
 
 
 class Faults:
-    """Each public method is one fault. It returns when the harm is done."""
+    """Each public method injects one fault, and returns when the fault has taken effect."""
 
     def __init__(self, chance, promise_s):
         self._chance, self._promise_s = chance, promise_s
         self.waited_s = 0  # How long the last _wait() took.
 
     def _wait(self, promises):
-        """Sleeps a random time of up to `promises` promises. It waits for no event: the fault
-        should come at a random moment.
-        """
+        """Sleeps for up to `promises` election timeouts, to randomise the moment of the fault."""
         self.waited_s = self._chance.random() * promises * self._promise_s
         time.sleep(self.waited_s)
 
     def _wait_beside(self, survivor):
-        """The same for up to one promise, without the time in which `survivor` waited for a core.
-        Every thread counts, because a node does not kill from its first thread.
+        """Like _wait(1), but `waited_s` excludes the time that `survivor` spent waiting for a CPU.
+
+        All threads are counted, because a node does not kill processes from its main thread.
         """
         before = processes.core_times_s(survivor)
         self._wait(1)
@@ -66,7 +65,7 @@ class Faults:
         ran, waited = (sum(times[i] - before.get(thread, (0, 0))[i]
                            for thread, times in after.items()) for i in (0, 1))
         if is_busy:
-            self.waited_s = ran  # The kernel does not tell how long the current wait has lasted.
+            self.waited_s = ran  # The kernel does not report the length of a wait in progress.
         else:
             self.waited_s = max(0, self.waited_s - waited) if ran >= A_TURN_S else 0
 
@@ -139,8 +138,10 @@ class Faults:
         harness.call("handover", "--node", victim.address)
 
     def disk_refuses(self, victim):
-        """The node cannot save any more. A handover makes a new term, which must be saved. It is
-        refused as long as the other nodes have just started.
+        """Makes the node's disk writes fail, then forces a write with a handover.
+
+        A handover starts a new term, which must be saved. It is retried, because it is refused if
+        the other nodes have only just started.
         """
         resource.prlimit(victim.pid(), resource.RLIMIT_FSIZE, (0, 0))
 
@@ -151,7 +152,7 @@ class Faults:
 
 
 class CommandFaults(Faults):
-    """Adds the faults of the command that the node runs."""
+    """Adds faults that target the command that the node runs."""
 
     def __init__(self, chance, promise_s, commands):
         super().__init__(chance, promise_s)
@@ -163,7 +164,7 @@ class CommandFaults(Faults):
             harness.until(f"{pid} is gone", lambda: not processes.exists(pid), PATIENCE_S)
 
     def command_stopped(self, victim):
-        """Stops all processes of the command. So it cannot react to SIGTERM."""
+        """Suspends the command's processes so that they cannot handle SIGTERM, then hands over."""
         for pid in self._commands.pids():
             send(pid, signal.SIGSTOP)
         self.handed_over(victim)
@@ -174,6 +175,6 @@ def names(faults):
 
 
 def deck(chance, cards):
-    """Gives all cards in random order, then all again in another order, and so on."""
+    """Yields all cards in random order, then reshuffles and repeats indefinitely."""
     while True:
         yield from chance.sample(cards, len(cards))

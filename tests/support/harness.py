@@ -1,8 +1,8 @@
-"""Runs nodes as real processes on loopback, and ends all of them after the test.
+"""Runs nodes as real processes on loopback, and kills them all after each test.
 
-The path of the binary is the first argument of the test. Read further paths with path_argument(),
-and options with parser(). No test may depend on the speed of the machine: each waits for events,
-and the promises are long.
+A test's first argument is the path of the binary. Read further paths with path_argument(), and
+options with parser(). Tests must not depend on the speed of the machine, so they wait for events
+and use long election timeouts.
 """
 
 import argparse
@@ -33,22 +33,23 @@ def path_argument(position):
 
 
 PROGRAM = path_argument(1)
-# How many seconds a test waits for an event. Only a failing test waits that long. It is less than
-# the longest promise, LONG: so with LONG nothing can succeed by waiting for the end of a promise.
+# LIMIT is how many seconds a test waits for an event; only a failing test waits that long. It is
+# shorter than the election timeout LONG, so a test that uses LONG cannot pass merely because the
+# election timeout has expired.
 LIMIT, LONG = 50, "60s"
 # The two election timeouts of the tests. PROMISE is the default, and is long enough that no lease
 # is lost on a busy machine. SHORT_PROMISE is only for a test that waits for something to expire.
 PROMISE_S, SHORT_PROMISE_S = 4, 2
 PROMISE, SHORT_PROMISE = f"{PROMISE_S}s", f"{SHORT_PROMISE_S}s"
-# Below the ports that the kernel gives to outgoing connections. With many tests at once there are
-# always some of those. Above 10080, which Chromium refuses to connect to.
+# The range is below the kernel's ephemeral ports, some of which are always in use when tests run in
+# parallel. It is above 10080, which Chromium refuses to connect to.
 PORTS = range(10081, 30000)
 RANDOM = random.SystemRandom()
-RESERVED = []  # One socket for each port of free_port()
-PAUSE = 0.01  # between two polls for an event
+RESERVED = []  # The sockets that reserve the ports returned by free_port().
+PAUSE = 0.01  # The shortest polling interval, in seconds.
 
-# A shell starts background programs with these signals ignored. The programs of the tests would
-# ignore them too.
+# A shell starts background jobs with these signals ignored, and the programs under test would
+# inherit that.
 for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
     if signal.getsignal(number) is signal.SIG_IGN:
         signal.signal(number, signal.default_int_handler)
@@ -57,14 +58,14 @@ USAGE, NOBODY, IN_USE, DISK, TRY_AGAIN, PROTOCOL, CONFIGURATION = 2, 69, 73, 74,
 
 
 def environment(**variables):
-    """This environment without variables that would change the program by accident."""
+    """Returns our environment plus `variables`, minus inherited settings that affect the binary."""
     ours = ("CREDENTIALS_DIRECTORY", "STATE_DIRECTORY", "XDG_STATE_HOME", "NO_COLOR")
     clean = {k: v for k, v in os.environ.items() if not k.startswith("DUCK_") and k not in ours}
     return clean | {k: str(v) for k, v in variables.items()}
 
 
 def call(*words, env=None, timeout=LIMIT, typed="", **more):
-    """Runs one command until it ends. Returns exit code, stdout and stderr."""
+    """Runs the binary to completion. Returns (exit code, stdout, stderr)."""
     done = subprocess.run([PROGRAM, *map(str, words)], env=env or environment(), text=True,
                           input=typed, capture_output=True, timeout=timeout, **more)
     scratch.check_output(done.stderr.encode(errors="replace"), words)
@@ -72,7 +73,7 @@ def call(*words, env=None, timeout=LIMIT, typed="", **more):
 
 
 def until(what, check, seconds=LIMIT):
-    """Calls `check` until its result is true, and returns that. Fails if the time is over."""
+    """Polls `check` until it returns a true value, and returns that value. Fails on timeout."""
     began = time.monotonic()
     while True:
         answer = check()
@@ -86,8 +87,10 @@ def until(what, check, seconds=LIMIT):
 
 
 def free_port():
-    """A port that is free on all loopback addresses now. Nobody gets it twice, and no other test
-    gets it as long as this one runs: each port has a name that only one process can bind.
+    """Returns a port that is currently free on IPv4 and IPv6 loopback.
+
+    The port is reserved by binding an abstract Unix socket named after it. No other call, in this
+    test or another, can return it while this process is running.
     """
     while True:
         port = RANDOM.choice(PORTS)
@@ -104,8 +107,10 @@ def free_port():
 
 
 def preloading(library):
-    """The variables that make a program preload this library. LD_PRELOAD gets only the name of the
-    file, because the loader splits that variable at blanks, and the folder may have one.
+    """Returns the environment variables that preload this library.
+
+    LD_PRELOAD gets only the file name, because the loader splits it at spaces and the directory's
+    name might contain one.
     """
     folder, name = os.path.split(os.path.abspath(library))
     folders = filter(None, (folder, os.environ.get("LD_LIBRARY_PATH")))
@@ -113,8 +118,7 @@ def preloading(library):
 
 
 def code_of(node, method, target, body=None, **headers):
-    """The status of the answer to a request with these headers. Write "_" for "-" in their names.
-    """
+    """Sends a request and returns its HTTP status. Write "_" for "-" in header names."""
     headers = {name.replace("_", "-"): value for name, value in headers.items()}
     with contextlib.closing(http.client.HTTPConnection(node.address, timeout=LIMIT)) as connection:
         connection.request(method, target, body, headers)
@@ -122,9 +126,9 @@ def code_of(node, method, target, body=None, **headers):
 
 
 class Node:
-    """One node: its port, its folder, and its process while it runs."""
+    """A node under test: its port, data directory, log and process."""
 
-    wrapper = ()  # A command that starts the program, or becomes it.
+    wrapper = ()  # A command prefix that forks or execs the binary.
     input = subprocess.DEVNULL
 
     def __init__(self, folder, port):
@@ -149,22 +153,18 @@ class Node:
         self.process.send_signal(number)
 
     def pid(self):
-        """The id of the node's own process: the keeper's child, or the only process. None: it does
-        not run.
-        """
+        """Returns the PID of the node itself, not of its keeper, or None if it is not running."""
         if not self.runs():
             return None
         return processes.child_named(self.process.pid, "ddg-node") or self.process.pid
 
     def kill(self):
-        """Kills the node and its keeper at the same time, like a crash of their machine. Returns
-        when both are gone.
-        """
+        """Kills the node and its keeper together, like a machine crash, and waits for both."""
         node = self.pid()
         if node is None:
             return
-        # The keeper is stopped first, so that it does not see its node die. The node is killed
-        # before the keeper, because the keeper's death would wake a stopped node.
+        # Suspend the keeper first, so that it does not see its node die. Kill the node before the
+        # keeper, because the keeper's death would resume a suspended node.
         with contextlib.suppress(ProcessLookupError):
             self.signal(signal.SIGSTOP)
             os.kill(node, signal.SIGKILL)
@@ -173,14 +173,14 @@ class Node:
         until(f"the node {node} is gone", lambda: not processes.exists(node))
 
     def wait(self, seconds=LIMIT):
-        """Waits until the node has ended. Returns its exit code."""
+        """Waits for the node to exit, and returns its exit code."""
         return self.process.wait(seconds)
 
     def runs(self):
         return self.process is not None and self.process.poll() is None
 
     def status(self, limit=5, query=""):
-        """The answer to GET /status. None: there is no answer."""
+        """Returns the parsed body of GET /status, or None if the request fails."""
         url = f"http://{self.address}/status{query}"
         try:
             with urllib.request.urlopen(url, timeout=limit) as answer:
@@ -200,7 +200,7 @@ class Node:
 
 
 class ClusterTest(unittest.TestCase):
-    """A test with a folder of its own. All its nodes end with it."""
+    """A test with its own temporary directory. Its nodes are killed when it finishes."""
 
     logs_text = ""  # The logs of the nodes, printed if the test fails.
 
@@ -212,7 +212,8 @@ class ClusterTest(unittest.TestCase):
     def end_all(self):
         for node in self.nodes:
             node.kill()
-            # A killed node leaves its socket for runners behind, and root's is outside the folder.
+            # A killed node leaves its runner socket behind. For root, that socket is outside the
+            # test's directory.
             with contextlib.suppress(OSError):
                 os.unlink(f"/run/duckduckgoose/{node.port}.sock")
 
@@ -222,7 +223,7 @@ class ClusterTest(unittest.TestCase):
         failures, errors = len(result.failures), len(result.errors)
         super().run(result)
         if problems := result.failures[failures:] + result.errors[errors:]:
-            # The cause comes first, because an excerpt of a long output might end within the logs.
+            # Print the failure first, because a truncated output might be cut off within the logs.
             print(*(trace for _, trace in problems), self.logs_text, sep="\n", file=sys.stderr)
 
     def tearDown(self):
@@ -230,24 +231,22 @@ class ClusterTest(unittest.TestCase):
                                    for node in self.nodes if node.log.exists())
 
     def node(self, kind=Node):
-        """One more node, not started yet."""
+        """Creates a node without starting it."""
         self.nodes.append(kind(self.folder, free_port()))
         return self.nodes[-1]
 
     def first(self, **variables):
-        """Starts a node, and waits until it has founded a cluster and is the goose."""
+        """Starts a node, and waits until it has bootstrapped a cluster and is the goose."""
         node = self.node().start(**variables)
         until(f"{node.address} is the goose", node.is_goose)
         return node
 
     def joined(self, to, **variables):
-        """Starts one more node that joins through `to`."""
+        """Starts a node that joins the cluster through `to`."""
         return self.node().start(DUCK_JOIN=to.address, **variables)
 
     def cluster(self, count, **variables):
-        """Starts this many nodes, and waits until as many of them vote as possible. Returns the
-        nodes, the current goose first.
-        """
+        """Starts `count` nodes and waits for the voters. Returns the nodes, goose first."""
         return self.cluster_around(self.first(**variables), count, **variables)
 
     def first_for_services(self):
@@ -272,8 +271,9 @@ class ClusterTest(unittest.TestCase):
         return sorted(nodes, key=lambda node: node is not goose)
 
     def until_voters(self, nodes, count):
-        """Waits until the goose has this many voters and links to all nodes, and all nodes know the
-        goose and the number of voters. Returns the goose.
+        """Waits until the goose has `count` connected voters, and returns the goose.
+
+        All nodes must also agree on the goose and on the number of voters.
         """
         def settled():
             statuses = [node.status() for node in nodes]
@@ -295,7 +295,7 @@ class ClusterTest(unittest.TestCase):
                      lambda: next((node for node in nodes if node.is_goose()), None))
 
     def until_one_goose(self, nodes):
-        """Waits until all nodes know the same goose and it is one of them. Returns that node."""
+        """Waits until all nodes agree that one of them is the goose, and returns that node."""
         def agreed():
             statuses = {node: node.status() for node in nodes}
             if not all(s and s["goose"] for s in statuses.values()):
@@ -306,11 +306,11 @@ class ClusterTest(unittest.TestCase):
         return until(f"{[node.address for node in nodes]} agree on one goose", agreed)
 
     def hand_over_to(self, to, through):
-        """Makes `to` the goose, by a command to any node.
+        """Makes `to` the goose by sending `handover` to the node `through`.
 
-        This is refused for one promise after `to` was linked, because `to` may have just started.
-        On a busy machine another node may be faster than the named one. In both cases the answer is
-        "try again".
+        The command is retried on TRY_AGAIN, which has two causes. A handover is refused for one
+        election timeout after `to` connects, because `to` might have just started. And on a busy
+        machine, another node might win the election.
         """
         def handed_over():
             code, out, err = through.command("handover", "--to", to.status()["id"])
@@ -320,14 +320,14 @@ class ClusterTest(unittest.TestCase):
 
     @staticmethod
     def ask(node, path, body=None):
-        """The JSON answer to a GET request, or to a POST request with `body`."""
+        """Sends a GET request, or a POST request if there is a `body`. Returns the parsed JSON."""
         headers = {"Content-Type": "application/json"} if body else {}
         request = urllib.request.Request(f"http://{node.address}{path}", body, headers)
         with urllib.request.urlopen(request, timeout=LIMIT) as answer:
             return json.load(answer)
 
     def assert_refused(self, answer, exit_code, *parts):
-        """The command ended with this code, and with one sentence that has all parts in it."""
+        """Asserts this exit code, no stdout, and a one-line error that contains all `parts`."""
         code, out, err = answer
         self.assertEqual(code, exit_code, f"{out}{err}")
         self.assertEqual(out, "")
@@ -336,14 +336,14 @@ class ClusterTest(unittest.TestCase):
             self.assertIn(str(part), err)
 
     def assert_says(self, node, part, times=None):
-        """A node writes its log beside its work, so the words may come a moment later."""
+        """Waits for `part` in the node's log, which is written asynchronously."""
         def has_said():
             count = node.words().count(part)
             return count > 0 if times is None else count == times
         until(f"{node.address} says {part!r}", has_said)
 
     def assert_ends(self, node, exit_code, *parts):
-        """The node ended with this code, and its last log line has all parts in it."""
+        """Asserts the node's exit code, and that its last log line contains all `parts`."""
         self.assertEqual(node.wait(), exit_code, node.words())
         last = node.words().strip().split("\n")[-1]
         for part in parts:
@@ -379,7 +379,8 @@ def fail_if_left_behind(mark):
 
 
 def main():
-    # When ctest ends a test, the test must end its nodes.
+    # Exit through the cleanup handlers when ctest terminates the test, so that its nodes are
+    # killed.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     mark = os.environ["DDG_TEST_RUN"] = uuid.uuid4().hex
     try:

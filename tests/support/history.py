@@ -1,8 +1,8 @@
-"""Checks if answers that clients got from nodes can be true.
+"""Checks that the responses that clients received from nodes are consistent with each other.
 
-A history is a list of answers. Each has the times of the client's own clock before the request and
-after the answer. check() finds the contradictions to what docs/api.md says about `mode`, `token`
-and `held_for_ms`. It does not know how the nodes make their answers.
+A history is a list of responses, each timestamped by the client before the request and after the
+response. check() finds violations of what docs/api.md guarantees about `mode`, `token` and
+`held_for_ms`. It treats the nodes as black boxes.
 """
 
 import dataclasses
@@ -10,13 +10,13 @@ import dataclasses
 
 @dataclasses.dataclass(frozen=True)
 class Answer:
-    """One answer to GET /status?hold=MS. All times are seconds of one clock."""
-    node: str         # The id of the node that answered.
-    sent: float       # Before the request was sent.
-    heard: float      # After the answer was read.
+    """One response to GET /status?hold=MS. All times are in seconds, from the same clock."""
+    node: str         # The ID of the node that responded.
+    sent: float       # Taken before the request was sent.
+    heard: float      # Taken after the response was read.
     is_goose: bool
-    token: int        # That of the goose that it knows. 0: it knows none.
-    held: float = 0   # For so many seconds after `sent` no other node is the goose.
+    token: int        # The token of the goose that this node sees, or 0 if it sees none.
+    held: float = 0   # No other node is the goose for this many seconds after `sent`.
 
     def __str__(self):
         what = "goose" if self.is_goose else "duck"
@@ -26,9 +26,7 @@ class Answer:
 
 
 def tokens_go_back(claims):
-    """If one goose has answered before another one was asked, its token is lower, or it is the same
-    goose.
-    """
+    """Tokens never decrease: a goose queried after another responded cannot have a lower token."""
     by_sent = sorted(claims, key=lambda it: it.sent)
     by_heard = sorted(claims, key=lambda it: it.heard)
     newest, ended = None, 0
@@ -52,11 +50,11 @@ def one_token_for_two(claims):
 
 
 def another_inside_a_hold(claims):
-    """During a hold no other node is the goose.
+    """No other node can be the goose during a hold.
 
-    The hold begins when its answer is heard, or earlier, and ends `held` after the request was
-    sent. A claim was true at some instant between its two times. If both times are inside the hold
-    of another node, the claim contradicts that hold.
+    A hold begins no later than the arrival of its response, and ends `held` seconds after the
+    request was sent. A claim to be the goose was true at some instant between `sent` and `heard`.
+    If both times fall within another node's hold, the claim violates that hold.
     """
     holds = sorted((it for it in claims if it.sent + it.held > it.heard), key=lambda it: it.heard)
     by_sent = sorted(claims, key=lambda it: it.sent)
@@ -78,7 +76,7 @@ def held_by_a_duck(answers):
 
 
 def check(answers):
-    """All contradictions as text. Empty: the history can be true."""
+    """Returns a description of each violation. The list is empty if the history is consistent."""
     claims = [it for it in answers if it.is_goose]
     return [*tokens_go_back(claims), *one_token_for_two(claims), *another_inside_a_hold(claims),
             *held_by_a_duck(answers)]

@@ -1,4 +1,4 @@
-"""Common parts of the tests that use the library. Their arguments are PROGRAM LIBRARY."""
+"""Fixtures for the tests of the client library. Their arguments are PROGRAM LIBRARY."""
 
 import pathlib
 
@@ -9,7 +9,7 @@ SOURCES = ROOT / "tests/e2e/library"
 
 
 class Worker(harness.Node):
-    """A program that uses the library, beside a node. `process` is the program itself."""
+    """A program that uses the library to talk to a local node. `process` is that program."""
 
     def start_at(self, node, *command, wrapper=()):
         self.wrapper = wrapper
@@ -20,7 +20,7 @@ class Worker(harness.Node):
         return [it for it in self.words().splitlines() if it.startswith(start)]
 
     def until_line(self, start, times=1):
-        """Waits for so many lines that begin with `start`, and returns the last one."""
+        """Waits until `times` lines begin with `start`, and returns the last such line."""
         return harness.until(f"{times} lines {start!r}", lambda: (
             len(self.lines(start)) >= times and self.lines(start)))[-1]
 
@@ -32,7 +32,7 @@ class Worker(harness.Node):
 
 class WorkersTest(harness.ClusterTest):
     def worker(self, node, *command, **options):
-        """Starts this program beside the node."""
+        """Starts `command` as a client of `node`."""
         worker = Worker(self.folder, node.port)
         worker.log = pathlib.Path(self.folder, f"worker-{len(self.nodes)}.log")
         self.nodes.append(worker)

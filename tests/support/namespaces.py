@@ -1,6 +1,6 @@
-"""Hosts in network namespaces, joined by a bridge.
+"""Simulates hosts with network namespaces that are connected by a bridge. Needs root.
 
-All of it is in namespaces of this process and ends with the process and its children. Needs root.
+Everything lives in this process's own namespaces, and disappears when it and its children exit.
 """
 
 import os
@@ -18,22 +18,22 @@ def do(line):
 
 
 def enter(count=3):
-    """Starts this program again in namespaces of its own, with `count` hosts at the bridge `net0`.
+    """Re-executes this program in new namespaces, with `count` hosts on the bridge `net0`.
 
-    A test moves a host to the bridge `away` to part it from the others. The last byte of a host's
-    hardware address is its number, for vip_probe.py.
+    To partition a host from the others, move it to the bridge `away`. The last byte of a host's MAC
+    address is its number, which vip_probe.py relies on.
     """
     if INSIDE not in os.environ:
         skips.need_namespaces()
         os.environ[INSIDE] = "yes"
         os.execvp("unshare", ["unshare", "--net", "--mount", *sys.orig_argv])
-    # The other two have the sockets and the notes of runners. A node of another test may have the
-    # same port, and would give names to the runners of this one.
+    # The last two directories hold the runners' sockets and state. They must be private, because a
+    # node in another test might use the same port and would grant services to our runners.
     for folder in "/run/netns", "/run/duckduckgoose", "/run/duckduckgoose-names":
         os.makedirs(folder, exist_ok=True)
         do(f"mount -t tmpfs none {folder}")
     do("ip link set lo up")
-    # Without an address of its own, that of a bridge changes with its hosts.
+    # Unless a bridge has a fixed MAC address, its address changes as hosts are added and removed.
     for bridge, hardware in ("net0", "02:00:0a:00:00:fe"), ("away", "02:00:0a:00:00:ff"):
         do(f"ip link add {bridge} address {hardware} type bridge")
         do(f"ip link set {bridge} up")

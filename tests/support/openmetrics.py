@@ -1,4 +1,4 @@
-"""Reads metrics, and refuses everything that the standard does not allow (OpenMetrics 1.0)."""
+"""A strict metrics parser that rejects anything that OpenMetrics 1.0 does not allow."""
 
 import collections
 import math
@@ -37,7 +37,7 @@ class Metric:
             self.check_histogram()
 
     def check_histogram(self):
-        """The histograms of this program have no labels of their own."""
+        """Assumes that `le` is the only label, which is true of all our histograms."""
         buckets = [(dict(labels)["le"], count) for (suffix, labels), count in self.samples.items()
                    if suffix == "_bucket"]
         bounds = [float(bound) for bound, _ in buckets]
@@ -50,7 +50,7 @@ class Metric:
 
 
 def parse(text):
-    """All metrics, by their names."""
+    """Returns a dict of all metrics, keyed by name."""
     assert text.endswith("\n# EOF\n"), f"the end is {text[-20:]!r}"
     metrics = collections.OrderedDict()
     for line in text.splitlines()[:-1]:
@@ -73,9 +73,7 @@ def parse(text):
 
 
 def samples(metrics):
-    """The values, by the names that people use: "duckduckgoose_voters",
-    "duckduckgoose_link_up{peer=a}".
-    """
+    """Returns the values, keyed like "duckduckgoose_voters" or "duckduckgoose_link_up{peer=a}"."""
     found = {}
     for metric in metrics.values():
         for (suffix, labels), value in metric.samples.items():

@@ -1,7 +1,7 @@
-"""Checks the lines that the processes of commands wrote while they lived.
+"""Detects overlapping commands in the log that their processes (worker.cpp) write.
 
-worker.cpp writes the lines. check() finds contradictions to this rule: all processes of a command
-are dead before the command of a newer token starts. It knows nothing about leases.
+check() finds violations of this invariant: all processes of a command are dead before a command
+with a newer token starts. It knows nothing about leases.
 """
 
 import dataclasses
@@ -9,11 +9,11 @@ import dataclasses
 
 @dataclasses.dataclass(frozen=True)
 class Line:
-    """One process lived at this time."""
+    """A log line, which proves that a process was alive at a given time."""
     token: int
-    owner: str  # The node that started it.
+    owner: str  # The node that started the process.
     pid: int
-    kind: str   # start: a command starts; beat: it lives; term: it got SIGTERM.
+    kind: str   # "start" (the command started), "beat" (still alive) or "term" (got SIGTERM).
     at: int     # Nanoseconds of CLOCK_BOOTTIME, read before the line was written.
     word: str = "plain"  # The behaviour of the command.
 
@@ -33,17 +33,17 @@ class Contradiction:
 
 
 def parse(text):
-    """The complete lines of a log."""
+    """Yields the complete lines of a log, ignoring a partial last line."""
     for line in text.split("\n")[:-1]:
         token, owner, pid, kind, at, word = line.split(" ")
         yield Line(int(token), owner, int(pid), kind, int(at), word)
 
 
 def ends(lines):
-    """The lines that are enough for check(), in order: the first and last line and the last start
-    of each token and owner.
+    """Reduces a log to the lines that check() needs, in chronological order.
 
-    So only these lines of a long log have to be kept, to be checked again with later ones.
+    For each token and owner, these are the first line, the last line and the last start. A
+    long-running test only has to keep these lines to check them against later ones.
     """
     first, last, started = {}, {}, {}
     for line in lines:
@@ -81,7 +81,7 @@ def one_token_for_two(tokens):
 
 
 def check(lines):
-    """All contradictions. Empty: there are none."""
+    """Returns a list of all violations."""
     by_token = {}
     for line in ends(lines):
         by_token.setdefault(line.token, []).append(line)

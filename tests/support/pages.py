@@ -1,4 +1,4 @@
-"""The pages below docs/, from which tests take the commands that they try."""
+"""Reads the pages in docs/, so that tests can run the documented commands."""
 
 import re
 
@@ -8,7 +8,7 @@ DOCS = ROOT / "docs"
 
 
 def section(page, title):
-    """The text of a page below this heading."""
+    """Returns the text under this second-level heading of a page."""
     text = (DOCS / page).read_text(encoding="utf-8")
     found = re.search(rf"(?ms)^## {re.escape(title)}$(.*?)(?=^## |\Z)", text)
     assert found, f"{page} has no section {title}"

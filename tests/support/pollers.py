@@ -1,4 +1,4 @@
-"""Asks nodes all the time which one is the goose, and keeps the answers."""
+"""Polls nodes continuously for their status, and records the responses."""
 
 import http.client
 import json
@@ -8,11 +8,11 @@ import time
 
 from . import history
 
-PAUSE_S = 0.004  # Between two questions to one node.
+PAUSE_S = 0.004  # The interval between two requests to the same node.
 
 
 class Poller(threading.Thread):
-    """Asks one node. A third of the requests ask for a hold of less than `hold_ms_max`."""
+    """Polls one node. A third of the requests ask for a hold shorter than `hold_ms_max`."""
 
     def __init__(self, node, hold_ms_max, seed):
         super().__init__(daemon=True)
@@ -47,7 +47,7 @@ class Poller(threading.Thread):
 
 
 class Pollers:
-    """One Poller for each node. They ask from now until end(), which returns all answers."""
+    """Runs one Poller per node until end() is called, which returns all responses."""
 
     def __init__(self, nodes, hold_ms_max, seed=1):
         self.all = [Poller(node, hold_ms_max, seed + i) for i, node in enumerate(nodes)]

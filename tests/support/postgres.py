@@ -1,6 +1,6 @@
-"""A PostgreSQL server in a folder of its own, for the tests of recipes.
+"""A PostgreSQL server in a temporary directory, for testing the recipes.
 
-Needs root and Debian's package postgresql.
+Needs root and the Debian package postgresql.
 """
 
 import os
@@ -14,7 +14,7 @@ AS_USER = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", 
 
 
 class ServerTest(harness.ClusterTest):
-    """A test with a server that has data but does not run yet."""
+    """A test with a database that is initialised but not yet started."""
 
     settings = "listen_addresses=''"
 
@@ -35,7 +35,7 @@ class ServerTest(harness.ClusterTest):
             check=False)
 
     def start_as_user(self, *command, **more):
-        """A process that ends with the test."""
+        """Starts a process as the postgres user. It is killed when the test finishes."""
         process = subprocess.Popen([*AS_USER, *command], cwd=self.folder, **{
             "env": self.environment, "stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL,
             "stderr": subprocess.DEVNULL} | more)

@@ -1,4 +1,4 @@
-"""Asks a runner with --probe-port as the kubelet and Prometheus do."""
+"""Queries a runner's --probe-port as the kubelet and Prometheus would."""
 
 import http.client
 import urllib.error
@@ -8,7 +8,7 @@ from . import harness, openmetrics
 
 
 def probe(runner, path):
-    """The status and the text of the answer. The status is None if there is no answer."""
+    """Returns the HTTP status and the body, or (None, "") if there is no response."""
     try:
         with urllib.request.urlopen(f"http://{runner.address}{path}",
                                     timeout=harness.LIMIT) as answer:
@@ -21,7 +21,7 @@ def probe(runner, path):
 
 
 def until_probe(runner, path, status, part="", seconds=harness.LIMIT):
-    """Waits for an answer with this status, and with `part` in its text."""
+    """Waits for a response that has this status and contains `part`."""
     def is_there():
         code, text = probe(runner, path)
         return code == status and part in text
@@ -29,7 +29,7 @@ def until_probe(runner, path, status, part="", seconds=harness.LIMIT):
 
 
 def metrics_of(runner):
-    """The samples by their names, such as "duckduckgoose_store_up{name=mail}"."""
+    """Returns the runner's samples, keyed like "duckduckgoose_store_up{name=mail}"."""
     request = urllib.request.Request(f"http://{runner.address}/metrics",
                                      headers={"Accept": "application/openmetrics-text"})
     with urllib.request.urlopen(request, timeout=harness.LIMIT) as answer:

@@ -1,4 +1,4 @@
-"""The processes of this machine, from /proc, and the output of commands."""
+"""Helpers that inspect processes through /proc, signal them and capture command output."""
 
 import contextlib
 import os
@@ -7,7 +7,7 @@ import signal
 import subprocess
 import time
 
-PAUSE_S = 0.001  # Between two polls.
+PAUSE_S = 0.001  # The polling interval.
 
 
 def output_of(*words):
@@ -27,7 +27,7 @@ def kill(pid):
 
 
 def words_of(path):
-    """The words of a file in /proc with a zero after each. Empty: the process has ended."""
+    """Returns the NUL-terminated strings in a /proc file, or [] if the process has exited."""
     try:
         return pathlib.Path(path).read_bytes().decode(errors="replace").split("\0")[:-1]
     except OSError:
@@ -35,7 +35,7 @@ def words_of(path):
 
 
 def stat(pid):
-    """The fields of proc(5) after the name. Empty: the process is gone."""
+    """Returns the fields of /proc/PID/stat after the name, or [] if the process is gone."""
     try:
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     except OSError:
@@ -43,14 +43,15 @@ def stat(pid):
 
 
 def exists(pid):
-    """A process whose first thread has ended still has its files while other threads end."""
+    """True until all threads have exited, because files stay open after the main thread exits."""
     fields = stat(pid)
     return bool(fields) and (fields[0] not in "ZX" or int(fields[17]) > 1)
 
 
 def alive(pid):
-    """False also for a process that was killed and has lost its memory already: it runs nothing any
-    more, although the kernel still closes its files.
+    """Like exists(), but False once a killed process has released its memory.
+
+    Such a process can no longer run any code, although the kernel is still closing its files.
     """
     with contextlib.suppress(OSError):
         memory = pathlib.Path(f"/proc/{int(pid)}/statm").read_text()
@@ -73,7 +74,7 @@ def descendants(pid):
 
 
 def child_named(pid, name):
-    """The child with that name. None: there is none."""
+    """Returns the PID of the child with this name, or None."""
     for child in children(pid):
         with contextlib.suppress(OSError):
             if pathlib.Path(f"/proc/{child}/comm").read_text().strip() == name:
@@ -82,19 +83,17 @@ def child_named(pid, name):
 
 
 def stands_still(pid):
-    """The process is stopped or gone."""
+    """True if the process is stopped or has exited."""
     return (stat(pid) or "X")[0] in "TtZX"
 
 
 def started(pid):
-    """When the process started, in ticks since the boot. 0: it is gone."""
+    """Returns the start time of the process in clock ticks since boot, or 0 if it is gone."""
     return int((stat(pid) or [0] * 20)[19])
 
 
 def everyone():
-    """All processes, the youngest first. Processes that fork and end all the time are young; seen
-    first, they still exist.
-    """
+    """Returns all PIDs, newest first, to catch processes that keep forking and exiting."""
     return sorted((int(it) for it in os.listdir("/proc") if it.isdigit()), reverse=True)
 
 
@@ -116,10 +115,9 @@ def inside(kind, space):
 
 
 def kill_all(find):
-    """Kills the processes that `find` returns, with their groups, until it returns none for a
-    while.
+    """Kills the processes that `find` returns, and their groups, until none appear for a while.
 
-    Some of them fork and end all the time. Only a signal to the group hits those.
+    Some of them keep forking and exiting, and only a signal to the process group catches those.
     """
     empty = 0
     while empty < 5:
@@ -135,7 +133,7 @@ def kill_all(find):
 
 
 def kill_at_once(pids):
-    """Stops all of them before it kills them. So none sees another one die."""
+    """Suspends all the processes before killing them, so that none sees another one die."""
     for pid in pids:
         send(pid, signal.SIGSTOP)
     while not all(map(stands_still, pids)):
@@ -145,7 +143,7 @@ def kill_at_once(pids):
 
 
 def threads(pid):
-    """The IDs of the process's threads. Empty: the process is gone."""
+    """Returns the thread IDs of the process, or [] if it is gone."""
     try:
         return [int(it) for it in os.listdir(f"/proc/{pid}/task")]
     except OSError:

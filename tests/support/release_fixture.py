@@ -1,7 +1,7 @@
-"""Clusters of nodes of several releases, as real processes, and threads that ask them all the time.
+"""Fixtures for clusters of real nodes that run different releases, polled continuously.
 
-The second argument of the test file is the program of another release. If that is a future one, its
-environment chooses the release, as next_release.hpp says.
+The test's second argument is the binary of the other release. If that is the simulated future
+release, environment variables select its behaviour (see next_release.hpp).
 """
 
 import os
@@ -15,11 +15,11 @@ OTHER_PROGRAM = harness.path_argument(2)
 
 NOW = None
 NEXT = {"NEXT_PROTOCOL": "2-3"}
-RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip also to nodes that cannot know it.
+RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip even to nodes that do not support it.
 AFTER_NEXT = {"NEXT_PROTOCOL": "3-4"}
-PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the protocol of the release before this one.
-EARLIER = {}  # The other program is one that was released before.
-HOLD_MS_MAX = 300  # A handover waits for it.
+PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the previous release's protocol version.
+EARLIER = {}  # OTHER_PROGRAM is a real earlier release.
+HOLD_MS_MAX = 300  # Kept short, because a handover has to wait for a hold to expire.
 
 
 def others(nodes, node):
@@ -27,7 +27,7 @@ def others(nodes, node):
 
 
 class UpgradableNode(harness.Node):
-    """A node that may get another program at its next start."""
+    """A node that can be restarted with a different release."""
 
     release = NOW
 
@@ -39,7 +39,7 @@ class UpgradableNode(harness.Node):
         return self.start_as([OTHER_PROGRAM, *words], **variables)
 
     def stop(self):
-        """Ends the node as a service manager does."""
+        """Stops the node with SIGTERM, as a service manager would."""
         self.signal(signal.SIGTERM)
         return self.wait()
 
@@ -56,7 +56,7 @@ class UpgradableNode(harness.Node):
 
 
 class ReleasesTest(harness.ClusterTest):
-    """A test of nodes of several releases."""
+    """A test with nodes that run different releases."""
 
     def machine(self, release):
         node = self.node(UpgradableNode)
@@ -64,8 +64,9 @@ class ReleasesTest(harness.ClusterTest):
         return node
 
     def cluster_of(self, *releases, promise=harness.SHORT_PROMISE):
-        """One node of each release, all voters. The first founds the cluster, the others join
-        through it. Most tests wait for the election timeout after each restart, so it is short.
+        """Starts one voter per release. The first bootstraps the cluster, and the others join it.
+
+        The election timeout is short, because most tests wait for it after each restart.
         """
         first, *others = nodes = [self.machine(release) for release in releases]
         first.start(DUCK_PROMISE=promise)
@@ -76,23 +77,21 @@ class ReleasesTest(harness.ClusterTest):
         return nodes
 
     def ask_all_the_time(self, nodes):
-        """From now on threads ask each node for holds. tokens_told() ends them."""
+        """Starts polling each node, with occasional holds, until tokens_told() is called."""
         self.pollers = pollers.Pollers(nodes, HOLD_MS_MAX)
         self.addCleanup(self.pollers.end)
 
     def tokens_told(self):
-        """The tokens of all geese since ask_all_the_time(). Fails if there were two geese at one
-        time.
-        """
+        """Stops polling and returns the tokens of all geese seen. Fails if two geese overlapped."""
         answers = self.pollers.end()
         self.assertEqual(history.check(answers), [])
         return sorted({answer.token for answer in answers if answer.is_goose})
 
     def hand_over(self, nodes, to, through):
-        """Makes `to` the goose, with the usual command, sent to a node that may be a duck."""
+        """Makes `to` the goose by sending `handover` to `through`, which can be a duck."""
         def handed_over():
-            # Another node may be quicker than the named one, and a thread may have a hold on the
-            # goose.
+            # Retry, because another node might win the election, or a poller might have a hold on
+            # the goose.
             code, out, err = through.command("handover", "--to", to.address)
             self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
             return code == 0
@@ -103,7 +102,8 @@ class ReleasesTest(harness.ClusterTest):
         """Hands over to each node, through each of the other nodes."""
         for to in nodes:
             for through in others(nodes, to):
-                # A third node is the goose first. So `through` is a duck, and the goose changes.
+                # Make the third node the goose first, so that `through` is a duck and the goose has
+                # to change.
                 third = next(it for it in others(nodes, to) if it is not through)
                 self.hand_over(nodes, third, third)
                 self.hand_over(nodes, to, through)
@@ -114,7 +114,7 @@ class ReleasesTest(harness.ClusterTest):
             self.assertEqual(code, 0, out + err)
 
     def kill_it_alone(self, node):
-        """Kills the node but not its keeper, which proves the death to the other nodes, of any
+        """Kills only the node. Its keeper must report the death to the other voters, of any
         release.
         """
         os.kill(node.pid(), signal.SIGKILL)
@@ -124,7 +124,7 @@ class ReleasesTest(harness.ClusterTest):
         self.assertRegex(last_words, rf"was killed \(signal 9\); other voters were {told} within")
 
     def end_as_goose(self, nodes, node, end):
-        """Makes the node the goose, ends it, and starts it again."""
+        """Makes the node the goose, stops it with `end`, waits for the failover and restarts it."""
         self.hand_over(nodes, node, node)
         token = node.status()["token"]
         end(node)
@@ -134,15 +134,13 @@ class ReleasesTest(harness.ClusterTest):
         self.until_voters(nodes, len(nodes))
 
     def end_each_as_goose(self, nodes):
-        # In this order no node has to wait for one that has just started and may not vote yet.
+        # This order avoids waiting for a node that has just started and is not yet allowed to vote.
         for end in (self.kill_it_alone, harness.Node.kill, UpgradableNode.stop):
             for node in nodes:
                 self.end_as_goose(nodes, node, end)
 
     def replace_all(self, nodes, release, version):
-        """Upgrades one node after the other, the goose last. Each waits until the one before is
-        back.
-        """
+        """Performs a rolling upgrade, goose last, waiting for each node to rejoin."""
         goose = self.until_one_goose(nodes)
         for node in [it for it in nodes if it is not goose] + [goose]:
             self.assertEqual(node.stop(), 0)

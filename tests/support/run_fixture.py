@@ -1,4 +1,4 @@
-"""Common parts of the tests of `duckduckgoose run`: commands that write what they do to a file."""
+"""Fixtures for the tests of `duckduckgoose run`, whose commands log their actions to a file."""
 
 import pathlib
 
@@ -7,7 +7,7 @@ from .processes import kill
 
 
 class BookTest(harness.ClusterTest):
-    """A test whose commands and hooks write what they do to the file `book`."""
+    """A test whose commands and hooks log their actions to the file `book`."""
 
     def setUp(self):
         super().setUp()
@@ -15,7 +15,7 @@ class BookTest(harness.ClusterTest):
         self.book.touch()
 
     def script(self, text):
-        """The words of a CMD: a shell with the variable $BOOK."""
+        """Returns the argv of a command that runs this shell script with $BOOK set."""
         return ["sh", "-c", f"BOOK={self.book}\n{text}"]
 
 
@@ -49,22 +49,18 @@ class RunTest(BookTest):
         return f"BOOK={self.book}; {text}"
 
     def as_former_goose(self, text):
-        """An on-duck hook that runs only when its node was the goose, and not at the start of the
-        node.
-        """
+        """Returns an --on-duck hook that runs `text` only after being the goose, not at startup."""
         return self.hook(f'[ -z "$DUCK_TOKEN" ] || {{ {text}; }}')
 
     def stays(self, more=""):
-        """A CMD that keeps running. It starts a daemon and writes both process ids."""
+        """Returns a long-running command that starts a daemon and logs both PIDs."""
         return self.script(f"""{more}
             setsid sh -c 'sleep 1000 & echo "daemon $!" >>'$BOOK
             echo "start $DUCK_TOKEN $$" >>$BOOK
             while :; do sleep 1000 & wait $!; done""")
 
     def started(self, times=1):
-        """Waits until CMD has started this many times. Returns the process ids of CMD and its
-        daemon.
-        """
+        """Waits until the command has started `times` times. Returns its PID and its daemon's."""
         harness.until("CMD runs",
                       lambda: sum(x.startswith("start ") for x in self.lines()) >= times)
         start = [line for line in self.lines() if line.startswith("start ")][times - 1]
@@ -75,7 +71,7 @@ class RunTest(BookTest):
         return self.node().start("run", *options, "--", *(cmd or self.stays()), **variables)
 
     def need(self, level):
-        """Skips the test if this kind of containment is not possible here."""
+        """Skips the test if this containment level is not available on this machine."""
         code, _, err = harness.call("run", "--contain", level, "--once", "--port", "0", "--data",
                                     pathlib.Path(self.folder, f"try-{level}"), "--", "true")
         if code == harness.CONFIGURATION:

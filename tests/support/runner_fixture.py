@@ -1,4 +1,4 @@
-"""Common parts of the tests that start `duckduckgoose run --name`."""
+"""Fixtures for the tests that start `duckduckgoose run --name`."""
 
 import contextlib
 import json
@@ -12,9 +12,7 @@ from .run_fixture import RunTest
 
 
 class Runner(harness.Node):
-    """One runner at the node with this port. Its keeper is `process`, and the child of that speaks
-    to the node.
-    """
+    """A runner that uses the node on `port`. `process` is its keeper, whose child is the runner."""
 
     def start_for(self, name, *words, **variables):
         return self.start_as([harness.PROGRAM, "run", "--name", name, "--port", str(self.port),
@@ -24,11 +22,11 @@ class Runner(harness.Node):
         return processes.child_named(self.process.pid, "ddg-runner") if self.runs() else None
 
     def kill(self):
-        """Kills both processes at once. The children of the command survive; see crash()."""
+        """Kills the runner and its keeper. The command's children survive; see crash()."""
         if not self.runs():
             return
         child = self.pid()
-        # The keeper is stopped first, so that it does not see its child die.
+        # Suspend the keeper first, so that it does not see its child die.
         with contextlib.suppress(ProcessLookupError):
             self.signal(signal.SIGSTOP)
         for pid in (child, self.process.pid):
@@ -37,10 +35,10 @@ class Runner(harness.Node):
         self.process.wait()
 
     def crash(self):
-        """Kills both processes and everything that they have started, like a power failure."""
+        """Kills the runner, its keeper and everything that they started, like a power failure."""
         if not self.runs():
             return
-        # A stopped keeper starts nothing, and still adopts the orphans.
+        # A suspended keeper cannot start anything, but still adopts orphans.
         self.signal(signal.SIGSTOP)
         processes.kill_all(lambda: filter(alive, processes.descendants(self.process.pid)))
         self.kill()
@@ -53,14 +51,14 @@ class RunnersTest(RunTest):
         self.addCleanup(self.remove_notes)
 
     def remove_notes(self):
-        """Those of root lie outside the folder of the test."""
+        """Removes the runners' state, which is outside the test's directory when run as root."""
         notes = pathlib.Path("/run/duckduckgoose-names", self.name)
         shutil.rmtree(notes, ignore_errors=True)
         with contextlib.suppress(OSError):
             notes.parent.rmdir()
 
     def run_at(self, port, *words, cmd=None, **variables):
-        """Starts a runner at the node with this port."""
+        """Starts a runner that uses the node on this port."""
         runner = Runner(self.folder, port)
         runner.log = pathlib.Path(self.folder, f"runner-{len(self.nodes)}.log")
         self.nodes.append(runner)
@@ -73,8 +71,9 @@ class RunnersTest(RunTest):
 
 
 class ServiceTest(RunnersTest):
-    """A test of one service in a cluster of the three nodes a, b and c. The first goose is a, but a
-    test that needs the goose asks goose().
+    """A test of one service in a cluster of three nodes: a, b and c.
+
+    The first goose is a, but that can change, so call goose() to get the current one.
     """
 
     def setUp(self):
@@ -86,7 +85,7 @@ class ServiceTest(RunnersTest):
         return self.goose_of([self.a, self.b, self.c])
 
     def entry(self):
-        """The service in the answer of GET /names, from a node that has no runner."""
+        """Returns the service's entry in GET /names, from a node that has no runner."""
         return next((it for it in self.ask(self.c, "/names")["names"] if it["name"] == self.name),
                     {})
 
@@ -99,7 +98,7 @@ class ServiceTest(RunnersTest):
             it["state"] for it in self.entry().get("machines", [])))
 
     def until_findings(self, *codes):
-        """Waits for these findings about services, and returns the whole answer as text."""
+        """Waits for exactly these service findings, and returns the output of `status --all`."""
         def survey():
             text = self.c.command("status", "--all", "--json")[1]
             found = {it["code"] for it in json.loads(text)["findings"]}

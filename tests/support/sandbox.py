@@ -1,4 +1,4 @@
-"""A /run, an /etc and a loopback of its own for a test that changes them. Needs root."""
+"""Gives a test a private /run, /etc and loopback interface that it can modify. Needs root."""
 
 import os
 import sys
@@ -14,7 +14,7 @@ mkdir -p /etc/duckduckgoose/names.d && exec "$0" "$@"
 
 
 def main():
-    """Runs the tests of the calling file there. Where that is not possible, they are skipped."""
+    """Runs the calling file's tests in the sandbox, or skips them if it cannot be created."""
     if INSIDE not in os.environ:
         skips.need_namespaces()
         ways = ["unshare", "--net", "--mount", "--propagation", "private"]

@@ -1,4 +1,4 @@
-"""Nodes with a secret, and clients with certificates made from it."""
+"""Fixtures for nodes with a shared secret, and clients with certificates derived from it."""
 
 import http.client
 import json
@@ -22,7 +22,7 @@ class SecretTest(harness.ClusterTest):
         return path
 
     def certificate(self, role, secret=None):
-        """Makes a file with a certificate, its key and the authorities."""
+        """Writes a PEM file with a certificate, its key and the CAs, and returns its path."""
         code, out, err = harness.call("secret", "--for", role, "--secret-file",
                                       secret or self.secret)
         self.assertEqual(code, 0, err)
@@ -37,14 +37,14 @@ class SecretTest(harness.ClusterTest):
 
 
 def trusting(certificate):
-    """TLS settings with the certificate, key and authorities of a file."""
+    """Returns a TLS context that uses the certificate, key and CAs in this PEM file."""
     context = ssl.create_default_context(cafile=certificate)
     context.load_cert_chain(certificate)
     return context
 
 
 class Caller:
-    """A client with one connection to a node. With a certificate it uses TLS."""
+    """A client with one connection to a node. It uses TLS if it is given a certificate."""
 
     def __init__(self, host, port, certificate=None):
         if certificate is None:
@@ -54,7 +54,7 @@ class Caller:
                                                       context=trusting(certificate))
 
     def ask(self, method, path, body=None, headers=()):
-        """The HTTP status and the body of the answer."""
+        """Sends a request, and returns the HTTP status and the response body."""
         headers = dict(headers)
         if method == "POST":
             headers["Content-Type"] = "application/json"
@@ -63,7 +63,7 @@ class Caller:
         return answer.status, answer.read().decode()
 
     def link(self):
-        """The node's answer to a request for a link, as other nodes send it."""
+        """Requests a peer connection as another node would, and returns the HTTP status."""
         return self.ask("GET", "/peer", headers={
             "Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
             "Sec-WebSocket-Key": "AAAAAAAAAAAAAAAAAAAAAA=="})[0]

@@ -1,10 +1,10 @@
-"""Which machines answer at an address? A machine beside them asks again and again.
+"""Detects which machines hold a virtual IP, by probing it continuously from the same network.
 
-Two machines answer at one moment if both answer the same packet, which reaches them within
-microseconds. Nothing else counts, because an answer may arrive after its machine has lost the
-address.
+Two machines count as holding it simultaneously only if both reply to the same packet, which reaches
+them within microseconds. Anything else is inconclusive, because a reply might arrive after its
+sender has released the address.
 
-The last byte of a machine's hardware address is its number.
+The last byte of a machine's MAC address is its number.
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ import threading
 import time
 from collections.abc import Iterable, Iterator, Sequence
 
-ALL = b"\xff" * 6  # the hardware address of all machines
+ALL = b"\xff" * 6  # The broadcast MAC address.
 PAUSE_S = 0.001
 PING, PING_6, SOLICIT, ICMP, ICMP_6 = 8, 128, 135, 1, 58
 ANSWERS = {0: ICMP, 129: ICMP_6, 136: ICMP_6}
 
 
 def summed(data: bytes) -> bytes:
-    """The checksum of the Internet protocols."""
+    """Returns the Internet checksum (RFC 1071)."""
     total = sum(struct.unpack(f"!{len(data) // 2}H", data))
     return struct.pack("!H", 0xffff - (total % 0xffff or 0xffff))
 
 
 def questions(hardware: bytes, own: str, address: str) -> list[bytes]:
-    """Two frames for all machines: who has the address, and a ping."""
+    """Returns two broadcast frames: an ARP request or neighbour solicitation, and a ping."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     here, there = (socket.inet_pton(family, it) for it in (own, address))
     if family == socket.AF_INET:
@@ -52,7 +52,7 @@ def questions(hardware: bytes, own: str, address: str) -> list[bytes]:
 
 
 def answered(frame: bytes) -> tuple[str, int] | None:
-    """The address at which this answer was sent, and its kind. None: it is no answer."""
+    """Returns the source IP address and the type of a reply, or None for any other frame."""
     kind = frame[12:14]
     if kind == b"\x08\x06" and frame[21] == 2:
         return socket.inet_ntop(socket.AF_INET, frame[28:32]), -1
@@ -64,10 +64,10 @@ def answered(frame: bytes) -> tuple[str, int] | None:
 
 
 class Answers:
-    """What was heard for each address: from when on which machines answered."""
+    """Records which machines reply for each address, and when that changes."""
 
     def __init__(self, devices: Sequence[str], addresses: Iterable[str]) -> None:
-        """Asks at these devices. The answers go to the address that ends with 254 instead."""
+        """Probes through these interfaces, from the source address that ends in 254."""
         self.questions = []
         for device in devices:
             link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
@@ -79,7 +79,7 @@ class Answers:
         self.changes = {it: [(self.asked_at, frozenset[int]())] for it in addresses}
 
     def ask(self) -> None:
-        """Reads the answers to the packets of the last call, and sends them again."""
+        """Reads the replies to the previous probes, and sends the probes again."""
         heard: dict[tuple[str, int], set[int]] = collections.defaultdict(set)
         for link, hardware, _ in self.questions:
             with contextlib.suppress(BlockingIOError):
@@ -99,11 +99,11 @@ class Answers:
                 link.send(frame)
 
     def now(self) -> set[frozenset[int]]:
-        """The machines that answer, for each address. One item: the same for all addresses."""
+        """Returns the set of machines that reply for each address, with duplicates merged."""
         return {changes[-1][1] for changes in self.changes.values()}
 
     def spans(self, since: float = 0) -> Iterator[tuple[str, float, frozenset[int]]]:
-        """Each address, and for how many seconds which machines answered."""
+        """Yields (address, seconds, machines) for each period with the same responders."""
         for address, changes in self.changes.items():
             ends = [at for at, _ in changes[1:]] + [self.asked_at]
             for (begin, machines), end in zip(changes, ends):
@@ -111,13 +111,13 @@ class Answers:
                     yield address, end - max(begin, since), machines
 
     def doubles(self, since: float = 0) -> list[str]:
-        """When two machines answered at one moment, in words."""
+        """Describes each period in which several machines held the same address."""
         return [f"{sorted(machines)} answered at {address} for {1000 * seconds:.0f} ms"
                 for address, seconds, machines in self.spans(since) if len(machines) > 1]
 
 
 class Watch(Answers, threading.Thread):
-    """Asks all the time."""
+    """Probes continuously in a background thread."""
 
     def __init__(self, addresses: Iterable[str]) -> None:
         threading.Thread.__init__(self, daemon=True)

@@ -1,4 +1,4 @@
-"""A client that asks all running nodes in turn, all the time, which one is the goose."""
+"""Measures availability by polling all running nodes in turn to find the goose."""
 
 import http.client
 import json
@@ -8,31 +8,31 @@ import time
 
 from . import history
 
-PAUSE_S = 0.002  # Between two rounds of questions.
-HOLD_MS = 40     # The longest hold that it asks for now and then.
-HOLDS = 0.03     # The share of requests with a hold. A keeper reports a death only after the hold.
+PAUSE_S = 0.002  # The interval between two polling rounds.
+HOLD_MS = 40     # The longest hold that it requests.
+HOLDS = 0.03     # The fraction of requests with a hold. A hold delays a keeper's death report.
 
 
 class Watch(threading.Thread):
-    """Asks `living()` in rounds. Keeps the answers of geese, and the times without any goose.
+    """Polls the nodes in `living()` in rounds. Records the geese's responses and the gaps between.
 
-    If no node of a round is the goose, the gap lasts from the last answer of a goose before that
-    round to the first one after it. The client cannot know it more exactly.
+    If a round finds no goose, the gap lasts from the last response from a goose before that round
+    to the first one after it. A client cannot measure it more precisely.
     """
 
     def __init__(self, living, seed):
         super().__init__(daemon=True)
         self.living, self.random = living, random.Random(seed)
-        self.answers = []     # The answers of geese, for history.check().
-        self.gaps = []        # (from, to) in seconds, by the same clock as the answers.
+        self.answers = []     # The responses from geese, for history.check().
+        self.gaps = []        # (start, end) in seconds, on the same clock as the responses.
         self.rounds = self.asked = 0
         self.longest_round_s = 0
-        self.longest_pause_s = 0  # Far above PAUSE_S: this machine was too busy.
-        self.wrong = []       # Errors of this thread. There should be none.
+        self.longest_pause_s = 0  # If far above PAUSE_S, this machine was overloaded.
+        self.wrong = []       # Exceptions raised in this thread. There should be none.
         self._connections = {}
         self._is_over = threading.Event()
-        self._began = self._seen = None  # The first and the last answer of a goose.
-        self._missed = False  # There was a round without a goose since then.
+        self._began = self._seen = None  # The times of the first and last response from a goose.
+        self._missed = False  # True if a round has found no goose since `_seen`.
 
     def run(self):
         try:
@@ -61,9 +61,7 @@ class Watch(threading.Thread):
         self.longest_round_s = max(self.longest_round_s, time.monotonic() - began)
 
     def ask(self, node):
-        """Asks one node. Returns when the answer was heard if the node is the goose, and None
-        otherwise.
-        """
+        """Polls one node. Returns the time of the response if it is the goose, otherwise None."""
         hold = self.random.randrange(HOLD_MS) if self.random.random() < HOLDS else 0
         try:
             if node not in self._connections:
@@ -85,7 +83,7 @@ class Watch(threading.Thread):
         return heard if answer.is_goose else None
 
     def end(self):
-        """Stops asking. If there is no goose now, the last gap lasts until now."""
+        """Stops polling. If there is currently no goose, the last gap ends now."""
         if self._is_over.is_set():
             return
         self._is_over.set()
@@ -102,7 +100,7 @@ class Watch(threading.Thread):
         return self._seen - self._began if self._began else 0
 
     def share(self):
-        """The share of the time with a goose, counted from the first goose: from 0 to 1."""
+        """Returns the fraction of the time with a goose, counted from the first goose seen."""
         if not self._began:
             return 0
         return 1 - sum(to - since for since, to in self.gaps) / self.watched_s()
