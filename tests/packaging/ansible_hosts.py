@@ -1,4 +1,4 @@
-"""Machines that real Ansible reaches through SSH and sudo, and the project of docs/ansible.md."""
+"""Machines that Ansible manages through SSH and sudo, and the project from docs/ansible.md."""
 
 import os
 import re
@@ -137,13 +137,13 @@ class AnsibleTest(machines.MachinesTest):
         self.machines[name].until_up()
 
     def starts(self):
-        """Each start of each service, as the observer heard it. Waits until all are running."""
+        """Waits until both services are running, and returns all starts observed so far."""
         since = time.time()
         harness.until("the observer hears both services", lambda: all(
             self.beats.heard.get(it, [(0,)])[-1][0] > since for it in ("mailer", "nginx")))
         return self.beats.all_starts()
 
     def assert_no_overlap(self):
-        """If two processes ran at once, their beats would alternate, and so repeat a start."""
+        """If two instances overlapped, their heartbeats would interleave and repeat a start."""
         for service, starts in self.starts().items():
             self.assertEqual(len(set(starts)), len(starts), f"{service} ran twice: {starts}")

@@ -30,14 +30,14 @@ class Source(unittest.TestCase):
             stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_is_short(self):
+    def test_role_stays_below_the_line_limit(self):
         lines = sum(it.read_text().count("\n") for it in ansible_hosts.ROLE.rglob("*.yml"))
         self.assertIn(lines, range(1, YAML_LINES_LIMIT))
 
 
 class RoleTest(ansible_hosts.AnsibleTest):
     def assert_healthy(self):
-        """`status --all` would also complain if the test's own machine is busy."""
+        """Avoids `status --all`, which also reports a problem if the host is merely busy."""
         self.machines["a"].until_printed(
             ["... 3 of 3 voters, survives 1 failure",
              *(f"{it} ... running ... 2" for it in sorted(self.services))], f"{NODE} status")
@@ -58,7 +58,7 @@ class RoleTest(ansible_hosts.AnsibleTest):
 
 
 class NewCluster(RoleTest):
-    def test_is_set_up_once_and_then_left_alone(self):
+    def test_is_set_up_by_the_first_play_and_unchanged_by_the_second(self):
         self.refuses_bad_input()
         self.machines["b"].run("systemctl start nginx")  # It must stop before a starts it.
         self.variables["duckduckgoose_jobs"]["stamp"] = {
@@ -114,7 +114,7 @@ class ChangedService(RoleTest):
         self.play_fails("no machine can take over", *QUICKLY)
         self.assertEqual(self.starts(), starts)
         self.on_each("touch /run/ready")
-        # This is what a play leaves if it is interrupted between the change and the restart.
+        # Imitate a play that was interrupted between the change and the restart.
         path = "etc/duckduckgoose/names.d/mail"
         shutil.copyfile(*(self.machines[it].disk / path for it in (spare, active)))
         self.play()
@@ -203,7 +203,7 @@ class Upgrade(RoleTest):
 
 
 class Faults(RoleTest):
-    def test_stop_the_play_without_harm_and_the_next_play_repairs_them(self):
+    def test_failed_play_does_no_harm_and_the_next_play_repairs_the_cluster(self):
         self.hosts["b"] = {"duckduckgoose_address": machines.IPS["b"],
                            "duckduckgoose_host_settings": {"DUCK_LISTEN": machines.IPS["b"]}}
         self.play()
@@ -242,7 +242,7 @@ class Faults(RoleTest):
         self.assert_healthy()
 
     def replaced_machine_joins_the_cluster(self):
-        """a would generate the secret of a new cluster."""
+        """Replaces a, because that is the host that would generate the secret for a new cluster."""
         identity = f"cat {SECRET}; {NODE} status --json | jq .cluster_id"
         before = self.on_each(identity)
         self.reinstall("a")
@@ -256,5 +256,5 @@ class Faults(RoleTest):
 
 if __name__ == "__main__":
     skips.need_namespaces()
-    building.packaged(building.RELEASE_0_1_0)  # In the test's namespaces, git reaches no server.
+    building.packaged(building.RELEASE_0_1_0)  # git has no network access in the test's namespaces.
     machines.main(RoleTest)

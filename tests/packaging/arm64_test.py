@@ -1,5 +1,6 @@
-"""The programs for arm64 of `scripts/package arm64`, by an emulator: does the goose alone run the
-command, also after a kill -9?
+"""Runs the binaries from `scripts/package arm64` under an emulator.
+
+Checks that only the goose runs the command, both before and after a kill -9.
 
 usage: arm64_test.py BUILD-FOLDER; needs qemu-user
 """
@@ -11,8 +12,9 @@ import subprocess
 
 from tests.support import harness
 
-BUILD = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in this test.
-# Debian's libc and OpenSSL for arm64 lie where the package of the program would find them.
+BUILD = pathlib.Path(harness.PROGRAM).resolve()  # This test's first argument is a directory.
+# The sysroot has Debian's arm64 libc and OpenSSL at the paths where the packaged binary expects
+# them.
 EMULATOR = f"""#!/bin/sh
 exec qemu-aarch64 -L '{BUILD}/sysroot' '%s' "$@"
 """
@@ -24,7 +26,7 @@ class Arm64(harness.ClusterTest):
         harness.PROGRAM = f"{self.folder}/emulated"
 
     def unpack(self, pattern, command):
-        """Unpacks a file of scripts/package, and makes its program the one of the test."""
+        """Unpacks a file that scripts/package has built, and makes the test use its binary."""
         file, = (BUILD / "package").glob(pattern)
         subprocess.run(command.format(file), shell=True, check=True, cwd=self.folder)
         program, = (it for it in pathlib.Path(self.folder).rglob("duckduckgoose")
@@ -54,11 +56,11 @@ class Arm64(harness.ClusterTest):
         harness.until("the next goose runs it", lambda: len(tokens()) == 2)
         self.assertEqual(int(tokens()[1]), goose.status()["token"])
 
-    def test_program_of_the_package_runs_a_command_on_the_goose(self):
+    def test_packaged_binary_runs_a_command_on_the_goose(self):
         self.unpack("*.deb", "dpkg-deb --extract '{}' .")
         self.check()
 
-    def test_static_program_runs_a_command_on_the_goose(self):
+    def test_static_binary_runs_a_command_on_the_goose(self):
         self.unpack("*.tar.gz", "tar -xzf '{}'")
         self.check()
 

@@ -1,16 +1,16 @@
-"""Types the first commands of the README on machines that have only Debian's base system.
+"""Runs the README's demo, test and install commands on machines with only Debian's base system.
 
 usage: bare.py README FOLDER [NAME]; needs root, debootstrap and Debian's packages
 
-A machine is a folder of FOLDER with the base system, its own mounts and its own processes. It has
-the network of this system, to install packages. It gets a copy of the sources, without git, in a
-folder whose name has a blank. The first machine has Debian 13 and belongs to root, who types the
-commands in the order of the README, and then the first ones once more. On the second machine, with
-Debian 12, a user with sudo types them the other way round.
+Each machine is a subdirectory of FOLDER with the base system and its own mount and PID namespaces.
+It shares the host's network so that it can install packages. It gets a copy of the sources, without
+.git, in a directory whose name contains a space. On the first machine (Debian 13), root runs the
+commands in the README's order, and then repeats the demo and the installation. On the second
+(Debian 12), a user with sudo runs them in reverse order.
 
-Both machines take packages and compiled files from FOLDER/cache. So everything is downloaded and
-compiled once, also if an earlier run was interrupted. Remove that folder to measure what a user
-waits. The time of the processors is printed too, because this system may have other work.
+Both machines share the packages and compiler cache in FOLDER/cache, so everything is downloaded and
+compiled only once, even if an earlier run was interrupted. Remove that directory to measure how
+long a user waits. CPU time is printed too, because the host might be busy with other work.
 """
 
 import pathlib
@@ -29,11 +29,11 @@ from tests.support.processes import output_of
 README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
 BLOCK = re.compile(r"<!-- not run: tests/packaging/bare\.py [^\n]*-->\n```sh\n(.*?)```", re.DOTALL)
-# Nobody is there to end the demo, or to say yes to apt.
+# There is nobody to answer apt's prompt.
 TYPED = {"apt install": "apt install --yes"}
-CLONE = "/srv/a clone"  # on both machines, because compiled files know their folder
-# Makes the folder $1 the root of a system, and runs the other words there. This shell stays as the
-# first process, because somebody must wait for the processes that lose their parent.
+CLONE = "/srv/a clone"  # The same on both machines, because compiled files embed their path.
+# Makes $1 the root directory and runs the remaining arguments in it. This shell stays PID 1, so
+# that it reaps orphaned processes.
 ENTER = """
 mount --make-rprivate /
 mount --bind "$1" "$1"
@@ -62,13 +62,13 @@ rm -rf /var/lib/apt/lists/*
 
 
 def commands():
-    """The commands of the README's first block, without comments."""
+    """Returns the commands of the README blocks that are marked for this test, without comments."""
     text = "".join(BLOCK.findall(README.read_text()))
     return re.findall(r"^(\S.*?)\s*(?:#.*)?$", text, re.MULTILINE)
 
 
 def processor_seconds():
-    """What all commands have used that this program has waited for."""
+    """Returns the total CPU time of all child processes that have been waited for."""
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     return used.ru_utime + used.ru_stime
 
@@ -86,7 +86,7 @@ class BareSystem:
         (apt / "apt.conf.d/proxies").write_text(debian.proxies())
         shutil.copy("/etc/resolv.conf", self.root / "etc")
         (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost {socket.gethostname()}\n")
-        shutil.rmtree(self.root / "var/lib/apt/lists")  # as if `apt-get update` never ran
+        shutil.rmtree(self.root / "var/lib/apt/lists")  # As if `apt-get update` had never run.
 
     def run(self, *words):
         """Runs a command as root. Its output goes to FOLDER/NAME.log. Returns its exit code."""
@@ -116,11 +116,11 @@ class Bare(unittest.TestCase):
                   flush=True)
             self.assertEqual(code, 0, f"{command}: see {machine.root}.log")
 
-    def test_root_types_them_in_order(self):
+    def test_root_can_run_the_readme_commands_in_order(self):
         demo, test, install = commands()
         self.follow(BareSystem("root", "trixie"), "root", [demo, test, install, demo, install])
 
-    def test_user_types_them_backwards(self):
+    def test_user_can_run_the_readme_commands_in_reverse_order(self):
         machine = BareSystem("user", "bookworm")
         self.assertEqual(machine.run("bash", "-euc", ADD_USER), 0)
         self.follow(machine, "anna",

@@ -1,8 +1,8 @@
-"""UNIT= with several units, and with a unit that has no process: on three machines with systemd.
+"""Tests UNIT= with a group of units, including a oneshot unit, on three machines with systemd.
 
 usage: groups_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 
-The units of all machines write their steps into one file, so its lines are in the order of events.
+The units on all machines log their steps to one file, so its lines are in chronological order.
 """
 
 from collections.abc import Callable
@@ -36,7 +36,7 @@ UNITS = {"db": WITH_PROCESS, "stack": ONESHOT, "app": WITH_PROCESS}
 
 
 def steps(machine: machines.Machine, verb: str, *units: str) -> list[str]:
-    """The lines of units that take this step one after the other."""
+    """Returns the expected log lines when these units start or stop one at a time."""
     return [f"{machine.name} {unit} {verb} {it}" for unit in units for it in ("begins", "ends")]
 
 
@@ -75,7 +75,7 @@ class Groups(machines.MachinesTest):
                               "duckduckgoose status")
 
     def until_running(self) -> machines.Machine:
-        """Waits for the next start of the last unit. Returns its machine."""
+        """Waits for the last unit of the group to start, and returns its machine."""
         line = harness.until("the last unit has started", lambda: next(
             (it for it in self.steps() if it.endswith("app start ends")), None))
         machine = self.machines[line[0]]
@@ -87,11 +87,11 @@ class Groups(machines.MachinesTest):
                              "duckduckgoose status")
 
     def begin_move(self, holder: machines.Machine, has_begun: Callable[[], bool]) -> None:
-        """Asks for a move that cannot end yet. A busy machine may need more than one request."""
+        """Starts a handover that cannot finish yet. A busy machine might need several attempts."""
         harness.until("the move begins", lambda: holder.call(
             "duckduckgoose handover --name shop --timeout 1s") and has_begun())
 
-    def test_run_in_order_on_one_machine(self) -> None:
+    def test_units_start_and_stop_in_order_on_one_machine(self) -> None:
         holder = self.start_in_order()
         for step in (self.stop_when_one_fails, self.move_when_all_have_stopped,
                      self.stay_after_a_failed_stop, self.finish_a_start_before_a_move,
@@ -113,7 +113,7 @@ class Groups(machines.MachinesTest):
         self.a.until_printed(
             ["...stack.service has no long-running process...set DUCK_TAKEOVER_DELAY ..."],
             "journalctl --unit=duckduckgoose@shop --output=cat")
-        # A unit that has failed before it belonged to the service blocks nothing.
+        # A failure from before the unit belonged to the service must not block the service.
         (self.shared / "fail-stack-start").touch()
         self.c.run("! systemctl start stack")
         (self.shared / "fail-stack-start").unlink()
@@ -160,7 +160,7 @@ class Groups(machines.MachinesTest):
         return self.until_running()
 
     def finish_a_start_before_a_move(self, holder: machines.Machine) -> machines.Machine:
-        """First the command waits for the start. Then the runner dies, and its hook waits."""
+        """First the runner's command waits for the start. After the runner dies, its hook does."""
         (self.shared / "hold-stack-start").touch()
         holder.run("duckduckgoose handover --name shop")
         line = harness.until("the oneshot unit starts", lambda: next(
@@ -195,7 +195,7 @@ class Groups(machines.MachinesTest):
         return other
 
     def end_without_their_runner(self, holder: machines.Machine) -> machines.Machine:
-        """The next runner refuses its file, so only ExecStopPost= can end the units."""
+        """The restarted runner rejects its file, so only ExecStopPost= can stop the units."""
         holder.run("echo oops >>/etc/duckduckgoose/names.d/shop; "
                    "systemctl kill --signal=KILL duckduckgoose@shop")
         other = self.until_running()

@@ -1,4 +1,4 @@
-"""The released programs and the released library are hardened, as readelf(1) shows it.
+"""Uses readelf(1) to check that the released binaries and library are hardened.
 
 usage: hardening_test.py STATIC-PROGRAM FOLDER-OF-THE-PACKAGES
 """
@@ -39,19 +39,19 @@ class Hardening(unittest.TestCase):
 
     def check_program(self, path):
         self.check(path)
-        # Only an assertion of std::optional has this text.
+        # This string comes only from an assertion in std::optional.
         self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(), "no _GLIBCXX_ASSERTIONS")
 
-    def test_program_of_the_package(self):
+    def test_packaged_binary_is_hardened_and_loads_only_libc_and_openssl(self):
         program = self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose")
         self.check_program(program)
         needed = re.findall(r"Shared library: \[lib(\w+)", readelf(program))
         self.assertEqual(sorted(needed), ["c", "crypto", "ssl"], f"it loads {needed}")
 
-    def test_static_program(self):
+    def test_static_binary_is_hardened(self):
         self.check_program(STATIC)
 
-    def test_library_of_the_package(self):
+    def test_packaged_library_is_hardened(self):
         self.check(self.unpacked("libduckduckgoose0_*.deb", "usr/lib/*/libduckduckgoose.so.0"))
 
 

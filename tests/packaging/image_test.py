@@ -1,6 +1,7 @@
-"""The container image on three machines with Podman. The test types the commands of its section in
-docs/containers.md, word for word, and kills the goose. Then it puts the program into the image of
-an application, as that page says.
+"""Tests the container image on three machines with Podman.
+
+Runs the commands from docs/containers.md verbatim and kills the goose. Also copies the binary into
+an application's image, as that page describes.
 
 usage: image_test.py FOLDER-OF-THE-IMAGE; needs what machines.py needs
 """
@@ -11,7 +12,7 @@ from tests.lint.readme import readme
 from tests.packaging import machines
 from tests.support import harness, pages
 
-# This machine may be a container itself, which may not raise limits.
+# The host might itself be a container that is not allowed to raise its limits.
 SETTINGS = """[containers]
 default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
 pids_limit = 0
@@ -38,18 +39,18 @@ class Image(machines.MachinesTest):
         self.on_each(f"echo '{SETTINGS}' >/etc/containers/containers.conf")
 
     def goose(self):
-        """The machine with the goose. None: there is none now."""
+        """Returns the machine that runs the goose, or None if there is no goose."""
         ask = "podman exec duckduckgoose duckduckgoose status --quiet"
         return next((it for it in self.machines.values() if it.call(ask)[0] == 0), None)
 
     def kill_goose(self):
-        """Kills the goose's container. Starts it again when another machine has the goose."""
+        """Kills the goose's container, waits for the failover and starts the container again."""
         killed = harness.until("there is a goose", self.goose)
         killed.run("podman kill duckduckgoose")
         harness.until("there is another goose", self.goose)
         killed.run("podman start duckduckgoose")
 
-    def test_makes_a_cluster_as_the_page_says(self):
+    def test_documented_cluster_survives_a_failover_and_an_upgrade(self):
         setup, _, upgrade = pages.section(
             "containers.md", "Run nodes in containers").partition("**To upgrade**")
         self.follow(setup)
@@ -69,7 +70,7 @@ class Image(machines.MachinesTest):
             machine.until_printed(all_are_back, status.text)
         self.assertEqual(self.on_each(record), ids)
 
-    def test_lends_its_program_to_the_image_of_an_application(self):
+    def test_binary_works_when_copied_into_an_application_image(self):
         recipe, = re.findall("(?s)```dockerfile\n(.*?)```", pages.section(
             "containers.md", "Add it to your application's image"))
         (self.shared / "package/recipe").write_text(recipe)
@@ -90,8 +91,7 @@ class Image(machines.MachinesTest):
         self.assertEqual(goose.run(how), "0\n", "it was killed, or failed")
 
     def until_one_works(self):
-        """Waits until the application and the address are on the goose's machine, and on no other.
-        """
+        """Waits until the goose's machine, and no other, has the application and the virtual IP."""
         def places(look):
             return [it for it in self.machines.values() if it.call(look)[0] == 0]
 

@@ -1,5 +1,6 @@
-"""`cmake --install` into an empty folder outside the clone: are all files of the package there, and
-does the program do its main job?
+"""Runs `cmake --install` into an empty directory outside the clone.
+
+Checks that it installs the same files as the package, and that the installed binary works.
 
 usage: install_test.py BUILD-FOLDER FOLDER-OF-THE-PACKAGE
 """
@@ -40,13 +41,13 @@ class Install(unittest.TestCase):
         cls.prefix = cls.folder / "my programs"
         run("cmake", "--install", BUILD, "--prefix", cls.prefix.name, cwd=cls.folder)
 
-    def test_has_all_files_of_the_package(self):
+    def test_installs_the_same_files_as_the_package(self):
         package, = PACKAGES.glob("*.deb")
         run("dpkg-deb", "--extract", package, self.folder / "package")
         self.assertEqual(files_below(self.prefix) - ONLY_INSTALLED,
                          files_below(self.folder / "package/usr") - ONLY_IN_THE_PACKAGE)
 
-    def test_texts_name_the_folder_where_the_program_lies(self):
+    def test_installed_files_refer_to_the_install_prefix(self):
         for name in "lib/systemd/system/duckduckgoose.service", f"{DOC}/examples/run.conf":
             text = (self.prefix / name).read_text(encoding="utf-8")
             program = str(self.prefix / "bin/duckduckgoose").replace(" ", r"\x20")
@@ -55,7 +56,7 @@ class Install(unittest.TestCase):
         manual = gzip.decompress((self.prefix / "share/man/man1/duckduckgoose.1.gz").read_bytes())
         self.assertIn(b"leader election and automatic failover for Linux", manual)
 
-    def test_program_does_its_main_job(self):
+    def test_installed_binary_passes_the_main_job_test(self):
         run(sys.executable, "-B", "-m", "tests.e2e.cli.main_job_test",
             self.prefix / "bin/duckduckgoose", cwd=self.prefix,
             env=os.environ | {"PYTHONPATH": str(ROOT)})

@@ -1,5 +1,7 @@
-"""What users read after the installation: pages without dead links and without comments for tests,
-and a manual page for each command. manual_test.py checks the contents of the manual pages.
+"""Checks the documentation that the package installs.
+
+The pages must have no dead links and no test annotations, and each command must have a manual page.
+manual_test.py checks the contents of the manual pages.
 
 usage: installed_test.py PROGRAM FOLDER-OF-THE-PACKAGE
 """
@@ -25,7 +27,7 @@ class Installed(unittest.TestCase):
         subprocess.run(["dpkg-deb", "--extract", PACKAGE, folder.name], check=True)
         cls.share = pathlib.Path(folder.name, "usr/share")
 
-    def test_pages_have_no_dead_links_and_no_comments_for_tests(self):
+    def test_pages_have_no_dead_links_or_test_annotations(self):
         pages = sorted((self.share / "doc/duckduckgoose").rglob("*.md"))
         self.assertGreater(len(pages), 15)
         for page in pages:

@@ -1,4 +1,4 @@
-"""Programs in C++ and Python use the library from its Debian packages.
+"""Checks that C++ and Python programs can use the library from its Debian packages.
 
 usage: library_test.py FOLDER-OF-THE-PACKAGES
 """
@@ -36,13 +36,13 @@ class Packages(unittest.TestCase):
     def run_it(self, *command):
         subprocess.run([str(it) for it in command], env=self.environment, check=True)
 
-    def test_serve_a_program_in_cpp(self):
+    def test_cpp_program_can_use_the_packaged_library(self):
         program = self.root / "program"
         self.run_it("g++", "-std=c++17", f"-I{self.root / 'usr/include'}", f"-L{self.library}",
                     EXAMPLES / "lost_name.cpp", "-lduckduckgoose", "-o", program)
         self.run_it(program)
 
-    def test_serve_a_program_in_python(self):
+    def test_python_program_can_use_the_packaged_library(self):
         self.run_it("/usr/bin/python3", "-c", IN_PYTHON)
 
 

@@ -1,14 +1,15 @@
-"""Three machines with systemd. The tests type the commands of docs/install.md about them, word for
-word. Then one gives the goose a command, recovers from quorum loss as docs/troubleshooting.md says,
-and removes everything. Another one lets two of them share an address, as docs/virtual-ip.md says.
-The last one shares services between them, as docs/services.md says, and lets nodes, services and a
-machine fail.
+"""Three machines with systemd, and tests that run the documented commands on them verbatim.
+
+Each test sets up a cluster as docs/install.md describes. The first then runs a command on the
+goose, recovers from quorum loss (docs/troubleshooting.md) and uninstalls everything. The second
+moves a virtual IP between two machines (docs/virtual-ip.md). The third runs services
+(docs/services.md) while nodes, services and a machine fail.
 
 usage: machines.py FOLDER-OF-THE-PACKAGE; needs root, systemd-nspawn and debootstrap
 
-Each machine is a container with a Debian of its own (debian.py), and boots with all enabled units.
-Its writes stay in memory. Of this system it sees only the folder of the test, as /shared. Only
-`scp` is replaced: the test copies the files to the other machine.
+Each machine is a container with its own Debian root (see debian.py), and boots all enabled units.
+Its writes stay in memory. The only host directory that it sees is the test's, as /shared. Only
+`scp` is faked: the test itself copies the files to the other machine.
 """
 
 import concurrent.futures
@@ -22,9 +23,10 @@ import subprocess
 from tests.lint.readme import readme
 from tests.support import debian, harness, namespaces, pages, processes, scratch, skips
 
-PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # The first argument is a folder in these tests.
-# The disks are mounted here, in the namespace of the test. Not in the folder of the test, because
-# an interrupted test deletes that folder with all that is still mounted there.
+PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # These tests' first argument is a directory.
+# The disks are mounted here, in the test's mount namespace. They are not under the test's
+# directory, because an interrupted test deletes that directory along with anything still mounted in
+# it.
 DISKS = pathlib.Path("/mnt")
 IPS = {name: f"10.0.0.{number}" for number, name in enumerate("abc", 1)}
 SCP = """#!/bin/sh
@@ -32,7 +34,7 @@ SCP = """#!/bin/sh
 to="$(dirname "$0")/../${3%%:*}${3#*:}"
 mkdir -p "$to" && cp -p "$2" "$to"
 """
-# The folders of the control groups, of version 1, 2 or both.
+# The mount points of the cgroup hierarchies: v1, v2 or both.
 GROUPS = [it for it in map(pathlib.Path, (
     "/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"))
           if (it / "cgroup.procs").exists()]
@@ -48,16 +50,16 @@ IPv6AcceptRA=no
 class Machine:
     def __init__(self, name, shared, root, options):
         self.name, self.shared, self.options = name, shared, options
-        self.link = f"duck{IPS[name][-1]}"  # Its port at the bridge, and its network namespace.
+        self.link = f"duck{IPS[name][-1]}"  # The name of its bridge port and network namespace.
         self.groups = [it / f"ddg-test-{os.getpid()}-{name}" for it in GROUPS]
-        (shared / name).mkdir()  # For files that other machines send here.
+        (shared / name).mkdir()  # Receives the files that other machines send with `scp`.
         self.console = open(shared / f"{name}.console", "wb")
         self.disk = self.make_disk(root)
         self.set_up()
         self.start()
 
     def make_disk(self, root):
-        """It has the files of `root`. Changes stay in memory, also after a power cut."""
+        """Mounts an in-memory overlay on `root`. Changes survive a simulated power cut."""
         memory = DISKS / self.name
         namespaces.do(f"mount --mkdir -t tmpfs none {memory}")
         for it in "root", "upper", "work", "disk":
@@ -68,7 +70,7 @@ class Machine:
         return memory / "disk"
 
     def set_up(self):
-        """As Debian's installer does it. So the machine's own name leads to loopback."""
+        """Configures the machine like Debian's installer, so its own name resolves to loopback."""
         hosts = "".join(f"{'127.0.1.1' if it == self.name else ip} {it}\n"
                         for it, ip in IPS.items())
         for file, text in {"hostname": f"{self.name}\n", "hosts": f"127.0.0.1 localhost\n{hosts}",
@@ -80,7 +82,7 @@ class Machine:
         namespaces.do(f"{systemctl} mask console-getty apt-daily.timer apt-daily-upgrade.timer")
 
     def start(self):
-        """Each boot has a new network stack, so no address and no firewall is left in it."""
+        """Boots the machine with a new network stack, so no address or firewall rule survives."""
         for line in (f"link delete {self.link}", f"netns delete {self.link}",
                      f"netns add {self.link}",
                      f"link add {self.link} type veth peer name eth0 netns {self.link} "
@@ -93,15 +95,15 @@ class Machine:
              "--resolv-conf=off", "--timezone=off", "--link-journal=no",
              f"--network-namespace-path=/run/netns/{self.link}", "--capability=CAP_NET_ADMIN",
              *self.options, "--boot"],
-            # As Debian starts systemd, also if this system has older control groups beside those.
+            # Use cgroup v2, as Debian does, even if the host also has v1 hierarchies.
             env=os.environ | {"SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1",
-                              # `sysctl` may change the machine's own network namespace.
+                              # Allow `sysctl` to configure the machine's own network namespace.
                               "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"},
             stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console,
             preexec_fn=self.enter_groups)
 
     def enter_groups(self):
-        """Each systemd needs its own control groups."""
+        """Each systemd instance needs its own control groups."""
         for it in self.groups:
             it.mkdir()
             (it / "cgroup.procs").write_text(str(os.getpid()))
@@ -124,7 +126,7 @@ class Machine:
         self.until_up()
 
     def call(self, text):
-        """Runs this as root in the folder of the package. Returns the exit code and the output."""
+        """Runs a script as root in the package directory. Returns its exit code and output."""
         done = subprocess.run(
             ["nsenter", f"--target={self.first_process()}", "--all", "env", "-i",
              "--chdir=/shared/package",
@@ -170,9 +172,9 @@ class MachinesTest(harness.ClusterTest):
     """A test that has the machines a, b and c."""
 
     packages = PACKAGES
-    package_files = "*.deb"  # The files that the test installs.
-    programs = ()  # More packages of Debian, which the machines have from the start.
-    options = ()  # More words for systemd-nspawn.
+    package_files = "*.deb"  # The pattern for the package file that the test installs.
+    programs = ()  # Extra Debian packages to preinstall on the machines.
+    options = ()  # Extra arguments for systemd-nspawn.
 
     def setUp(self):
         super().setUp()
@@ -196,12 +198,12 @@ class MachinesTest(harness.ClusterTest):
         self.logs_text = "\n".join(logs)
 
     def on_each(self, text):
-        """Runs this on all machines at the same time. Returns the output of each."""
+        """Runs a script on all machines in parallel, and returns their outputs."""
         with concurrent.futures.ThreadPoolExecutor() as pool:
             return list(pool.map(lambda it: it.run(text), self.machines.values()))
 
     def follow(self, page):
-        """Types the commands of a page on the machines that the page names."""
+        """Runs the commands of a documentation page on the machines that the page specifies."""
         self.type(readme.blocks_of(page))
 
     def type(self, blocks):
@@ -229,7 +231,7 @@ class MachinesTest(harness.ClusterTest):
         self.type(blocks[after:])
 
     def restart_one_after_the_other(self):
-        """As docs/upgrading.md says."""
+        """Follows "Rolling upgrade" in docs/upgrading.md."""
         install, restart = readme.blocks_of(pages.section("upgrading.md", "Rolling upgrade"))
         self.type([install])
         for machine in self.machines.values():
@@ -238,7 +240,7 @@ class MachinesTest(harness.ClusterTest):
 
 
 class Machines(MachinesTest):
-    def test_are_set_up_as_the_page_says_then_run_a_command(self):
+    def test_documented_setup_runs_a_command_recovers_and_uninstalls(self):
         self.follow(pages.section("install.md", "Set up three machines"))
         for record in self.on_each("duckduckgoose record"):
             self.assertIn("cluster.name", record, "it finds the node of the service")
@@ -263,7 +265,7 @@ class Machines(MachinesTest):
 
         self.lose_the_majority()
 
-        # As in many images, where packages may not start services.
+        # Imitate the many images that do not allow packages to start services.
         self.on_each("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; "
                      "chmod +x /usr/sbin/policy-rc.d")
         self.follow(pages.section("install.md", "Uninstall"))
@@ -272,7 +274,7 @@ class Machines(MachinesTest):
         self.assertEqual(self.on_each("find /etc /usr /var -name '*duckduckgoose*'"), [""] * 3)
 
     def lose_the_majority(self):
-        """Follows docs/troubleshooting.md. Then the lost machines come back, one at a time."""
+        """Recovers from quorum loss as documented. The lost machines then rejoin one at a time."""
         self.follow(pages.section("operating.md", "Cordon a machine for maintenance"))
         page = (pages.DOCS / "troubleshooting.md").read_text(encoding="utf-8")
         diagnose, recover = readme.blocks_of(page)
@@ -288,11 +290,12 @@ class Machines(MachinesTest):
         a.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
 
 
-# The name of its process is that of the service.
+# A stand-in service that puts its own name in its command line.
 SERVICE = """#!/bin/bash
 exec -a "service-${0##*/}" sleep infinity
 """
-# The warm command of docs/services.md. A GET tells its last order.
+# The warm standby command from docs/services.md. A GET returns the last instruction that it
+# received.
 RENDERER = """#!/usr/bin/python3
 import http.server, os
 class Orders(http.server.BaseHTTPRequestHandler):
@@ -319,7 +322,7 @@ class Address(MachinesTest):
     def has_it(self, machine):
         return machine.call("ip address show eth0 | grep --quiet 10.0.0.5/")[0] == 0
 
-    def test_moves_between_two_machines_if_a_third_one_votes(self):
+    def test_virtual_ip_fails_over_between_two_machines_with_a_witness(self):
         self.set_up_with_a_witness()
         self.follow((pages.DOCS / "virtual-ip.md").read_text(encoding="utf-8"))
         for _ in range(2):
@@ -336,9 +339,9 @@ class Address(MachinesTest):
 
 
 class NamesTest(MachinesTest):
-    """A test that has followed docs/services.md on the machines."""
+    """A test whose machines have been set up as docs/services.md describes."""
 
-    service = SERVICE  # What each of them runs.
+    service = SERVICE  # The script that each service runs.
     page = "services.md"
     install_heading = "Set up three machines"
     last_heading = "Run a second cluster"  # The test stops here if `page` has this heading.
@@ -373,9 +376,7 @@ class Services(NamesTest):
         self.follow(pages.section("upgrading.md", "Upgrade the runners"))
 
     def look(self):
-        """The machine and the process id of each service. None: one of them does not run on exactly
-        one machine.
-        """
+        """Maps each service to (machine, PID). Returns None unless each one runs exactly once."""
         found = [(line.split()[1].removeprefix("service-"), (machine, line.split()[0]))
                  for machine, output in zip(self.machines.values(), self.on_each(
                      "pgrep --list-full '^sleep$' || true"))
@@ -391,21 +392,21 @@ class Services(NamesTest):
                                     "--output=short-precise --lines=15"))
 
     def moves(self, service, text):
-        """Types this on the machine of a service, which another machine must get."""
+        """Runs `text` on the service's active machine, and waits for the service to move."""
         machine, _ = self.all_run()[service]
         machine.run(text)
         harness.until(f"{service} moves", lambda: (self.look() or {}).get(
                service, [machine])[0] is not machine)
         return machine
 
-    def test_are_shared_as_the_pages_say_and_go_on_while_others_fail(self):
+    def test_are_spread_across_machines_and_survive_failures(self):
         before = self.all_run()
         self.assertEqual(len({machine for machine, _ in before.values()}), 3, "they are spread")
         machine, process = before["mailer"]
         self.assertEqual(machine.run(f"stat --format=%U /proc/{process}"), "worker\n")
 
-        # A copy of the unit of an older release makes no folder for the socket. Then only a runner
-        # of root finds the node.
+        # A copy of an older release's unit does not create the socket directory. In that case, only
+        # a runner that runs as root can find the node.
         old = next(it for it in self.machines.values() if it is not machine)
         old.run("printf '[Service]\\nRuntimeDirectory=\\n' "
                 ">/etc/systemd/system/duckduckgoose.service.d/old.conf; "
@@ -448,7 +449,7 @@ class Services(NamesTest):
         broken.run("chmod +x /usr/local/bin/nginx")
 
     def renderers(self):
-        """The machines whose renderer works, and the process ids of all renderers."""
+        """Returns the machines whose renderer is active, and the PIDs of all renderers."""
         answers = [it.split() for it in self.on_each("curl -fsS localhost:8081")]
         return ([name for name, it in zip(self.machines, answers) if it[0] == "/resume"],
                 [process for _, process in answers])
@@ -484,9 +485,9 @@ class Services(NamesTest):
 
 
 def main(test=MachinesTest):
-    """Runs the tests of the calling file, whose machines have the programs of `test`."""
+    """Runs the calling file's tests, on machines with the packages in `test.programs`."""
     skips.need_namespaces()
-    debian.root_with(*test.programs)  # In the namespaces of the test apt reaches no source.
+    debian.root_with(*test.programs)  # apt has no network access in the test's namespaces.
     namespaces.enter()
     namespaces.do(f"mount -t tmpfs none {DISKS}")
     harness.main()

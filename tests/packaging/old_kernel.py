@@ -1,4 +1,4 @@
-"""Runs a program as under an old Linux: system calls that are newer fail. Needs root and x86-64."""
+"""Runs a program as if on an old kernel, where newer system calls fail. Needs root and x86-64."""
 
 import argparse
 import ctypes
@@ -13,7 +13,7 @@ ALLOW, FAIL = 0x7FFF0000, 0x00050000  # linux/seccomp.h
 
 
 def forget_calls_after(last, error):
-    """Source: seccomp(2)."""
+    """Makes all system calls numbered above `last` fail with `error`. See seccomp(2)."""
     steps = ((LOAD, 0, 0, 0), (JUMP_IF_GREATER, 0, 1, last), (RETURN, 0, 0, FAIL | error),
              (RETURN, 0, 0, ALLOW))
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *it) for it in steps))

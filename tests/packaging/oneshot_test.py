@@ -1,9 +1,9 @@
-"""Units that a real systemd reports as stopped too early, or does not start at all.
+"""Tests units that a real systemd reports as stopped too early, or does not start at all.
 
 usage: oneshot_test.py DIRECTORY-OF-THE-PACKAGE; needs what machines.py needs
 
-Each case has its own service on the machines a and b. Its work appends to a shared file when it
-begins and when it ends, so the order of the lines shows whether two copies overlapped.
+Each case has its own service on machines a and b. Its workload appends to a shared file when it
+starts and when it stops, so the order of the lines shows whether two instances overlapped.
 """
 
 import concurrent.futures
@@ -15,7 +15,7 @@ from tests.packaging import machines, takeover_faults
 from tests.support import harness, pages
 
 # `work CASE begin` and `work CASE end` stand in for `docker compose up` and `down`. `work CASE
-# daemon` ends its work some time after SIGTERM. Each step waits while its hold file exists.
+# daemon` keeps running for some time after SIGTERM. Each step blocks while its hold file exists.
 WORK = """#!/bin/bash
 cd /shared
 step() {
@@ -33,7 +33,7 @@ ExecStart=/usr/local/bin/work %N begin
 ExecStop=/usr/local/bin/work %N end
 """
 ONESHOT = COMPOSE + "Type=oneshot\n"
-# As systemd generates it for an init script.
+# Like the unit that systemd generates for an init script.
 INIT_SCRIPT = """[Service]
 Type=forking
 RemainAfterExit=yes
@@ -95,7 +95,7 @@ class Case:
         file.touch() if is_on else file.unlink()
 
     def start(self, lines: str = "DUCK_TAKEOVER_DELAY=10s", instance: str = "") -> None:
-        """The unit starts on a, and b is its spare."""
+        """Starts the service on a, with b as its spare."""
         file = f"/etc/duckduckgoose/names.d/{self.name}"
         for machine in self.a, self.b:
             # Each start reloads systemd, and a queue of reloads would stall the other cases' units.
@@ -118,7 +118,7 @@ class Case:
         return json.loads(self.a.call(f"duckduckgoose status --name {self.name} --json")[1])
 
     def begin_move(self) -> None:
-        """The request is refused until b waits, and times out if the stop cannot end yet."""
+        """Retries the handover: it is refused until b is a spare, and might time out."""
         def has_begun() -> bool:
             self.a.call(f"duckduckgoose handover --name {self.name} --to b --timeout 1s")
             status = self.status()
@@ -126,7 +126,7 @@ class Case:
         harness.until(f"{self.name} leaves a", has_begun)
 
     def busy(self) -> None:
-        """The runner waits for systemd, also to learn that the copy of its file is unused."""
+        """The runner waits for a slow systemd, even to check that a copy of its file is unused."""
         self.switch("hold", "show", True)
         self.test.c.run("install slow-systemctl /usr/local/bin/systemctl; "
                         "printf 'UNIT=busy\\nDUCK_TAKEOVER_DELAY=10s' | "
@@ -207,7 +207,7 @@ class Case:
         self.until_lines(MOVED[1:])
 
     def hidden(self) -> None:
-        """The unit's settings make systemd ignore the failure of its stop."""
+        """The unit's settings make systemd ignore a failed ExecStop=."""
         self.start()
         self.until_lines(MOVED[:1])
         self.switch("fail", "end", True)
@@ -239,7 +239,7 @@ class Case:
         self.until_finding("escaped.service is active but its control group is empty", "notes")
 
     def jailed(self) -> None:
-        """The advice in the refusal makes the unit work."""
+        """Following the advice in the error message makes the unit work."""
         code, output = self.test.c.call("duckduckgoose run --name jailed --unit jailed")
         self.test.assertEqual(code, harness.CONFIGURATION, output)
         fix = re.search(r"add (\S+) to the unit", output)[1]

@@ -1,10 +1,10 @@
-"""The scripts of a clone work in any order, whatever an earlier command has configured.
+"""Checks that the scripts work in any order, whatever an earlier command has configured.
 
 usage: order_test.py ROOT-OF-THE-REPOSITORY
 
-The clone has the real scripts, presets and CMake functions. Its programs and tests are tiny, so a
-whole scripts/test --all takes seconds. tests/packaging/bare.py does the same with the real
-sources, on a machine without any package.
+The clone has the real scripts, presets and CMake functions, but tiny programs and tests, so a full
+`scripts/test --all` takes seconds. tests/packaging/bare.py does the same with the real sources, on
+a machine with only the base system.
 """
 
 import os
@@ -58,10 +58,10 @@ foreach(name library_tests net_tests real_node_tests os_tests trust_tests)
 endforeach()
 """,
 }
-# The steps bootstrap, earlier-package, clang-tidy, chaos, three kinds of nodes, stores, and
-# leftovers, three builds, and the tests of dev, release and tsan.
+# Nine steps (bootstrap, earlier-package, clang-tidy, chaos, three kinds of nodes, stores and
+# leftovers), three builds, and the tests of the dev, release and tsan presets.
 ALL_PASSED = f"{9 + 3 + (4 + 3 + 2)} passed, 0 failed"
-# The steps bootstrap and leftovers, one build, and the tests with those of parts.
+# Two steps (bootstrap and leftovers), one build, and two tests including the unit test.
 QUICK_PASSED = f"{2 + 1 + 2} passed, 0 failed"
 SKIPPING = """
 add_test(NAME some COMMAND echo "SKIPPED Clients.test_go: needs Go")
@@ -92,7 +92,7 @@ class Clone(unittest.TestCase):
                               stdin=subprocess.DEVNULL, capture_output=True, **more)
 
     def run_it(self, *words):
-        """The last line of a command that must succeed."""
+        """Runs a command that must succeed, and returns the last line of its output."""
         done = self.call(*words)
         self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout}{done.stderr}")
         return done.stdout.strip().rpartition("\n")[2]
@@ -117,30 +117,30 @@ class Clone(unittest.TestCase):
         self.assertIn("out of 3\n", self.call("ctest", "--preset", "release").stdout)
 
     def configure_by_hand(self):
-        """Leaves a cache with which no step would work."""
+        """Leaves a CMake cache that would break any script that reused it."""
         shutil.rmtree(self.root / "build/release", ignore_errors=True)
         self.run_it("cmake", "-S", ".", "-B", "build/release", "-G", "Unix Makefiles",
                     *OTHER_SETTINGS)
 
-    def test_runs_each_script_after_each_other(self):
+    def test_scripts_work_in_any_order(self):
         for step in (self.run_demo, self.run_quick_tests, self.run_tests, self.make_package,
                      self.run_quick_tests, self.run_demo,
                      self.make_package, self.run_tests, self.run_demo):
             step()
 
-    def test_ignores_what_was_configured_by_hand(self):
+    def test_scripts_ignore_a_manual_cmake_configuration(self):
         for step in self.run_demo, self.make_package, self.build:
             self.configure_by_hand()
             step()
 
-    def test_presets_ignore_the_variables_of_an_earlier_command(self):
+    def test_presets_reset_variables_set_by_an_earlier_command(self):
         self.run_demo()
         self.run_it("cmake", "--preset", "release", "-DDDG_UNIT_TESTS=ON", "-DDDG_SANITIZE=address")
         self.run_it("cmake", "--preset", "release")
         self.run_it("cmake", "--build", "--preset", "release")
         self.assertIn("out of 3\n", self.call("ctest", "--preset", "release").stdout)
 
-    def test_warning_stops_only_our_own_build(self):
+    def test_compiler_warning_fails_only_the_developer_build(self):
         with open(self.root / "src/main.cpp", "a", encoding="ascii") as source:
             source.write("static int unused;\n")
         self.run_demo()
@@ -148,7 +148,7 @@ class Clone(unittest.TestCase):
         self.make_package()
         self.assertIn("-Werror=unused-variable", self.call("scripts/build").stdout)
 
-    def test_is_an_ordinary_project_that_takes_the_flags_of_a_distribution(self):
+    def test_plain_cmake_build_works_and_honours_distribution_flags(self):
         flags = "env", "CXXFLAGS=-DLEFT_BEHIND", "LDFLAGS=-Wl,-z,origin"
         self.run_it(*flags, "cmake", "-B", "flags")
         self.assertIn("set by an earlier command", self.call("cmake", "--build", "flags").stderr)
@@ -160,7 +160,7 @@ class Clone(unittest.TestCase):
         self.run_it("cmake", "--install", "plain", "--prefix", "there")
         self.assertEqual(self.run_it("there/bin/duckduckgoose", "hi"), "duckduckgoose 0.1.0 hi")
 
-    def test_goes_on_or_names_what_is_missing_on_another_linux(self):
+    def test_other_distribution_builds_or_lists_the_missing_packages(self):
         (self.root / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
         elsewhere = "env", "DDG_OS_RELEASE=./os-release", "CXX=c++ -pipe"
         self.assertEqual(self.run_it(*elsewhere, "scripts/test"), QUICK_PASSED)
@@ -169,12 +169,12 @@ class Clone(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr, "or too old: CLI11 2.1.\n.*install cli11-devel\n.*-S cli11\n")
 
-    def test_can_be_moved(self):
+    def test_still_builds_after_being_moved(self):
         self.run_demo()
         self.root = self.root.rename(self.root.with_name("another folder"))
         self.run_demo()
 
-    def test_reports_skips_and_fails_on_one_that_is_not_allowed(self):
+    def test_skips_are_reported_and_strict_mode_fails_on_unlisted_ones(self):
         with open(self.root / "tests/CMakeLists.txt", "a", encoding="ascii") as tests:
             tests.write(SKIPPING)
         done = self.call("scripts/test")
@@ -191,7 +191,7 @@ class Clone(unittest.TestCase):
         self.assertEqual(done.stdout, "0 passed, 1 failed\n", done.stderr)
 
     @unittest.skipIf(os.geteuid() != 0, "needs root")
-    def test_user_can_install_after_an_installation_with_sudo(self):
+    def test_user_can_build_and_install_after_root_has_installed(self):
         self.run_demo()
         self.root.parent.chmod(0o755)
         self.run_it("chown", "-R", "nobody", ".")
@@ -202,7 +202,7 @@ class Clone(unittest.TestCase):
             self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout}{done.stderr}")
 
     @unittest.skipIf(os.geteuid() != 0, "needs root")
-    def test_says_whose_files_are_in_the_way(self):
+    def test_error_names_the_owner_of_an_unwritable_build_directory(self):
         self.root.parent.chmod(0o755)
         (self.root / "build/logs").mkdir(parents=True)
         done = self.call("scripts/demo", "--once", user=65534, group=65534, extra_groups=[])

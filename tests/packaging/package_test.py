@@ -1,5 +1,4 @@
-"""The Debian package in a root that has only the packages that it depends on, and a shell for its
-scripts.
+"""Installs the Debian package in a root that has only its dependencies and a shell.
 
 usage: package_test.py PROGRAM FOLDER-OF-THE-PACKAGE; needs root
 """
@@ -19,7 +18,7 @@ def output_of(line):
 
 class Package(harness.ClusterTest):
     def setUp(self):
-        """Copies the files of these packages, and dpkg's data about them, from this system."""
+        """Builds the root from the host's copies of those packages and their dpkg status."""
         super().setUp()
         if os.geteuid() != 0:
             self.skipTest("needs root")
@@ -40,7 +39,7 @@ class Package(harness.ClusterTest):
                               stderr=subprocess.STDOUT, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
 
-    def test_is_installed_runs_and_leaves_nothing_behind(self):
+    def test_installs_runs_and_purges_cleanly(self):
         files_before = set(self.root.rglob("*"))
         self.dpkg("--install", PACKAGE)
         node = self.node()

@@ -1,5 +1,6 @@
-"""HAProxy on two machines, and an address that moves between them. The test types the recipe of
-docs/virtual-ip.md word for word, and then stops HAProxy on one machine and on both.
+"""Tests HAProxy on two machines with a virtual IP.
+
+Runs the recipe from docs/virtual-ip.md verbatim, then stops HAProxy on one machine and on both.
 
 usage: proxy_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 """
@@ -15,7 +16,7 @@ STATUS = "duckduckgoose status --all"
 
 
 def is_served():
-    """Whether a client beside the machines reaches the application through the address."""
+    """True if a client on the same network can reach the application through the virtual IP."""
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with contextlib.suppress(OSError), direct.open(f"http://{ADDRESS}/hostname", timeout=1) as it:
         return it.read() == b"c\n"
@@ -29,14 +30,14 @@ class Proxy(machines.MachinesTest):
         self.witness.run("systemd-run --quiet python3 -m http.server --directory /etc 8080")
         self.set_up_with_a_witness()
         self.follow(pages.section("virtual-ip.md", "Set up HAProxy with a virtual IP"))
-        # With a promise of 1 s, a goose on a busy machine may lose its lease.
+        # With an election timeout of 1 s, the goose might lose its lease on a busy host.
         self.witness.run(f"duckduckgoose wait; duckduckgoose set promise {harness.PROMISE}")
 
     def holders(self):
         return [it for it in self.machines.values() if f" {ADDRESS}/" in it.run("ip address")]
 
     def until_well(self):
-        """Returns the machine that has the address, and the spare."""
+        """Waits until the service is healthy. Returns the active machine and the spare."""
         harness.until("status is green", lambda: self.witness.call(STATUS)[0] == 0)
         harness.until("clients are served", is_served)
         holder, = self.holders()
@@ -52,7 +53,7 @@ class Proxy(machines.MachinesTest):
         harness.until(f"{machine.name} has the address", lambda: self.holders() == [machine])
         harness.until("clients are served", is_served)
 
-    def test_address_stays_if_haproxy_stops_on_the_spare(self):
+    def test_virtual_ip_stays_if_haproxy_stops_on_the_spare(self):
         holder, spare = self.until_well()
         for text in "systemctl stop haproxy", "systemctl restart duckduckgoose@proxy":
             spare.run(text)
@@ -61,21 +62,21 @@ class Proxy(machines.MachinesTest):
             self.assertEqual(self.holders(), [holder])
             harness.until("clients are served", is_served)
 
-        spare.reboot()  # HAProxy starts at the boot, although its address is on the other machine.
+        spare.reboot()  # HAProxy must start at boot, although the other machine has the virtual IP.
         self.assertEqual(self.until_well(), (holder, spare))
 
-    def test_address_moves_if_haproxy_stops_on_the_holder(self):
+    def test_virtual_ip_moves_if_haproxy_stops_on_the_active_machine(self):
         holder, spare = self.until_well()
         holder.run("systemctl stop haproxy")
         self.until_only_on(spare)
 
-        # The first machine is a spare again as soon as its HAProxy is back, not after a minute.
+        # The first machine must become a spare as soon as its HAProxy is back, not a minute later.
         holder.run("systemctl start haproxy")
         self.assertEqual(self.until_well(), (spare, holder))
         spare.run("systemctl stop haproxy")
         self.until_only_on(holder)
 
-    def test_address_goes_to_the_first_haproxy_that_is_back(self):
+    def test_virtual_ip_moves_to_the_first_haproxy_that_recovers(self):
         holder, spare = self.until_well()
         spare.run("systemctl stop haproxy")
         self.until_red(f"{spare.name}:4001 is not ready to take over proxy")

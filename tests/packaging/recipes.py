@@ -1,10 +1,11 @@
-"""The recipes of docs/recipes.md, typed word for word on three machines with systemd. Also those of
-docs/operating.md for a second cluster, and of docs/jobs.md for cron.
+"""Runs the recipes from docs/recipes.md verbatim on three machines with systemd.
+
+Also runs those for a second cluster (docs/operating.md) and for cron (docs/jobs.md).
 
 usage: recipes.py FOLDER-OF-THE-PACKAGE [--large]; needs what machines.py needs
 
-The test makes the things that a recipe needs but does not make, such as an application. Only with
---large, as in scripts/nightly, the machines have nginx and PostgreSQL.
+The test provides whatever a recipe assumes, such as an application. The machines have nginx and
+PostgreSQL only with --large, which scripts/nightly passes.
 """
 
 import re
@@ -13,7 +14,7 @@ import sys
 from tests.packaging import machines
 from tests.support import harness, pages
 
-# Answers on port 8080 with the name of its machine. An answer to /open never ends.
+# Responds on port 8080 with its host name. The response to /open never finishes.
 APPLICATION = """#!/usr/bin/python3
 import http.server, socket
 class Answer(http.server.BaseHTTPRequestHandler):
@@ -25,7 +26,8 @@ class Answer(http.server.BaseHTTPRequestHandler):
             self.rfile.read()
 http.server.ThreadingHTTPServer(("", 8080), Answer).serve_forever()
 """
-# Succeeds if a handover ends an answer that is still open. 28: curl has waited in vain.
+# Succeeds if a handover closes a response that is still in progress. Exit code 28 is curl's
+# timeout.
 HAND_OVER_OPEN = f"""
 coproc curl --silent --no-buffer --max-time {harness.LIMIT - 10} localhost:8000/open
 pid=$COPROC_PID  # bash forgets it as soon as curl has ended
@@ -34,7 +36,7 @@ duckduckgoose handover
 wait $pid || [ $? != 28 ]
 """
 LARGE_HEADERS = "for name in X Y; do printf '%s: %06000d\\n' $name 0; done"
-# After a handover, sends requests one after the other until only the next goose answers.
+# Hands over, then sends sequential requests until only the new goose responds.
 HAND_OVER = """#!/usr/bin/python3
 import subprocess, time, urllib.request
 def answer():
@@ -71,7 +73,7 @@ class Recipes(machines.MachinesTest):
         super().setUp()
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a, self.b, self.c = self.machines.values()
-        # With a promise of 1 s, a goose on a busy machine may lose its lease.
+        # With an election timeout of 1 s, the goose might lose its lease on a busy host.
         self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
 
     def need(self, package):
@@ -79,18 +81,18 @@ class Recipes(machines.MachinesTest):
             self.skipTest(f"{package} comes only with --large")
 
     def install(self, path, text):
-        """Puts a file on all machines."""
+        """Installs an executable file on all machines."""
         (self.shared / "package/file").write_text(text, encoding="utf-8")
         self.on_each(f"install -D file {path}")
 
     def refuses(self, text, *parts):
-        """Machine b must get an error from this command, and the error must have these parts."""
+        """Asserts that the command fails on machine b, and that its output contains all `parts`."""
         code, output = self.b.call(text)
         self.assertNotEqual(code, 0, output)
         for part in parts:
             self.assertIn(part, output)
 
-    def test_do_what_they_say(self):
+    def test_each_recipe_works_as_documented(self):
         titles = re.findall("(?m)^## (.*)", (pages.DOCS / "recipes.md").read_text(encoding="utf-8"))
         recipes = {"HAProxy": self.haproxy, "nginx": self.nginx, "PostgreSQL": self.postgresql,
                    "Shared directory": self.shared_folder,
@@ -153,16 +155,14 @@ class Recipes(machines.MachinesTest):
                      "is still locked")
 
     def cron(self, recipe):
-        """The job runs each minute instead of each day. All machines try, and one of them does
-        it.
-        """
+        """Runs the job every minute instead of daily. Each run must be on only one machine."""
         report = "#!/bin/sh\ndate +%H:%M >>/shared/package/reports\n"
         self.install("/usr/local/bin/backup", report)
         crontab = re.search("(?s)```crontab\n(.*?)```", recipe)[1]
         crontab = crontab.replace("0 3 ", "* * ").replace("--every 1d", "--every 1m")
         (self.shared / "package/crontab").write_text(crontab, encoding="utf-8")
         self.on_each("crontab crontab")
-        # Debian has jobs of its own in cron.
+        # Debian has cron jobs of its own, so look for ours in the journal.
         harness.until("the job of cron has ended on all machines", lambda: all(
                "bin/backup" in it and it.count("session opened") == it.count("session closed")
                for it in self.on_each("journalctl --identifier=CRON")), seconds=2 * harness.LIMIT)

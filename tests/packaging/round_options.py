@@ -1,4 +1,4 @@
-"""The command line of a program that plays rounds of faults on machines with systemd."""
+"""Command-line options for the scripts that run rounds of faults on machines with systemd."""
 
 import argparse
 import sys
@@ -14,8 +14,9 @@ def parser(docstring):
 
 
 def parse(with_options):
-    """Call this before harness.py is imported, because that module and unittest read the arguments
-    that are left.
+    """Parses the options and removes them from sys.argv.
+
+    Call this before importing harness.py, because it and unittest read the remaining arguments.
     """
     options = with_options.parse_args()
     sys.argv[1:] = [options.folder]

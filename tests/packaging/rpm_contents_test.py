@@ -1,5 +1,6 @@
-"""The RPM has the files and scripts of the Debian package and the static binary of the archive, and
-it passes rpmlint. rpm_test.py installs it.
+"""Compares the RPM with the Debian package and the static binary, and runs rpmlint on it.
+
+It must have the package's files and scripts, and the archive's binary. rpm_test.py installs it.
 
 usage: rpm_contents_test.py FOLDER-OF-THE-PACKAGES, for any architecture; needs rpm and rpmlint
 """
@@ -43,7 +44,7 @@ class Contents(unittest.TestCase):
         subprocess.run(["dpkg-deb", "--raw-extract", DEB, cls.debian], check=True)
         subprocess.run(["tar", "-xpf", ARCHIVE, "-C", folder], check=True)
 
-    def test_has_the_files_of_the_debian_package_but_the_static_binary(self):
+    def test_matches_the_debian_package_except_for_the_static_binary(self):
         expected = {f"/{it.relative_to(self.debian)}".replace(
                         "zsh/vendor-completions", "zsh/site-functions"): entry(it)
                     for it in self.debian.glob("[eu]*/**/*") if not it.is_dir()}
@@ -57,7 +58,7 @@ class Contents(unittest.TestCase):
         self.assertEqual(set(query("[%{FILEUSERNAME}:%{FILEGROUPNAME} ]").split()), {"root:root"})
 
     def test_has_the_maintainer_scripts_verbatim(self):
-        """rpmbuild would expand a % in them."""
+        """rpmbuild would expand any unescaped % in the scripts."""
         for tag, script in ("POSTIN", "postinst"), ("PREUN", "prerm"), ("POSTUN", "postrm"):
             self.assertIn((self.debian / "DEBIAN" / script).read_text().strip(),
                           query(f"%{{{tag}}}"))
@@ -69,7 +70,7 @@ class Contents(unittest.TestCase):
         self.assertEqual(query("%{VERSION} %{OS} %{ARCH}").split(), [version, "linux", cpu])
         self.assertIn(machine, output_of("readelf", "-h", self.archive / "duckduckgoose"))
 
-    def test_needs_only_a_shell(self):
+    def test_depends_only_on_a_shell(self):
         needed = query("[%{REQUIRENAME}\n]").split()
         self.assertEqual({it for it in needed if not it.startswith(("rpmlib(", "config("))},
                          {"/bin/sh"})

@@ -80,17 +80,17 @@ class Rpm(upgrade_test.Upgrade):
             super().type([CREATE_USER])
 
     def restart_nodes(self):
-        """Begins with one duck, so that the nodes' versions differ."""
+        """Restarts one duck first, to check a cluster with mixed versions."""
         duck = next(it for it in self.machines.values()
                     if it.call("duckduckgoose status --quiet")[0] != 0)
         duck.run("systemctl restart duckduckgoose && duckduckgoose wait")
-        if self.install_command == INSTALL.text:  # Only today's binary knows about the RPM.
+        if self.install_command == INSTALL.text:  # Only the current binary knows about the RPM.
             duck.until_printed(["... runs version ..."], "duckduckgoose status --all")
             self.assertNotIn("apt install", duck.call("duckduckgoose status --all")[1])
         duck.until_printed(["... 3 of 3 voters, ..."], "duckduckgoose status")
         super().restart_nodes()
 
-    def test_is_replaced_and_removed_like_the_debian_package(self):
+    def test_can_be_downgraded_upgraded_reinstalled_and_removed(self):
         self.machines["a"].run(f"duckduckgoose set promise {upgrade_test.PROMISE_S}s")
         self.until_all_run(2)
         self.on_each(f"echo '# edited' >>{NEEDRESTART}; chmod 751 /etc/duckduckgoose/names.d; "

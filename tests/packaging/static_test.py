@@ -1,5 +1,6 @@
-"""The static program in a root without any other file, under the oldest kernel that
-docs/install.md names.
+"""Runs the static binary in an otherwise empty root, as if on the oldest supported kernel.
+
+docs/install.md names that kernel version.
 
 usage: static_test.py PROGRAM; needs root
 """
@@ -17,7 +18,7 @@ from tests.support import harness, namespaces
 
 
 def answer_names(server):
-    """A name server that answers 127.0.0.1 for each name (RFC 1035 4.1)."""
+    """Runs a DNS server that resolves every name to 127.0.0.1 (RFC 1035 4.1)."""
     while True:
         query, sender = server.recvfrom(512)
         question = query[12:query.index(b"\0", 12) + 5]
@@ -28,7 +29,7 @@ def answer_names(server):
 
 
 class Bare(harness.Node):
-    """A node whose root has only the program."""
+    """A node in a chroot that contains only the binary."""
 
     def __init__(self, folder, port):
         super().__init__(folder, port)
@@ -58,10 +59,10 @@ class Static(harness.ClusterTest):
         os.kill(goose.pid(), signal.SIGKILL)
         self.until_one_goose([it for it in nodes if it is not goose])
 
-    def test_finds_names_by_dns_and_in_the_file_whatever_the_system_says(self):
+    def test_resolves_names_by_dns_and_hosts_file_regardless_of_nsswitch(self):
         node = self.first(DUCK_ALLOWED_HOSTS="n1.example")
         server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        server.bind(("127.0.0.1", 53))  # where libc asks if no file names a server
+        server.bind(("127.0.0.1", 53))  # libc's default name server if there is no resolv.conf.
         threading.Thread(target=answer_names, args=(server,), daemon=True).start()
         status = "status", "--node", f"n1.example:{node.port}"
         self.assertEqual(node.call(*status), 0)
@@ -73,10 +74,10 @@ class Static(harness.ClusterTest):
         (etc / "hosts").write_text("127.0.0.9 n1.example\n")
         self.assertEqual(node.call(*status), harness.NOBODY)
 
-    def test_says_that_it_ignores_nsswitch_when_a_name_is_unknown(self):
+    def test_failed_lookup_mentions_that_nsswitch_is_ignored(self):
         node = self.node()
         (node.root / "etc").mkdir()
-        (node.root / "etc/resolv.conf").write_text("nameserver 127.0.0.2\n")  # nobody listens
+        (node.root / "etc/resolv.conf").write_text("nameserver 127.0.0.2\n")  # No server.
         node.start("status", "--node", "pi1.local:4001")
         self.assertEqual(node.wait(), harness.NOBODY)
         self.assert_says(node, "the static binary ignores nsswitch.conf")

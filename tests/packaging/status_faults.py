@@ -1,7 +1,7 @@
-"""The faults and mistakes of status_rounds.py.
+"""The faults and operator mistakes that status_rounds.py injects.
 
-Each is a generator: it breaks something, yields, and repairs it. The value that it yields is a text
-that `status --all` must print at that moment, or None if only the observer judges.
+Each is a generator that breaks something, yields, and then repairs it. It yields the text that
+`status --all` must print at that point, or None if only the observer's checks apply.
 """
 
 import shutil
@@ -15,7 +15,7 @@ GREEN = "nothing is wrong"
 WEB, MAIL = "/etc/duckduckgoose/names.d/web", "/etc/duckduckgoose/names.d/mail"
 WRITE_WEB = f"printf 'UNIT=nginx.service\\nDUCK_VIP={ADDRESS}@eth0\\n' >{WEB}"
 WRITE_MAIL = f"echo 'CMD=exec mailer infinity' >{MAIL}"
-# nginx stays enabled, as on a machine whose owner has not read the note about it.
+# nginx stays enabled, as it would if the operator had missed the instruction to disable it.
 SET_UP = f"""systemctl disable --now postgresql; systemctl stop nginx
 {WRITE_WEB}; {WRITE_MAIL}; ln -s /bin/sleep /usr/local/bin/mailer
 systemctl enable --now duckduckgoose@web duckduckgoose@mail"""
@@ -23,7 +23,7 @@ DROP_INS = "/etc/systemd/system/nginx.service.d"
 RESTART = "systemctl restart duckduckgoose@web"
 BREAK_NGINX = "echo 'listn 80;' >/etc/nginx/conf.d/x.conf"
 MEND_NGINX = "rm /etc/nginx/conf.d/x.conf"
-LASTS_S = 8  # A fault lasts for longer than `status --all` may need to notice it.
+LASTS_S = 8  # A fault lasts longer than `status --all` is allowed to take to notice it.
 
 
 class Faults:
@@ -52,7 +52,7 @@ class Faults:
 
     @staticmethod
     def _last(seconds=LASTS_S):
-        """It waits for no event: the observer and the operator need this time."""
+        """Sleeps for a fixed time, so that the observer and the operator can see the fault."""
         time.sleep(seconds)
 
     def power_cut(self):
@@ -85,7 +85,7 @@ class Faults:
         yield None
 
     def main_process_killed_after_a_typo(self):
-        """No next runner ends nginx."""
+        """nginx must stop even though the typo prevents a new runner from starting to stop it."""
         holder = self._holder()
         holder.call(f"echo DUCK_GRACE=3 >>{WEB}; kill -KILL $(systemctl show --value -p MainPID "
                     "duckduckgoose@web) $(pgrep --full '^ddg-runner run --name web')")
@@ -163,7 +163,7 @@ class Faults:
         self._everywhere(MEND_NGINX)
 
     def spares_broken_on_patch_day(self):
-        """After the cordon the good machine must not wait for the backoff of a broken one."""
+        """Once uncordoned, the healthy machine must not wait for a broken machine's backoff."""
         spares = self._spares()
         for it in spares:
             it.call(BREAK_NGINX)

@@ -1,13 +1,14 @@
-"""Is `status --all` ever green while a service runs twice, or nowhere?
+"""Checks that `status --all` is never green while a service runs twice or not at all.
 
 usage: status_rounds.py FOLDER-OF-THE-PACKAGE [--rounds N] [--seed N] [--faults NAME,...]
 
-Three machines with systemd (see machines.py) share Debian's nginx with an address, and a command.
-Each round has one fault or mistake of status_faults.py, and its repair. An observer that knows
-nothing of our program looks for the processes and asks nginx at its address. Beside it `status
---all` is typed again and again. The last lines are a table. Exit code 1: the answer was green
-although the observer had seen a service twice or nowhere for 5 s, or it was not green 90 s after a
-repair.
+Three machines with systemd (see machines.py) run two services: Debian's nginx with a virtual IP,
+and a plain command. Each round injects one fault from status_faults.py and repairs it. An
+independent observer looks for the processes and sends requests to the virtual IP, while another
+thread runs `status --all` repeatedly. The output ends with a summary table.
+
+The exit code is 1 if the status was green although the observer had seen a service run twice or not
+at all for 5 s, or if it was not green 90 s after a repair.
 """
 
 import argparse
@@ -36,14 +37,14 @@ Answer = collections.namedtuple("Answer", "asked answered is_green text")
 
 
 class Observer(threading.Thread):
-    """Notes the spans of time in which a service runs twice or nowhere."""
+    """Records the periods in which a service runs twice or not at all."""
 
     def __init__(self, all_machines):
         super().__init__(daemon=True)
         self.machines, self.spans, self.lasting = all_machines, [], {}
 
     def places(self, program):
-        """The machines on which a process has this name."""
+        """Returns the machines that are running a process with this name."""
         found = []
         for machine in self.machines:
             with contextlib.suppress(OSError):
@@ -80,7 +81,7 @@ class Observer(threading.Thread):
 
 
 class Operator(threading.Thread):
-    """Types `status --all` on one machine after the other."""
+    """Runs `status --all` on each machine in turn, continuously."""
 
     def __init__(self, all_machines):
         super().__init__(daemon=True)
@@ -95,13 +96,13 @@ class Operator(threading.Thread):
     def run(self):
         while True:
             for machine in self.machines:
-                with contextlib.suppress(OSError):  # The test has ended.
+                with contextlib.suppress(OSError):  # The test has finished.
                     self.ask(machine)
                 time.sleep(0.4)
 
 
 class Rounds(machines.MachinesTest):
-    programs = "nginx", "postgresql"  # The same Debian as that of unit_rounds.py.
+    programs = "nginx", "postgresql"  # Reuses the cached Debian root of unit_rounds.py.
 
     def setUp(self):
         super().setUp()
@@ -118,7 +119,7 @@ class Rounds(machines.MachinesTest):
             self.operator.ask(it).is_green for it in self.machines.values())
 
     def until_well(self):
-        """Returns how long it took until all was well and green. None: it took too long."""
+        """Waits until all is healthy and green. Returns the seconds taken, or None on timeout."""
         begun = time.monotonic()
         try:
             harness.until("all is green", self.is_well, REPAIR_S)
@@ -133,7 +134,7 @@ class Rounds(machines.MachinesTest):
                 if begun + NOTICE_S < it.asked and it.answered < ended]
 
     def play(self, all_faults, name):
-        """One round. Returns its row of the table."""
+        """Runs one round, and returns its row for the summary table."""
         begun = time.monotonic()
         fault = getattr(all_faults, name)()
         expected = next(fault)
@@ -153,7 +154,7 @@ class Rounds(machines.MachinesTest):
               flush=True)
         return longest, len(wrong) + (not is_told), took
 
-    def test_is_green_only_if_all_is_well(self):
+    def test_status_is_green_only_when_all_services_are_healthy(self):
         chance = random.Random(OPTIONS.seed)
         all_faults = status_faults.Faults(chance, list(self.machines.values()), self.observer)
         deck = faults.deck(chance, OPTIONS.faults.split(",") if OPTIONS.faults

@@ -1,4 +1,4 @@
-"""The faults of takeover_rounds.py. Each hits the machine that runs all services, the victim."""
+"""The faults that takeover_rounds.py injects. The victim is the machine that runs all services."""
 
 import concurrent.futures
 import contextlib
@@ -7,8 +7,8 @@ import time
 from tests.packaging import takeover_services, unit_faults
 from tests.support import harness, namespaces
 
-PATIENCE_S = 120  # A machine where a service has failed three times gets it again after a minute.
-# After these faults no program may have been killed: each has had the time to shut down cleanly.
+PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
+# These faults leave every program time to shut down cleanly, so none must be killed.
 GENTLE = {"cut_with_the_goose", "cut_without_the_goose", "short_cuts", "all_cut",
           "cut_then_new_goose", "cut_then_goose_cut", "cut_then_handover", "handover_then_cut",
           "next_machine_cut", "handover", "cordon", "reboot", "slow_restart_of_the_node",
@@ -22,7 +22,7 @@ def at_once(action, things):
 
 @contextlib.contextmanager
 def cut_off(*victims):
-    """The link stays up, so a machine learns of the cut only from the silence."""
+    """Partitions these machines. Their links stay up, so they notice only through timeouts."""
     for it in victims:
         namespaces.do(f"ip link set {it.link} nomaster")
     yield
@@ -31,7 +31,7 @@ def cut_off(*victims):
 
 
 class Faults:
-    """Each public method is one fault, with its repair."""
+    """Each public method injects one fault and repairs it."""
 
     def __init__(self, chance, watch, delay_s):
         self._chance, self._watch, self._delay_s = chance, watch, delay_s
@@ -39,7 +39,7 @@ class Faults:
         self._for_one = unit_faults.Faults(chance, watch.machines)
 
     def _wait(self, least_s, most_s):
-        """It waits for no event: the next step should come at a random moment."""
+        """Sleeps for a random time, so that the next step happens at an arbitrary moment."""
         time.sleep(self._chance.uniform(least_s, most_s))
 
     def _wait_in_the_delay(self):
@@ -59,7 +59,7 @@ class Faults:
         )[0] == 0)
 
     def _begin_handover(self, asked, to=None):
-        """Does not wait for the answers, which come when the services have stopped."""
+        """Starts the handovers in the background, because they block until the services stop."""
         target = f"--to {to.name}" if to else ""
         asked.run("".join(f"duckduckgoose handover --name {it.name} {target} &>/dev/null &\n"
                           for it in self._services))
@@ -82,7 +82,7 @@ class Faults:
             self._until_elsewhere(victim)
 
     def short_cuts(self, victim):
-        """The victim comes back while its services still stop."""
+        """The victim reconnects while its services are still stopping."""
         for _ in range(2):
             with cut_off(victim):
                 self._wait(1, 4)
@@ -105,7 +105,7 @@ class Faults:
             self._until_elsewhere(victim)
 
     def cut_then_goose_cut(self, victim):
-        """The victim is needed for the majority while its services still stop."""
+        """The victim is needed for the quorum while its services are still stopping."""
         goose = self._other(victim)
         self._make_goose(goose)
         with cut_off(victim):
@@ -114,7 +114,7 @@ class Faults:
             self._until_elsewhere(goose)
 
     def cut_then_handover(self, victim):
-        """An operator tries to shorten the delay, by two more moves."""
+        """An operator tries to bypass the takeover delay with two more handovers."""
         first = self._other(victim)
         second = self._other(victim, first)
         with cut_off(victim):
@@ -133,7 +133,7 @@ class Faults:
             self._until_elsewhere(victim)
 
     def next_machine_cut(self, victim):
-        """The next machine has got some of the services, and the victim still stops the others."""
+        """The successor has taken over some services, while the victim is still stopping others."""
         successor = self._other(victim)
         self._begin_handover(victim, successor)
         self._wait(1, 6)
@@ -155,7 +155,7 @@ class Faults:
         self._for_one.reboot(victim, None)
 
     def cut_then_power_cut(self, victim):
-        """The victim boots during the delay, and knows nothing of its services."""
+        """The victim reboots during the takeover delay, and loses all knowledge of its services."""
         with cut_off(victim):
             self._wait(1, 4)
             self.power_cut(victim)
@@ -176,14 +176,16 @@ class Faults:
             self._until_elsewhere(victim)
 
     def slow_restart_of_the_node(self, victim):
-        """The node is away for longer than a grant lasts."""
+        """The node is unresponsive for long enough that its runners' grants expire."""
         victim.run("systemctl kill --signal=STOP duckduckgoose")
         self._wait(2, 6)
         victim.run("systemctl kill --signal=KILL duckduckgoose")
 
     def stop_fails(self, victim, meanwhile=None):
-        """The stop fails for longer than the delay. The victim stays in the cluster, because the
-        others would take over from a silent machine after the delay.
+        """Makes the stop fail for longer than the takeover delay.
+
+        The victim stays connected, because the others would take over from an unreachable machine
+        once the delay has passed.
         """
         victim.run(f"touch {takeover_services.OBSTACLE}")
         self._begin_handover(victim)
@@ -191,7 +193,7 @@ class Faults:
             self._wait_in_the_delay()
             meanwhile()
         self._wait(self._delay_s + 6, self._delay_s + 9)
-        # The hook is repeated. ExecStop= is not, so an operator has to end the container.
+        # The hook is retried but ExecStop= is not, so an operator has to stop the container.
         victim.run(f"rm {takeover_services.OBSTACLE}; if systemctl --quiet is-failed stack; then "
                    "systemctl stop container; systemctl reset-failed stack; fi")
 

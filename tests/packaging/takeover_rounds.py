@@ -1,17 +1,18 @@
-"""Does a service that needs time to stop ever run on two machines?
+"""Checks that a service that is slow to stop never runs on two machines.
 
 usage: takeover_rounds.py FOLDER-OF-THE-PACKAGE [--rounds N] [--seed N] [--faults NAME,...]
                           [--services NAME,...]
 
-Three machines with systemd (see machines.py) share three services with DUCK_TAKEOVER_DELAY: a
-database that needs 5 s to stop, a group of two units, and a oneshot unit whose container needs 3 s.
-In each round all three are on one machine, and one fault of takeover_faults.py hits that machine.
-An observer that knows nothing of our program looks at the processes. The last lines are a table.
-Exit code 1: a service ran on two machines or did not come back, or a cut or a planned move has
-killed a program before the end of its shutdown.
+Three machines with systemd (see machines.py) run three services with DUCK_TAKEOVER_DELAY: a
+database that takes 5 s to stop, a group of two units, and a oneshot unit whose container takes 3 s.
+Each round moves all three to one machine and injects a fault from takeover_faults.py there. An
+independent observer watches the processes. The output ends with a summary table.
 
-A second test has a delay that is too short for the container. There the observer must find it on
-two machines.
+The exit code is 1 if a service ran on two machines or did not recover, or if a partition or a
+handover killed a program before it had finished shutting down.
+
+A second test sets a delay that is too short for the container, and expects the observer to see the
+container on two machines.
 """
 
 import collections
@@ -27,7 +28,7 @@ OPTIONS = round_options.parse(PARSER)
 from tests.packaging import machines, takeover_faults, takeover_services, unit_faults  # noqa: E402
 from tests.support import faults, harness, pages  # noqa: E402
 
-# The hook gets a quarter of the delay. So the database has 2.5 s more than it needs.
+# The hook gets a quarter of the delay, which leaves the database 2.5 s more than it needs.
 DELAY_S = 10
 SERVICES = [it for it in takeover_services.SERVICES if it.name in OPTIONS.services.split(",")]
 Result = collections.namedtuple("Result", "overlaps killed seconds")
@@ -46,7 +47,7 @@ class Rounds(machines.MachinesTest):
         self.until_well("the start")
 
     def is_well(self):
-        time.sleep(0.2)  # Each question starts programs, which would keep a core busy.
+        time.sleep(0.2)  # Each check starts processes, so polling faster would keep a core busy.
         return (all(map(self.watch.home, self.watch.services))
                 and self.machines["a"].call("duckduckgoose status --all")[0] == 0)
 
@@ -69,7 +70,7 @@ class Rounds(machines.MachinesTest):
         return harness.until("one machine has all", is_gathered, takeover_faults.PATIENCE_S)
 
     def unfinished(self):
-        """How often each program has started without finishing a shutdown."""
+        """Counts, for each program, the starts that have no matching clean shutdown."""
         counts = collections.Counter()
         for line in (self.shared / "notes").read_text().splitlines():
             program, event, _ = line.split()
@@ -87,7 +88,7 @@ class Rounds(machines.MachinesTest):
               f"{result.overlaps}, killed: {result.killed}", flush=True)
         return result, begun
 
-    def test_never_run_on_two_machines(self):
+    def test_slow_stopping_services_never_run_on_two_machines(self):
         self.share(SERVICES, f"{DELAY_S}s")
         deck = faults.deck(self.chance, OPTIONS.faults.split(",") if OPTIONS.faults
                            else takeover_faults.NAMES)
@@ -110,7 +111,7 @@ class Rounds(machines.MachinesTest):
         self.assertEqual(wrong, [])
         self.assertFalse(self.watch.overlaps[:1], "also between the rounds")
 
-    def test_observer_sees_what_a_short_delay_does(self):
+    def test_observer_detects_the_overlap_if_the_delay_is_too_short(self):
         self.share(SERVICES, "100ms")
         result, _ = self.play("cut_without_the_goose")
         names = [it.name for it in SERVICES]

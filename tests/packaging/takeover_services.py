@@ -1,11 +1,11 @@
-"""The three services of takeover_rounds.py, which all need time to stop, and their observer."""
+"""The three slow-stopping services that takeover_rounds.py uses, and their observer."""
 
 import collections
 
 from tests.packaging import unit_faults
 
-# The first argument is the number of seconds that the program needs to stop. The process has the
-# name of the file.
+# The first argument is how many seconds the program takes to stop. The process is named after its
+# file.
 SERVER = """#!/usr/bin/python3
 import os, signal, socket, sys, time
 def note(event):
@@ -19,9 +19,9 @@ time.sleep(float(sys.argv[1]))
 note("finished")
 """
 STOP_S = {"database": 5, "exporter": 0, "cache": 1, "shop": 1, "container": 3}
-# As long as this file exists, the hook of the database and ExecStop= of the stack fail.
+# While this file exists, the database's hook and the stack's ExecStop= fail.
 OBSTACLE = "/run/obstacle"
-# The unit is like one for `docker compose`: its work lives in another control group.
+# Like a unit for `docker compose`: its workload runs in another control group.
 STACK = f"""[Service]
 Type=oneshot
 RemainAfterExit=yes
@@ -30,10 +30,10 @@ ExecStop=test ! -e {OBSTACLE}
 ExecStop=systemctl stop container
 """
 
-# The name, the lines of its file in names.d, and the programs that run for it.
+# A service's name, the contents of its file in names.d, and the programs that it runs.
 Service = collections.namedtuple("Service", "name lines programs")
 SERVICES = [
-    # Only the hook ends the exporter. So the observer sees it if a failed hook is passed over.
+    # Only the hook stops the exporter, so the observer sees an overlap if a failed hook is ignored.
     Service("db", "UNIT=database\nDUCK_ON_GOOSE=systemctl start exporter\n"
             f"DUCK_ON_DUCK=test ! -e {OBSTACLE} && systemctl stop exporter",
             ("database", "exporter")),
@@ -42,7 +42,7 @@ SERVICES = [
 
 
 def set_up(services, delay):
-    """The commands that give a machine these services."""
+    """Returns a script that installs and starts these services on a machine."""
     files = {"/etc/systemd/system/stack.service": STACK}
     for program, seconds in STOP_S.items():
         files[f"/usr/local/bin/{program}"] = SERVER
@@ -61,8 +61,9 @@ def runners(services):
 
 
 class Watch(unit_faults.Watch):
-    """A service is on each machine where any of its programs lives. So the cache on a beside the
-    shop on b is an overlap, too.
+    """Treats a service as running wherever any of its programs is running.
+
+    So `cache` on a and `shop` on b at the same time is also an overlap.
     """
 
     @staticmethod
@@ -74,6 +75,6 @@ class Watch(unit_faults.Watch):
         return set().union(*(self.processes_of(machine, it) for it in service.programs))
 
     def home(self, service, without=None):
-        """A machine on which all programs of the service run. None: there is none."""
+        """Returns a machine that is running all of the service's programs, or None."""
         return next((machine for machine in self.machines if machine is not without and all(
             self.processes_of(machine, it) for it in service.programs)), None)

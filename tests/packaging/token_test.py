@@ -1,6 +1,8 @@
-"""The recipe for PostgreSQL of docs/recipes.md: does its trigger refuse each write of an old goose,
-and does it let the new one write soon? Does it do so for each service, also while it replaces the
-trigger that had only one sequence?
+"""Tests the fencing trigger from the PostgreSQL recipe in docs/recipes.md.
+
+The trigger must reject every write from an old goose, and must let the new goose write promptly.
+The same must hold for each service, even while the earlier single-sequence trigger is being
+replaced.
 
 usage: token_test.py; needs root and Debian's package postgresql
 """
@@ -13,15 +15,16 @@ import subprocess
 
 from tests.support import harness, pages, postgres
 
-OLD, NEW = 1, 2  # Tokens
-MANY = 20  # Writers of the old goose. One of them is always in a transaction.
+OLD, NEW = 1, 2  # Fencing tokens.
+MANY = 20  # Enough writers for the old goose that one is always in a transaction.
 WRITE = "INSERT INTO bill VALUES (1)"
 BUSY = f"BEGIN;\n{WRITE};\n\\sleep 200 ms\nCOMMIT;\n"
 LONG_ANSWER = "COPY (SELECT repeat('x', 1000) FROM generate_series(1, 100000)) TO STDOUT"
-MAIL, REPORT = 1000, 2000  # The first tokens of two services
+MAIL, REPORT = 1000, 2000  # The first tokens of two services.
 SEND = "INSERT INTO outbox VALUES (1)"
 FILE = "INSERT INTO archive VALUES (1)"
-# What the recipe installed before it knew services. Databases still have it.
+# The trigger that the recipe installed before it supported services. Existing databases still have
+# it.
 ONE_SEQUENCE = """
 CREATE SEQUENCE goose_token MINVALUE 0;
 CREATE OR REPLACE FUNCTION refuse_old_goose() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -51,18 +54,18 @@ def first_step():
 
 
 def for_service(name="mail", table="outbox"):
-    """The statements that give a service its own sequence."""
+    """Returns the statements that give a service its own sequence."""
     block = re.search("(?s)```sql\n(.*?)```", pages.section("recipes.md", "PostgreSQL"))[1]
     return block.replace("mail_token", f"{name}_token").replace("outbox", table)
 
 
 def statements_of(text):
-    """Splits at the semicolons outside the body of a function."""
+    """Splits SQL at the semicolons that are outside function bodies."""
     return re.findall(r"(?s)(?:\$\$.*?\$\$|[^;$])+(?=;)", re.sub("--.*", "", text))
 
 
 class Client:
-    """A psql with one connection, whose writes have this token."""
+    """A psql session whose writes carry this fencing token."""
 
     def __init__(self, server, token, user="postgres"):
         limit = f"-c statement_timeout={harness.LIMIT}s"
@@ -75,11 +78,11 @@ class Client:
         self.connection = self.run("SELECT pg_backend_pid()")
 
     def begin(self, *commands):
-        """Sends these commands, and does not wait for their answers."""
+        """Sends these commands without waiting for their results."""
         print(*commands, r"\echo END", sep=";\n", file=self.psql.stdin, flush=True)
 
     def answer(self):
-        """What has been printed since the last answer. Empty: everything has succeeded."""
+        """Returns the output of the commands sent by begin(). A successful write prints nothing."""
         return "".join(itertools.takewhile("END\n".__ne__, self.psql.stdout)).strip()
 
     def run(self, *commands):
@@ -90,7 +93,7 @@ class Client:
 class Database(postgres.ServerTest):
     def setUp(self):
         self.port = harness.free_port()
-        # Only TCP has a time limit for answers that nobody reads.
+        # Use TCP, because only TCP has a timeout for responses that the client does not read.
         self.settings = f"listen_addresses='127.0.0.1'\nport={self.port}"
         super().setUp()
         self.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(self.port)}
@@ -105,7 +108,7 @@ class Database(postgres.ServerTest):
         self.assertNotIn("ERROR", self.admin.run(*commands))
 
     def until_waiting(self, client, what="Lock"):
-        """Waits until the server waits for this, and so the client for the server."""
+        """Waits until the client's backend is blocked on this wait event."""
         harness.until(f"it waits: {what}", lambda: self.admin.run(
                f"SELECT concat(wait_event_type, wait_event) LIKE '%{what}%' FROM pg_stat_activity "
                f"WHERE pid = {client.connection}") == "t")
@@ -121,7 +124,7 @@ class Token(Database):
         self.old, self.new = Client(self, OLD), Client(self, NEW)
         self.assertEqual(self.old.run(WRITE), "")
 
-    def test_old_goose_begins_no_write_while_the_new_one_waits(self):
+    def test_old_goose_cannot_start_a_write_while_the_new_goose_is_waiting(self):
         self.assertEqual(self.old.run("BEGIN", WRITE), "")
         self.new.begin(WRITE)
         self.until_waiting(self.new)
@@ -132,7 +135,7 @@ class Token(Database):
         self.assertEqual(self.new.answer(), "")
         self.assert_refused(late.answer())
 
-    def test_many_busy_writers_end_at_the_first_write_of_the_new_goose(self):
+    def test_first_write_of_the_new_goose_fences_all_busy_old_writers(self):
         script = f"{self.folder}/busy.sql"
         with open(script, "w", encoding="utf-8") as file:
             file.write(BUSY)
@@ -145,8 +148,8 @@ class Token(Database):
         self.assertNotEqual(writers.wait(harness.LIMIT), 0, "each of them is refused")
         self.assertEqual(self.admin.run(count), at_once)
 
-    def test_frozen_clients_of_the_old_goose_stop_nobody(self):
-        """One client is frozen between two commands. Nobody reads what the other one prints."""
+    def test_frozen_clients_of_the_old_goose_do_not_block_the_new_goose(self):
+        """One client is suspended between two commands, and the other stops reading its results."""
         self.assertEqual(self.old.run("BEGIN", WRITE), "")
         os.kill(self.old.psql.pid, signal.SIGSTOP)
         reading = Client(self, OLD)
@@ -154,12 +157,12 @@ class Token(Database):
         self.until_waiting(reading, "ClientWrite")
         self.assertEqual(self.new.run(WRITE), "")
 
-    def test_writers_of_one_goose_do_not_wait_for_each_other(self):
+    def test_writers_with_the_same_token_do_not_block_each_other(self):
         self.assertEqual(self.old.run("BEGIN", WRITE), "")
         self.assertEqual(Client(self, OLD).run("SET lock_timeout = 1", "BEGIN", WRITE), "")
 
-    def test_writers_at_the_same_time_use_up_no_numbers_of_the_server(self):
-        """A server has some 4 billion members of shared row locks until it needs a vacuum."""
+    def test_concurrent_writers_consume_no_multixact_members(self):
+        """Shared row locks consume them, and the server needs a vacuum after some 4 billion."""
         def members():
             return self.admin.run("CHECKPOINT", "SELECT next_multi_offset FROM "
                                   "pg_control_checkpoint()")
@@ -168,7 +171,7 @@ class Token(Database):
         self.assertEqual(Client(self, OLD).run(WRITE), "")
         self.assertEqual(members(), before)
 
-    def test_a_write_that_is_rolled_back_shows_that_there_is_a_newer_goose(self):
+    def test_rolled_back_write_of_the_new_goose_still_fences_the_old_goose(self):
         self.new.run("BEGIN", WRITE)
         other = Client(self, NEW)
         other.begin(WRITE)
@@ -178,7 +181,7 @@ class Token(Database):
         self.assert_refused(self.old.run(WRITE))
 
     def test_clients_that_share_a_connection_need_a_token_in_each_transaction(self):
-        """As behind PgBouncer, which keeps the connection when a client goes."""
+        """Imitates PgBouncer, which keeps the connection open when a client disconnects."""
         shared = Client(self, "")
         self.assertEqual(shared.run("BEGIN", f"SET LOCAL duck.token = {NEW}", WRITE, "COMMIT"), "")
         self.assertIn('type bigint: ""', shared.run(WRITE))
@@ -193,7 +196,7 @@ class Token(Database):
                 self.assertEqual(new.run(f"BEGIN ISOLATION LEVEL {level}", WRITE, "COMMIT"), "")
                 self.assertRegex(old.run(WRITE), "is old|could not serialize access")
 
-    def test_other_tables_and_roles_are_refused_too(self):
+    def test_trigger_also_fences_other_tables_and_roles(self):
         trigger = re.search("(?s)CREATE TRIGGER.*?;",
                             pages.section("recipes.md", "PostgreSQL"))[0]
         self.assertEqual(self.admin.run(
@@ -206,7 +209,7 @@ class Token(Database):
         for write in "TRUNCATE item", "UPDATE item SET name = ''", "DELETE FROM bill", WRITE:
             self.assert_refused(old.run(write))
 
-    def test_two_services_and_the_goose_each_refuse_only_their_own_old_tokens(self):
+    def test_services_and_the_goose_are_fenced_independently(self):
         self.apply(for_service(), for_service("report", "archive"))
         writers = (REPORT, FILE), (MAIL, SEND), (OLD, WRITE)
         for token, write in writers:
@@ -226,7 +229,7 @@ class Token(Database):
         self.assertEqual(new.answer(), "")
         self.assert_refused(old.run(SEND), MAIL)
 
-    def test_writers_of_a_shared_table_must_name_one_of_its_sequences(self):
+    def test_writers_to_a_shared_table_must_select_one_of_its_sequences(self):
         self.apply(for_service("report", "archive"),
                    for_service().replace("('mail_token');", "('mail_token', 'goose_token');"))
         for token, name in (MAIL, "mail"), (OLD, "goose"):
@@ -241,7 +244,7 @@ class Token(Database):
 
 
 class Upgrade(Database):
-    """The service mail has written through the trigger that had only one sequence."""
+    """Starts with the single-sequence trigger, through which the service `mail` has written."""
 
     def setUp(self):
         super().setUp()
@@ -249,7 +252,7 @@ class Upgrade(Database):
         self.old, self.new = Client(self, MAIL), Client(self, MAIL + 1)
         self.assertEqual(self.old.run(SEND), "")
 
-    def test_old_token_is_refused_after_each_statement_even_if_the_recipe_is_repeated(self):
+    def test_old_token_is_rejected_at_every_step_even_if_the_upgrade_is_repeated(self):
         self.assertEqual(self.new.run(SEND), "")
         self.old.run("SET lock_timeout = '50ms'")
         for statement in 2 * statements_of(first_step() + for_service()):
@@ -276,7 +279,7 @@ class Upgrade(Database):
         self.assertEqual(Client(self, REPORT).run(FILE), "")
         self.assertEqual(self.new.run(SEND), "")
 
-    def test_writers_that_were_locked_out_return_with_their_present_tokens(self):
+    def test_locked_out_writers_can_write_again_with_their_current_tokens(self):
         self.assertEqual(Client(self, REPORT).run(FILE), "")
         self.admin.run(first_step())
         self.apply(for_service(), for_service("report", "archive"),

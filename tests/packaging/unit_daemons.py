@@ -1,4 +1,4 @@
-"""Do Debian's daemons fail over with their units unmodified?
+"""Checks that Debian's daemons fail over with their units unmodified.
 
 usage: unit_daemons.py DIRECTORY-OF-THE-PACKAGE; needs what machines.py needs
 
@@ -7,7 +7,7 @@ DEBIAN_SUITE=trixie runs the test on Debian 13.
 Each daemon is a service on three machines with systemd (see machines.py). It is started by hand on
 a spare, handed over and partitioned. An observer looks for the daemon's processes anywhere on each
 machine, whatever their control group, and a daemon counts as running once it listens on its port.
-The last lines are a table that shows how each daemon stopped.
+The output ends with a table that shows how each daemon stopped.
 """
 
 import collections
@@ -21,7 +21,7 @@ from tests.packaging import machines, takeover_faults, unit_faults
 from tests.support import debian, harness, pages
 
 IS_DEBIAN_12 = debian.SUITE == "bookworm"
-# `processes` has the names of the processes, and `settings` has more lines for the service file.
+# `processes` is the set of process names, and `settings` holds extra lines for the service file.
 Daemon = collections.namedtuple("Daemon", "name unit processes port settings", defaults=[""])
 DAEMONS = [
     Daemon("tomcat", "tomcat10", {"java"}, 8080),
@@ -36,7 +36,8 @@ DAEMONS = [
     Daemon("haproxy", "haproxy", {"haproxy"}, 8404)]
 # These units only group their instances, so the runner must refuse them.
 UMBRELLAS = ("postfix", "openvpn") if IS_DEBIAN_12 else ("openvpn",)
-# BIND has port 53, and a container might have no tun device.
+# dnsmasq needs another port because BIND uses 53, and a container might have no tun device for
+# OpenVPN.
 CONFIGURE = """
 systemctl disable --now tomcat10 mosquitto dnsmasq named apache2 postfix openvpn mariadb haproxy
 systemctl stop postfix@-
@@ -57,7 +58,7 @@ class Watch(unit_faults.Watch):
                        for it in all_machines}
 
     def scan(self):
-        """The machine, PID and name of each living process."""
+        """Returns the machine, PID and name of each live process."""
         found = set()
         for machine, table in self.tables.items():
             for pid in filter(str.isdigit, os.listdir(table)):
@@ -110,7 +111,9 @@ class Daemons(machines.MachinesTest):
                       is_running, PATIENCE_S)
 
     def check_observer(self):
-        """Without a service file, nothing prevents a second copy."""
+        """Checks that the observer detects an overlap, which nothing prevents without a service
+        file.
+        """
         self.on_each("systemctl start mosquitto")
         harness.until("the observer sees the planted overlap",
                       lambda: ("mosquitto", "a", "b", "c") in self.watch.overlaps)

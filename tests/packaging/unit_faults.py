@@ -1,4 +1,4 @@
-"""The observer and the faults of unit_rounds.py. takeover_rounds.py builds on both."""
+"""The observer and the faults for unit_rounds.py. takeover_rounds.py builds on both."""
 
 import collections
 import os
@@ -10,12 +10,12 @@ import time
 from tests.packaging import machines
 from tests.support import harness, namespaces
 
-# The name, its unit, the folder of its control group, and the name of its processes.
+# A service's name, unit, control group directory and process name.
 Service = collections.namedtuple("Service", "name unit group process")
 
 
 class Watch(threading.Thread):
-    """Looks at the processes of the services on all machines, again and again."""
+    """Continuously scans all machines for the services' processes, and records overlaps."""
 
     def __init__(self, all_machines, services):
         super().__init__(daemon=True)
@@ -23,7 +23,7 @@ class Watch(threading.Thread):
 
     @staticmethod
     def processes(machine, service, wanted=None):
-        """The living processes of a service on a machine, but not those that systemd prepares."""
+        """Returns the service's live PIDs, ignoring processes that systemd has not yet exec'd."""
         try:
             path = machine.groups_of_systemd / service.group / "cgroup.procs"
             found = set()
@@ -33,11 +33,11 @@ class Watch(threading.Thread):
                 if name == (wanted or service.process) and fields.split()[0] not in "ZX":
                     found.add(pid)
             return found
-        except OSError:  # it ends just now
+        except OSError:  # The unit or the process has just exited.
             return set()
 
     def places(self, service):
-        """The machines on which the same process lived before and after a look at all others."""
+        """Returns the machines on which the same process was alive in two successive scans."""
         first, second = ([self.processes(it, service) for it in self.machines] for _ in range(2))
         return [it for it, a, b in zip(self.machines, first, second) if a & b]
 
@@ -52,13 +52,13 @@ class Watch(threading.Thread):
 
 
 class Faults:
-    """Each public method is one fault on the machine that runs the service."""
+    """Each public method injects one fault into the machine that runs the service."""
 
     def __init__(self, chance, all_machines):
         self._chance, self._machines = chance, all_machines
 
     def _wait(self, seconds):
-        """It waits for no event: the fault should come at a random moment."""
+        """Sleeps for a random time, so that the fault hits at an arbitrary moment."""
         time.sleep(self._chance.random() * seconds)
 
     def _start_elsewhere(self, victim, service):
@@ -67,7 +67,7 @@ class Faults:
                 it.call(f"systemctl --no-block start {service.unit}")
 
     def _move(self, victim, service):
-        """The service loses this machine, in one way or another."""
+        """Forces the service off this machine in a randomly chosen way."""
         ways = self.handover, self.link_cut, self.node_stopped
         self._chance.choice(ways)(victim, service)
 
@@ -117,9 +117,9 @@ class Faults:
         os.kill(victim.first_process(), signal.SIGCONT)
 
     def systemd_hangs_in_a_start(self, victim, service):
-        """It has been told that the name is here, and goes on when the name is elsewhere."""
+        """Suspends systemd after the start is allowed, until the service has moved."""
         def is_asking():
-            """The question takes a few milliseconds, so this may miss it."""
+            """The check before the start takes only a few milliseconds, so this might miss it."""
             victim.call(f"systemctl --no-block restart {service.unit}")
             end = time.monotonic() + 2
             while time.monotonic() < end:
@@ -132,7 +132,7 @@ class Faults:
         os.kill(victim.first_process(), signal.SIGCONT)
 
     def late_job(self, victim, service):
-        """systemd reads the job when the service is on another machine."""
+        """systemd processes the restart job only after the service has moved to another machine."""
         os.kill(victim.first_process(), signal.SIGSTOP)
         victim.call(f"timeout 1 systemctl --no-block restart {service.unit}")
         self._move(victim, service)

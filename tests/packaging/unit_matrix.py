@@ -44,7 +44,7 @@ SURVEY_INTERVAL_S = 1
 
 
 class Observer:
-    """Reads what the processes of one row have recorded. It never asks systemd or a runner."""
+    """Reads what the processes of one row have recorded, without querying systemd or a runner."""
 
     def __init__(self, directory, name):
         self.log, self.locks = directory / f"{name}.log", directory / f"{name}.lock"
@@ -132,12 +132,12 @@ class Trial:
                      and it.call(f"systemctl is-active {self.name}")[0] == 0), None)
 
     def lift_block(self, machine):
-        """Follows the advice of the finding."""
+        """Unblocks the service by following the advice in the finding."""
         self.observer.kill(machine)
         machine.run(f"systemctl reset-failed {self.name}")
 
     def until_running(self, may_block=False):
-        """Returns whether the service was blocked first."""
+        """Waits until the service is running. Returns whether it was blocked first."""
         found = self.until("the service runs or is blocked",
                            lambda: self.new_home() or self.block())
         is_blocked = found not in self.machines
@@ -240,7 +240,7 @@ class Batch(machines.MachinesTest):
         self.rows, self.trials = rows, []
 
     def tearDown(self):
-        """The journals of all rows together would bury those of the failed rows."""
+        """Prints no logs, because the journals of all rows would bury those of the failed rows."""
 
     def install(self):
         self.follow(pages.section("install.md", "Set up three machines"))

@@ -1,4 +1,4 @@
-"""The units of unit_matrix.py: a covering array in which every two settings meet at least once."""
+"""The units for unit_matrix.py: a covering array that has every pair of settings at least once."""
 
 import itertools
 import random

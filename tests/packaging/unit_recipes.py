@@ -1,15 +1,16 @@
-"""The recipes of docs/systemd.md, typed word for word on three machines with systemd, with Debian's
-redis and Podman. Then faults hit the machine that has the service.
+"""Runs the recipes from docs/systemd.md verbatim, with Debian's Redis and Podman.
+
+The test uses three machines with systemd, and injects faults into the active one.
 
 usage: unit_recipes.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 
-The test makes the things that a recipe needs but does not make: an application, and an image.
+The test provides what the recipes assume: an application and an image.
 """
 
 from tests.packaging import machines
 from tests.support import harness, namespaces, pages
 
-# Ends at once if redis is not there. Answers with the name of its machine.
+# Exits immediately if Redis is not running. Responds with its host name.
 SHOP = """#!/usr/bin/python3
 import http.server, socket
 redis = socket.create_connection(("127.0.0.1", 6379))
@@ -23,9 +24,8 @@ class Answer(http.server.BaseHTTPRequestHandler):
 http.server.HTTPServer(("", 8080), Answer).serve_forever()
 """
 SHOP_UNIT = "[Service]\nExecStart=/usr/local/bin/shop\n[Install]\nWantedBy=multi-user.target\n"
-# The machines are containers themselves. They have no overlay file system and no controller for
-# the number of processes, and may not raise their limits. That is also why they have runc: crun
-# needs to raise one.
+# The machines are themselves containers. They have no overlay file system and no pids controller,
+# and cannot raise their limits. That is also why they use runc: crun needs to raise a limit.
 PODMAN = """
 cat >/etc/containers/storage.conf <<END
 [storage]
@@ -47,7 +47,7 @@ tar -C /tmp/image -c . |
 
 class UnitRecipes(machines.MachinesTest):
     programs = "redis-server", "podman", "runc", "busybox-static"
-    options = "--system-call-filter=@keyring bpf",  # runc needs these calls.
+    options = "--system-call-filter=@keyring bpf",  # runc needs these system calls.
 
     def setUp(self) -> None:
         super().setUp()
@@ -55,7 +55,7 @@ class UnitRecipes(machines.MachinesTest):
         self.a = self.machines["a"]
         self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
 
-    def test_application_moves_with_its_redis(self) -> None:
+    def test_application_fails_over_together_with_redis(self) -> None:
         (self.shared / "package/shop").write_text(SHOP)
         (self.shared / "package/shop.service").write_text(SHOP_UNIT)
         self.on_each("install shop /usr/local/bin; cp shop.service /etc/systemd/system; "
@@ -63,18 +63,18 @@ class UnitRecipes(machines.MachinesTest):
         self.follow(pages.section("systemd.md", "Example: an application with Redis"))
         self.survives_faults("shop", "10.0.0.8", "redis.*|shop")
 
-    def test_container_of_podman_moves(self) -> None:
+    def test_podman_container_fails_over(self) -> None:
         self.on_each(PODMAN)
         self.follow(pages.section("systemd.md", "Example: a Podman container"))
         self.survives_faults("wiki", "10.0.0.9", "busybox")
 
     def processes(self, pattern: str) -> set[tuple[str, str]]:
-        """The machine and the id of each process with such a name."""
+        """Returns the machine and PID of each process whose name matches."""
         return {(name, process) for name, it in self.machines.items() for process in
                 it.call(f"pgrep --runstates=R,S,D --exact '{pattern}'")[1].split()}
 
     def holder(self, name: str, address: str, pattern: str) -> machines.Machine:
-        """Waits until all is well, and checks meanwhile that no two machines have a process."""
+        """Waits until the service responds, and returns its machine. Fails on any overlap."""
         def answer() -> str:
             lasting = self.processes(pattern) & self.processes(pattern)
             places = {machine for machine, _ in lasting}

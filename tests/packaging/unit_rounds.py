@@ -1,11 +1,11 @@
-"""Does a service of systemd that belongs to a name ever run on two machines?
+"""Checks that a systemd unit managed with UNIT= never runs on two machines.
 
 usage: unit_rounds.py FOLDER-OF-THE-PACKAGE [--rounds N] [--seed N] [--faults NAME,...]
 
-Three machines with systemd (see machines.py) share Debian's nginx and PostgreSQL as UNIT=. Each
-service has N rounds. In each of them one fault hits the machine that runs the service. The last
-lines are a table. Exit code 1: a service ran on two machines, or a machine without the name has
-something left of it.
+Three machines with systemd (see machines.py) run Debian's nginx and PostgreSQL as services. Each
+service gets N rounds, and each round injects one fault into its active machine. The output ends
+with a summary table. The exit code is 1 if a service ran on two machines, or if its unit was not
+fully stopped on a spare.
 """
 
 import collections
@@ -27,8 +27,8 @@ SERVICES = [
             "system.slice/system-postgresql.slice/postgresql@15-main.service", "postgres")]
 UNITS = " ".join(it.unit for it in SERVICES)
 RUNNERS = " ".join(f"duckduckgoose@{it.name}" for it in SERVICES)
-LEFT_S = 10  # A service may move, or start, while this looks at it.
-PATIENCE_S = 120  # A machine where a service has failed three times gets it again after a minute.
+LEFT_S = 10  # The check is retried for this long, because a service might be moving or starting.
+PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
 
 
 class Rounds(machines.MachinesTest):
@@ -46,7 +46,7 @@ class Rounds(machines.MachinesTest):
         self.watch.start()
 
     def settle(self, after):
-        """Waits until all is well. Returns what is left on machines without the name."""
+        """Waits until the cluster is healthy. Returns the units that are not stopped on spares."""
         try:
             harness.until("all is well", self.is_settled, PATIENCE_S)
         except AssertionError:
@@ -60,7 +60,7 @@ class Rounds(machines.MachinesTest):
         return left
 
     def leftovers(self):
-        """What the machines without a name have of its service."""
+        """Describes each unit that is neither inactive nor failed on a spare."""
         return [f"{service.unit} is {state} on {machine.name}"
                 for service in SERVICES for machine in self.machines.values()
                 if machine not in self.watch.places(service)
@@ -68,13 +68,13 @@ class Rounds(machines.MachinesTest):
                 if state not in ("inactive", "failed")]
 
     def is_settled(self):
-        """All machines can take each service, and one has it."""
+        """True if each service runs on exactly one machine, and all three are able to run it."""
         known = self.machines["a"].call("duckduckgoose status")[1]
         return ("3 of 3 voters" in known
                 and all(re.search(f"(?m)^ *{it.name} .* 3$", known) for it in SERVICES)
                 and all(len(self.watch.places(it)) == 1 for it in SERVICES))
 
-    def test_never_run_on_two_machines(self):
+    def test_units_never_run_on_two_machines(self):
         chance = random.Random(OPTIONS.seed)
         all_faults = Faults(chance, list(self.machines.values()))
         names = OPTIONS.faults.split(",") if OPTIONS.faults else [
@@ -84,7 +84,7 @@ class Rounds(machines.MachinesTest):
         self.settle("the start")
         for number in range(OPTIONS.rounds * len(SERVICES)):
             service, fault = SERVICES[number % len(SERVICES)], next(deck)
-            # That of a killed runner has only ended when its next runner has killed it.
+            # If a runner was killed, its unit keeps running until the next runner kills it.
             victim, *_ = harness.until("it runs", lambda it=service: self.watch.places(it),
                                        PATIENCE_S)
             begun, before = time.time(), len(self.watch.overlaps)

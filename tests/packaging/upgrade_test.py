@@ -1,12 +1,13 @@
-"""Three machines with systemd run the package of an earlier commit, set up as the pages of that
-commit say, with all their drop-ins. Then they are upgraded to the package of today while everything
-runs, and taken back.
+"""Upgrades three machines with systemd from an earlier commit's package, and rolls them back.
+
+The machines are set up as that commit's documentation describes, including all drop-ins. Everything
+keeps running during the upgrade to the current package and during the rollback.
 
 usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
 that class. ctest runs the classes that start from release 0.1.0, and scripts/nightly the rest.
 
-All services tell this test 50 times a second that they run. So it knows where each of them ran, and
-for how long it was away.
+Every service sends the test 50 heartbeats a second, so the test knows where each one ran and how
+long it was down.
 """
 
 import itertools
@@ -22,7 +23,7 @@ from tests.packaging import machines
 from tests.released import building
 from tests.support import harness, pages, skips
 
-HOME = "10.0.0.254", 4000  # Where the test hears the services.
+HOME = "10.0.0.254", 4000  # The address on which the test receives the heartbeats.
 SERVICE = f"""#!/bin/bash
 exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
 while true; do
@@ -30,8 +31,9 @@ while true; do
   read -rt 0.02 -u 4 || true
 done
 """
-PROMISE_S = 3  # On a busy machine the restart of a node may take longer than with 1 s.
-# The drop-ins that its pages name, for the node and for that of a second cluster.
+PROMISE_S = 3  # On a busy host, a node's restart might take too long for a timeout of 1 s.
+# The drop-ins that the earlier documentation describes, for the node and for a second cluster's
+# node.
 DROP_INS = """
 install service /usr/local/bin/worker
 install service /usr/local/bin/reporter
@@ -46,7 +48,8 @@ SETTINGS = """
 find /etc/default /etc/duckduckgoose /etc/systemd -type f -exec sha256sum {} +
 for unit in %s; do duckduckgoose record --json --data /var/lib/$unit; done
 """
-# Each program reads the clock before it asks for its turn. So no beat has a time after the turn.
+# Each program reads the clock before it checks that it is still active, so no heartbeat has a
+# timestamp later than the end of its turn.
 WARM = f"""#!/bin/bash
 exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
 while now=$EPOCHREALTIME; do
@@ -111,7 +114,7 @@ systemctl enable --now duckduckgoose@group
 
 
 class Beats(threading.Thread):
-    """Hears the services."""
+    """Receives and records the services' heartbeats."""
 
     def __init__(self):
         super().__init__(daemon=True)
@@ -134,9 +137,7 @@ class Beats(threading.Thread):
         self.socket.close()
 
     def starts(self, service):
-        """Each start of the service: (machine, process, token), and when it was heard first and
-        last.
-        """
+        """Returns ((machine, PID, token), first heartbeat, last heartbeat) for each start."""
         starts = []
         for start, beats in itertools.groupby(sorted(self.heard.get(service, [])),
                                               lambda it: it[1]):
@@ -148,20 +149,21 @@ class Beats(threading.Thread):
         return {service: [it[0] for it in self.starts(service)] for service in list(self.heard)}
 
     def away(self, service):
-        """For how many seconds the service was away at its last move."""
+        """Returns the service's downtime during its last move, in seconds."""
         before, after = self.starts(service)[-2:]
         return after[1] - before[2]
 
 
 class Upgrade(machines.NamesTest):
-    """The steps of an upgrade. The machines begin with the package and the pages of `commit`."""
+    """The steps of an upgrade. The machines start with the package and docs of `commit`."""
 
     service = SERVICE
     commit = None
-    # The headings in the pages of those commits.
+    # The headings that the documentation had at those commits.
     install_heading = "Three machines"
     last_heading = "A second cluster"
-    # The services of systemd with a node, what their geese run, and how to ask them.
+    # Maps each node's unit to the command that its goose runs, and to the option that selects the
+    # node.
     clusters = {"duckduckgoose": (None, "--node localhost:4001")}
     names = "mail", "web"
     install_command = "apt install --yes --allow-downgrades ./duckduckgoose_*.deb"
@@ -172,11 +174,11 @@ class Upgrade(machines.NamesTest):
         super().setUp()
 
     def until_all_run(self, count):
-        self.beats.heard.clear()  # At first nginx ran on all machines.
+        self.beats.heard.clear()  # Before the setup, nginx was running on all machines.
         harness.until("all services run", lambda: len(self.beats.heard) == count)
 
     def restart_each(self, unit):
-        """Restarts the nodes of a cluster one after the other, the goose last."""
+        """Restarts the nodes of a cluster one at a time, the goose last."""
         _, node = self.clusters[unit]
         for machine in sorted(self.machines.values(), key=lambda it: it.call(
                 f"duckduckgoose status --quiet {node}")[0] == 0):
@@ -185,7 +187,7 @@ class Upgrade(machines.NamesTest):
                 it.until_printed(["... 3 of 3 voters, ..."], f"duckduckgoose status {node}")
 
     def settings(self):
-        """For each machine the files of its user, and what its nodes know of their clusters."""
+        """Yields each machine's configuration checksums and its nodes' saved cluster settings."""
         for output in self.on_each(SETTINGS % " ".join(self.clusters)):
             files, *records = output.split("\n{")
             yield files, [{key: it["config"][key] for key in ("promise_us", "limits", "removed")}
@@ -193,13 +195,13 @@ class Upgrade(machines.NamesTest):
                           for it in (json.loads("{" + record) for record in records)]
 
     def complaints(self):
-        """The kinds of warnings and errors in the logs."""
+        """Returns the level and event of each warning and error in the logs."""
         lines = self.on_each("journalctl --priority=warning --output=cat "
                              "--identifier=duckduckgoose")
         return set(re.findall("level=(warn|error) event=([a-z_]+)", "".join(lines)))
 
     def install(self, folder):
-        """Installs the package of this folder on all machines."""
+        """Installs the package from this directory on all machines."""
         before = self.beats.all_starts()
         shutil.copy(next(folder.glob(self.package_files)), self.package)
         for output in self.on_each(self.install_command):
@@ -224,7 +226,7 @@ class Upgrade(machines.NamesTest):
         self.machines["a"].run("duckduckgoose spread")
 
     def replace(self, folder):
-        """Installs the package of this folder, and restarts all as docs/upgrading.md says."""
+        """Installs this directory's package and restarts everything, per docs/upgrading.md."""
         settings = [*self.settings()]
         self.install(folder)
         self.restart_nodes()
@@ -244,7 +246,7 @@ class Upgrade(machines.NamesTest):
 
 
 class WithDropIns(Upgrade):
-    """Two clusters whose geese run commands, and two names."""
+    """Two clusters whose geese each run a command, plus two services."""
 
     commit = "1dbfdc3884197662c514e6e4bff8fdbb2be0700c"
     page = "names.md"
@@ -262,14 +264,15 @@ class WithDropIns(Upgrade):
         self.until_all_run(4)
 
     def fastest(self, service, text):
-        """Moves the service three times by a command on its machine. Returns the shortest time for
-        which it was away, because that depends least on the other work of this system.
+        """Moves the service three times by running `text` on its machine.
+
+        Returns the shortest downtime, because that is the least affected by other load on the host.
         """
         times = []
         for _ in range(3):
             starts = self.beats.starts(service)
             machine = self.machines[starts[-1][0][0]]
-            # Right after its start a node refuses to become the goose.
+            # Retry, because a node that has just started refuses to become the goose.
             harness.until(text, lambda it=machine: it.call(text)[0] == 0)
             harness.until(f"{service} moves", lambda it=len(starts): len(
                    self.beats.starts(service)) > it)
@@ -281,7 +284,7 @@ class WithDropIns(Upgrade):
                 "crash": self.fastest("worker", machines.KILL_NODE),
                 "handover of a name": self.fastest("mailer", "duckduckgoose handover --name mail")}
 
-    def test_is_noticed_by_nobody(self):
+    def test_upgrade_and_rollback_cause_no_overlap_slowdown_or_new_warning(self):
         speed, complaints = self.measure(), self.complaints()
         self.replace(machines.PACKAGES)
         present = self.measure()
@@ -294,7 +297,7 @@ class WithDropIns(Upgrade):
 
 
 class WithEachKindOfService(Upgrade):
-    """UNIT=, CMD=, a warm command, a command with a store, and a program with the library."""
+    """UNIT=, CMD=, a warm standby, a command with an external store, and a library client."""
 
     commit = "72929cdfccb3920457e7388fae3c03bf6a20b90a"
     names = "linked", "mail", "warm", "web"
@@ -316,14 +319,14 @@ class WithEachKindOfService(Upgrade):
             shutil.copy(it, library)
 
     def restarts(self, service, text):
-        """Types this on the machine of the service, which must then begin anew somewhere."""
+        """Runs `text` on the service's active machine, and waits for the service to start again."""
         starts = self.beats.starts(service)
         self.machines[starts[-1][0][0]].run(text)
         harness.until(f"{service} begins anew",
                       lambda: len(self.beats.starts(service)) > len(starts))
 
     def move_each(self):
-        self.on_each("systemctl start nginx")  # Only one machine may obey.
+        self.on_each("systemctl start nginx")  # This must take effect only on the active machine.
         self.restarts("nginx", "systemctl restart nginx")
         for service, name in ("nginx", "web"), ("warm", "warm"), ("linked", "linked"):
             self.restarts(service, f"duckduckgoose handover --name {name}")
@@ -331,7 +334,7 @@ class WithEachKindOfService(Upgrade):
                                 "--elector script:/usr/local/bin/store")
 
     def restart_runners(self):
-        """The runners of the other version call the installed program, and speak to its node."""
+        """First checks that the other version's runners work with the installed binary and node."""
         self.move_each()
         super().restart_runners()
         self.on_each("apt install --yes --allow-downgrades ./library/*.deb")
@@ -342,7 +345,7 @@ class WithEachKindOfService(Upgrade):
         harness.until("all services run", lambda: all(
                it[-1][0] > since for it in self.beats.heard.values()))
 
-    def test_keeps_each_on_one_machine(self):
+    def test_upgrade_and_rollback_keep_each_service_on_one_machine(self):
         for folder in machines.PACKAGES, self.packages:
             self.copy_library(folder)
             self.replace(folder)
@@ -377,7 +380,8 @@ class WithTakeoverDelay(Upgrade):
     def check_readiness_and_confirmed_stop(self):
         unready, ready = (it for it in self.machines.values() if it is not self.holder())
         unready.run("touch /run/unready")
-        # The command words the state and the runner words the reason. Each can be old or new.
+        # The client prints the state and the runner supplies the reason. Either can use the old or
+        # the new wording.
         line = re.compile(
             rf"(?m)^ *{unready.name}:4001 (stands aside|is not available as a spare): "
             r"(its DUCK_READY fails|the readiness check \(DUCK_READY\) is failing)")
@@ -400,14 +404,14 @@ class WithTakeoverDelay(Upgrade):
         old.until_printed(["group ... running ... 3"], "duckduckgoose status")
 
     def restart_runners(self):
-        """The runners of the other version call the installed binary, and use its node."""
+        """First checks that the other version's runners work with the installed binary and node."""
         self.check_readiness_and_confirmed_stop()
         self.check_delay()
         for machine in self.machines.values():
             machine.run("systemctl restart duckduckgoose@group")
             machine.until_printed(["group ... running ... 3"], "duckduckgoose status")
 
-    def test_keeps_the_group_on_one_ready_machine(self):
+    def test_upgrade_and_rollback_keep_the_group_on_one_ready_machine(self):
         for folder in machines.PACKAGES, self.packages:
             self.replace(folder)
             self.check_readiness_and_confirmed_stop()
@@ -420,7 +424,7 @@ class WithTakeoverDelay(Upgrade):
 
 
 class FromRelease:
-    """Starts from a numbered release, whose pages have the same headings as today's."""
+    """Starts from a numbered release, whose documentation has the current headings."""
 
     install_heading = machines.NamesTest.install_heading
     last_heading = machines.NamesTest.last_heading
