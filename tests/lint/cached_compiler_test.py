@@ -1,4 +1,4 @@
-"""cmake/cached_compiler: a clone uses what another clone has compiled, and nothing else."""
+"""Checks that cmake/cached_compiler shares objects between clones only if they are identical."""
 
 import os
 import pathlib
@@ -16,12 +16,12 @@ class Clones(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name).resolve()
-        # Whatever the user of this machine has chosen for ccache does not count here.
+        # Ignore the user's own ccache settings.
         others = {name: it for name, it in os.environ.items() if not name.startswith("CCACHE_")}
         self.environment = others | {"CCACHE_DIR": str(self.folder / "cache")}
 
     def clone(self, name):
-        """A clone whose only source file is included by a file of the build, by its whole path."""
+        """Creates a clone with one source, which a generated file includes by absolute path."""
         root = self.folder / name
         build = root / "build" / "dev"
         (root / "src").mkdir(parents=True)
@@ -41,7 +41,7 @@ class Clones(unittest.TestCase):
             cwd=build, check=True, env=self.environment)
 
     def compile(self, root, *options):
-        """Returns the object, and the files on which it depends."""
+        """Returns the contents of the object file, and the set of its dependencies."""
         build = root / "build" / "dev"
         self.run_launcher(root, "joined.cxx", "joined.o",
                           *(options or [f'-DNAME="{root}/src"']))
@@ -55,7 +55,7 @@ class Clones(unittest.TestCase):
         counts = dict(line.split("\t") for line in told.splitlines())
         return int(counts["direct_cache_hit"]) + int(counts["preprocessed_cache_hit"])
 
-    def test_share_what_is_the_same(self):
+    def test_share_objects_built_from_identical_sources(self):
         for name in "a", "b":
             root = self.clone(name)
             file = root / "src" / "file.cpp"
@@ -63,14 +63,14 @@ class Clones(unittest.TestCase):
             code, needs = self.compile(root)
             self.assertIn(b"src/file.cpp\0", code)
             self.assertNotIn(bytes(root), code)
-            # Ninja knows the files of the build by these names.
+            # These are the paths under which Ninja tracks the files.
             self.assertLessEqual({"../../src/file.cpp", "../../src/here.hpp", "made/made.hpp"},
                                  needs)
         self.assertEqual(self.hits(), 1)
         file.write_text(CODE.replace("file()", "other()"))
         self.assertIn(b"other", self.compile(root)[0])
 
-    def test_share_what_has_the_same_precompiled_header(self):
+    def test_share_objects_only_if_the_precompiled_header_matches(self):
         for name, variable, hits in ("a", "one", 0), ("b", "one", 1), ("c", "two", 1):
             root = self.clone(name)
             build = root / "build" / "dev"
@@ -82,13 +82,13 @@ class Clones(unittest.TestCase):
             self.compile(root, *options)
             self.assertEqual(self.hits(), hits, name)
 
-    def test_keep_the_paths_that_the_program_uses(self):
+    def test_do_not_share_objects_that_embed_an_absolute_path(self):
         for name in "a", "b":
             root = self.clone(name)
             self.assertIn(bytes(root / "src"), self.compile(root)[0])
         self.assertEqual(self.hits(), 0)
 
-    def test_may_lie_anywhere(self):
+    def test_compile_in_directories_with_awkward_names(self):
         for name in "src", "a clone", "a#b", "build/dev":
             self.assertIn(b"file", self.compile(self.clone(name))[0], name)
 

@@ -1,4 +1,4 @@
-"""show_progress in scripts/lib.sh weighs each unit of a build by the size of its sources."""
+"""Checks that show_progress in scripts/lib.sh weights each translation unit by its source size."""
 
 import pathlib
 import re
@@ -34,15 +34,15 @@ class Progress(unittest.TestCase):
     def after_compiling(self, *names):
         return self.percentages(*(f"[1/3] Building CXX object {it}.cxx.o" for it in names))
 
-    def test_large_unit_counts_for_more(self):
+    def test_larger_unit_advances_the_progress_further(self):
         self.assertEqual(self.after_compiling("small", "medium", "large"), [10, 40])
         self.assertEqual(self.after_compiling("large", "medium", "small"), [60, 90])
 
-    def test_unit_that_is_up_to_date_does_not_count(self):
+    def test_up_to_date_unit_is_not_counted(self):
         subprocess.run(["ninja", "--quiet", "large.cxx.o"], cwd=self.build, check=True)
         self.assertEqual(self.after_compiling("small", "medium"), [25])
 
-    def test_percentages_from_make_are_used_as_they_are(self):
+    def test_percentages_from_make_are_passed_through(self):
         (self.build / "build.ninja").unlink()
         self.assertEqual(self.percentages("[  5%] Building CXX object a.o", "[ 31%] Linking"), [31])
 

@@ -1,8 +1,8 @@
-"""Checks the Python of this repository: all of it with flake8, and the tools also with mypy.
+"""Runs flake8 on the repository's Python code, and also mypy on the tools.
 
     python.py ROOT
 
-The files that python_unchecked.txt names are older than this check. That list only shrinks.
+The files in python_unchecked.txt predate this check and are skipped. That list must only shrink.
 """
 
 import collections
@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 FOLDERS = ["bench", "examples", "library", "packaging", "scripts", "tests"]
-# Tests need no types.
+# Tests do not need type annotations.
 WITH_TYPES = {"bench", "examples", "library", "scripts"}
 LIST = pathlib.Path("tests/lint/python_unchecked.txt")
 
@@ -31,7 +31,7 @@ def python_files(root: pathlib.Path) -> list[pathlib.Path]:
 
 def is_clean(root: pathlib.Path, folder: pathlib.Path, tool: list[str],
              files: list[pathlib.Path]) -> bool:
-    """Runs the tool in a folder, because scripts import their neighbours from there."""
+    """Runs the tool from `folder`, because scripts import their sibling modules from there."""
     names = [str(it.relative_to(folder)) for it in files]
     return subprocess.run([*tool, *names], cwd=root / folder, check=False).returncode == 0
 

@@ -1,4 +1,4 @@
-"""Checks what python.py says about small trees."""
+"""Tests python.py on small source trees."""
 
 import contextlib
 import io
@@ -25,23 +25,23 @@ def is_clean(files, unchecked=""):
 
 
 class Python(unittest.TestCase):
-    def test_tools_have_types_and_tests_need_none(self):
+    def test_tools_need_type_annotations_but_tests_do_not(self):
         self.assertTrue(is_clean({"bench/it.py": TYPED, "tests/it.py": UNTYPED}))
         self.assertFalse(is_clean({"bench/it.py": UNTYPED}))
 
-    def test_types_are_right(self):
+    def test_type_error_is_reported(self):
         self.assertFalse(is_clean({"examples/it.py": TYPED + "\n\ndouble(\"2\")\n"}))
 
-    def test_a_script_without_a_suffix_is_python_too(self):
+    def test_script_without_a_suffix_is_checked(self):
         self.assertFalse(is_clean({"scripts/it": "#!/usr/bin/env python3\n" + UNUSED}))
 
-    def test_tests_are_checked_as_well(self):
+    def test_tests_are_checked_with_flake8(self):
         self.assertFalse(is_clean({"tests/it.py": UNUSED}))
 
-    def test_old_files_are_left_as_they_are(self):
+    def test_files_on_the_unchecked_list_are_skipped(self):
         self.assertTrue(is_clean({"bench/it.py": UNUSED + UNTYPED}, "bench/it.py\n"))
 
-    def test_the_list_of_old_files_shrinks(self):
+    def test_missing_file_on_the_unchecked_list_is_an_error(self):
         self.assertFalse(is_clean({}, "bench/it.py\n"))
 
 

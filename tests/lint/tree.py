@@ -1,9 +1,9 @@
-"""Checks rules that no compiler checks: which folder may include which, and how files look.
+"""Checks conventions that the compiler cannot: the layering of includes, and the style of files.
 
     tree.py ROOT
 
-prints `path:line: what is wrong`, one a line, and exits with 1 if there is any such line. The rules
-are the functions marked @rule. tree_test.py checks each of them with a tree that breaks it.
+Prints one `path:line: problem` per line, and exits with 1 if there are any. The rules are the
+functions marked @rule. tree_test.py tests each of them with a tree that violates it.
 """
 
 import fnmatch
@@ -11,9 +11,10 @@ import pathlib
 import re
 import sys
 
-# Includes are relative to these folders. The second is the simulator, which users do not get.
+# Includes are relative to these directories. The simulator is not shipped to users.
 HOMES = ["src", "simulator"]
-# A folder of them includes only folders of a lower rank. This is the only table of the layers.
+# A directory can include only from directories of a lower rank. This table is the only definition
+# of the layers.
 RANKS = {
     "base": 1,
     "raft": 10,
@@ -35,8 +36,8 @@ RANKS = {
     "explore": 63,
     "program": 64,
 }
-# A folder may have rooms. A room uses only rooms of a lower rank in its folder, and the files that
-# stand directly in the folder may use all.
+# The ranks of subdirectories ("rooms"). A room can include only from lower-ranked rooms of the same
+# directory. Files directly in that directory can include from all of its rooms.
 ROOMS = {
     "supervise/keeper_core": 1,
     "supervise/keeper": 2, "supervise/supervisor": 2,
@@ -58,21 +59,22 @@ ROOMS = {
 VALUES = {"base", "raft", "jobs", "membership", "names", "supervise/keeper_core"}
 STANDARD_LIBRARY_ONLY = VALUES | {"core", "explore", "cluster", "program"}
 NO_SHARING = STANDARD_LIBRARY_ONLY | {"datadir", "wire", "elector"}
-# Values that are stepped from outside need none of these: I/O, clocks, threads, global random
-# numbers.
+# The VALUES layers are pure state machines that their callers drive, so they must not use I/O,
+# clocks, threads or global random numbers.
 NOT_IN_VALUES = {"atomic", "condition_variable", "ctime", "filesystem", "fstream", "future",
                  "iostream", "mutex", "random", "shared_mutex", "thread"}
-# Only one folder may include each of these libraries, and not in headers that other folders
-# include.
+# Each of these libraries is confined to one directory, and must not leak through headers that other
+# directories include.
 KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
            "boost/json": "wire", "boost/describe": "wire", "boost/mp11": "wire",
            "boost/throw_exception.hpp": "wire",
            "boost/crc.hpp": "datadir", "boost/locale": "datadir",
            "CLI/": "cli", "openssl/": "trust"}
 
-# Lines of code. Comments and blank lines do not count, so nobody has to leave a comment out.
+# Limits on lines of code. Comments and blank lines are excluded, so that the limits never
+# discourage a comment.
 FILE_LINES_MAX = 400
-# Other projects may copy the library, so it stays one file.
+# The library stays a single file, so that other projects can copy it.
 LIBRARY_LINES_MAX = 600
 CORE_LINES_MAX = 1600
 COLUMNS_MAX = 100
@@ -103,7 +105,7 @@ class Tree:
                 try:
                     text = path.read_text(encoding="utf-8")
                 except UnicodeDecodeError:
-                    continue  # a stored input of a fuzz target
+                    continue  # A binary file in a fuzz corpus.
                 self.lines[path.relative_to(self.root)] = text.split("\n")
 
     def under(self, *folders, suffixes=SOURCES):
@@ -115,7 +117,7 @@ class Tree:
         return self.under(*folders, suffixes={".cpp", ".hpp"})
 
     def header(self, target):
-        """The file that `#include "TARGET"` means. None: there is none."""
+        """Returns the file that `#include "TARGET"` refers to, or None."""
         paths = (pathlib.Path(home, target) for home in HOMES)
         return next((path for path in paths if path in self.lines), None)
 
@@ -135,13 +137,13 @@ def is_in(path, folders):
 
 
 def room_of(path):
-    """The room of a file, and its rank. `path` is relative to src/."""
+    """Returns the subdirectory of a file and its rank. `path` is relative to src/."""
     room = str(path.parent)
     return room, ROOMS.get(room, max(ROOMS.values()) + 1)
 
 
 def number_of_code_lines(path, lines):
-    """Without comments, docstrings and blank lines."""
+    """Counts the lines that are not comments, docstrings or blank."""
     text = "\n".join(lines)
     if path.suffix == ".py":
         text = re.sub(r'^\s*"""[\s\S]*?"""$', "", text, flags=re.MULTILINE)
@@ -151,7 +153,7 @@ def number_of_code_lines(path, lines):
 
 
 def code_lines(lines):
-    """The lines without comments and strings, so that words in those are not checked."""
+    """Yields the numbered lines with comments and string contents removed."""
     for number, line in enumerate(lines, 1):
         yield number, re.sub(r'"(\\.|[^"\\])*"', '""', line).split("//")[0]
 
@@ -216,7 +218,7 @@ def values_read_no_clock(tree):
 
 @rule
 def the_wall_clock_is_read_in_one_place(tree):
-    """It is only for people, and for the times in a new record. Nothing may depend on it."""
+    """Wall-clock time is only for display and for a new record's timestamps, never for logic."""
     clocks = re.compile(r"\b(system|utc|file|high_resolution)_clock\b|\bCLOCK_REALTIME\b|"
                         r"\b(gettimeofday|timespec_get)\b|\btime\((nullptr|NULL|0|&)")
     for path, lines in tree.cpp(*HOMES):
@@ -282,9 +284,7 @@ def lines_are_short(tree):
 
 @rule
 def the_core_is_small(tree):
-    """Counts the lines that a reader must understand: no comments, no includes, no lines with only
-    brackets.
-    """
+    """Counts only the lines that need to be understood: no comments, includes or lone brackets."""
     core = [p for p, _ in tree.cpp("src") if folder_of(p) == "raft" and p.stem != "text"]
     total = sum(bool(re.search(r"\w", code)) and not code.startswith("#")
                 for path in core for _, code in code_lines(tree.lines[path]))
@@ -333,13 +333,13 @@ def references_lead_to_a_page(tree):
 
 
 def anchors(text):
-    """The headings of a page as links name them."""
+    """Returns the link anchors of a page's headings."""
     return {re.sub(r"[^\w -]", "", it.lower()).replace(" ", "-")
             for it in re.findall(r"^#+ (.+)", text, re.MULTILINE)}
 
 
 def dead_links(path):
-    """The links of a page that lead to no file or no heading, each with its line."""
+    """Yields the line number and target of each link to a missing file or heading."""
     text = path.read_text(encoding="utf-8")
     for found in re.finditer(r"\]\(([^()\s]+)\)", text):
         name, _, anchor = found[1].partition("#")
@@ -357,7 +357,7 @@ def links_lead_somewhere(tree):
         if path.suffix == ".md":
             for number, link in dead_links(tree.root / path):
                 yield path, number, f"{link} leads nowhere"
-        elif path.parts[0] != "tests":  # Some tests have texts of earlier programs.
+        elif path.parts[0] != "tests":  # Some tests contain the output of earlier releases.
             for number, line in enumerate(lines, 1):
                 for page in re.findall(r"\bdocs/[\w-]+\.md\b", line):
                     if pathlib.Path(page) not in tree.lines:
@@ -385,7 +385,7 @@ def no_macros(tree):
 @rule
 def no_private_interface(tree):
     for path, lines in tree.cpp(*HOMES):
-        if path == pathlib.Path("src/os/fmt_library.cpp"):  # only for known versions of fmt
+        if path == pathlib.Path("src/os/fmt_library.cpp"):  # Limited to known versions of fmt.
             continue
         for number, line in enumerate(lines, 1):
             if re.search(r"\bdetail::|namespace detail|#include <.*(detail/|-inl\.h)", line):
@@ -431,7 +431,7 @@ def types_say_what_they_are(tree):
 def every_source_is_built(tree):
     for path, _ in tree.under(*HOMES, "tests", suffixes={".cpp"}):
         if path.parts[:2] == ("tests", "fuzz"):
-            continue  # found by name
+            continue  # The build finds fuzz targets by their file names.
         for folder in path.parents:
             if folder / "CMakeLists.txt" in tree.lines:
                 name = path.relative_to(folder)

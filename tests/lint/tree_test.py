@@ -1,6 +1,4 @@
-"""Checks each rule of tree.py with a tree that breaks it, and all of them with one that breaks
-none.
-"""
+"""Tests each rule in tree.py with a tree that violates it, and all of them with a clean tree."""
 
 import pathlib
 import tempfile
@@ -27,7 +25,7 @@ CLEAN = {
     "scripts/build": "#!/usr/bin/env bash\n",
 }
 
-# Each rule with a file and a text that break it.
+# Each entry has a rule's name, and the path and contents of a file that violates it.
 BREAKS = [
     ("includes_point_down", "src/raft/vote.cpp", '#include "net/link.hpp"\n'),
     ("includes_point_down", "src/raft/vote.cpp", '#include "vote.hpp"\n'),
@@ -99,20 +97,20 @@ def broken_rules(changes):
 
 
 class Rules(unittest.TestCase):
-    def test_a_clean_tree_breaks_none(self):
+    def test_clean_tree_has_no_violations(self):
         self.assertEqual(broken_rules({}), set())
 
-    def test_each_break_is_found_by_its_rule_alone(self):
+    def test_each_violation_triggers_only_its_own_rule(self):
         for name, path, text in BREAKS:
             with self.subTest(rule=name, text=text[:60]):
                 self.assertEqual(broken_rules({path: text}), {name})
 
-    def test_what_only_looks_like_a_break_is_allowed(self):
+    def test_code_that_only_resembles_a_violation_is_allowed(self):
         for path, text in ALLOWED:
             with self.subTest(text=text[:60]):
                 self.assertEqual(broken_rules({path: text}), set())
 
-    def test_the_core_is_limited_and_its_text_is_not_counted(self):
+    def test_core_size_limit_excludes_comments_and_text_formatting(self):
         lines = "int line;\n" * 400
         files = {f"src/raft/{name}.cpp": lines for name in "abcd"}
         lists = "add_library(ddg_raft STATIC vote.cpp a.cpp b.cpp c.cpp d.cpp text.cpp)\n"
@@ -121,7 +119,7 @@ class Rules(unittest.TestCase):
         comments = {"src/raft/d.cpp": "// none\n}\n" * 200}
         self.assertEqual(broken_rules({**build, **files, **comments}), set())
 
-    def test_every_rule_is_shown_a_break(self):
+    def test_every_rule_has_a_violating_example(self):
         shown = {name for name, _, _ in BREAKS} | {"the_core_is_small"}
         self.assertEqual({check.__name__ for check in tree.RULES}, shown)
 

@@ -1,4 +1,4 @@
-"""Checks the arithmetic of `bench/run --against`, and which programs it takes.
+"""Tests the statistics of `bench/run --against`, and how it finds the binary to compare with.
 
 Needs bench/ in PYTHONPATH.
 """
@@ -24,7 +24,7 @@ class Compare(unittest.TestCase):
         self.assertEqual(row.markdown(),
                          "| stop | 5.0 ms | 2.0 ms | 2.50 | 4.0 ms | 2.0 ms | 2.00 |")
 
-    def test_has_no_ratio_to_nothing(self):
+    def test_omits_the_ratio_if_the_baseline_is_zero(self):
         row = Comparison("idle", "%", 0, [1.0], [0.0])
         self.assertEqual(row.cells(), ["idle", "1 %", "0 %", "", "1 %", "0 %", ""])
 
@@ -33,13 +33,13 @@ class Compare(unittest.TestCase):
         self.assertEqual(quantiles([*range(20, -1, -1)]), (10, 18, 20))
         self.assertEqual(quantiles([7]), (7, 7, 7))
 
-    def test_takes_a_path_or_a_commit(self):
+    def test_accepts_a_path_and_rejects_an_unknown_commit(self):
         with tempfile.NamedTemporaryFile() as program:
             self.assertEqual(program_of(program.name), pathlib.Path(program.name).resolve())
         with self.assertRaisesRegex(NoProgram, "no-such is neither a program nor a commit"):
             program_of("no-such")
 
-    def test_builds_the_program_of_a_commit_once_and_leaves_no_worktree(self):
+    def test_builds_a_commit_once_and_leaves_no_worktree(self):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             build = root / "scripts" / "build"

@@ -1,4 +1,4 @@
-"""Checks how bench/all finds and replaces the blocks of its pages, and how aims are told.
+"""Tests how bench/all updates the measured blocks in the docs, and how results are formatted.
 
 Needs bench/ in PYTHONPATH.
 """
@@ -21,7 +21,7 @@ from tests.support import ROOT
 
 
 def program(name):
-    """A program without the suffix .py, as a module."""
+    """Imports a script from bench/ that has no .py suffix."""
     loader = importlib.machinery.SourceFileLoader(name, str(ROOT / "bench" / name))
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader(name, loader))
     loader.exec_module(module)
@@ -53,7 +53,7 @@ TABLE = """
 
 class Page(unittest.TestCase):
     def write(self, *words):
-        """What bench/all makes of PAGE."""
+        """Runs bench/all on PAGE, and returns the updated text."""
         with tempfile.TemporaryDirectory() as folder:
             page = pathlib.Path(folder, "page.md")
             page.write_text(PAGE)
@@ -64,25 +64,25 @@ class Page(unittest.TestCase):
                 self.failed = ALL.main()
             return page.read_text()
 
-    def test_has_the_output_of_each_command(self):
+    def test_replaces_a_block_with_the_output_of_its_command(self):
         written = self.write()
         self.assertRegex(written, r"(?s)--rounds 9 -->\n[^\n]*commit .*`echo one --rounds 9`\n\n"
                                   r"one --rounds 9\n<!-- end -->\nbetween\n")
         self.assertNotIn("old", written)
 
-    def test_keeps_a_block_whose_command_says_nothing_or_not_all(self):
+    def test_keeps_a_block_whose_command_fails_or_skips_a_measurement(self):
         self.assertIn(PAGE[PAGE.index("<!-- measured by false two -->"):], self.write())
         self.assertEqual(self.failed, "failed: false two; echo three is not measured")
 
-    def test_changes_only_what_was_asked_for(self):
+    def test_only_option_leaves_other_blocks_unchanged(self):
         self.assertEqual(self.write("--only", "four"), PAGE)
 
-    def test_gives_programs_of_this_folder_fewer_rounds(self):
+    def test_rounds_option_applies_only_to_programs_in_bench(self):
         self.assertEqual(ALL.with_rounds("bench/run --rounds 20", 2), "bench/run --rounds 2")
         self.assertEqual(ALL.with_rounds("bench/run --rounds 20", None), "bench/run --rounds 20")
         self.assertEqual(ALL.with_rounds("tests/a.py --rounds 99", 2), "tests/a.py --rounds 99")
 
-    def test_names_programs_that_exist(self):
+    def test_every_documented_benchmark_command_exists(self):
         blocks = [it for page in ALL.PAGES
                   for it in ALL.BLOCK.findall(page.read_text(encoding="utf-8"))]
         self.assertGreater(len(blocks), 5)
@@ -96,7 +96,7 @@ class Page(unittest.TestCase):
 
 
 class Picture(unittest.TestCase):
-    def test_has_all_names_and_times(self):
+    def test_shows_every_system_and_time_for_each_fault(self):
         found = picture.figures(TABLE)
         texts = [*xml.etree.ElementTree.fromstring(picture.drawn(found)).itertext()]
         for fault, ours, theirs in (
@@ -111,7 +111,7 @@ class Picture(unittest.TestCase):
 
 
 class Table(unittest.TestCase):
-    def test_says_which_aim_is_missed(self):
+    def test_marks_a_missed_target(self):
         for aim, value, missed in (
                 ("<= 4 ms", 4.0, False), ("<= 4 ms", 4.1, True), (">= 90,000", 89_999, True),
                 (">= 90,000", 90_000, False), ("> 0 ms", 0, True), ("", 9, False)):
@@ -120,7 +120,7 @@ class Table(unittest.TestCase):
         self.assertEqual(Row("stop", "<= 4 ms", [5.0], "ms").markdown(),
                          "| stop | <= 4 ms, **missed** | 5.0 ms |  |  |")
 
-    def test_shows_two_or_three_digits(self):
+    def test_rounds_durations_to_two_or_three_digits(self):
         self.assertEqual([short(it) for it in (2.84, 222.4, 1234, 31071, float("inf"))],
                          ["2.8 ms", "222 ms", "1.23 s", "31.1 s", "never"])
 

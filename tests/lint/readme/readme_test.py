@@ -1,4 +1,4 @@
-"""Gives readme.py some READMEs that work, and some that do not."""
+"""Tests readme.py with valid and broken READMEs."""
 
 import pathlib
 import tempfile
@@ -26,17 +26,17 @@ class Readme(unittest.TestCase):
             run(text)
         self.assertIn(why, str(caught.exception))
 
-    def test_blocks_run_in_one_shell_with_the_program_at_hand(self):
+    def test_blocks_share_one_shell_with_the_binary_on_the_path(self):
         text = fenced("<!-- run -->", "x=1; cd /tmp")
         text += fenced("<!-- run -->", 'test "$x$PWD" = 1/tmp; duckduckgoose')
         self.assertEqual(run(text), 2)
 
-    def test_every_command_is_run_or_said_not_to_be(self):
+    def test_every_block_must_be_marked_as_run_or_not_run(self):
         command = fenced("<!-- run -->", "true")
         self.assert_broken(command + fenced("Type this:", "false"), "line 7: say <!-- run -->")
         self.assertEqual(run(command + fenced("<!-- not run: no network -->", "false")), 1)
 
-    def test_what_is_for_other_machines_is_not_run_here(self):
+    def test_blocks_for_other_machines_are_not_run_locally(self):
         text = fenced("<!-- run -->", "true") + fenced("<!-- run on a, b and c -->", "false")
         text += fenced("<!-- run on b until printed, within 9s -->", "false")
         text += fenced("<!-- prints -->", "b", "text")
@@ -45,21 +45,21 @@ class Readme(unittest.TestCase):
         self.assertEqual([it.machines for it in blocks], [[], ["a", "b", "c"], ["b"]])
         self.assertEqual((blocks[2].how, blocks[2].seconds), ("until printed", 9))
 
-    def test_a_readme_without_a_command_to_run_is_broken(self):
+    def test_fails_if_there_is_no_block_to_run(self):
         self.assert_broken("# Title\n", "no block")
         self.assert_broken(fenced("<!-- not run: never -->", "true"), "no block")
 
-    def test_a_failing_command_breaks_it(self):
+    def test_fails_if_a_command_fails(self):
         self.assert_broken(fenced("<!-- run -->", "false; true"), "failed with status 1")
         self.assert_broken(fenced("<!-- run -->", "exit 3"), "failed with status 3")
         self.assert_broken(fenced("<!-- run -->", "echo seen; false"), "seen\n")
 
-    def test_a_command_that_takes_too_long_breaks_it(self):
+    def test_fails_if_a_command_times_out(self):
         began = time.monotonic()
         self.assert_broken(fenced("<!-- run, within 1s -->", "sleep 60"), "took longer than 1 s")
         self.assertLess(time.monotonic() - began, 10)
 
-    def test_what_is_printed_is_compared(self):
+    def test_output_is_compared_with_the_expected_text(self):
         command = fenced("<!-- run -->", "duckduckgoose a b")
         self.assertEqual(run(command + fenced("<!-- prints -->", "quack ... b", "text")), 1)
         self.assert_broken(command + fenced("<!-- prints -->", "quack b", "text"), "did not print")
@@ -67,7 +67,7 @@ class Readme(unittest.TestCase):
         self.assert_broken(backwards + fenced("<!-- prints -->", "a\nb", "text"), "did not print")
         self.assert_broken(fenced("<!-- prints -->", "a", "text") + command, "no block before it")
 
-    def test_a_block_is_repeated_until_it_prints(self):
+    def test_block_is_retried_until_it_prints_the_expected_text(self):
         text = fenced("<!-- run -->", "echo -n >count")
         text += fenced("<!-- run until printed -->", "echo -n x >>count; cat count; echo")
         self.assertEqual(run(text + fenced("<!-- prints -->", "xxx", "text")), 2)
@@ -76,7 +76,7 @@ class Readme(unittest.TestCase):
         never += fenced("<!-- prints -->", "never", "text")
         self.assert_broken(never, "did not print")
 
-    def test_what_runs_in_the_background_stays_and_is_ended(self):
+    def test_background_block_keeps_running_and_is_killed_at_the_end(self):
         text = fenced("<!-- run in background -->", "echo $BASHPID >pid; echo up; exec sleep 1234")
         text += fenced("<!-- prints -->", "up", "text")
         text += fenced("<!-- run -->", "kill -0 $(cat pid)")
