@@ -1,30 +1,30 @@
-"""Nodes of this release and the next one are one cluster, whichever of them founded or leads it."""
+"""Checks that this release and the next one form a cluster, whichever bootstraps or leads it."""
 
 from tests.support import harness
 from tests.support.release_fixture import NEXT, NOW, RUDE_NEXT, ReleasesTest, others
 
-ENOUGH = 10  # frames of a type that the receiver does not know
+ENOUGH = 10  # The number of frames of an unknown type to wait for.
 
 
 class Mixed(ReleasesTest):
-    def test_two_of_this_release_take_in_one_of_the_next(self):
+    def test_next_release_node_works_in_a_cluster_of_current_nodes(self):
         self.live_together(self.cluster_of(NOW, NOW, RUDE_NEXT))
 
-    def test_two_of_the_next_release_take_in_one_of_this(self):
+    def test_current_node_works_in_a_cluster_of_next_release_nodes(self):
         self.live_together(self.cluster_of(RUDE_NEXT, RUDE_NEXT, NOW))
 
-    def test_one_of_the_next_release_takes_in_two_of_this(self):
+    def test_current_nodes_can_join_a_next_release_goose(self):
         nodes = self.cluster_of(NEXT, NOW, NOW)
         self.assertTrue(nodes[0].is_goose())
 
-    def test_they_found_a_cluster_together(self):
+    def test_both_releases_can_bootstrap_a_cluster_together(self):
         nodes = [self.machine(release) for release in (NOW, RUDE_NEXT, NOW)]
         for node in nodes:
             node.start(DUCK_JOIN=",".join(it.address for it in nodes), DUCK_EXPECT="3")
         self.until_voters(nodes, 3)
         self.assertEqual(len({node.status()["cluster_id"] for node in nodes}), 1)
 
-    def test_new_frames_go_only_to_nodes_that_know_them(self):
+    def test_new_frame_types_are_sent_only_to_nodes_that_support_them(self):
         old, goose, duck = nodes = self.cluster_of(NOW, NEXT, NEXT)
         self.hand_over(nodes, goose, old)
         self.until_told([(goose, duck, "sends"), (duck, goose, "sends")])
@@ -43,9 +43,7 @@ class Mixed(ReleasesTest):
 
     @staticmethod
     def until_told(wanted):
-        """Waits until nodes of the next release have logged more often what other nodes do with
-        gossip.
-        """
+        """Waits until each of these gossip events has been logged over ENOUGH more times."""
         lines = [(by, f"{of.address} {what} gossip") for by, of, what in wanted]
         before = [by.words().count(line) for by, line in lines]
 
@@ -55,7 +53,7 @@ class Mixed(ReleasesTest):
         harness.until(f"{[line for _, line in lines]}", told)
 
     def ignore_unknown_frames(self, nodes, goose):
-        """Frames that a node does not know end no link and no tenure."""
+        """Checks that unknown frames neither close a connection nor depose the goose."""
         term, words = goose.status()["term"], [node.words() for node in nodes]
         links = [(goose, duck) for duck in others(nodes, goose)]
         self.until_told([(by, of, "does not know" if of.release is NOW else "sends")

@@ -20,7 +20,7 @@ std::string told(const char* name, const char* otherwise) {
   return value == nullptr ? otherwise : value;
 }
 
-/// These names have a meaning in other places, but none here.
+/// Reuses field names that have a meaning elsewhere in the protocol, but not here.
 js::object unknown_fields() {
   return {{"numbers", {0, 9007199254740991U}},
           {"term", "none"},

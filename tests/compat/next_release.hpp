@@ -7,28 +7,28 @@
 
 #include "wire/frame.hpp"
 
-/// The differences between the node of a future release and the present one. next_release.py puts
-/// them into the sources. The environment says which release it is:
+/// The ways in which a simulated future release differs from the current one. next_release.py
+/// patches these functions into the sources. Environment variables select the release:
 ///
-///   NEXT_PROTOCOL=2-3   the protocol versions that it speaks (2-3)
-///   NEXT_GOSSIP=all     sends frames of version 3 also to nodes that do not speak it
-///   NEXT_FORMAT=3       the format in which it writes its record (2)
+///   NEXT_PROTOCOL=2-3   the protocol versions that it speaks (default: 2-3)
+///   NEXT_GOSSIP=all     sends version 3 frames even to nodes that do not support them
+///   NEXT_FORMAT=3       the format of the state file that it writes (default: 2)
 ///
-/// The test reads in the log how nodes handled gossip.
+/// The tests read the log to see how the nodes handled gossip.
 namespace duckduckgoose::next {
 
 inline constexpr std::string_view version = "next";
 
-/// The same frame, with unknown fields in each of its objects.
+/// Returns the frame with unknown fields added to each of its objects.
 [[nodiscard]] std::string with_unknown_fields(const std::string& frame);
 
-/// A frame of a new type for the other side of a link, after some frames have come from there.
+/// Returns a frame of a new type to send to the peer after receiving `frame`, if one is due.
 [[nodiscard]] std::optional<std::string> gossip_after(const wire::Hello& theirs,
                                                       const wire::Frame& frame);
-/// Handles the frame if it is gossip. True: it was.
+/// Handles the frame and returns true if it is gossip.
 [[nodiscard]] bool is_gossip(const wire::Hello& theirs, const wire::Frame& frame);
 
-/// Lines of the record that older releases do not know.
+/// Lines in the state file that older releases do not recognise.
 inline constexpr std::string_view fields_of_record =
     "next.field 7 \"words\"\nnext.list id=1 address=\"localhost:1\"\n";
 [[nodiscard]] int record_format();

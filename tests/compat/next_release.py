@@ -1,30 +1,30 @@
-"""Makes changed copies of a few sources, as a future release may have them.
+"""Writes patched copies of a few source files, to simulate a future release.
 
 usage: next_release.py SOURCE_DIR OUTPUT_DIR
 
-Writes the files of CHANGES. Each passage must occur in its file exactly as often as CHANGES says.
-So if a change of the sources removes a passage, the build stops, and the test does not fail later
-for an unclear reason.
+Each passage must occur in its file exactly as often as CHANGES specifies. If a change to the
+sources removes a passage, the build therefore fails, instead of a test failing later for no obvious
+reason.
 """
 
 import pathlib
 import sys
 
 CHANGES = {
-    # Every frame, also those of the keeper, has unknown fields.
+    # Add unknown fields to every frame, including the keeper's.
     "wire/frame.cpp": [
         (1, "out += '}';\n  return out;", "out += '}';\n  return next::with_unknown_fields(out);"),
         (8, "json::write_one_of<Frame>(frame_types, it)",
          "next::with_unknown_fields(json::write_one_of<Frame>(frame_types, it))"),
     ],
-    # The node sends gossip and hears it.
+    # Make the node send and receive gossip.
     "node/peers/frame_link.cpp": [
         (1, "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {",
          "  if (auto it = next::gossip_after(*theirs_, *frame)) link_.send(std::move(*it));\n"
          "  if (next::is_gossip(*theirs_, *frame)) return;\n"
          "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {"),
     ],
-    # The record has unknown fields, and its own format.
+    # Add unknown fields to the state file, and make its format number configurable.
     "datadir/format.cpp": [
         (1, "append(std::to_string(record_format))",
          "append(std::to_string(next::record_format()))"),

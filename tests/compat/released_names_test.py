@@ -1,8 +1,8 @@
-"""Names in a cluster with nodes of a release that knows no names.
+"""Tests services in a cluster with nodes of a release that does not support them.
 
     released_names_test.py PROGRAM RELEASED
 
-tests/released/with_programs.py builds the released programs and calls this for each of them.
+tests/released/with_programs.py builds the released binaries and runs this test with each.
 """
 
 import re
@@ -19,7 +19,7 @@ from tests.support.runner_fixture import RunnersTest
 
 
 def call_released(*words):
-    """Runs a command of the released program. Returns its exit code and its output."""
+    """Runs a command with the released binary. Returns its exit code and output."""
     done = subprocess.run([OTHER_PROGRAM, *map(str, words)], env=harness.environment(), text=True,
                           capture_output=True, timeout=harness.LIMIT, check=False)
     return done.returncode, done.stdout + done.stderr
@@ -30,8 +30,9 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         return [self.run_at(node.port, cmd=self.stays(NO_OTHER)) for node in nodes]
 
     def until_alone(self, times):
-        """Waits for this start of the command. Fails if an earlier one still lived then, or if its
-        token is not higher. Returns its processes.
+        """Waits for the command's start number `times`, and returns its PIDs.
+
+        Fails if an earlier instance was still alive then, or if the token has not increased.
         """
         pids = self.started(times)
         lines = self.lines()
@@ -41,7 +42,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         return pids
 
     def assert_released_commands_work(self, old, nodes):
-        """The released node and its commands see the cluster as they did before names."""
+        """Checks that the old node and its commands work as they did before services existed."""
         for node in nodes:
             code, out = call_released("status", "--node", node.address)
             self.assertEqual(code, 0, out)
@@ -53,7 +54,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
             metrics = answer.read().decode()
         self.assertEqual(re.findall(r'(?m)"malformed"} (\d+)$', metrics), ["0"], metrics)
 
-    def test_commands_end_while_an_old_goose_leads_and_say_what_to_type(self):
+    def test_services_stop_under_an_old_goose_and_errors_suggest_a_handover(self):
         first, second, old = nodes = self.cluster_of(NOW, NOW, EARLIER)
         self.start_runners(first, second)
         pids = self.until_alone(1)
@@ -86,7 +87,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                                     f"The goose {old.address} runs an older version that does not "
                                     "support this request; upgrade it")
         self.assertEqual(len(self.lines()), 2, "no other command has started")
-        words = shlex.split(remedy)[1:]  # as an operator types it
+        words = shlex.split(remedy)[1:]  # Run the suggested command verbatim.
         harness.until(f"{second.address} leads", lambda: second.command(*words)[0] == 0)
         self.until_alone(2)
         self.assert_released_commands_work(old, nodes)
@@ -94,7 +95,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                                   "--node", old.address)
         self.assertEqual(code, 0, out)
 
-    def test_a_release_without_names_goes_on_with_the_data_of_a_cluster_that_had_them(self):
+    def test_rollback_to_a_release_without_services_keeps_ids_and_history(self):
         nodes = self.cluster_of(EARLIER, EARLIER, EARLIER)
         ids = [node.status()["id"] for node in nodes]
         old = nodes[0].status()["version"]
@@ -117,7 +118,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                          [it["token"] for it in before])
         self.assertEqual([node.status()["id"] for node in nodes], ids)
         for node in nodes:
-            # The first phrase is from the released program, the second from the present one.
+            # The first phrase is from the released binary, the second from the current one.
             self.assertNotRegex(node.words(), "cannot be read|cannot read")
         self.assertEqual(len(self.tokens_told()), 3)
 

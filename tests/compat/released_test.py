@@ -1,8 +1,8 @@
-"""Nodes of this program and of one that was released before are one cluster, in any mixture.
+"""Checks that the current binary and an earlier release form a cluster in any combination.
 
     released_test.py PROGRAM RELEASED
 
-tests/released/with_programs.py builds the released programs and calls this for each of them.
+tests/released/with_programs.py builds the released binaries and runs this test with each.
 """
 
 import json
@@ -20,13 +20,13 @@ class Released(ReleasesTest):
         self.end_each_as_goose(nodes)
         self.assertGreater(len(self.tokens_told()), 3 * len(nodes))
 
-    def test_two_new_nodes_take_in_an_old_one(self):
+    def test_old_node_works_in_a_cluster_of_new_nodes(self):
         self.live_together(NOW, NOW, EARLIER)
 
-    def test_two_old_nodes_take_in_a_new_one(self):
+    def test_new_node_works_in_a_cluster_of_old_nodes(self):
         self.live_together(EARLIER, EARLIER, NOW)
 
-    def test_they_found_a_cluster_together(self):
+    def test_old_and_new_nodes_can_bootstrap_a_cluster_together(self):
         for releases in (NOW, EARLIER, NOW), (EARLIER, NOW, EARLIER):
             for in_capitals in [], [NOW], [EARLIER]:
                 with self.subTest(releases=releases, in_capitals=in_capitals):
@@ -35,11 +35,11 @@ class Released(ReleasesTest):
                     for node in nodes:
                         is_so = node.release in in_capitals
                         node.start(DUCK_JOIN=join.upper() if is_so else join, DUCK_EXPECT="3",
-                                   DUCK_LISTEN="localhost")  # LOCALHOST was elsewhere once
+                                   DUCK_LISTEN="localhost")  # LOCALHOST used to count as remote.
                     self.until_voters(nodes, 3)
                     self.end_all()
 
-    def test_a_cluster_is_upgraded_and_taken_back(self):
+    def test_cluster_can_be_upgraded_and_rolled_back(self):
         nodes = self.cluster_of(EARLIER, EARLIER, EARLIER)
         ids = [node.status()["id"] for node in nodes]
         old = nodes[0].status()["version"]
@@ -49,7 +49,7 @@ class Released(ReleasesTest):
         self.assertEqual([node.status()["id"] for node in nodes], ids)
         self.assertEqual(len(self.tokens_told()), 3)
 
-    def test_one_command_asks_both(self):
+    def test_status_all_queries_both_old_and_new_nodes(self):
         nodes = self.cluster_of(NOW, EARLIER, NOW)
         harness.until("the ducks have a link too",
                       lambda: all(it.status()["voters_connected"] == 3 for it in nodes))

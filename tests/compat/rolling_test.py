@@ -1,4 +1,4 @@
-"""A cluster is upgraded, and taken back to the old release, as docs/upgrading.md says."""
+"""Upgrades a cluster and rolls it back, as docs/upgrading.md describes."""
 
 import os
 
@@ -7,7 +7,7 @@ from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
 
 
 class Rolling(ReleasesTest):
-    def test_an_upgrade_and_the_way_back_change_the_goose_once_each(self):
+    def test_upgrade_and_rollback_each_change_the_goose_once(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         self.ask_all_the_time(nodes)
         self.replace_all(nodes, NEXT, "next")
@@ -16,7 +16,7 @@ class Rolling(ReleasesTest):
         self.assertNotIn(b"next.field 7", (nodes[0].data / "record").read_bytes())
         self.assertEqual(len(self.tokens_told()), 3)
 
-    def test_two_releases_on_is_reached_by_way_of_the_one_between(self):
+    def test_cluster_can_advance_two_releases_through_the_intermediate_one(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         self.ask_all_the_time(nodes)
         self.replace_all(nodes, NEXT, "next")
@@ -25,7 +25,7 @@ class Rolling(ReleasesTest):
             self.assertEqual(node.status()["protocol"], {"min": 3, "max": 4})
         self.assertEqual(len(self.tokens_told()), 3)
 
-    def test_a_record_of_a_newer_format_is_refused_and_left_as_it_is(self):
+    def test_state_file_in_a_newer_format_is_rejected_and_left_untouched(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         goose = self.until_one_goose(nodes)
         node = next(it for it in nodes if it is not goose)
@@ -46,7 +46,7 @@ class Rolling(ReleasesTest):
         after = os.stat(record)
         self.assertEqual(record.read_bytes(), text)
         self.assertEqual((after.st_ino, after.st_mtime_ns), (before.st_ino, before.st_mtime_ns))
-        # The sentence names two ways out. Both must work.
+        # The error message suggests two fixes, and both must work.
         node.restart_as(NEXT | {"NEXT_FORMAT": "3"})
         self.until_voters(nodes, 3)
         self.assertEqual(node.status()["id"], old_id)

@@ -1,5 +1,6 @@
-"""If a node has no protocol version in common with the others, they refuse it, and all say which
-node must be upgraded first.
+"""Tests nodes that have no protocol version in common with the rest of the cluster.
+
+The cluster must reject such a node, and both sides must report which node to upgrade first.
 """
 
 from tests.support import harness
@@ -9,19 +10,19 @@ BRIDGE = "to a release that supports both 2 and 3"
 VERSION = harness.call("version")[1].split()[1]
 NEWER = (f"the peer (next) speaks 3 to 4, this node ({VERSION}) speaks 1 to 2; "
          f"first upgrade this node {BRIDGE}")
-# Only the other nodes are told that this version is the next one.
+# The simulated release reports its version as "next" only to its peers.
 OLDER = (f"the peer ({VERSION}) speaks 1 to 2, this node ({VERSION}) speaks 3 to 4; "
          f"first upgrade the peer {BRIDGE}")
 
 
 def says(sentence, node):
-    """The node's status if its cause is this sentence, otherwise None."""
+    """Returns the node's status if its cause contains `sentence`, otherwise None."""
     status = node.status()
     return status if status and sentence in status["cause"] else None
 
 
 class Strange(ReleasesTest):
-    def test_a_voter_is_refused_and_returns_with_a_release_between(self):
+    def test_incompatible_voter_is_rejected_and_rejoins_with_an_intermediate_release(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         goose = self.until_one_goose(nodes)
         voter, other = [it for it in nodes if it is not goose]
@@ -59,7 +60,7 @@ class Strange(ReleasesTest):
         self.until_voters(nodes, 3)
         self.assertGreater(len(self.tokens_told()), 1)
 
-    def test_a_fresh_node_ends(self):
+    def test_incompatible_new_node_exits_with_a_protocol_error(self):
         for there, comes, sentence in ((NOW, AFTER_NEXT, OLDER), (AFTER_NEXT, NOW, NEWER)):
             with self.subTest(comes=comes):
                 first = self.machine(there).start()
@@ -71,14 +72,14 @@ class Strange(ReleasesTest):
                               lambda it=first, why=other: why in it.words())
                 self.assertEqual(first.status()["observers"], 0)
 
-    def test_a_fresh_node_waits_for_a_target_that_is_silent(self):
+    def test_incompatible_new_node_keeps_waiting_while_a_join_target_is_down(self):
         first = self.machine(NOW).start()
         harness.until(f"{first.address} is the goose", first.is_goose)
         silent = self.machine(AFTER_NEXT)
         fresh = self.machine(AFTER_NEXT).start(DUCK_JOIN=f"{first.address},{silent.address}")
         status = harness.until("it says why", lambda: says(OLDER, fresh))
         self.assertEqual(status["role"], "waiting")
-        silent.start()  # it founds a cluster, and speaks the protocol of the fresh node
+        silent.start()  # It bootstraps a cluster that speaks the new node's protocol.
         harness.until("it has joined", lambda: (s := fresh.status()) and s["goose"])
 
 
