@@ -8,9 +8,9 @@
 
 using namespace duckduckgoose;
 
-/// Reads any text as a record, once as it is and once with right checksums, where the lines before
-/// the first empty one are the hot part. A record that could be read must be written as the same
-/// text.
+/// Parses arbitrary text as a state file, once unchanged and once with valid checksums added. In
+/// the second case, the lines before the first empty line form the hot part. Any record that parses
+/// must survive a round trip.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const std::size_t head = std::min(text.size(), text.find("\n\n") + 1);

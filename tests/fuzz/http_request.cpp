@@ -11,8 +11,8 @@
 namespace net = duckduckgoose::net;
 using duckduckgoose::ensure;
 
-/// Reads requests from any bytes. They are cut into pieces of one size (the first byte), as they
-/// may reach a session.
+/// Parses arbitrary bytes as HTTP requests. To imitate fragmentation by the network, the input is
+/// fed in pieces whose size is set by the first byte.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   constexpr net::RequestBounds bounds{
       .header_bytes_max = 1024, .target_bytes_max = 256, .body_bytes_max = 512};
@@ -35,7 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       in.erase(0, *taken);
       ensure(parser.body().size() <= bounds.body_bytes_max);
       if (!parser.done()) {
-        // The parser keeps only a part of a header for the next time.
+        // Only an incomplete header can be left in the buffer for the next call.
         ensure(in.size() <= bounds.header_bytes_max);
         break;
       }

@@ -10,8 +10,8 @@
 namespace net = duckduckgoose::net;
 using duckduckgoose::ensure;
 
-/// Reads a response from any bytes. They are cut into pieces of one size (the first byte), as they
-/// may reach a command.
+/// Parses arbitrary bytes as an HTTP response. To imitate fragmentation by the network, the input
+/// is fed in pieces whose size is set by the first byte.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   constexpr std::size_t body_bytes_max = 512;
   constexpr std::size_t header_bytes_max = 8192;

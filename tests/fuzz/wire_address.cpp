@@ -7,8 +7,7 @@
 #include "wire/address.hpp"
 #include "wire/limits.hpp"
 
-/// Any text gives addresses or a reason. Addresses that were read and written must be read as the
-/// same.
+/// Any text must either parse as addresses that survive a round trip, or fail with a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const std::string_view text{reinterpret_cast<const char*>(data), size};

@@ -8,7 +8,7 @@
 
 namespace {
 
-/// Any text gives a value or a reason. A value that was read and written must be read as the same.
+/// Any text must either parse as a value that survives a round trip, or fail with a reason.
 template <class Parse>
 void check(Parse parse, std::string_view text) {
   const auto value = parse(text);
@@ -22,7 +22,7 @@ void check(Parse parse, std::string_view text) {
 
 }  // namespace
 
-/// Words of one value each: durations, times, ids, names.
+/// Fuzzes the parsers for single values: durations, times, node IDs and cluster names.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const std::string_view text{reinterpret_cast<const char*>(data), size};

@@ -25,7 +25,7 @@ std::string encoded(const Unknown& unknown) { return R"({"type":")" + unknown.ty
 }  // namespace
 }  // namespace duckduckgoose::wire
 
-/// Any bytes give a frame or a reason. A frame that was read and written must be read as the same.
+/// Any input must either decode as a frame that survives a round trip, or fail with a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const auto frame = wire::decode_frame({reinterpret_cast<const char*>(data), size});

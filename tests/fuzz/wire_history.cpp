@@ -4,8 +4,7 @@
 #include "base/ensure.hpp"
 #include "wire/history.hpp"
 
-/// Any bytes give a history or a reason. A history that was read and written must be read as the
-/// same.
+/// Any input must either parse as a history that survives a round trip, or fail with a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const auto history = wire::parse_history({reinterpret_cast<const char*>(data), size});

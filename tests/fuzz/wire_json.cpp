@@ -8,7 +8,7 @@
 
 namespace {
 
-/// Any bytes give a value or a reason. A value that was read and written must be read as the same.
+/// Any input must either parse as a value that survives a round trip, or fail with a reason.
 void check(auto parse, std::string_view text) {
   const auto value = parse(text);
   if (value) {
@@ -21,7 +21,7 @@ void check(auto parse, std::string_view text) {
 
 }  // namespace
 
-/// The bodies of requests and answers over HTTP.
+/// Fuzzes the parsers for the bodies of HTTP requests and responses.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const std::string_view text{reinterpret_cast<const char*>(data), size};

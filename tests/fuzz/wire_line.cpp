@@ -9,7 +9,7 @@
 namespace duckduckgoose::wire {
 namespace {
 
-/// A line that was read and written must be read as the same.
+/// Any input must either decode as a message that survives a round trip, or fail with a reason.
 template <class Decode>
 void check(std::string_view text, Decode decode) {
   const auto line = decode(text);
@@ -27,7 +27,7 @@ void check(std::string_view text, Decode decode) {
 }  // namespace
 }  // namespace duckduckgoose::wire
 
-/// Any bytes give a line or a reason, whoever has written them.
+/// Fuzzes the decoders for both directions of the socket between a runner and its node.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const std::string_view text{reinterpret_cast<const char*>(data), size};

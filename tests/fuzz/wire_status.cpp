@@ -4,8 +4,7 @@
 #include "base/ensure.hpp"
 #include "wire/status.hpp"
 
-/// Any bytes give a status or a reason. A status that was read and written must be read as the
-/// same.
+/// Any input must either parse as a status that survives a round trip, or fail with a reason.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace duckduckgoose;
   const auto status = wire::parse_status({reinterpret_cast<const char*>(data), size});
