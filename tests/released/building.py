@@ -1,7 +1,7 @@
-"""Builds the program of an earlier commit, from the history of this repository.
+"""Builds the binary or the package of an earlier commit from this repository's history.
 
-Run as a script, it builds the package of 0.1.0, which `scripts/test --all` needs, unless it is
-cached.
+When run as a script, it builds the 0.1.0 package that `scripts/test --all` needs, unless that is
+already cached.
 """
 
 import fcntl
@@ -20,7 +20,7 @@ def git(*words, **more):
 
 
 def full_name_of(commit):
-    """The 40 digits of the commit. A clone without history gets this one commit from `origin`."""
+    """Returns the commit's full hash. A shallow clone fetches the commit from `origin` first."""
     if git("rev-parse", "--git-dir").returncode != 0:
         skips.skip_all(f"needs a git clone, to build commit {commit}")
     if git("cat-file", "-e", f"{commit}^{{commit}}").returncode != 0:
@@ -34,7 +34,7 @@ def full_name_of(commit):
 
 
 def sources_of(commit):
-    """The folder below build/released/ that has the files of the commit."""
+    """Extracts the commit under build/released/, and returns that directory."""
     folder = ROOT / "build" / "released" / commit[:7]
     if not (folder / "CMakePresets.json").exists():
         folder.mkdir(parents=True, exist_ok=True)
@@ -43,14 +43,14 @@ def sources_of(commit):
 
 
 def built(commit, *targets):
-    """Builds these targets, and returns the folder that has them."""
+    """Builds these targets, and returns the build directory."""
     folder = sources_of(commit)
     subprocess.run(["scripts/build", "release", *targets], cwd=folder, check=True)
     return folder / "build" / "release"
 
 
 def packaged(commit):
-    """A folder with the commit's `package` and `docs`. It is built once for all clones."""
+    """Returns a directory with the commit's `package` and `docs`, cached for all clones."""
     debian.mirror()  # This skips the test on a newer Debian, where the old commits do not compile.
     done = CACHE / "released" / commit
     done.parent.mkdir(parents=True, exist_ok=True)

@@ -1,5 +1,7 @@
-"""The present program goes on with what an earlier one has left: data directories of a cluster of
-three, a secret and certificates. README.md says what wrote them.
+"""Checks that the current binary can use the files that earlier releases wrote.
+
+The samples are the data directories of a three-node cluster, a shared secret and certificates.
+README.md explains where they come from.
 """
 
 import json
@@ -13,7 +15,7 @@ SAMPLES = ROOT / "tests/released"
 
 
 def plain(text):
-    """A value of a record, as `duckduckgoose record --json` prints it."""
+    """Converts a value in a state file to what `duckduckgoose record --json` prints for it."""
     if text.startswith('"'):
         return text.strip('"')
     if text in ("yes", "no"):
@@ -22,7 +24,7 @@ def plain(text):
 
 
 def fields_of(record):
-    """The fields before the lists, and the voters, as the file of any format has them."""
+    """Parses the scalar fields and the voters from a state file of any format."""
     lines = [line.split(" ", 1) for line in record.splitlines() if " " in line]
     fields = {re.sub("_unix_ms$", "", name): plain(value) for name, value in lines
               if "=" not in value and name not in ("duckduckgoose", "written_by", "seen.saves")}
@@ -51,7 +53,7 @@ class Data(harness.ClusterTest):
         return json.loads(out)
 
     def read_whole(self, node):
-        """Checks each field of the record. Returns the record."""
+        """Checks `record --json` against each field of the state file, and returns the JSON."""
         record = self.record_of(node)
         fields, members = fields_of((node.data / "record").read_text(encoding="utf-8"))
         self.assertGreater(len(fields), 15)

@@ -1,4 +1,4 @@
-"""The node in Python that each release had in examples/ works with nodes of the present program.
+"""Checks that each release's example Python node still works with the current binary.
 
 usage: examples_test.py PROGRAM; needs examples/ in PYTHONPATH
 """

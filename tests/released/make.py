@@ -1,10 +1,10 @@
-"""Makes the samples of a release.
+"""Generates the compatibility samples for a release.
 
     python3 -m tests.released.make COMMIT
 
-builds the program of that commit and writes tests/released/COMMIT/, which README.md explains. Type
-this as root, because the nodes of the data directories listen on the ports 1 to 3. So no test that
-starts them again can meet another node there.
+Builds the binary of that commit and writes tests/released/COMMIT/, which README.md explains. Run
+this as root, because the nodes in the sample data directories listen on ports 1 to 3. Those ports
+ensure that a test that restarts the nodes cannot reach an unrelated node.
 """
 
 import hashlib
@@ -20,7 +20,7 @@ from tests.support import ROOT
 
 COMMIT = building.full_name_of(sys.argv[1] if len(sys.argv) == 2 else sys.exit(__doc__))
 BUILT = building.built(COMMIT, "duckduckgoose", "wire_frames_tool")
-sys.argv[1:] = [str(BUILT / "duckduckgoose")]  # as harness.py wants it
+sys.argv[1:] = [str(BUILT / "duckduckgoose")]  # harness.py reads the binary's path from here.
 
 from tests.released import options, uses  # noqa: E402
 from tests.support import harness  # noqa: E402
@@ -29,7 +29,7 @@ FOLDER = pathlib.Path(__file__).resolve().parent / COMMIT[:7]
 
 
 def write(name, entries):
-    """Writes {name: value}, or a list, with a line for each entry."""
+    """Writes a dict or a list as JSON, with one entry per line."""
     names = [f"{json.dumps(it)}: " for it in entries] if isinstance(entries, dict) else None
     values = [json.dumps(it, ensure_ascii=False) for it in
               (entries.values() if names else entries)]
@@ -46,7 +46,7 @@ def command(*words):
 
 
 class Make(uses.Scene):
-    last = None  # the last answer
+    last = None  # The most recent result of answer().
 
     def test_answers(self):
         self.build(FOLDER / "secret")

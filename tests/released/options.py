@@ -1,5 +1,7 @@
-"""The commands, options, variables and defaults that a program offers, from its --help. The names
-of values are left out, because they are for people. The uses show which values are taken.
+"""Extracts a binary's commands, options, variables and defaults from its --help.
+
+Value placeholders are omitted, because only people read them. uses.py covers which values are
+accepted.
 """
 
 import re
@@ -9,7 +11,8 @@ from tests.support import help_text
 
 ENTRY = re.compile(r"""^\ \ (?:(?P<short>-\w),\ )?(?P<flag>--[a-z-]+)(?:\ (?P<value>[A-Z]\S*))?
                        (?P<text>.*(?:\n\ {6}.*)*)$""", re.MULTILINE | re.VERBOSE)
-# The second alternative of each is the layout of earlier releases: "text (4001) [DUCK_PORT]".
+# The second alternative in each pattern matches the layout of earlier releases: "text (4001)
+# [DUCK_PORT]".
 VARIABLE = re.compile(r"(?:Environment: |\[)(DUCK_\w+)")
 DEFAULT = re.compile(r"(?m)^ +Default: (\S+)$| \(([^ ()]+)\)(?: \[\w+\])?\Z")
 
@@ -20,7 +23,7 @@ def asked(program, *words):
 
 
 def options_in(page):
-    """A dict for each option. A default that is a sentence is for people, so it is left out."""
+    """Returns a dict for each option. Defaults that are described in prose are omitted."""
     options = {}
     for found in ENTRY.finditer(page):
         variable = VARIABLE.search(found["text"])
@@ -33,7 +36,7 @@ def options_in(page):
 
 
 def offered_by(program):
-    """{COMMAND: {FLAG: {...}}}. The command "" is the node itself."""
+    """Returns {COMMAND: {FLAG: {...}}}. The command "" is the node itself."""
     commands = help_text.commands_in(asked(program, "--help"))
     return {command: options_in(asked(program, *command.split(), "--help"))
             for command in ["", *commands]}

@@ -1,13 +1,13 @@
-"""Compares what two programs say: the names and types of their values, but not the values."""
+"""Compares the output of two binaries by its keys and value types, ignoring the values."""
 
 import re
 
-# The values of these keys are words for programs, so a released word stays.
+# These keys have enumerated values that programs match on, so a released value must not change.
 WORDS = {"mode", "role", "cause_code", "type", "key", "containment", "code", "status", "word",
          "Content-Type", "in_force", "confirmed"}
 KINDS = {"id": "[0-9a-f]{16}", "time": r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z",
          "address": r"(localhost|[0-9.]+|\[[0-9a-f:]+\]):\d+", "number": r"\d+"}
-# A node without a goose goes from one of these roles to the next, again and again.
+# A node without a goose keeps cycling through these roles, so they are treated as one.
 SEARCHING = {"follower", "pre_candidate", "candidate"}
 
 
@@ -23,7 +23,7 @@ def kind_of(key, value):
 
 
 def shape_of(value, path="", key="", shape=None):
-    """The kinds of value at each path. All entries of a list are at one path."""
+    """Maps each JSON path to the kinds of value found there. A list's entries share one path."""
     shape = {} if shape is None else shape
     shape.setdefault(path, set()).add(kind_of(key, value))
     if isinstance(value, dict):
@@ -36,9 +36,7 @@ def shape_of(value, path="", key="", shape=None):
 
 
 def broken(released, present):
-    """What the released answer has and the present one has not, one sentence each. New keys and
-    words are welcome.
-    """
+    """Yields a description of each incompatible change. New keys and enum values are allowed."""
     old, new = shape_of(released), shape_of(present)
     for path, kinds in old.items():
         if path not in new:

@@ -1,9 +1,11 @@
-"""The present program takes what each released one took, and gives the same answers: commands,
-options, variables, exit codes, paths, keys, events, metrics and frames.
+"""Checks that the current binary accepts what each release accepted, and responds compatibly.
+
+This covers commands, options, variables, exit codes, paths, keys, events, metrics and frames.
 
     takes_test.py PROGRAM TOOL [CLIENT]
 
-TOOL is tests/unit/wire/frames_tool.cpp. CLIENT is another program, which runs the commands.
+TOOL is built from tests/unit/wire/frames_tool.cpp. CLIENT is another binary to run the commands
+with.
 """
 
 import json
@@ -25,14 +27,14 @@ def sample(release, name):
 
 
 def without_causes(events):
-    """Chance decides which causes a node sees."""
+    """Masks the cause codes, because the ones that a node sees depend on timing."""
     return [event | {"cause_code": "any"} if "cause_code" in event else event for event in events]
 
 
 class Offers(unittest.TestCase):
     maxDiff = None
 
-    def test_each_released_command_option_variable_and_default(self):
+    def test_released_commands_options_variables_and_defaults_are_unchanged(self):
         present = options.offered_by(uses.CLIENT or harness.PROGRAM)
         for release in RELEASES:
             for command, released in sample(release, "options.json").items():
@@ -46,23 +48,23 @@ class Frames(unittest.TestCase):
         return subprocess.run([TOOL, what], input=lines, capture_output=True, text=True, check=True,
                               timeout=harness.LIMIT).stdout.splitlines()
 
-    def test_each_released_frame_is_read(self):
+    def test_every_released_frame_is_accepted(self):
         for release in RELEASES:
             lines = (release / "frames").read_text(encoding="utf-8")
             self.assertEqual(set(self.frames("judge", lines)), {"accepted"}, release.name)
 
-    def test_released_nodes_can_read_the_present_frames(self):
+    def test_current_frames_match_every_released_schema(self):
         for release in RELEASES:
             schema = jsonschema.Draft202012Validator(sample(release, "protocol.schema.json"))
             for line in self.frames("print"):
                 schema.validate(json.loads(line))
 
 
-NO_CONTAINMENT = 78  # the exit code for a user who may make no control group
+NO_CONTAINMENT = 78  # The exit code if the user is not allowed to create a control group.
 
 
 class Uses(uses.Scene):
-    patience = harness.LIMIT  # in seconds, until the first failure
+    patience = harness.LIMIT  # In seconds. Drops to 0 after the first failure.
 
     def check(self, release):
         self.build(release / "secret")
@@ -78,7 +80,9 @@ class Uses(uses.Scene):
                           lambda it=name: without_causes(self.events.seen.get(it, [])))
 
     def same(self, released, ask):
-        """The answer may come late, such as when a node waits for the promise of another one."""
+        """Retries until the result matches, because a node might be waiting for an election
+        timeout.
+        """
         self.left = None
         wanted = {name: value for name, value in released.items() if name != "use"} \
             if isinstance(released, dict) else released

@@ -1,9 +1,9 @@
-"""What users do with a released program, and the nodes to which they do it.
+"""The ways in which users invoke a released binary, and the nodes to run them against.
 
-A use is one line: a command (`status --json --node <n1>`, perhaps behind variables), a request
-(`GET n1/status`, perhaps with a body and headers), or `stop n1`, which sends SIGTERM. Names in <>
-are those of Scene.names. make.py keeps the uses with their answers. So a test can repeat the uses
-of each release, also those that are not in this file any more.
+Each use is one line: a command (`status --json --node <n1>`, optionally preceded by variables), a
+request (`GET n1/status`, optionally with a body and headers), or `stop n1`, which sends SIGTERM.
+Placeholders in <> are looked up in Scene.names. make.py saves the uses with their results, so a
+test can replay each release's uses even after they have been removed from this file.
 """
 
 import contextlib
@@ -19,14 +19,14 @@ import threading
 
 from tests.support import harness
 
-CLIENT = None  # The program that runs the commands. None: the program of the nodes.
-PROMISE = "2s"  # A handover to a new node waits for one promise, and no request waits for more.
+CLIENT = None  # The binary that runs the commands. If None, the nodes' binary is used.
+PROMISE = "2s"  # A handover to a new node waits one election timeout. No request waits longer.
 METHODS = ("GET", "HEAD", "OPTIONS", "POST", "DELETE")
 HEADERS = ("Allow", "Cache-Control", "Content-Type", "Location", "Retry-After")
 
-# The exit code or HTTP status that the program must give before make.py keeps the answer.
+# Each use with the exit code or HTTP status that make.py waits for before it saves the result.
 USES = [
-    # Questions to the goose, to a duck, and to a node in no cluster.
+    # Requests to the goose, to a duck, and to a node that is not in a cluster.
     (200, "GET n1/status"),
     (200, "GET n2/status"),
     (200, "GET lone/status"),
@@ -66,7 +66,7 @@ USES = [
     (426, "GET n1/peer"),
     (404, "DELETE n1/members/ffffffffffffffff"),
     (204, """POST n1/death '{"id":"ffffffffffffffff","starts":1,"proof":"<proof>"}'"""),
-    # Commands that ask, and their exit codes.
+    # Read-only commands and their exit codes.
     (0, "status --json --node <n1>"),
     (0, "DUCK_NODE=<n1> status"),
     (0, "DUCK_PORT=<n1.port> status"),
@@ -89,7 +89,7 @@ USES = [
     (0, "only --node <n2> -- false"),
     (9, "only -E 9 --node <n2> -- true"),
     (75, "only --node <lone> -- true"),
-    # Changes.
+    # Requests and commands that change the cluster.
     (0, "handover --to <n2> --because upgrade --json --node <n1>"),
     (200, """POST n1/handover '{"to":"<n1>","because":"again"}'"""),
     (0, "handover --to <n2.id> --quiet --node <n3>"),
@@ -112,7 +112,7 @@ USES = [
     (2, "leave --node <n3>"),
     (200, "GET n1/metrics"),
     (200, "GET n1/metrics '' 'Accept: application/openmetrics-text'"),
-    # With a secret.
+    # With a shared secret.
     (200, "GET safe/status"),
     (0, "status --json --node <safe> --secret-file <secret>"),
     (403, "POST safe/handover '{}'"),
@@ -138,11 +138,12 @@ USES = [
     (127, "run --once --port 0 --data <folder>/run -- /nothing"),
     (0, "run --on-exit stop --port 0 --data <folder>/run --on-goose true --on-duck true "
         "--health true --on-change true --grace 100ms --stop-timeout 1s -- true"),
-    # The variables of hooks. --on-change runs beside the command.
+    # The hooks' environment variables. --on-change runs concurrently with the command.
     (0, "run --once --port 0 --data <folder>/run --on-goose 'env >goose' -- cat goose"),
     (0, "run --once --port 0 --data <folder>/run --on-change 'env >hook && mv hook change' "
         "-- sh -c 'until cat change; do sleep 0.1; done'"),
-    # Words of values. 74: the node read its settings and then wanted its data.
+    # Option values. Exit code 74 means that the node accepted its settings and then failed to open
+    # its data directory.
     *((74, f"run --{option} {word} --port 0 --data /dev/null/x -- true") for option, words in {
         "log-level": "debug info warn error off",
         "log-format": "auto logfmt terminal systemd json",
@@ -156,7 +157,8 @@ USES = [
     }.items() for word in words.split()),
     (74, "--witness --leave-on-stop --no-keeper --insecure --port 0 --data /dev/null/x"),
     (74, "DUCK_WITNESS=1 DUCK_LEAVE_ON_STOP=yes DUCK_NO_KEEPER=true --port 0 --data /dev/null/x"),
-    # Variables. 2: the node has read the value, which is wrong.
+    # Environment variables. Exit code 2 means that the node read the variable and rejected its
+    # value.
     *((2, f"DUCK_{name}=/ run --data /dev/null/x -- true") for name in (
         "PORT LISTEN JOIN EXPECT CLUSTER ADVERTISE PROMISE WITNESS LEAVE_ON_STOP LOG_LEVEL "
         "LOG_FORMAT NO_KEEPER INSECURE GRACE STOP_TIMEOUT CONTAIN ON_EXIT ONCE"
@@ -167,7 +169,7 @@ USES = [
     (0, "completion fish"),
     (0, "version"),
     (2, "--nonsense"),
-    # The end: n2 is alone, and can reach no majority.
+    # Finally, n2 is left alone without a quorum.
     (0, "stop n1"),
     (0, "stop n3"),
     (75, "status --json --node <n2>"),
@@ -176,7 +178,7 @@ USES = [
 
 
 def parsed(text):
-    """What a program reads in the text of an answer. Nothing, if only people read it."""
+    """Extracts the machine-readable content of some output. Returns {} if it is only for people."""
     with contextlib.suppress(ValueError):
         return {"answer": [json.loads(line) for line in text.splitlines()]}
     if text.startswith("# HELP"):
@@ -187,7 +189,7 @@ def parsed(text):
 
 
 def samples_of(metrics):
-    """The type of each sample of GET /metrics."""
+    """Maps each sample in the output of GET /metrics to its type."""
     types = dict(re.findall(r"^# TYPE (\S+) (\S+)$", metrics, re.MULTILINE))
     samples = {}
     for name, labels in re.findall(r"^([a-z_]+)(?:\{(.*)\})? \S+$", metrics, re.MULTILINE):
@@ -198,9 +200,9 @@ def samples_of(metrics):
 
 
 class Stranger(http.server.BaseHTTPRequestHandler):
-    """A web server that is no node."""
+    """A web server that is not a node."""
 
-    def do_GET(self):  # noqa: N802  # the name that the library wants
+    def do_GET(self):  # noqa: N802  # The name is required by http.server.
         self.send_response(200)
         self.end_headers()
         self.wfile.write(b"hello\n")
@@ -210,10 +212,10 @@ class Stranger(http.server.BaseHTTPRequestHandler):
 
 
 class Scene(harness.ClusterTest):
-    """Three voters n1 to n3, a node `lone` that found nobody, and a node `safe` with a secret."""
+    """Three voters n1 to n3, a node `lone` with no cluster, and a node `safe` with a secret."""
 
     def build(self, sample):
-        # A clone may have made the file writable for a group, and a node refuses that.
+        # Copy the secret, because a checkout might make it group-writable, which a node rejects.
         secret = pathlib.Path(self.folder, "secret")
         secret.write_bytes(sample.read_bytes())
         secret.chmod(0o600)
@@ -239,7 +241,7 @@ class Scene(harness.ClusterTest):
         self.events = Events(nodes["n2"])
 
     def answer(self, use):
-        """Does what the line says. Returns a dict: the `code` and what programs read."""
+        """Performs a use. Returns a dict with its `code` and its machine-readable output."""
         words = [re.sub("<([a-z0-9.]+)>", lambda it: str(self.names[it[1]]), word)
                  for word in shlex.split(use)]
         if words[0] == "stop":
@@ -267,15 +269,15 @@ class Scene(harness.ClusterTest):
             answer = connection.getresponse()
             text = answer.read().decode()
         if (method, path, answer.status) == ("POST", "members", 200):
-            # Events tell only what has changed since the last one. If the node left at once, there
-            # would be none.
+            # Events report only what has changed since the previous one. If the node left again
+            # immediately, there would be no event.
             harness.until("n2 tells of the new node", lambda: "members" in self.events.seen)
         shown = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
         return {"code": answer.status, "headers": shown} | parsed(text)
 
 
 class Events:
-    """Reads GET /events of a node from now on. `seen` has the data of all events by their names."""
+    """Subscribes to a node's GET /events. `seen` maps each event name to the data received."""
 
     def __init__(self, node):
         self.seen = {}

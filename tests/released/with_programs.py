@@ -1,8 +1,9 @@
-"""Builds the program of each release in this folder, and tests the present one together with it.
+"""Builds each release that has samples here, and tests the current binary against it.
 
     with_programs.py PROGRAM TOOL
 
-TOOL is tests/unit/wire/frames_tool.cpp. A clone without history fetches the commits from `origin`.
+TOOL is built from tests/unit/wire/frames_tool.cpp. A shallow clone fetches the commits from
+`origin`.
 """
 
 import pathlib
@@ -23,11 +24,11 @@ def main(present, tool):
                       ["compat.released_names_test", present, released],
                       ["faults.address_rounds", present, "--earlier", released,
                        "--late", "6"],
-                      ["released.takes_test", present, tool, released],  # old commands, new nodes
+                      ["released.takes_test", present, tool, released],  # Old client, new nodes.
                       ["released.takes_test", released, tool, present]):
             name = " ".join(map(str, words))
             print(f"--- {name}", flush=True)
-            # The Python of Debian, because Debian's modules belong to it.
+            # Use Debian's Python, because only it can import Debian's module packages.
             test = ["/usr/bin/python3", "-B", "-m", f"tests.{words[0]}", *words[1:]]
             if subprocess.run(test, check=False).returncode != 0:
                 failed.append(name)
