@@ -1,12 +1,12 @@
-"""Do two machines ever answer at the address of the goose, and how long does none?
+"""Checks that two machines never respond on the goose's virtual IP, and measures its downtime.
 
 usage: address_rounds.py PROGRAM [--rounds N] [--seed N] [--busy N] [--late SECONDS]
                          [--earlier PROGRAM] [--faults NAME,...]; needs root
 
-Three hosts have an address for IPv4 and one for IPv6. In each round a fault hits the host with the
-addresses, mostly. --busy starts so many processes that never rest. With --earlier one or two hosts
-run that program. The last lines are a table. Exit code 1: two hosts answered at one moment, or none
-did for longer than the promise and --late.
+Three hosts share an IPv4 and an IPv6 virtual IP. Each round injects a fault, usually on the host
+that has them. --busy starts N processes that spin on the CPU. With --earlier, one or two hosts run
+that binary. The output ends with a table. The exit code is 1 if two hosts responded at the same
+time, or if no host responded for longer than the promise plus --late.
 """
 
 import argparse
@@ -22,8 +22,8 @@ from tests.faults.cluster import Cluster, Host, restart_exited
 from tests.support import faults, harness, namespaces, scratch, vip_probe
 
 ADDRESSES = ("10.0.0.100", "fd00::100")
-ROUNDS_OF_ONE = 20  # Then a new cluster with another promise.
-ALONE_S = 3  # So long a host may stay without its node.
+ROUNDS_OF_ONE = 20  # Rounds per cluster. Each new cluster picks a promise at random.
+ALONE_S = 3  # The longest extra delay before a host's node is restarted.
 
 
 def has_rules(host: Host) -> bool:
@@ -34,7 +34,7 @@ def has_rules(host: Host) -> bool:
 
 class AddressFaults(faults.Faults):
     def parted(self, victim: Host) -> None:
-        """The host keeps its clients, but does not reach the other hosts."""
+        """Partitions the host from the other hosts. Its clients can still reach it."""
         namespaces.do(f"ip link set {victim.link} master away")
         self._wait(4)
         namespaces.do(f"ip link set {victim.link} master net0")
@@ -48,13 +48,13 @@ class AddressFaults(faults.Faults):
         namespaces.do(f"ip link set {victim.link} down")
         victim.kill()
         self._wait(4)
-        # The kernel of a machine without power forgets its addresses.
+        # A machine that loses power also loses its addresses.
         for it in ADDRESSES:
             namespaces.do(f"ip -n {victim.link} address flush dev net0 to {it}")
         namespaces.do(f"ip link set {victim.link} up")
 
     def rules_flushed(self, victim: Host) -> None:
-        """As when somebody loads a firewall. The next fault mostly hits the same host."""
+        """Simulates a firewall reload. The next fault usually hits the same host."""
         namespaces.do(f"nsenter --net=/run/netns/{victim.link} nft flush ruleset")
 
 
@@ -71,7 +71,7 @@ class VipCluster(Cluster):
         self.watch = vip_probe.Watch(ADDRESSES)
 
     def holder(self) -> Host | None:
-        """The only host that answers. None: two do, or none does."""
+        """The host that responds on the virtual IPs, or None if several or none do."""
         return next((it for it in self.hosts if self.watch.now() == {frozenset([it.number])}), None)
 
     def is_settled(self) -> bool:
@@ -84,7 +84,7 @@ class VipCluster(Cluster):
                       faults.PATIENCE_S)
 
     def play(self, fault: str, chance: random.Random) -> tuple[float, list[str]]:
-        """Returns for how many seconds no host answered, and when two did."""
+        """Injects a fault. Returns the longest downtime in seconds, and any duplicate responses."""
         begin = time.monotonic()
         holder = harness.until("a host answers", self.holder, faults.PATIENCE_S)
         victim = holder if chance.random() < 0.9 else chance.choice(self.hosts)
@@ -93,7 +93,7 @@ class VipCluster(Cluster):
             harness.until("the goose has its firewall rules",
                           lambda: not victim.is_goose() or has_rules(victim), faults.PATIENCE_S)
         getattr(self.faults, fault)(victim)
-        if chance.random() < 0.7:  # Nobody restarts it soon.
+        if chance.random() < 0.7:  # Usually, leave the node down for a while.
             harness.until("a host answers", self.holder, faults.PATIENCE_S)
             time.sleep(chance.random() * ALONE_S)
         self.until_settled()
@@ -105,11 +105,11 @@ class VipCluster(Cluster):
         self.watch.end()
         super().end()
         for host in self.hosts:
-            self.faults.rules_flushed(host)  # An earlier program does not know them.
+            self.faults.rules_flushed(host)  # An older binary would not clean up these rules.
 
 
 def play(options: argparse.Namespace) -> int:
-    """Plays all rounds and prints the table. Returns how many rounds were wrong."""
+    """Runs all rounds and prints the table. Returns the number of failed rounds."""
     chance = random.Random(options.seed)
     deck = faults.deck(chance, options.faults.split(",") if options.faults
                        else faults.names(AddressFaults))
@@ -155,7 +155,7 @@ def main() -> int:
     parser.add_argument("--faults", help="methods of AddressFaults, with commas between; else all")
     options = parser.parse_args()
     namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its processes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill child processes.
     busy = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(options.busy)]
     try:
         return 1 if play(options) else 0

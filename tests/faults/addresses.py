@@ -1,5 +1,5 @@
-"""Tests of --vip on three hosts: clients, settings, other programs and refusals. The faults are in
-address_rounds.py.
+"""Tests --vip on three hosts: clients, mismatched settings, other programs and invalid values.
+Fault injection is in address_rounds.py.
 
 usage: addresses.py PROGRAM; needs root
 """
@@ -20,16 +20,14 @@ from tests.support import harness, namespaces, vip_probe
 
 
 def first_packets_lost():
-    """How often TCP here had to send the first packet of a connection again, which takes 1 s."""
+    """The number of SYN retransmissions in this namespace. Each delays a connection by 1 s."""
     names, values = (line.split() for line in pathlib.Path("/proc/net/netstat").read_text()
                      .splitlines() if line.startswith("TcpExt:"))
     return int(values[names.index("TCPSynRetrans")])
 
 
 class Client(threading.Thread):
-    """A client that asks at the address all the time. If its connection ends, it dials again at
-    once.
-    """
+    """Sends requests to the virtual IP in a loop, and reconnects as soon as it is disconnected."""
 
     def __init__(self):
         super().__init__()
@@ -69,14 +67,13 @@ class Addresses(AddressTest):
         self.until_voters(self.nodes, 3)
 
     def until_held_by_goose(self, other_than=None):
-        """Waits until the goose alone answers at the addresses, and returns it."""
+        """Waits until only the goose responds on the virtual IPs, and returns the goose."""
         return harness.until("the goose alone answers", lambda: next((
             it for it in self.nodes if it is not other_than
             and self.watch.now() == {frozenset([it.number])} and it.is_goose()), None))
 
-    def test_leave_no_client_waiting(self):
-        """A client that is connected when the address moves is told that its connection has ended.
-        """
+    def test_handover_leaves_no_client_hanging(self):
+        """When the virtual IP moves, connected clients must see their connections close."""
         for host in self.nodes:
             self.serve(host)
         clients = [Client() for _ in range(16)]
@@ -94,12 +91,12 @@ class Addresses(AddressTest):
                    for it, count in zip(clients, before, strict=True)))
             self.assertEqual([it.trouble for it in clients], [None] * len(clients))
         lost.append(first_packets_lost())
-        # On a busy machine an election may take longer than the connections wait for it.
+        # On a busy machine, an election can take longer than the old goose delays its resets.
         slow = [first for first, then in zip(lost, lost[1:], strict=False) if then > first]
         self.assertLess(len(slow), 4, f"clients dialled before the next goose was there: {lost}")
 
-    def test_leave_none_of_a_thousand_clients_waiting(self):
-        """They all wait for a word of the server, which never comes."""
+    def test_handover_disconnects_a_thousand_idle_clients(self):
+        """The clients only wait for data, which the server never sends."""
         for host in self.nodes:
             self.serve(host)
         goose = self.until_held_by_goose()
@@ -122,7 +119,7 @@ class Addresses(AddressTest):
 
 
 class Settings(hosts.HostsTest):
-    def test_that_one_host_has_from_yesterday_are_named_by_all_hosts(self):
+    def test_vip_mismatch_on_one_host_is_reported_by_all_hosts(self):
         def start(host, address):
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
                        DUCK_VIP=f"{address}@net0")
@@ -159,8 +156,8 @@ class OtherPrograms(hosts.HostsTest):
         self.assertRegex(lines, r"inet 10\.0\.0\.100/32 scope global net0\n *valid_lft forever")
 
     def duck_that_cannot_have_it(self):
-        """A duck that was to become the goose, although another program has set the address there.
-        Also returns the goose before it.
+        """Hands over to a duck on which another program has already configured the virtual IP.
+        Returns that duck and the previous goose.
         """
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
@@ -180,7 +177,7 @@ class OtherPrograms(hosts.HostsTest):
                          "stop keepalived first")
         self.check(host)
 
-    def test_keep_their_address_when_the_node_becomes_the_goose_and_when_it_ends(self):
+    def test_keep_their_address_when_the_node_becomes_the_goose_and_when_it_stops(self):
         duck, _ = self.duck_that_cannot_have_it()
         self.assert_says(duck, "10.0.0.100/32 is already configured")
         harness.until("another node is the goose", lambda: not duck.is_goose())
@@ -189,7 +186,7 @@ class OtherPrograms(hosts.HostsTest):
         self.assertEqual(duck.wait(), 0)
         self.check(duck)
 
-    def test_that_give_an_address_back_leave_a_healthy_node(self):
+    def test_node_becomes_healthy_once_the_conflicting_address_is_removed(self):
         duck, goose = self.duck_that_cannot_have_it()
         harness.until("another node is the goose", lambda: not duck.is_goose())
         status = duck.status()
@@ -203,7 +200,7 @@ class OtherPrograms(hosts.HostsTest):
 
 
 class Refusals(hosts.HostsTest):
-    def test_name_the_setting_and_the_rule(self):
+    def test_invalid_vip_error_names_the_setting_and_the_problem(self):
         for value, code, rule in (
                 ("10.0.0.100", harness.USAGE, "expected ADDRESS@INTERFACE, such as 10.0.0.5@eth0"),
                 ("a/24@net0", harness.USAGE, "has an invalid address before the @"),
@@ -220,8 +217,8 @@ class Refusals(hosts.HostsTest):
             host = self.nodes[0].start(DUCK_VIP=value)
             self.assert_ends(host, code, "DUCK_VIP", value, rule)
 
-    def test_of_the_kernel_do_not_keep_the_node_from_ending(self):
-        """The node is root in a user namespace. But its network belongs to another one."""
+    def test_node_stops_cleanly_after_the_kernel_refuses_the_address(self):
+        """The node is root in a user namespace that does not own its network namespace."""
         host = self.nodes[0]
         host.wrapper = (*host.wrapper[:2], "unshare", "--user", "--map-root-user")
         self.first_alone(DUCK_VIP="10.0.0.100@net0")
@@ -229,7 +226,7 @@ class Refusals(hosts.HostsTest):
         host.signal(signal.SIGTERM)
         self.assertEqual(host.wait(), 0)
 
-    def test_name_the_missing_rights(self):
+    def test_error_names_the_missing_capability(self):
         host = self.nodes[0]
         host.wrapper = (*host.wrapper[:2], "setpriv", "--bounding-set", "-net_admin",
                         "--inh-caps", "-net_admin")

@@ -1,15 +1,15 @@
-"""Does the worker run whenever a host that can run it reaches a majority of the voters?
+"""Checks that the worker runs whenever an eligible host can reach a quorum.
 
 usage: afternoon.py PROGRAM WORKER [--events N] [--seed N] [--logs FOLDER]; needs root
 
-This is an operator's afternoon. The hosts a, b and c run the worker and have an address of --vip. d
-and e only watch, and so do 25 more. Hosts lose their power, or are cut off, alone or as a half of
-the network. Nodes freeze. The operator patches one host after the other, hands over, and removes
-nodes. All this may happen at the same time.
+This simulates an operator's afternoon. Hosts a, b and c can run the worker and share a virtual IP.
+Hosts d and e, and 25 more, run no workload. Hosts lose power or are partitioned, singly or as half
+of the network, and nodes freeze. The operator patches the hosts one at a time, hands over and
+removes nodes. These events can overlap.
 
-The checker knows which hosts run and reach each other. It asks the nodes only which of them vote.
-Exit code 1: the worker or the address was on two hosts at the same time, or the worker did not run
-although it could.
+The checker tracks which hosts are up and can reach each other, and asks the nodes only which of
+them are voters. The exit code is 1 if the worker or the virtual IP was on two hosts at the same
+time, or if the worker did not run when it could have.
 """
 
 import contextlib
@@ -28,15 +28,15 @@ from tests.support import faults, harness, namespaces, processes, scratch, vip_p
 WORK, WATCH, MORE = "abc", "de", 25
 ADDRESS = "10.0.0.100"
 PROMISE_S, REPLACE_AFTER_S = 1, 3
-# How long the worker may be silent after the last event: for the promise and a random wait, and for
+# The allowed downtime after the last event: the promise, a random election delay, and a margin for
 # a busy machine.
 SOON_S = 1.25 * PROMISE_S + 2
-# Longer if the host must first get the vote of a dead voter.
+# The extra time allowed if the host must first replace a dead voter.
 VOTE_S = REPLACE_AFTER_S + 2 * PROMISE_S
-BEAT_S = 0.3     # The worker writes a beat every 2 ms. After this time without one it does not run.
-PAUSE_S = 0.05   # Between two looks.
-DEPTH_MAX = 3    # So many events at the same time.
-RESTART_S = 1    # Of a service that has ended, as in the unit of the package.
+BEAT_S = 0.3     # The worker logs a heartbeat every 2 ms. After this long without one, it is down.
+PAUSE_S = 0.05   # The polling interval.
+DEPTH_MAX = 3    # The maximum number of overlapping events.
+RESTART_S = 1    # The delay before a node that exited is restarted, as in the packaged unit.
 
 
 class FleetHost(hosts.SecureHost):
@@ -44,8 +44,8 @@ class FleetHost(hosts.SecureHost):
         super().__init__(folder, number, name, words)
         self.name, self.variables = name, variables
         self.is_on = self.is_frozen = self.is_away = False
-        self.is_barred = False  # An operator does not want the worker here.
-        self.is_in_use = False  # By an event.
+        self.is_barred = False  # The operator has cordoned this host or is removing it.
+        self.is_in_use = False  # An event in progress is using this host.
         self.ended_at = None
 
     def begin(self):
@@ -60,7 +60,7 @@ class FleetHost(hosts.SecureHost):
                                 stderr=subprocess.STDOUT)
 
     def has_set(self, setting, value):
-        """False: the operator has to try again."""
+        """Runs `duckduckgoose set`. Returns False if the command must be retried."""
         command = self.type("set", setting, value)
         words = command.communicate()[0]
         assert command.returncode in (0, harness.TRY_AGAIN), words
@@ -70,17 +70,17 @@ class FleetHost(hosts.SecureHost):
         self.is_on = False
         namespaces.do(f"ip link set {self.link} down")
         pids = subprocess.run(["ip", "netns", "pids", self.link], capture_output=True, check=True)
-        # The node is younger than its keeper. If the keeper died first, that would wake the node.
+        # Kill the node (the higher PID) before its keeper, whose death would wake the node.
         mine = sorted(map(int, pids.stdout.split()), reverse=True)
         processes.kill_at_once(mine)
         self.process.wait()
-        # The address would stay until its lifetime ends, but a machine without power has none.
+        # The address would linger until its lifetime expired, but a power cut removes it.
         subprocess.run(f"ip -n {self.link} address del {ADDRESS}/32 dev net0".split(),
                        stderr=subprocess.DEVNULL, check=False)
 
 
 class Checker:
-    """Knows the truth about the machines, and looks for the worker."""
+    """Tracks the true state of the machines, and checks that the worker is running."""
 
     def __init__(self, folder, machines, run):
         self.machines, self.commands = machines, run
@@ -108,7 +108,7 @@ class Checker:
         return self.now() > self.beat_at + BEAT_S
 
     def look(self):
-        """Notes when the worker runs, and restarts services that have ended by themselves."""
+        """Checks the worker's heartbeats, and restarts nodes that have exited on their own."""
         now = self.looked_at = self.now()
         for it in self.machines:
             if it.is_on and not it.runs():
@@ -136,7 +136,7 @@ class Checker:
             raise AssertionError("\n".join(self.wrong))
 
     def able(self):
-        """The hosts that can run the worker and reach a majority, each with whether it votes."""
+        """Returns (name, is a voter) for each host that can run the worker and reach a quorum."""
         running = [it for it in self.machines if it.is_on and it.runs() and not it.is_frozen]
         told = [it.type("status", "--json").communicate()[0] for it in running if it.name in WORK]
         known = [json.loads(it) for it in told if '"config"' in it]
@@ -151,14 +151,14 @@ class Checker:
 
 
 class Events:
-    """Each public method is one event. Others may begin before it is over."""
+    """Each public method except play() is an event. Other events can start while it runs."""
 
     def __init__(self, checker, chance):
         self._checker, self._chance = checker, chance
         self._machines = checker.machines
         self._five = self._machines[:len(WORK + WATCH)]
         self._depth = 0
-        self._refused = []  # What an operator has to repeat when the others are back.
+        self._refused = []  # Commands to retry once the cluster has recovered.
         self.count = 0
 
     def _play(self):
@@ -202,7 +202,7 @@ class Events:
 
     @contextlib.contextmanager
     def _using(self, hosts):
-        """No other event uses these hosts until this one is over."""
+        """Reserves these hosts, so that no other event uses them meanwhile."""
         for it in hosts:
             it.is_in_use = True
         yield hosts
@@ -213,7 +213,7 @@ class Events:
         return [it for it in self._machines if not it.is_in_use]
 
     def _one(self):
-        """Most often one of the five, if one is free."""
+        """Reserves a free host, usually one of a to e."""
         five = [it for it in self._five if not it.is_in_use]
         few = five if five and self._chance.random() < 0.9 else self._free()
         return self._using([self._chance.choice(few)])
@@ -276,7 +276,7 @@ class Events:
             self._type(host, "handover", *self._chance.choice(([], [self._chance.choice(WORK)])))
 
     def patched(self):
-        """All five, one after the other."""
+        """Cordons, restarts and uncordons hosts a to e, one at a time."""
         for host in self._five:
             if host.is_in_use:
                 continue
@@ -314,7 +314,7 @@ EVENTS = [it for it in faults.names(Events) if it != "play"]
 
 
 def machines_in(folder, words):
-    """All machines. `words` are the command of the worker."""
+    """Creates all machines. `words` is the worker's command line."""
     names = [*WORK, *WATCH, *(f"w{i}" for i in range(1, MORE + 1))]
     common = {"DUCK_JOIN": ",".join(f"{it}:{namespaces.PORT}" for it in WORK),
               "DUCK_PROMISE": f"{PROMISE_S}s"}
@@ -331,7 +331,7 @@ def machines_in(folder, words):
 
 
 def play(options, folder):
-    """Plays one afternoon. Returns the checker and the number of events."""
+    """Runs one afternoon. Returns the checker and the Events object."""
     run = commands.Commands(folder, options.worker)
     machines = machines_in(folder, run.words)
     first = machines[0]
@@ -363,7 +363,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     with scratch.folder() as folder:
         if options.logs:
             options.logs.mkdir(exist_ok=True)

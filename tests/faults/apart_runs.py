@@ -1,5 +1,5 @@
-"""Three nodes for run_rounds.py, each in a network namespace, with a link that can be cut and a
-disk that can hang. Needs root.
+"""Three nodes for run_rounds.py, each in its own network namespace, with a link that can be cut and
+a disk that can hang. Needs root.
 """
 
 import pathlib
@@ -36,8 +36,8 @@ class ApartFaults(faults.CommandFaults):
         do(f"ip link set {victim.link} up")
 
     def disk_hangs(self, victim):
-        """The disk hangs in the save of a new term. The kernel cannot interrupt that, so the node
-        does not even die of SIGKILL.
+        """Freezes the disk while the node saves a new term. The write is uninterruptible, so even
+        SIGKILL cannot kill the node.
         """
         do(f"fsfreeze --freeze {victim.disk}")
         change = subprocess.Popen([harness.PROGRAM, "handover", "--node", victim.address],

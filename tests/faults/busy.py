@@ -1,11 +1,11 @@
-"""Does a healthy goose stay the goose on a machine that is busy all the time?
+"""Checks that a healthy goose keeps its role on a permanently overloaded machine.
 
 usage: busy.py PROGRAM [--seconds N] [--memory PERCENT]
 
-Three nodes with the default promise run beside ten times as many busy processes as there are cores,
-processes that fill the memory again and again, and others that write to the disk of the nodes. The
-nodes are healthy, so none of them may be killed, and the goose may not change. The last line has
-the numbers. Exit code 1: a node was killed or the goose changed. Needs stress-ng.
+Three nodes with the default promise run alongside ten CPU-bound processes per core, processes that
+repeatedly fill the memory, and others that write to the nodes' disk. The nodes are healthy, so none
+must be killed and the goose must not change. The last line of output is a summary. The exit code is
+1 if a node was killed or the goose changed. Needs stress-ng.
 """
 
 import os
@@ -19,7 +19,7 @@ import unittest
 from tests.support import harness
 
 PROCESSES_PER_CORE = 10
-SETTLE_S = 120  # For all nodes to answer again after the load.
+SETTLE_S = 120  # The time allowed for all nodes to respond again after the load.
 
 
 def stress(folder, seconds, memory):
@@ -57,7 +57,7 @@ def main():
     parser.add_argument("--seconds", type=int, default=60)
     parser.add_argument("--memory", type=int, default=90, help="percent of what is free")
     Busy.options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     return 0 if unittest.TextTestRunner(verbosity=0).run(Busy()).wasSuccessful() else 1
 
 

@@ -1,19 +1,20 @@
-"""Is there a goose all the time if nodes come and go, as in an autoscaling group?
+"""Checks that there is nearly always a goose while nodes come and go, as in an autoscaling group.
 
 usage: churn.py PROGRAM [--seconds N] [--share PERCENT] [--seed N] [--logs FOLDER]
 
-There are three to seven nodes. Each runs for some seconds and never comes back: the next one has an
-empty directory and joins through two running nodes. Half of the nodes end by SIGTERM with
---leave-on-stop, the others by kill -9. Most often that kills the node, and its keeper proves the
-death; sometimes it kills both at once, and then there is no proof.
+There are three to seven nodes. Each runs for a few seconds and never returns: its replacement
+starts with an empty data directory and joins through two running nodes. Half of the nodes are
+stopped by SIGTERM with --leave-on-stop, and the others by SIGKILL. Usually only the node is killed,
+and its keeper provides proof of death. Sometimes both are killed together, so there is no proof.
 
-One client asks all nodes in turn, as fast as it can. The last line has the numbers. Exit code 1:
-there was a goose for less than PERCENT (99) of the time, or the answers contradict each other.
+One client polls the nodes in turn, as fast as it can. The last line of output is a summary. The
+exit code is 1 if there was a goose for less than PERCENT (default 99) of the time, or if the
+responses contradict each other.
 
-No cluster survives if it loses a majority of its voters before the first of them is replaced. So
-there are CALM_S between two crashes. SIGTERM may come at any moment, also to several nodes at once.
-After a death without proof the others wait for the promise. In a short run that alone can be more
-than 1 % of the time, and it is allowed.
+No cluster survives losing a majority of its voters before the first one is replaced, so crashes are
+at least CALM_S apart. SIGTERM can arrive at any time, even at several nodes simultaneously. After a
+death without proof, the other nodes wait for the promise to expire. In a short run, that wait alone
+can exceed 1% of the time, so it is allowed.
 """
 
 import dataclasses
@@ -27,15 +28,15 @@ import time
 from tests.support import faults, harness, scratch, watch
 
 PROMISE_S = 0.4
-UNPROVEN_S = 1.5 * PROMISE_S  # Until the client hears the next goose.
+UNPROVEN_S = 1.5 * PROMISE_S  # The time until the client sees a goose after a death without proof.
 REPLACE_AFTER_S = 1     # The shortest possible: dead nodes never come back.
 SHRINK_AFTER_S = 2
 CALM_S = 2.5            # After this time a new node has replaced a dead voter.
 SIZES = (3, 7)
-LIFE_S = (6, 24)        # How long a node runs.
-RESIZE_S = (5, 12)      # Between two changes of the wanted size.
-PAUSE_S = 0.02          # Between two looks at the members.
-STOP_S = harness.LIMIT     # For a node to leave.
+LIFE_S = (6, 24)        # The range of a node's lifetime.
+RESIZE_S = (5, 12)      # The time between changes of the target size.
+PAUSE_S = 0.02          # The polling interval.
+STOP_S = harness.LIMIT     # The time allowed for a node to leave.
 CRASHES = (*["node_killed"] * 11, "both_killed_at_once")
 ENDS = (*CRASHES, *["leave"] * len(CRASHES))
 HUNG = "stopped responding and was killed"  # The keeper logs this if the machine was too busy.
@@ -49,7 +50,7 @@ class Member:
 
 
 class Group:
-    """Keeps the wanted number of nodes, and ends those whose time is over."""
+    """Maintains the target number of nodes, and stops those that have reached their lifetime."""
 
     def __init__(self, folder, seed):
         self.folder, self.random = folder, random.Random(seed)
@@ -59,7 +60,7 @@ class Group:
         self.came = self.size = self.refused = 0
         self.went = dict.fromkeys((*ENDS, "hung"), 0)
         self.resizes_at = self.calm_at = 0
-        self.postponed = []  # Crashes.
+        self.postponed = []  # Crashes that must wait until calm_at.
 
     def begin(self):
         first = self.come(DUCK_PROMISE=f"{1000 * PROMISE_S:.0f}ms")
@@ -84,7 +85,7 @@ class Group:
         return node.start(DUCK_LEAVE_ON_STOP=1, **variables)
 
     def living(self):
-        """The running nodes, also those that are leaving."""
+        """The running nodes, including those that are leaving."""
         return [it.node for it in list(self.members) if it.node.runs()]
 
     def staying(self):
@@ -117,8 +118,8 @@ class Group:
             self.forget(member, how)
 
     def how(self, now):
-        """The next way to end a node. A crash that comes too early is postponed, and another way is
-        used.
+        """Chooses how to stop the next node. A crash that would follow the previous one too soon is
+        postponed, and the node leaves gracefully instead.
         """
         if self.postponed and now >= self.calm_at:
             return self.postponed.pop(0)
@@ -154,7 +155,7 @@ class Group:
 
 
 def is_too_little(client, percent):
-    """Too much time was without a goose. One death without proof in a short run is allowed."""
+    """Whether there was no goose for too long. A short run is allowed one death without proof."""
     missing_s = (1 - client.share()) * client.watched_s()
     return missing_s > max((1 - percent / 100) * client.watched_s(), UNPROVEN_S)
 
@@ -190,7 +191,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     with scratch.folder() as folder:
         if options.logs:
             options.logs.mkdir(exist_ok=True)

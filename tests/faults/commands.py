@@ -1,4 +1,4 @@
-"""The commands that nodes start in the rounds: what they wrote, and which of them still live."""
+"""Tracks the commands that nodes start during fault rounds: their log, and their live processes."""
 
 import os
 import pathlib
@@ -18,8 +18,8 @@ class Commands:
         self.words = [worker, str(self.log), str(self.behaviour)]
         self.be("plain")
         self.offset = 0
-        self.kept = []   # The lines from overlap.ends() of all that was read.
-        self.newest = 0  # The highest token of a command.
+        self.kept = []   # The lines read so far, reduced by overlap.ends().
+        self.newest = 0  # The highest token that any command has started with.
         self.word = ""   # The behaviour of that command.
         self.starts = self.beats = 0
         self.told = set()
@@ -47,19 +47,19 @@ class Commands:
         self.kept = overlap.ends([*self.kept, *lines])
 
     def contradictions(self):
-        """The contradictions that were not returned before."""
+        """Returns the contradictions found since the last call."""
         new = {(it.token, it.lines[0]): it for it in overlap.check(self.kept)}
         found = [it for key, it in new.items() if key not in self.told]
         self.told |= new.keys()
         return found
 
     def owners(self):
-        """Each token with the node that ran its commands."""
+        """Returns sorted pairs of a token and the node that ran its commands."""
         self.read()
         return sorted({(line.token, line.owner) for line in self.kept})
 
     def living(self):
-        """The living processes: for each id the token."""
+        """Maps the PID of each live process to its token."""
         found = {}
         for pid in processes.everyone():
             words = processes.words_of(f"/proc/{pid}/cmdline")
@@ -80,16 +80,16 @@ class Commands:
         return None
 
     def pids(self):
-        """The processes of the highest token, first the command itself."""
+        """The PIDs that have the highest token, starting with the command itself."""
         self.read()
         mine = [pid for pid, token in self.living().items() if token == self.newest]
         return sorted(mine, key=lambda pid: (processes.started(pid), pid))
 
     def outlived(self):
-        """The living processes of older tokens, each with its token."""
+        """Maps the PID of each live process with an outdated token to that token."""
         self.read()
         return {pid: token for pid, token in self.living().items() if token < self.newest}
 
     def kill_up_to(self, token):
-        """Kills all processes of this token and of older ones."""
+        """Kills all processes with this token or an older one."""
         processes.kill_all(lambda: [pid for pid, its in self.living().items() if its <= token])

@@ -22,9 +22,7 @@ UPGRADE = (b"GET /peer HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpg
 
 
 def tls_greeting():
-    """The first message of a TLS client. Sent again and again it makes the server compute each
-    time.
-    """
+    """Returns a TLS ClientHello. Every replay of it makes the server do cryptographic work."""
     context = ssl.create_default_context()
     out = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
@@ -33,10 +31,10 @@ def tls_greeting():
 
 
 def flood(ports, beginnings, opened, is_full):
-    """Opens many connections, sends one of `beginnings` on each, and then nothing more. If a node
-    ends a connection, a new one takes its place at once. `opened` counts the connections.
+    """Opens many connections, sends one of `beginnings` on each, and then leaves them idle. Each
+    connection that a node closes is replaced immediately. `opened` counts the connections.
     """
-    os.nice(5)  # The nodes need this machine too, but at 10 this would starve on a busy one.
+    os.nice(5)  # Leaves CPU time for the nodes. At nice 10, a busy machine would starve the flood.
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     connections, ended = {}, select.epoll()
@@ -100,13 +98,13 @@ class Flood(harness.ClusterTest):
         asker.end()
         self.assertEqual(asker.contradictions(), [])
 
-    def test_silent_links_do_not_stop_a_new_voter(self):
+    def test_idle_peer_connections_do_not_block_new_voters(self):
         nodes = self.cluster(3)
         self.attack(nodes, UPGRADE)
         nodes += [self.joined(nodes[1]), self.joined(nodes[2])]
         self.until_voters(nodes, 5)
 
-    def test_keeper_proves_a_death(self):
+    def test_keeper_still_delivers_proof_of_death(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         goose = self.goose_of(nodes)
         self.attack_in_all_ways(nodes)

@@ -1,4 +1,4 @@
-"""The rules of nftables that close an address of --vip when nobody opens it any more.
+"""Tests the nftables rules that block a virtual IP unless they are refreshed regularly.
 
 usage: guard.py PROGRAM; needs root
 """
@@ -47,7 +47,7 @@ class Guard(AddressTest):
         return host
 
     def freeze(self, host):
-        """Node and keeper stand still, and the kernel is late: it keeps the addresses."""
+        """Freezes the node and its keeper, and simulates a kernel that fails to expire the VIPs."""
         for pid in host.pid(), host.process.pid:
             os.kill(pid, signal.SIGSTOP)
         for it in SHARED:
@@ -56,7 +56,7 @@ class Guard(AddressTest):
                             check=False, stderr=subprocess.DEVNULL)
 
     def assert_closes(self, host, ways):
-        """`ways`: each an address, and the interface of this namespace that leads to it."""
+        """Checks that a freeze blocks `ways`, a list of (address, local interface) pairs."""
         for way in ways:
             harness.until(f"{way} is open", lambda it=way: connects(*it))
         self.freeze(host)
@@ -67,7 +67,7 @@ class Guard(AddressTest):
             self.assertFalse(connects(ip, interface))
             self.assertNotIn("lladdr", text_of(f"ip neighbour show {ip} dev {interface}"))
 
-    def test_closes_the_address_on_an_interface_that_came_later_and_then_lets_go(self):
+    def test_blocks_the_vip_on_an_interface_added_later_and_eventually_unblocks_it(self):
         host = self.holder()
         namespaces.do("ip link add side type veth peer name side netns duck1")
         self.addCleanup(namespaces.do, "ip link del side")
@@ -78,20 +78,20 @@ class Guard(AddressTest):
         for it in SHARED:
             harness.until("another program may have it", lambda ip=it: connects(ip))
 
-    def test_works_beside_300_interfaces(self):
+    def test_works_with_300_interfaces(self):
         subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
             f"link add v{i} group 7 type veth peer name w{i}\n" for i in range(150)))
         self.addCleanup(namespaces.do, "ip -n duck1 link del group 7")
         self.assert_closes(self.holder(), [(SHARED[0], "net0")])
 
-    def test_closes_a_port_that_leads_into_a_container(self):
+    def test_blocks_a_port_that_is_forwarded_to_a_container(self):
         nft(f"""table ip docker {{ chain in {{ type nat hook prerouting priority -100
                 ip daddr {SHARED[0]} dnat to 10.0.0.1; }}; }}""")
         self.assert_closes(self.holder(), [(SHARED[0], "net0")])
 
     def own_table(self, name):
-        """A table that belongs to another process can be neither replaced nor removed. The rules
-        for ARP are the second half of their batch.
+        """Creates a table owned by another process, which the node can neither replace nor remove.
+        It is an ARP table, so the node's batch fails only in its second half.
         """
         owner = subprocess.Popen([*NFT.split(), "--interactive"], stdin=subprocess.PIPE,
                                  stdout=subprocess.DEVNULL, text=True)
@@ -100,19 +100,19 @@ class Guard(AddressTest):
               flush=True)
         harness.until("it is there", lambda: name in text_of(f"{NFT} list tables"))
 
-    def test_that_the_kernel_refuses_is_not_believed_in(self):
+    def test_is_reported_as_unavailable_if_the_kernel_rejects_the_trial_rules(self):
         self.own_table("trial")
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
         self.assertFalse(host.status()["frees_vip"])
         self.assert_says(host, "nftables is unavailable")
 
-    def test_that_the_kernel_refuses_only_later_keeps_the_address_away(self):
+    def test_vip_is_not_added_if_the_kernel_rejects_its_rules(self):
         self.own_table(SHARED[0])
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
         self.assert_says(host, f"cannot install the nftables rules for the virtual IP {SHARED[0]}")
         self.assertNotIn(SHARED[0], text_of("ip -n duck1 address"))
 
-    def test_of_a_duck_lets_it_reach_the_address_on_another_machine(self):
+    def test_lets_a_duck_reach_the_vip_on_another_machine(self):
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
         harness.until("its rules are there", lambda: text_of(
@@ -133,8 +133,8 @@ class Guard(AddressTest):
             dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {harness.LIMIT})"
             self.assertEqual(start_in(duck, dial).wait(), 0)
 
-    def test_of_a_duck_closes_nothing(self):
-        """The duck may answer by proxy ARP, or have the address on another link."""
+    def test_blocks_nothing_on_a_duck(self):
+        """The duck might use proxy ARP, or have the address on another link."""
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
         rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
@@ -142,14 +142,14 @@ class Guard(AddressTest):
                       lambda: "table ip6" in text_of(rules) and duck.status())
         self.assertNotIn("elements", text_of(rules), "nothing is guarded there")
 
-    def test_is_not_believed_in_if_lo_has_no_ipv6(self):
+    def test_is_reported_as_unavailable_for_ipv6_if_lo_has_no_ipv6(self):
         switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
         namespaces.do(f"{switch}1")
         self.addCleanup(namespaces.do, f"{switch}0")
         host = self.first_alone(DUCK_VIP=f"{SHARED[1]}@net0")
         self.assertFalse(host.status()["frees_vip"])
 
-    def test_saved_under_another_promise_opens_nothing(self):
+    def test_restored_rules_from_another_promise_do_not_keep_the_vip_open(self):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
         self.assertEqual(host.command("set", "promise", "8s")[0], 0)
@@ -164,7 +164,7 @@ class Guard(AddressTest):
                "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
-    def test_in_a_saved_firewall_loads_at_boot_and_is_replaced(self):
+    def test_rules_in_a_saved_firewall_load_at_boot_and_are_replaced(self):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
         self.assertNotIn('"net0"', saved)

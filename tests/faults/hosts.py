@@ -1,5 +1,5 @@
-"""Three hosts that only share a network. They found a cluster, join it, change their addresses, and
-lose their disks and names.
+"""Tests three hosts that share only a network. They create and join a cluster, change their
+addresses, lose their disks and fail to resolve names.
 
 usage: hosts.py PROGRAM; needs root
 """
@@ -43,7 +43,7 @@ class HostsTest(harness.ClusterTest):
         self.assertEqual(harness.call("secret", self.nodes[0].secret)[0], 0)
 
     def first_alone(self, **variables):
-        """Starts the first host alone. It founds a cluster and is the goose."""
+        """Starts the first host as the goose of a new single-node cluster."""
         first = self.nodes[0]
         env = harness.environment(DUCK_DATA=first.data, DUCK_PROMISE=harness.PROMISE)
         code, _, err = harness.call("init", "--listen", "0.0.0.0", "--secret-file", first.secret,
@@ -55,7 +55,7 @@ class HostsTest(harness.ClusterTest):
         return first
 
     def addresses(self):
-        """The addresses of the nodes, as the goose knows them."""
+        """The addresses in the goose's member list."""
         goose = self.until_one_goose(self.nodes)
         return {it["address"] for it in goose.status()["members"]}
 
@@ -65,7 +65,7 @@ class HostsTest(harness.ClusterTest):
 
 
 class Hosts(HostsTest):
-    def test_found_one_cluster_with_one_environment(self):
+    def test_form_one_cluster_from_identical_settings_and_rejoin_after_disk_loss(self):
         hosts = self.nodes
         environment = {"DUCK_JOIN": ",".join(it.address for it in hosts), "DUCK_EXPECT": 3}
         for host in hosts:
@@ -79,8 +79,8 @@ class Hosts(HostsTest):
             self.until_voters(hosts, 3)
         self.assertEqual({it.status()["cluster_id"] for it in hosts}, {cluster})
 
-    def test_found_one_cluster_if_they_can_bind_to_any_address(self):
-        """People who have used keepalived often have this setting."""
+    def test_form_one_cluster_with_ip_nonlocal_bind(self):
+        """Former keepalived users often have this sysctl enabled."""
         for host in self.nodes:
             switch = f"nsenter --net=/run/netns/{host.link} sysctl -qw net.ipv4.ip_nonlocal_bind="
             namespaces.do(f"{switch}1")
@@ -88,8 +88,8 @@ class Hosts(HostsTest):
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
         self.until_voters(self.nodes, 3)
 
-    def test_found_one_cluster_if_each_name_leads_its_own_host_to_loopback(self):
-        """The installer of Debian writes such an /etc/hosts."""
+    def test_form_one_cluster_if_each_host_resolves_its_own_name_to_loopback(self):
+        """The Debian installer writes /etc/hosts like this."""
         for host in self.nodes:
             host.hosts.write_text("127.0.0.1 localhost\n" + "".join(
                 f"{'127.0.1.1' if it is host else it.ip} {it.link}\n" for it in self.nodes))
@@ -99,7 +99,7 @@ class Hosts(HostsTest):
         self.until_voters(self.nodes, 3)
         self.assertEqual(self.addresses(), set(join.split(",")))
 
-    def test_found_one_cluster_by_names_that_only_have_ipv6_addresses(self):
+    def test_form_one_cluster_with_ipv6_only_hostnames(self):
         names = "".join(f"fd00::{it.number} {it.link}\n" for it in self.nodes)
         for host in self.nodes:
             address = f"fd00::{host.number}/64 dev net0"
@@ -111,8 +111,8 @@ class Hosts(HostsTest):
             host.start(DUCK_JOIN=join, DUCK_EXPECT=3)
         self.until_voters(self.nodes, 3)
 
-    def test_exchange_only_packets_that_fit_through_every_tunnel(self):
-        """Some tunnels lose larger packets without a word."""
+    def test_limit_the_tcp_segment_size_to_fit_through_tunnels(self):
+        """Some tunnels silently drop larger packets."""
         host, fits = self.nodes[0], 1280
         with socket.create_server(("10.0.0.254", 0)) as listener:
             listener.settimeout(harness.LIMIT)
@@ -124,7 +124,7 @@ class Hosts(HostsTest):
 
 
 class Joining(HostsTest):
-    def test_with_join_alone_gives_an_address_that_others_reach(self):
+    def test_with_only_join_set_advertises_a_reachable_address(self):
         first = self.first_alone()
         for host in self.nodes[1:]:
             host.start(DUCK_JOIN=first.address)
@@ -141,7 +141,7 @@ class Joining(HostsTest):
         self.assert_ends(host, harness.CONFIGURATION, self.nodes[0].address,
                          "duckduckgoose secret ")
 
-    def test_under_a_loopback_address_is_refused(self):
+    def test_with_a_loopback_address_is_refused(self):
         first, second, third = self.nodes
         self.first_alone()
         second.start(DUCK_JOIN=first.address, DUCK_LISTEN="localhost")
@@ -150,13 +150,13 @@ class Joining(HostsTest):
         self.until_waits(third, "this node's address is localhost:4001", "add --advertise")
         self.assertEqual(first.status()["members"][1:], [])
 
-    def test_of_a_goose_with_a_loopback_address_is_refused(self):
+    def test_is_refused_if_the_goose_advertises_a_loopback_address(self):
         first = self.first_alone(DUCK_ADVERTISE="localhost:4001")
         second = self.nodes[1].start(DUCK_JOIN=first.address)
         self.until_waits(second, "the peer's address is localhost:4001", "add --advertise")
         self.assertEqual(first.status()["members"][1:], [])
 
-    def test_if_all_listen_on_loopback_says_why_there_is_no_cluster(self):
+    def test_logs_why_no_cluster_forms_if_all_nodes_listen_on_loopback(self):
         join = ",".join(it.address for it in self.nodes)
         for host in self.nodes:
             host.start(DUCK_JOIN=join, DUCK_EXPECT=3, DUCK_LISTEN="localhost")
@@ -167,7 +167,7 @@ class Joining(HostsTest):
 
 
 class Asking(HostsTest):
-    def test_all_names_the_machine_with_another_secret(self):
+    def test_status_all_names_the_machine_with_a_different_secret(self):
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
         self.until_voters(self.nodes, 3)
@@ -185,7 +185,7 @@ class Asking(HostsTest):
 
 
 class Pages(HostsTest):
-    def test_whose_name_was_rebound_to_a_host_only_read(self):
+    def test_dns_rebinding_gives_a_web_page_only_read_access(self):
         first = self.first_alone()
         name = {"Host": f"elsewhere.example:{namespaces.PORT}", "Content_Type": "application/json"}
         page = name | {"Origin": f"http://elsewhere.example:{namespaces.PORT}"}
@@ -199,14 +199,15 @@ class Pages(HostsTest):
 
 class CutOff(HostsTest):
     def part(self, host, other):
-        """Cuts the connection between two hosts: each gets a wrong hardware address for the other.
-        No device goes down."""
+        """Partitions two hosts by giving each a wrong MAC address for the other. All interfaces
+        stay up.
+        """
         for one, another in (host, other), (other, host):
             namespaces.do(f"ip -n {one.link} neighbour replace {another.ip} dev net0 "
                           "lladdr 02:00:00:00:00:01 nud permanent")
             self.addCleanup(namespaces.do, f"ip -n {one.link} neighbour del {another.ip} dev net0")
 
-    def test_a_link_is_found_by_the_command_that_asks_all_nodes(self):
+    def test_status_all_reports_a_broken_connection(self):
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
         self.until_voters(self.nodes, 3)
@@ -222,7 +223,7 @@ class CutOff(HostsTest):
         self.part(duck, goose)
         until_found("disagrees")
 
-    def test_from_the_goose_only_a_duck_reports_no_missing_goose(self):
+    def test_duck_reports_no_goose_only_once_no_peer_can_reach_one(self):
         book = pathlib.Path(self.folder, "book")
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
@@ -233,14 +234,14 @@ class CutOff(HostsTest):
         self.part(duck, goose)
         self.until_waits(duck, "no goose for", f"{other.address} can still reach a goose")
         other.signal(signal.SIGSTOP)
-        os.kill(other.pid(), signal.SIGSTOP)  # So the goose loses its majority.
+        os.kill(other.pid(), signal.SIGSTOP)  # The goose now loses its quorum.
         harness.until("the duck tells it", lambda: "none" in book.read_text().splitlines())
         for pid in other.pid(), other.process.pid:
             os.kill(pid, signal.SIGCONT)
 
 
 class Removed(HostsTest):
-    def test_says_so_when_it_is_started_again(self):
+    def test_node_logs_its_removal_when_restarted(self):
         first = self.first_alone()
         gone = self.nodes[1].start(DUCK_JOIN=first.address)
         harness.until("it has joined", lambda: (gone.status() or {}).get("goose"))
@@ -252,7 +253,7 @@ class Removed(HostsTest):
 
 
 class Addresses(HostsTest):
-    def test_that_change_are_updated(self):
+    def test_changed_address_is_propagated_to_the_cluster(self):
         first = self.first_alone()
         for host in self.nodes[1:]:
             host.start(DUCK_JOIN=first.address)
@@ -268,7 +269,7 @@ class Addresses(HostsTest):
         self.until_voters(self.nodes, 3)
         harness.until("the others know it", lambda: moved.address in self.addresses())
 
-    def test_reach_a_host_that_knows_no_names(self):
+    def test_host_without_name_resolution_can_join_and_reach_the_goose(self):
         """The host joins through a duck that knows the goose's address."""
         goose, duck, newcomer = self.nodes
         for host in (goose, duck):

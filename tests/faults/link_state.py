@@ -66,7 +66,7 @@ class LinkState(harness.ClusterTest):
         self.until_all("leave the cordoned machine",
                        lambda it: (it.get("goose") or {}).get("address") == self.b.address)
 
-    def test_a_dead_link_is_a_warning_and_on_the_active_machine_a_finding(self) -> None:
+    def test_dead_link_causes_runner_warnings_and_a_finding_for_the_active_machine(self) -> None:
         self.set_link(self.a, "down")
         harness.until("a finding says so", lambda: any(
             it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]

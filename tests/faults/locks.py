@@ -1,4 +1,4 @@
-"""`etcdctl lock` on three clients for run_rounds.py. Each client has its own member of etcd."""
+"""Runs `etcdctl lock` on three clients for run_rounds.py. Each client has its own etcd member."""
 
 import pathlib
 import signal
@@ -15,7 +15,7 @@ TIGHT = ("--heartbeat-interval", "10", "--election-timeout", "100")
 
 
 class Process:
-    """A program that can be started again with the same words."""
+    """A process that can be restarted with the same arguments."""
 
     def __init__(self, folder, name, *words):
         self.words, self.log = words, pathlib.Path(folder, f"{name}.log")
@@ -63,7 +63,7 @@ class Locks:
 
     @staticmethod
     def is_claimed(_fault, _word):
-        return None  # No documentation promises anything here.
+        return None  # etcd documents no guarantee for these faults.
 
     def is_healthy(self, i):
         try:
@@ -83,11 +83,11 @@ class Locks:
             harness.until("a newer command", lambda: self.commands.pids() and
                           self.commands.newest > before, 3 * TTL_S)
         except AssertionError:
-            self.commands.kill_up_to(before)  # It would run for ever, and that is correct.
+            self.commands.kill_up_to(before)  # It legitimately would run indefinitely.
         for process in (*self.clients, *self.members):
             if process.runs():
                 process.send(signal.SIGCONT)
-        time.sleep(TTL_S)  # They need this time to notice it and to clean up.
+        time.sleep(TTL_S)  # Gives the resumed processes time to notice and clean up.
 
     def client_killed(self, client, _member):
         client.send(signal.SIGKILL)
@@ -118,12 +118,12 @@ class Locks:
         return bool(self.commands.pids()) and all(map(self.is_healthy, range(3)))
 
     def stop(self):
-        # The client that holds the lock does not end on SIGTERM.
+        # The client that holds the lock does not exit on SIGTERM.
         processes.kill_all(lambda: processes.marked(self.folder))
 
     @staticmethod
     def give_back(_folder):
-        """There is nothing but files in the folder."""
+        """Does nothing, because the directory contains only ordinary files."""
 
     def words(self):
         return "\n".join(f"--- {it.log.name}\n{it.log.read_text(errors='replace')[-2000:]}"

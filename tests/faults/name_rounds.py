@@ -1,13 +1,13 @@
-"""Does a name ever have two commands at the same time?
+"""Checks that a service never runs two commands at the same time.
 
 usage: name_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--names N] [--contain LEVEL]
                       [--faults NAME,...]
 
-Three hosts in network namespaces, each with a node and a runner for each name. In each round
-something is killed, stopped, handed over or cut off: a command, a runner, a node or a whole host.
-Each process of a command writes its token and the time to a file of its name. The exit code is 1
-if the command of a newer token ran beside an older one, if two hosts had the same token, if a
-process was left behind, or if a name got no command again. Needs root.
+Three hosts in network namespaces each run a node, and a runner for each service. In each round, a
+command, runner, node or whole host is killed, frozen, handed over or partitioned. Every process of
+a command logs its token and the time to a file for its service. The exit code is 1 if commands with
+different tokens overlapped, if two hosts had the same token, if a process was left behind, or if a
+service did not come back. Needs root.
 """
 
 import argparse
@@ -29,7 +29,7 @@ NAMES = ("mail", "web", "report", "backup", "search", "billing", "clock", "sync"
 
 
 class Service:
-    """One name: a runner on each host, and what their commands wrote."""
+    """A service with a runner on each host, and the log of its commands."""
 
     def __init__(self, folder: str, name: str, worker: str, contain: list[str]) -> None:
         own = pathlib.Path(folder, name)
@@ -88,7 +88,7 @@ class Hosts:
         return self._cluster.is_whole() and all(it.commands.pids() for it in self._services)
 
     def _runner(self) -> Host:
-        """A runner that has its name, mostly."""
+        """Picks a runner, usually an active one."""
         service = self._chance.choice(self._services)
         has_it = service.holder() if self._chance.random() < 0.8 else None
         return has_it or self._chance.choice(service.runners)
@@ -119,7 +119,7 @@ class Hosts:
         processes.send(self._runner().keeper(), signal.SIGKILL)
 
     def runner_and_keeper_killed(self) -> None:
-        """Only with these levels the kernel kills the command then."""
+        """The kernel kills the command only at the containment levels in KERNEL_KILLS."""
         self.is_claimed = self._level in runs.KERNEL_KILLS
         self._runner().kill()
 
@@ -165,7 +165,7 @@ class Hosts:
         namespaces.do(f"ip link set {link} up")
 
     def host_died(self) -> None:
-        """All processes of a host end in the same instant, as when it loses its power."""
+        """Kills all processes of a host simultaneously, as in a power cut."""
         link = self._node().link
         processes.kill_at_once(list(processes.inside("net", f"/run/netns/{link}")))
         for process in self.all():
@@ -185,7 +185,7 @@ class Hosts:
 
 
 def play_one(hosts: Hosts, fault: str, word: str) -> list[str]:
-    """Returns what is wrong after one fault."""
+    """Injects one fault and returns the violations found."""
     for service in hosts.services():
         service.commands.be(word)
     hosts.is_claimed = True
@@ -202,7 +202,7 @@ def play_one(hosts: Hosts, fault: str, word: str) -> list[str]:
 
 
 def play(options: argparse.Namespace, folder: str) -> int:
-    """Plays all rounds. Returns how many things were wrong that the docs rule out."""
+    """Runs all rounds. Returns the number of violations of documented guarantees."""
     chance = random.Random(options.seed)
     hosts = Hosts(folder, options, chance)
     all_faults = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
@@ -232,13 +232,13 @@ def play(options: argparse.Namespace, folder: str) -> int:
 
 def play_as_told(parser: argparse.ArgumentParser,
                  play_all: Callable[[argparse.Namespace, str], int]) -> int:
-    """The rest of main() for a program that plays rounds with Hosts. Returns the exit code."""
+    """Parses the common options and runs `play_all` in namespaces. Returns the exit code."""
     parser.add_argument("--rounds", type=int, default=50)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--faults", help="methods of Hosts, with commas between; else all")
     options = parser.parse_args()
     namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its processes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill child processes.
     with scratch.folder() as folder:
         try:
             return 1 if play_all(options, folder) else 0

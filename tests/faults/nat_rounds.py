@@ -38,7 +38,7 @@ WITH_NAMES = 'mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv
 
 
 def hosts_file(behind: str, number: int) -> str:
-    """The names that a machine knows. A public witness cannot even reach itself by its name."""
+    """The host's /etc/hosts. A public witness cannot even reach itself by its name."""
     known = {"localhost": "127.0.0.1", "a": "10.0.0.1", "b": "10.0.0.2"}
     if behind == "pair" and number != 3:
         known["c"] = nat.WITNESS_IP
@@ -55,7 +55,7 @@ class NatCluster(ServiceCluster):
         self.witness = self.hosts[2]
 
     def bootstrap(self, **variables: object) -> None:
-        """Starts the nodes with the settings of the manual."""
+        """Starts the nodes with the settings from the manual."""
         secret = pathlib.Path(self.folder, "secret")
         assert harness.call("secret", secret)[0] == 0
         del self.runners[2]

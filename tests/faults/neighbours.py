@@ -1,4 +1,4 @@
-"""Tests of --vip as the neighbours of one host see it. addresses.py runs them."""
+"""Tests --vip as seen by other machines on a host's network. addresses.py runs these tests."""
 
 import contextlib
 import signal
@@ -13,8 +13,8 @@ from tests.support import harness, namespaces
 
 SHARED = ("10.0.0.100", "fd00::100")
 PORT, PORT_OF_BOTH = 7000, 7001
-# Runs in each host. Answers each byte a moment later. On the second port one socket serves IPv4 and
-# IPv6.
+# An echo server for each host, with a short delay. On the second port, one socket serves both IPv4
+# and IPv6.
 SERVE = f"""
 import asyncio, contextlib, resource, socket
 resource.setrlimit(resource.RLIMIT_NOFILE, (4096, 4096))
@@ -62,10 +62,10 @@ class AddressTest(hosts.HostsTest):
 
 
 class Neighbours(AddressTest):
-    """Machines beside one host, whose node is the goose."""
+    """The test acts as a neighbour of one host, whose node is the goose."""
 
     def add_side(self, *addresses):
-        """A second network of the first host, which has no address there."""
+        """Adds a second network to the first host. Only the test's end gets `addresses`."""
         namespaces.do("ip link add side type veth peer name side netns duck1")
         self.addCleanup(namespaces.do, "ip link del side")
         namespaces.do("ip link set side up")
@@ -73,7 +73,7 @@ class Neighbours(AddressTest):
         for it in addresses:
             namespaces.do(f"ip address add {it} dev side" + " nodad" * (":" in it))
 
-    def test_reach_the_only_address_of_an_interface(self):
+    def test_reach_a_vip_that_is_the_only_address_on_its_interface(self):
         self.add_side("10.9.0.9/24", "fd09::9/64")
         host = self.first_alone(DUCK_VIP="10.9.0.5/24@side,fd09::5/64@side")
         self.serve(host)
@@ -83,9 +83,10 @@ class Neighbours(AddressTest):
         nft = "nsenter --net=/run/netns/duck1 nft"
         rules = text_of(f"{nft} list ruleset")
         self.assertIn("fd09::5", rules)
-        # Somebody may save them and load them again.
+        # An operator might save the rules and load them again.
         subprocess.run(f"{nft} --check --file -".split(), input=rules, text=True, check=True)
-        # If node and keeper are killed, only the kernel can remove it.
+        # The route must expire, because only the kernel can remove it if node and keeper are
+        # killed.
         self.assertRegex(text_of("ip -n duck1 -6 route show dev side"), r"fd09::/64 .*expires \d")
         host.signal(signal.SIGTERM)
         self.assertEqual(host.wait(), 0)
@@ -93,7 +94,7 @@ class Neighbours(AddressTest):
         self.assertEqual(text_of("ip -n duck1 route show dev side"), "")
         self.assertNotIn("fd09::", text_of("ip -n duck1 -6 route show dev side"))
 
-    def test_reach_no_only_address_without_a_prefix_and_the_log_says_what_to_write(self):
+    def test_log_asks_for_a_prefix_length_if_the_vip_has_no_subnet_route(self):
         self.add_side("10.9.0.9/24")
         self.first_alone(DUCK_VIP="10.9.0.5@side,10.0.0.100@net0")
         self.assert_says(self.nodes[0], "10.0.0.100")
@@ -104,8 +105,8 @@ class Neighbours(AddressTest):
         namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
         harness.until("it is content", lambda: "vip_trouble" not in self.nodes[0].status())
 
-    def test_reach_no_address_on_lo_or_of_another_network_and_the_log_says_what_to_write(self):
-        namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # It reaches 10.9.0.5, too.
+    def test_log_explains_how_to_fix_a_vip_on_lo_or_outside_the_subnet(self):
+        namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # Also covers 10.9.0.5.
         self.addCleanup(namespaces.do, "ip -n duck1 route del default")
         namespaces.do("ip -n duck1 address add fd00::1/64 dev net0 nodad")
         self.addCleanup(namespaces.do, "ip -n duck1 address del fd00::1/64 dev net0")
@@ -121,8 +122,8 @@ class Neighbours(AddressTest):
         self.assertNotIn("cannot reach 10.0.0.101", host.words())
         self.assertIn("lo is a loopback interface", host.status()["vip_trouble"])
 
-    def test_hear_that_a_link_local_address_has_moved_and_if_it_is_a_router(self):
-        """If a gateway said that it is none, its hosts would drop their default route."""
+    def test_link_local_vip_is_announced_with_the_correct_router_flag(self):
+        """If a gateway cleared the router flag, its hosts would drop their default route."""
         self.add_side()
         forwarding = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.net0.forwarding="
         namespaces.do(f"{forwarding}1")
@@ -140,7 +141,7 @@ class Neighbours(AddressTest):
             seen = harness.until("the neighbour has heard it", heard)
             self.assertEqual("router" in seen, is_router, seen)
 
-    def test_find_each_address_in_the_certificate(self):
+    def test_tls_certificate_is_valid_for_the_vip(self):
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
         harness.until("the host has the address", lambda: host.status()["has_vip"])
         code, certificates, err = harness.call("secret", "--for", "operator", "--secret-file",
@@ -151,7 +152,7 @@ class Neighbours(AddressTest):
                                     timeout=harness.LIMIT) as answer:
             self.assertEqual(answer.status, 200)
 
-    def test_see_connections_from_the_own_address_of_the_machine_also_if_it_came_later(self):
+    def test_machine_address_is_preferred_to_the_vip_as_source_even_if_added_later(self):
         self.add_side()
         host = self.first_alone(DUCK_VIP="10.9.0.5/24@side")
         harness.until("the host has the address", lambda: host.status()["has_vip"])
@@ -164,12 +165,12 @@ class Neighbours(AddressTest):
         harness.until("it is that of the machine", lambda: "src 10.9.0.8" in way())
         self.assertTrue(host.status()["has_vip"])
 
-    def test_that_have_an_address_too_are_named_as_long_as_they_have_it(self):
+    def test_address_conflict_is_reported_until_it_is_resolved(self):
         for address in "10.0.0.100/24", "fd00::100/64":
             namespaces.do(f"ip address add {address} dev net0" + " nodad" * (":" in address))
             self.addCleanup(subprocess.run, f"ip address del {address} dev net0".split(),
                             check=False, stderr=subprocess.DEVNULL)
-        # On its second interface in the same network, the host answers for the address too.
+        # The host also answers for the address on a second interface in the same network.
         namespaces.do("ip link add twin type veth peer name twin netns duck1")
         self.addCleanup(namespaces.do, "ip link del twin")
         namespaces.do("ip link set twin master net0 up")

@@ -1,10 +1,11 @@
-"""Failover after failover, while each node is asked every 100 ms to run a job if it is the goose.
+"""Checks `duckduckgoose only` across repeated failovers, calling it on each node every 100 ms.
 
 usage: only_rounds.py PROGRAM WORKER [--failovers N] [--seed N]
 
-There are three nodes. Beside each a thread does what cron does: it starts `duckduckgoose only --
-WORKER` again and again. The job must run on the goose only, never twice at once, and again after
-each failover. The last line has the numbers. Exit code 1: one of these was not so.
+There are three nodes. For each one, a thread acts like cron and repeatedly starts `duckduckgoose
+only -- WORKER`. The job must run only on the goose, must never overlap with itself, and must run
+again after each failover. The last line of output is a summary. The exit code is 1 if any of these
+rules was broken.
 """
 
 import os
@@ -23,9 +24,7 @@ PROMISE_S = 0.3
 
 
 class Cron(threading.Thread):
-    """Starts the job of one node once in each period. If the last one still runs, it waits for its
-    end.
-    """
+    """Starts one node's job once per period, but never before the previous run has exited."""
 
     def __init__(self, node, words):
         super().__init__(daemon=True)
@@ -52,7 +51,7 @@ class Failovers:
         self.commands = commands.Commands(folder, worker)
         self.commands.be("job")
         self.faults = faults.Faults(chance, PROMISE_S)
-        self.tenures = {}  # For each token the id of the goose.
+        self.tenures = {}  # Maps each token to the ID of its goose.
         self.nodes = [faults.Kept(folder, harness.free_port()) for _ in range(3)]
         first, *others = self.nodes
         first.start(DUCK_PROMISE=f"{PROMISE_S * 1000:.0f}ms")
@@ -63,8 +62,8 @@ class Failovers:
             cron.start()
 
     def goose(self):
-        """The goose, if all nodes know it, all are linked, and its job has run. Starts nodes that
-        have ended.
+        """Returns the goose if all nodes are connected and agree on it, and its job has run.
+        Restarts nodes that have exited.
         """
         for node in self.nodes:
             if not node.runs():
@@ -85,11 +84,11 @@ class Failovers:
         return harness.until("the job runs on the goose", self.goose, faults.PATIENCE_S)
 
     def play(self, number, fault):
-        """Does one fault, and repeats it until there is a new goose, because not each fault ends a
-        tenure.
+        """Injects one fault. Returns whether it caused a failover, which not every fault does, and
+        the number of contradictions.
         """
         old, token = self.await_goose(), self.commands.newest
-        time.sleep(self.chance.random() * 2 * PERIOD_S)  # The fault may hit any moment of a job.
+        time.sleep(self.chance.random() * 2 * PERIOD_S)  # Varies where in a job the fault hits.
         getattr(self.faults, fault)(old)
         self.await_goose()
         wrong = self.commands.contradictions()
@@ -119,7 +118,7 @@ def main():
     parser.add_argument("--failovers", type=int, default=50)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     chance = random.Random(options.seed)
     done = wrong = 0
     with scratch.folder() as folder:

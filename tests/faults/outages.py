@@ -1,12 +1,12 @@
-"""How soon is there a goose after a switch has silently lost all packets for a while?
+"""Measures how soon there is a goose after a switch has silently dropped all packets for a while.
 
 usage: outages.py PROGRAM [--promises MS,...] [--seconds N,...] [--cut WHO,...] [--rounds N]
                   [--late SECONDS]; needs root
 
-Three hosts are connected by one switch. For a while its ports drop all packets, although each cable
-stays up: all three ports, or only that of one host. The last lines are a table. Exit code 1: a host
-knew no goose within a promise and --late after the outage, or a host did not notice within two
-promises and --late that it was cut off.
+Three hosts are connected by one switch. For a while, all three ports or a single port drop every
+packet, although the links stay up. The output is a table. The exit code is 1 if a host saw no goose
+within one promise plus --late after the outage, or if a host did not detect the partition within
+two promises plus --late.
 """
 
 import dataclasses
@@ -23,8 +23,7 @@ BLOCKED, FORWARDING = 0, 3  # bridge(8): the state of a port.
 
 
 def open_doors():
-    """Adds a second cable to each host. The nodes do not use it, so the test can always ask them.
-    """
+    """Adds a second link to each host, used only by the test to query nodes in an outage."""
     for i in NUMBERS:
         namespaces.do(f"ip link add door{i} type veth peer name door netns duck{i}")
         namespaces.do(f"ip address add 10.0.{i}.1/24 dev door{i}")
@@ -40,8 +39,8 @@ def set_switch_ports(hosts, state):
 
 @dataclasses.dataclass
 class Outage:
-    """All times are in seconds. None: not before the end of the outage."""
-    known_s: float | None = None  # Until the hosts that were cut off noticed it.
+    """The timings of one outage, in seconds. None means that the event was not observed."""
+    known_s: float | None = None  # Until the partitioned hosts detected the outage.
     goose_s: float | None = None  # From the end of the outage until there was a goose.
     all_follow_s: float = 0
 
@@ -51,13 +50,13 @@ class OutageCluster(Cluster):
         super().__init__(folder, promise_ms)
         self.patience_s = 60 + 3 * promise_ms / 1000
         for host in self.hosts:
-            host.address = f"10.0.{host.number}.2:{host.port}"  # The address at its second cable.
+            host.address = f"10.0.{host.number}.2:{host.port}"  # Query it over the second link.
 
     def until_whole(self):
         harness.until("three voters, linked, that know a goose", self.is_whole, self.patience_s)
 
     def lose(self, who, seconds):
-        """Cuts off all hosts, the goose or a duck for a while."""
+        """Partitions all hosts, the goose or a duck for a while, and measures the recovery."""
         self.until_whole()
         hosts = self.hosts if who == "all" else [
             next(it for it in self.hosts if it.is_goose() == (who == "goose"))]
@@ -103,11 +102,11 @@ def is_late(outage, seconds, promise_ms, late_s):
 
 
 def play(folder, promise_ms, options):
-    """Plays all outages with one cluster. Returns how many took too long."""
+    """Runs all outages on one cluster. Returns the number that exceeded a time limit."""
     cluster = OutageCluster(folder, promise_ms)
     late = 0
     try:
-        # Without keepers, because on a busy machine they would kill nodes that are late.
+        # Disable the keepers, because on a busy machine they would kill slow nodes.
         cluster.bootstrap(DUCK_LISTEN="0.0.0.0", DUCK_NO_KEEPER="yes")
         cluster.until_whole()
         for seconds, who, _ in itertools.product(options.seconds, options.cut,
@@ -139,7 +138,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=1, help="of each")
     parser.add_argument("--late", type=float, default=0.2, help="seconds beyond each promise")
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     open_doors()
     late = 0
     print("| promise | cut off | for | known there after | a goose after | all follow it after |")

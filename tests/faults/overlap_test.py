@@ -1,4 +1,4 @@
-"""Checks overlap.py with lines that keep the rule, and with others that break it."""
+"""Tests the checker in overlap.py with logs of overlapping and non-overlapping commands."""
 
 import itertools
 import random
@@ -25,47 +25,47 @@ class Overlap(unittest.TestCase):
             found = check(order)
             self.assertEqual([it.token for it in found if what in it.what], [token], found)
 
-    def test_nothing_and_one_command(self):
+    def test_accepts_an_empty_log_and_a_single_command(self):
         self.assert_fine()
         self.assert_fine(start(7, 1), beat(7, 2), beat(7, 3, pid=2))
 
-    def test_one_after_the_other(self):
+    def test_accepts_consecutive_commands(self):
         self.assert_fine(start(7, 1), beat(7, 2), start(8, 3, "b"), beat(8, 4, "b"))
 
-    def test_tokens_may_be_left_out_and_commands_started_again(self):
+    def test_accepts_skipped_tokens_and_restarted_commands(self):
         self.assert_fine(start(7, 1), beat(7, 2), start(7, 3), start(9, 4, "b"), beat(9, 5, "b"))
 
-    def test_a_beat_after_a_newer_start(self):
+    def test_rejects_a_heartbeat_after_a_newer_command_started(self):
         self.assert_wrong("overlap", 7, start(7, 1), start(8, 2, "b"), beat(7, 3))
 
-    def test_a_beat_at_the_same_time_as_a_newer_start(self):
+    def test_rejects_a_heartbeat_at_the_instant_a_newer_command_starts(self):
         self.assert_wrong("overlap", 7, start(7, 1), beat(7, 3), start(8, 3, "b"))
 
-    def test_any_process_of_the_older_command_counts(self):
+    def test_checks_every_process_of_the_older_command(self):
         self.assert_wrong("overlap", 7, start(7, 1), beat(7, 2), start(8, 3, "b"),
                           beat(7, 4, pid=5), beat(8, 5, "b"))
 
-    def test_any_newer_token_counts_and_not_only_the_next(self):
+    def test_compares_with_every_newer_token_not_just_the_next(self):
         self.assert_wrong("overlap", 7, start(7, 1), start(9, 3, "c"), beat(7, 4),
                           start(8, 5, "b"), beat(9, 2, "c"))
 
-    def test_one_that_outlives_several_newer_ones_counts_once(self):
+    def test_reports_a_command_once_even_if_it_overlaps_several_newer_ones(self):
         self.assert_wrong("overlap", 7, start(7, 1), start(8, 2, "b"), start(9, 3, "c"),
                           beat(7, 4))
 
-    def test_a_start_after_a_newer_one(self):
+    def test_rejects_a_start_with_an_outdated_token(self):
         self.assert_wrong("a start after", 7, start(8, 1, "b"), start(7, 2))
         self.assert_wrong("a start after", 7, start(7, 1), start(8, 2, "b"), start(7, 3))
 
-    def test_a_token_belongs_to_one_node(self):
+    def test_rejects_two_nodes_with_the_same_token(self):
         self.assert_wrong("two nodes", 7, start(7, 1), start(7, 2, "b"))
         self.assert_wrong("two nodes", 7, start(7, 1), beat(7, 2, "b"), start(7, 3))
 
-    def test_the_text_says_how_long_both_lived(self):
+    def test_message_gives_the_duration_of_the_overlap(self):
         lines = [start(7, 1_000_000), start(8, 2_000_000, "b"), beat(7, 5_000_000)]
         self.assertIn("3.0 ms", check(lines)[0].what)
 
-    def test_the_kept_lines_give_the_same_result_as_all_lines(self):
+    def test_reduced_log_gives_the_same_result_as_the_full_log(self):
         for seed in range(500):
             chance = random.Random(seed)
             times = chance.sample(range(100), 12)

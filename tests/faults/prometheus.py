@@ -1,10 +1,10 @@
-"""A real Prometheus watches three nodes with the alerts of packaging/alerts.yml.
+"""Monitors three nodes with a real Prometheus and the alerts in packaging/alerts.yml.
 
 usage: prometheus.py PROGRAM
 
-The goose and a duck are killed, so the last node cannot become the goose. The alert must fire, and
-must end when the nodes are back. Then a service has each of the troubles for which there is an
-alert. Needs Debian's package prometheus.
+The goose and a duck are killed, so the remaining node has no quorum. The alert must fire, and must
+resolve when the nodes return. Another test triggers the alerts about services. Needs the Debian
+package prometheus.
 """
 
 import json
@@ -26,8 +26,7 @@ class Watched(RunnersTest):
         self.ducks = self.cluster(3, DUCK_PROMISE="1s")
 
     def watch(self):
-        """Starts a Prometheus that reads the nodes each second. Its alerts fire after one second.
-        """
+        """Starts Prometheus with a scrape interval of 1 s and alerts that fire after 1 s."""
         folder = pathlib.Path(self.folder)
         rules = re.sub("for: .*", "for: 1s", ALERTS.read_text(encoding="utf-8"))
         (folder / "alerts.yml").write_text(rules, encoding="utf-8")
@@ -47,7 +46,7 @@ class Watched(RunnersTest):
         self.addCleanup(prometheus.kill)
 
     def told(self, what):
-        """The answer of Prometheus about its targets, rules or alerts. Empty while it starts."""
+        """Queries the API for targets, rules or alerts. Returns {} while Prometheus is starting."""
         try:
             with urllib.request.urlopen(f"http://{self.address}/api/v1/{what}") as answer:
                 return json.load(answer)["data"]
@@ -55,7 +54,7 @@ class Watched(RunnersTest):
             return {}
 
     def read_nodes(self):
-        """The number of nodes that Prometheus has read without an error."""
+        """The number of nodes that Prometheus has scraped without an error."""
         targets = self.told("targets").get("activeTargets", [])
         return sum(it["health"] == "up" and not it["lastError"] for it in targets)
 
@@ -76,7 +75,7 @@ class Watched(RunnersTest):
         harness.until(f"{wanted} fire", lambda: wanted == {
             it for it in self.firing() if "Service" in it or "Name" in it})
 
-    def test_fires_the_alerts_about_a_service(self):
+    def test_service_alerts_fire_and_resolve(self):
         self.watch()
         broken = pathlib.Path(self.folder, "broken")
         command = self.script(f"while [ ! -e {broken} ]; do sleep 0.1; done; exit 1")
@@ -94,9 +93,9 @@ class Watched(RunnersTest):
         other.wait()
         self.run_at(second.port, cmd=command)
         self.until_firing()
-        self.test_finds_nothing_wrong_with_the_metrics()
+        self.test_metrics_pass_promtool_check()
 
-    def test_fires_the_alert_until_there_is_a_goose(self):
+    def test_no_goose_alert_fires_until_there_is_a_goose_again(self):
         self.watch()
         harness.until("Prometheus reads all nodes", lambda: self.read_nodes() == 3)
         harness.until("it can follow all rules", lambda: self.rule_states() == {"ok"})
@@ -111,12 +110,12 @@ class Watched(RunnersTest):
         harness.until("the alert is over", lambda: not self.fires())
         self.until_one_goose(self.ducks)
 
-    def test_finds_nothing_wrong_with_the_metrics(self):
+    def test_metrics_pass_promtool_check(self):
         for node in self.ducks:
             with urllib.request.urlopen(f"http://{node.address}/metrics") as answer:
                 self.promtool("check", "metrics", given=answer.read())
 
-    def test_accepts_the_alerts_and_their_tests(self):
+    def test_alert_rules_pass_promtool_check_and_their_unit_tests(self):
         self.promtool("check", "rules", ALERTS)
         self.promtool("test", "rules", ROOT / "tests/packaging/alerts_test.yml")
 

@@ -1,10 +1,11 @@
-"""Round after round a node is killed, stopped or hands over, while clients ask for holds.
+"""Repeatedly kills, freezes or hands over a node while clients request holds.
 
 usage: rounds.py PROGRAM [--rounds N] [--seed N]
 
-There are three nodes with their keepers and a promise of 100 to 300 ms. In each round a fault hits
-the goose or another node; then all nodes are started again. One thread for each node asks for holds
-all the time. The last line has the numbers. Exit code 1: the answers contradict each other.
+There are three nodes with their keepers, and a promise of 100 to 300 ms. Each round injects a fault
+on the goose or another node, and then restarts any node that has exited. One thread per node
+requests holds continuously. The last line of output is a summary. The exit code is 1 if the
+responses contradict each other.
 """
 
 import random
@@ -12,7 +13,7 @@ import sys
 
 from tests.support import faults, harness, history, pollers, scratch
 
-PATIENCE_S = 60  # For all nodes to be linked again.
+PATIENCE_S = 60  # The time allowed for all nodes to reconnect.
 
 
 class Rounds:
@@ -65,7 +66,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=100)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    # A new cluster from time to time, because each one has another promise.
+    # Start a new cluster regularly, to vary the promise.
     rounds_of_one = 20
     answers, wrong, played = 0, [], 0
     holds = geese = 0

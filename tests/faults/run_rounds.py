@@ -1,12 +1,13 @@
-"""Are all processes of an older token dead before the command of a newer token starts?
+"""Checks that all processes with an older token are dead before a newer token's command starts.
 
 usage: run_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--contain LEVEL] [--apart]
                      [--store] [--faults NAME,...]
 
-Round after round a node is killed, stopped or hands over, while the goose runs a command.
-PROGRAM is duckduckgoose, or etcdctl for comparison: then three clients take the same lock, and the
-faults hit them. The last lines are a table. Exit code 1: something happened that the documentation
-rules out.
+Each round kills, freezes or hands over a node while the goose runs a command.
+
+PROGRAM is duckduckgoose, or etcdctl for comparison. With etcdctl, three clients compete for one
+lock, and the faults hit them. The output ends with a table. The exit code is 1 if a documented
+guarantee was violated.
 """
 
 import collections
@@ -21,16 +22,16 @@ import time
 from tests.faults import apart_runs, commands, locks, runs, stores
 from tests.support import faults, harness, namespaces, processes, scratch, skips
 
-ROUNDS_OF_ONE = 25  # Then a new cluster with another promise.
+ROUNDS_OF_ONE = 25  # Rounds per cluster. Each new cluster picks a promise at random.
 
 
 @dataclasses.dataclass
 class Row:
     """The results for one fault."""
-    claimed: bool | None  # The docs rule out overlaps and leaks. None: no docs.
+    claimed: bool | None  # Whether the docs rule out overlaps and leaks. None if undocumented.
     rounds: int = 0
     overlaps: int = 0  # Rounds with processes of two tokens at the same time.
-    leaks: int = 0     # Rounds after which a process of an older token still lived.
+    leaks: int = 0     # Rounds after which a process with an older token was still alive.
 
 
 class Table:
@@ -63,7 +64,7 @@ class Rounds:
         self.wrong = 0
 
     def play(self, number, fault, word, table):
-        """Does one fault. The command that starts after it has the behaviour `word`."""
+        """Injects one fault. The next command to start has the behaviour `word`."""
         try:
             self.system.until_settled()
             self.commands.be(word)
@@ -86,7 +87,7 @@ class Rounds:
         self.commands.kill_up_to(self.commands.newest - 1)
 
     def end(self):
-        """Stops everything. Processes that still live then are leaks."""
+        """Stops everything, and counts any surviving process as a leak."""
         self.system.stop()
         try:
             harness.until("nothing is left", lambda: not any(processes.marked(self.folder)))
@@ -106,7 +107,7 @@ def system_of(options):
 
 
 def play(options, table):
-    """Plays all rounds. Returns the numbers of starts, beats and errors."""
+    """Runs all rounds. Returns the numbers of starts, heartbeats and violations."""
     chance = random.Random(options.seed)
     system = system_of(options)
     names = options.faults.split(",") if options.faults else system.fault_names()
@@ -141,7 +142,7 @@ def main():
     options = parser.parse_args()
     if options.apart:
         namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # ends its nodes
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
     table, begun = Table(), time.monotonic()
     try:
         starts, beats, wrong = play(options, table)

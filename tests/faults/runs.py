@@ -5,18 +5,18 @@ import signal
 from tests.support import faults, harness
 from tests.support.processes import send
 
-# With these levels the kernel kills all processes when the keeper dies.
+# At these containment levels, the kernel kills all processes when the keeper dies.
 KERNEL_KILLS = ("pidns", "pid1")
-# The processes of these behaviours cannot be found by their environment, or are gone when it is
-# read.
+# Processes with these behaviours cannot be identified by their environment, or exit before it can
+# be read.
 EVASIVE = ("executes_bare", "combined", "wanders")
-AN_INSTANT_S = 0.05  # A process killed this soon after another one may have had no core in between.
+AN_INSTANT_S = 0.05  # Between two kills this close together, the second victim might never run.
 REFUSALS = ("cannot use --contain", "unshare: unshare failed")
 FIRST_PROCESS = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 
 
 class Runner(faults.Kept):
-    """A node that runs the command. `_number` is its place among the three."""
+    """A node that runs the command. `_number` is its index among the three nodes."""
 
     def __init__(self, folder, _number, words, port=None):
         super().__init__(folder, port or harness.free_port())
@@ -28,11 +28,11 @@ class Runner(faults.Kept):
 
 
 class NotHere(Exception):
-    """This machine or this user cannot contain commands in this way."""
+    """The requested containment is not available on this machine or to this user."""
 
 
 class Runs:
-    """Three nodes. All processes of the goose are dead before another node starts its command."""
+    """Three nodes. The old goose's processes must be dead before the next command starts."""
     fault_kind, node_kind = faults.CommandFaults, Runner
 
     def __init__(self, folder, commands, chance, contain):
@@ -67,10 +67,10 @@ class Runs:
         return faults.names(cls.fault_kind)
 
     def is_claimed(self, fault, word):
-        """Whether docs/safety.md promises that the command is dead in time."""
+        """Whether docs/safety.md guarantees that the command is killed in time after this fault."""
         waited = self.faults.waited_s
         if fault == "both_stopped":
-            return self.containment == "pidns"  # A stopped keeper cannot kill, but it dies in time.
+            return self.containment == "pidns"  # A frozen keeper cannot kill, but it dies in time.
         if self.containment in KERNEL_KILLS:
             return True
         if fault == "both_killed_at_once":
@@ -91,8 +91,7 @@ class Runs:
                       f"{1000 * self.faults.waited_s:.1f} ms")
 
     def until_settled(self):
-        """Waits until all nodes run and the goose runs its command. Starts nodes that have ended.
-        """
+        """Restarts nodes that have exited, and waits until the goose is running its command."""
         harness.until("three voters, linked, and a command where their goose is", self.is_settled,
                       faults.PATIENCE_S)
 
@@ -116,8 +115,8 @@ class Runs:
 
     @staticmethod
     def give_back(_folder):
-        """Removes everything that is not a file in the folder. Call it when all processes have
-        ended.
+        """Releases resources in the directory other than ordinary files, such as mounts. Call this
+        after all processes have exited.
         """
 
     def words(self):

@@ -73,7 +73,7 @@ class ServiceCluster(Cluster):
         return harness.until("the service is in place", placed, faults.PATIENCE_S)
 
     def prepare(self, prelude: str, on_goose: bool) -> Host | None:
-        """Plays the prelude and returns the victim, or None if the roles have changed meanwhile."""
+        """Runs the prelude and returns the victim, or None if the roles have changed meanwhile."""
         if prelude == "a handover of the goose":
             active, goose = self.place(not on_goose and self.chance.random() < 0.5)
             others = [it for it in self.hosts if it not in (active, goose)]
@@ -140,7 +140,7 @@ class ServiceCluster(Cluster):
 
 
 def play(options: argparse.Namespace) -> int:
-    """Plays all rounds and prints the table. Returns the number of rounds with a violation."""
+    """Runs all rounds and prints the table. Returns the number of rounds with a violation."""
     chance = random.Random(options.seed)
     cases = faults.deck(chance, list(itertools.product(FAILURES, (True, False))))
     preludes = faults.deck(chance, PRELUDES)

@@ -1,10 +1,9 @@
-"""A cluster grows from one node to nine and shrinks to one again, while a client asks for the
-goose.
+"""Grows a cluster from one node to nine and shrinks it back, while a client polls for the goose.
 
 usage: sizes.py PROGRAM [TEST...]
 
-At each size there must be one goose and the number of voters that docs/membership.md promises. The
-answers to the client must not contradict each other.
+At each size there must be one goose, and the number of voters that docs/membership.md specifies.
+The responses to the client must not contradict each other.
 """
 
 import signal
@@ -12,7 +11,7 @@ import subprocess
 
 from tests.support import harness, watch
 
-VOTERS_OF = {1: 1, 2: 1, 3: 3, 4: 3}  # Voters by the number of nodes. From five on: five.
+VOTERS_OF = {1: 1, 2: 1, 3: 3, 4: 3}  # Voters by cluster size. Five or more nodes have five voters.
 
 
 class Sizes(harness.ClusterTest):
@@ -25,9 +24,7 @@ class Sizes(harness.ClusterTest):
         self.addCleanup(self.watch.end)
 
     def settle(self):
-        """Waits for one goose and for the right number of voters. The token must not be lower than
-        before.
-        """
+        """Waits for one goose and the expected number of voters. The token must not decrease."""
         self.until_voters(self.living, VOTERS_OF.get(len(self.living), 5))
         goose = self.until_one_goose(self.living)
         token = goose.status()["token"]
@@ -36,7 +33,7 @@ class Sizes(harness.ClusterTest):
         return goose
 
     def grow(self, size):
-        """All new nodes join through the same node. That is a duck, if there is one."""
+        """Adds nodes up to `size`. They all join through one node, a duck if there is one."""
         goose = self.until_one_goose(self.living)
         to = next((it for it in self.living if it is not goose), goose)
         self.living = self.living + [self.joined(to, DUCK_LEAVE_ON_STOP=1)
@@ -44,7 +41,7 @@ class Sizes(harness.ClusterTest):
         return self.settle()
 
     def leavers(self, count):
-        """The goose and as many ducks as needed, and the nodes that stay."""
+        """Returns `count` nodes that will leave, including the goose, and the nodes that stay."""
         goose = self.settle()
         others = [it for it in self.living if it is not goose]
         return [goose, *others[:count - 1]], others[count - 1:]
@@ -60,8 +57,8 @@ class Sizes(harness.ClusterTest):
         self.assert_handed_over(token, gone, left)
 
     def assert_handed_over(self, token, gone, left):
-        """There was at most one handover for each node that left. The leaving nodes do not hand
-        over to each other again and again.
+        """Checks that there was at most one handover per departing node, so those nodes did not
+        keep handing over to each other.
         """
         self.living = left
         self.settle()
@@ -69,8 +66,8 @@ class Sizes(harness.ClusterTest):
         self.assertLessEqual(self.token, token + len(gone))
 
     def remove_at_once(self, size):
-        """Each node is removed by a request to itself or to another node. That one may be removed
-        too, or stay.
+        """Removes several nodes concurrently. Each request goes to the node itself or to another
+        node, which might also be leaving.
         """
         gone, left = self.leavers(len(self.living) - size)
         token = self.token
@@ -93,7 +90,7 @@ class Sizes(harness.ClusterTest):
         self.assertEqual(self.watch.contradictions(), [])
         self.assertGreater(self.watch.tenures(), 2, "the goose was removed")
 
-    def test_one_by_one(self):
+    def test_grows_and_shrinks_one_node_at_a_time(self):
         for size in range(2, 10):
             self.grow(size)
         for size in range(8, 0, -1):
@@ -110,7 +107,7 @@ class Sizes(harness.ClusterTest):
             gone.kill()
         self.assert_true()
 
-    def test_at_once(self):
+    def test_grows_and_shrinks_by_several_nodes_at_a_time(self):
         for size in (3, 5, 9):
             self.grow(size)
         for size in (3, 1):

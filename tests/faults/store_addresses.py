@@ -1,4 +1,4 @@
-"""`run --elector` with --vip, as the neighbours of its host see it.
+"""Tests `run --elector` with --vip, as seen by other machines on the host's network.
 
 usage: store_addresses.py PROGRAM; needs root
 """
@@ -12,7 +12,7 @@ from tests.faults.neighbours import PORT, SHARED, AddressTest, text_of
 from tests.support import harness, namespaces
 
 ADDRESS = SHARED[0]
-# For one runner. Without the file the store does not answer.
+# A file-based store that is safe for only one runner. Removing the file simulates an outage.
 SCRIPT = """#!/bin/sh
 record=$(cat "$STORE") || exit
 case $1 in
@@ -43,7 +43,7 @@ class StoreAddresses(AddressTest):
     def has_address():
         return ADDRESS in text_of("ip -n duck1 address")
 
-    def test_keeps_the_address_as_long_as_the_command_while_the_store_is_away(self):
+    def test_keeps_the_vip_until_the_command_is_killed_during_a_store_outage(self):
         host = self.run_with("holder=,wait_ms=0", "15s",
                              "trap 'echo told to end' TERM; echo begun; while :; do sleep 1; done")
         self.assert_says(host, "begun")
@@ -55,13 +55,13 @@ class StoreAddresses(AddressTest):
         away.rename(self.store.parent)
         self.until_reached(ADDRESS)
 
-    def test_waits_while_the_machine_that_fell_silent_answers_at_the_address(self):
+    def test_delays_taking_the_vip_while_the_previous_holder_still_responds_on_it(self):
         namespaces.do(f"ip -n duck2 address add {ADDRESS}/32 dev net0")
         self.addCleanup(namespaces.do, f"ip -n duck2 address del {ADDRESS}/32 dev net0")
         began = time.monotonic()
         self.run_with("holder=duck2.1,wait_ms=100", "60s", "exec sleep 1000")
         harness.until("it takes the address", self.has_address)
-        self.assertGreater(time.monotonic() - began, 5.5)  # guard::address_outlives_lease_max
+        self.assertGreater(time.monotonic() - began, 5.5)  # keeper::address_linger_max is 6 s.
 
 
 if __name__ == "__main__":

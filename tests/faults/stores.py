@@ -1,5 +1,5 @@
-"""`duckduckgoose run --elector` on two or three machines for run_rounds.py, with a store that makes
-mistakes. Each machine has its own name, in a namespace, so this needs root.
+"""Runs `duckduckgoose run --elector` on two or three machines for run_rounds.py, with an unreliable
+store. Each machine gets its own hostname in a UTS namespace, so this needs root.
 """
 
 import os
@@ -26,7 +26,7 @@ class StoreRunner(runs.Runner):
 
 
 class StoreFaults(faults.CommandFaults):
-    disk_refuses = None  # The store has the record.
+    disk_refuses = None  # Does not apply, because the record is in the store.
     store = None
 
     def handed_over(self, victim):
@@ -34,7 +34,7 @@ class StoreFaults(faults.CommandFaults):
                      env=harness.environment(**victim.variables))
 
     def machine_died(self, victim):
-        """All of its processes end, and it is away for a while."""
+        """Kills all processes of the machine and leaves it down for a while."""
         with open(f"/proc/{victim.keeper()}/ns/uts", "rb") as space:
             victim.kill()
             processes.kill_all(lambda: processes.inside("uts", space.fileno()))

@@ -1,4 +1,4 @@
-"""Checks which gaps watch.py finds in given answers."""
+"""Tests how watch.py finds gaps (periods without a goose) in scripted responses."""
 
 import unittest
 
@@ -7,7 +7,7 @@ from tests.support.watch import Watch
 
 
 class Told(Watch):
-    """Gets its answers from the test: for each round the times at which geese answered."""
+    """A scripted Watch. Each round maps nodes to the times when they responded as the goose."""
 
     def __init__(self, *rounds):
         super().__init__(lambda: list(range(3)), seed=1)
@@ -19,29 +19,29 @@ class Told(Watch):
 
 
 class Gaps(unittest.TestCase):
-    def test_there_is_none_while_each_round_has_a_goose(self):
+    def test_no_gap_if_every_round_has_a_goose(self):
         watch = Told({0: 1.0}, {1: 2.0}, {2: 3.0})
         self.assertEqual((watch.gaps, watch.watched_s(), watch.share()), ([], 2.0, 1))
 
-    def test_one_lasts_from_goose_to_goose(self):
+    def test_gap_spans_consecutive_rounds_without_a_goose(self):
         watch = Told({0: 1.0}, {0: 2.0}, {}, {}, {1: 5.0}, {1: 11.0})
         self.assertEqual(watch.gaps, [(2.0, 5.0)])
         self.assertEqual(watch.longest_gap_s(), 3.0)
         self.assertEqual(watch.share(), 0.7)
 
-    def test_the_time_before_the_first_goose_is_no_gap(self):
+    def test_time_before_the_first_goose_is_not_a_gap(self):
         self.assertEqual(Told({}, {}, {0: 3.0}, {0: 4.0}).share(), 1)
 
-    def test_a_gap_lasts_from_the_last_answer_to_the_first(self):
+    def test_gap_runs_from_the_last_response_before_it_to_the_first_after_it(self):
         self.assertEqual(Told({0: 1.0, 2: 1.5}, {}, {1: 3.0, 2: 3.5}).gaps, [(1.5, 3.0)])
 
-    def test_a_gap_without_an_end_counts(self):
+    def test_gap_that_is_still_open_at_the_end_is_counted(self):
         watch = Told({0: 1.0}, {})
         watch.end()
         self.assertEqual(len(watch.gaps), 1)
         self.assertLess(watch.share(), 0.01)
 
-    def test_without_any_goose_the_share_is_zero(self):
+    def test_availability_is_zero_if_there_never_was_a_goose(self):
         watch = Told({}, {})
         watch.end()
         self.assertEqual(watch.share(), 0)

@@ -1,15 +1,16 @@
-/// A command for the rounds. Each of its processes writes a line to a log every 2 ms while it
-/// lives.
+/// The command that the fault rounds run. Each of its processes appends a line to a log every 2 ms
+/// for as long as it is alive.
 ///
 ///     worker LOG BEHAVIOUR [TOKEN OWNER]
 ///
-/// BEHAVIOUR is a file with a word of the table below. It is read at each start. A line of LOG is
+/// BEHAVIOUR is a file that holds a word from the table below, and is read at each start. Each line
+/// of LOG has this format:
 ///
 ///     TOKEN OWNER PID start|beat|term BOOTTIME-NS WORD
 ///
-/// Token and owner come from the environment that `duckduckgoose run` or `etcdctl lock` sets, or
-/// from the arguments: a process that empties its environment passes them on there. All processes
-/// end when LOG is removed, so that killed rounds leave nothing behind.
+/// The token and owner come from the environment that `duckduckgoose run` or `etcdctl lock` sets,
+/// or from the arguments, which is how a process that clears its environment passes them on. All
+/// processes exit when LOG is removed, so that a killed test leaves nothing behind.
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -29,7 +30,7 @@
 
 namespace {
 
-constexpr std::chrono::milliseconds pause{2};  // Between two beats.
+constexpr std::chrono::milliseconds pause{2};  // The heartbeat interval.
 constexpr int beats_of_a_job = 20;
 
 struct Worker {
@@ -106,7 +107,7 @@ void execute(const Worker& me) {
   execute_self(me, environ);
 }
 
-/// The child has an empty environment, so nobody can find it by that.
+/// Starts a child with an empty environment, so it cannot be identified by its variables.
 void execute_bare(const Worker& me) {
   char* nothing = nullptr;
   if (fork() == 0) execute_self(me, &nothing);
@@ -116,8 +117,8 @@ void have_a_zombie(const Worker&) {
   if (fork() == 0) _exit(0);
 }
 
-/// A daemon that becomes a new process every 2 ms. A search for it finds only processes that have
-/// ended.
+/// Starts a daemon that forks and exits every 2 ms, so a scan of the process table finds only
+/// processes that have already exited.
 void wander(const Worker& me) {
   if (fork() != 0) return;
   setsid();
@@ -138,7 +139,7 @@ void do_all(const Worker& me) {
   have_a_zombie(me);
 }
 
-/// Ends by itself after a while. For `only`.
+/// A short job that exits on its own, for testing `duckduckgoose only`.
 void do_a_job(const Worker& me) {
   for (int i = 0; i < beats_of_a_job && asked_to_end == 0; ++i) {
     say(me, "beat");
