@@ -1,6 +1,6 @@
-"""The package and the archive have the shell scripts of examples/, ready to run.
+"""The package and the archive contain the shell scripts from examples/, ready to run.
 
-usage: packaged_test.py FOLDER, with the files of scripts/package
+usage: packaged_test.py FOLDER, which holds the output of scripts/package
 """
 
 import io

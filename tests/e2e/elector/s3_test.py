@@ -1,4 +1,7 @@
-"""examples/electors/s3.sh with stores that differ from S3. stores_test.py has a real one."""
+"""Tests examples/electors/s3.sh against mock stores that deviate from S3.
+
+stores_test.py runs the script against a real server.
+"""
 
 import hashlib
 import http.server
@@ -13,12 +16,12 @@ SCRIPT = ROOT / "examples/electors/s3.sh"
 
 
 class Bucket(http.server.HTTPServer):
-    """Has one object. A test replaces the functions to make it odd."""
+    """A mock bucket with one object. Tests override its attributes to make it misbehave."""
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Request)
         self.object = b"old"
-        self.error = None  # The status and the code of each answer.
+        self.error = None  # If set, the HTTP status and S3 error code of every GET response.
         self.has_etag = True
         self.status_of_put = lambda condition: 200 if condition == f'"{self.etag()}"' else 412
 
@@ -67,7 +70,7 @@ class S3Script(unittest.TestCase):
         return subprocess.run([SCRIPT, *words], env=env, capture_output=True, text=True,
                               timeout=60, check=False)
 
-    def test_replaces_an_object_whether_the_store_wants_quotes_or_not(self):
+    def test_replaces_an_object_whether_or_not_the_store_accepts_quoted_etags(self):
         self.call("swap", "old", "quoted")
         self.assertEqual(self.bucket.object, b"quoted")
         for refusal in 412, 400:
@@ -76,7 +79,7 @@ class S3Script(unittest.TestCase):
             done = self.call("swap", self.bucket.object.decode(), f"bare {refusal}")
             self.assertEqual((done.returncode, self.bucket.object), (0, b"bare %d" % refusal))
 
-    def test_sends_no_etag_without_quotes_after_a_lost_race(self):
+    def test_does_not_retry_with_an_unquoted_etag_after_losing_a_race(self):
         """This store ignores a condition that it does not understand."""
         def another_machine_is_earlier(condition):
             self.bucket.object = b"other"
@@ -90,7 +93,7 @@ class S3Script(unittest.TestCase):
         self.assertIn("has no ETag", self.call("swap", "old", "new").stderr)
         self.assertEqual(self.bucket.object, b"old")
 
-    def test_names_the_reason(self):
+    def test_reports_the_cause_of_an_error(self):
         for self.bucket.error in (403, "SignatureDoesNotMatch"), (404, "NoSuchBucket"):
             done = self.call("read")
             self.assertEqual((done.returncode, done.stdout), (1, ""))
@@ -101,7 +104,7 @@ class S3Script(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (0, ""))
         self.assertIn("S3_REGION", self.call("read", S3_REGION="").stderr)
 
-    def test_gives_up_before_it_is_killed(self):
+    def test_times_out_before_it_would_be_killed(self):
         self.bucket.shutdown()
         self.assertIn("timed out", self.call("read", DUCK_TIMEOUT_MS="300").stderr)
 

@@ -1,9 +1,9 @@
-"""The scripts of examples/electors/ with real servers: does each of them replace a record only if
-it is still the old one, whatever somebody has written there?
+"""Tests the scripts in examples/electors/ against real servers. Each script must replace a record
+only if it is unchanged (compare-and-swap), whatever text it contains.
 
-usage: stores_test.py; needs root, and the servers: Debian's packages etcd-server, etcd-client and
-postgresql, and for S3 `weed` of SeaweedFS, for example from conda-forge. A test whose server is
-missing is skipped.
+usage: stores_test.py; needs root and the servers: the Debian packages etcd-server, etcd-client and
+postgresql, and for S3 the `weed` binary of SeaweedFS, for example from conda-forge. A test is
+skipped if its server is missing.
 """
 
 import json
@@ -32,12 +32,12 @@ def needs(*programs):
 
 
 class Store:
-    """The tests for each store."""
+    """The tests that every store must pass."""
 
     script = ""
 
     def call(self, *words, **variables):
-        """As the program calls it: killed after DUCK_TIMEOUT_MS, with exit code -9."""
+        """Runs the script like duckduckgoose: killed after DUCK_TIMEOUT_MS, with exit code -9."""
         env = os.environ | self.environment | {"DUCK_NAME": "mail", "DUCK_TIMEOUT_MS": "40000"}
         env |= variables
         limit = str(int(env["DUCK_TIMEOUT_MS"]) / 1000)
@@ -50,7 +50,7 @@ class Store:
         self.assertIn(reason, done.stderr)
 
     def read(self):
-        """As the program takes it: without the last new line. None: there is no record."""
+        """Returns the record without its final newline, or None if there is no record."""
         done = self.call("read")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         if not done.stdout:
@@ -58,7 +58,7 @@ class Store:
         self.assertEqual(done.stdout[-1], "\n")
         return done.stdout[:-1]
 
-    def test_makes_a_record_only_if_there_is_none(self):
+    def test_creates_a_record_only_if_none_exists(self):
         self.assertIsNone(self.read())
         self.call("swap", held_record("a", 1), held_record("a", 2))
         self.assertIsNone(self.read())
@@ -67,7 +67,7 @@ class Store:
         self.call("swap", "", held_record("b", 2))
         self.assertEqual(self.read(), held_record("a", 1))
 
-    def test_replaces_any_text_but_only_that(self):
+    def test_replaces_any_text_but_only_on_an_exact_match(self):
         for number, odd in enumerate(ODD):
             with self.subTest(odd):
                 self.write(odd)
@@ -92,7 +92,7 @@ class Store:
             self.assertEqual(self.read(), now)
             old = now
 
-    def test_gives_no_answer_if_the_server_is_gone(self):
+    def test_read_fails_without_output_if_the_server_is_down(self):
         self.stop()
         done = self.call("read", DUCK_TIMEOUT_MS="6000")
         self.assert_fails(done, "connect")
@@ -100,7 +100,7 @@ class Store:
 
 
 class Server(harness.ClusterTest):
-    """A server that ends with the test."""
+    """Runs a server process, and kills it when the test finishes."""
 
     def start(self, *words, **more):
         self.server = subprocess.Popen(words, cwd=self.folder, stdin=subprocess.DEVNULL,
@@ -129,14 +129,14 @@ class Etcd(Store, Server):
         subprocess.run(["etcdctl", "put", "--", "/duckduckgoose/mail", text], check=True,
                        env=os.environ | self.environment, stdout=subprocess.DEVNULL)
 
-    def test_waits_for_a_slow_answer(self):
-        """By default etcdctl gives up after 5 s, also if --lease is long."""
+    def test_waits_for_a_slow_response(self):
+        """By default, etcdctl times out after 5 s, even if --lease is long."""
         self.write("x")
         self.server.send_signal(signal.SIGSTOP)
         threading.Timer(6, self.server.send_signal, [signal.SIGCONT]).start()
         self.assertEqual(self.read(), "x")
 
-    def test_takes_the_variables_that_people_have_for_etcdctl(self):
+    def test_works_despite_the_users_own_etcdctl_variables(self):
         self.environment |= {"ETCDCTL_COMMAND_TIMEOUT": "5s", "ETCDCTL_DIAL_TIMEOUT": "3s",
                              "ETCDCTL_WRITE_OUT": "table", "ETCDCTL_API": "2"}
         self.call("swap", "", held_record("a", 1))
@@ -193,7 +193,7 @@ class Postgresql(Store, postgres.ServerTest):
                             f"AND backend_type = 'client backend' AND {condition}"))
 
     def start_standby(self):
-        """Returns its port."""
+        """Starts the standby server and returns its port."""
         port = str(harness.free_port())
         self.start_as_user("postgres", "-D", "standby", "-p", port)
         harness.until("the standby answers",
@@ -204,8 +204,10 @@ class Postgresql(Store, postgres.ServerTest):
         done = self.run_as_user("pg_basebackup -D standby -R --checkpoint=fast --no-sync")
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def test_leaves_one_write_waiting_while_the_standby_is_away(self):
-        """The settings of the server would confirm the write too early, or cancel it."""
+    def test_leaves_only_one_write_waiting_while_the_standby_is_down(self):
+        """Unless the script overrides them, these settings acknowledge the write too early or
+        cancel it.
+        """
         self.write(held_record("a", 1))
         self.copy_for_standby()
         for setting in ("synchronous_standby_names = '*'", "synchronous_commit = local",
@@ -213,7 +215,7 @@ class Postgresql(Store, postgres.ServerTest):
             self.sql(f"ALTER SYSTEM SET {setting}")
         self.sql("SELECT pg_reload_conf()")
         harness.until("it has reloaded", lambda: self.sql("SHOW synchronous_commit") == "local")
-        time.sleep(1)  # No query shows when the checkpointer has, and it turns the waiting on.
+        time.sleep(1)  # The checkpointer enables the wait, and no query shows when it has reloaded.
         for number in range(2, 7):
             done = self.call("swap", held_record("a", 1), held_record("a", number),
                              DUCK_TIMEOUT_MS="3000")
@@ -230,18 +232,18 @@ class Postgresql(Store, postgres.ServerTest):
         self.assert_fails(self.call("read", DUCK_TIMEOUT_MS="6000"), "locked")
         harness.until("its session is gone", lambda: self.sessions() == 1, 10)
 
-    def test_finds_the_primary_behind_a_silent_server_and_a_standby(self):
+    def test_finds_the_primary_after_an_unresponsive_server_and_a_standby(self):
         self.copy_for_standby()
         with socket.create_server(("127.0.0.1", 0)) as silent:
             ports = f"{silent.getsockname()[1]},{self.start_standby()},{self.port}"
             servers = {"PGHOST": "127.0.0.1,localhost,127.0.0.1", "PGPORT": ports}
             self.call("swap", "", held_record("a", 1), DUCK_TIMEOUT_MS="6000", **servers)
             self.assertEqual(self.read(), held_record("a", 1))
-            # As with --lease 20s. libpq alone would wait for 2 s.
+            # This is the timeout for --lease 20s. By itself, libpq would wait 2 s to connect.
             done = self.call("read", DUCK_TIMEOUT_MS="2000", **servers)
             self.assertEqual(done.stdout, held_record("a", 1) + "\n", done)
 
-    def test_says_how_to_make_the_table(self):
+    def test_explains_how_to_create_a_missing_table(self):
         self.sql("DROP TABLE duckduckgoose")
         self.assert_fails(self.call("read"), "not found in this database; run: CREATE TABLE")
 

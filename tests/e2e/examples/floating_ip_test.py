@@ -111,7 +111,7 @@ class FloatingIp(RunnersTest):
         self.hand_over(self.b)
         self.until_findings("name_nowhere")
         self.hand_over(self.a)
-        self.until_findings()  # The report of b must not outlive its script.
+        self.until_findings()  # The report from b must not outlive b's script.
         (self.api / "slow").unlink()
         self.assertEqual(self.until_more("lookups", 3), {"a"})
         self.assertEqual(self.read("requests").count("a"), 1, "the route was already right")
@@ -121,7 +121,7 @@ class FloatingIp(RunnersTest):
     def test_api_outage_is_reported_and_does_not_move_the_service(self):
         (self.api / "down").touch()
         self.hand_over(self.b)
-        token = self.hand_over(self.a)  # The service restarts where the route still leads.
+        token = self.hand_over(self.a)  # The service restarts on a, where the route still points.
         self.until_findings("name_nowhere")
         self.assertEqual(self.until_more("lookups", 10), {"a"})
         self.assertEqual(self.c.command("status", "--all")[0], 1)

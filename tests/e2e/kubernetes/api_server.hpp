@@ -25,8 +25,8 @@ inline std::string text_of(const std::string& path) {
   return text.str();
 }
 
-/// Plays the API server of Kubernetes to one client after the other, inside TLS, and is the pod of
-/// the client as well.
+/// A mock Kubernetes API server that serves one client at a time over TLS. It also provides the
+/// service account files of the client's pod.
 class ApiServer {
  public:
   ApiServer() {
@@ -52,7 +52,7 @@ class ApiServer {
   [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] const std::string& request() const { return request_; }
 
-  /// Gives the next client this answer, while `ask` runs.
+  /// Runs `ask`, and sends `answer` to the client that connects meanwhile.
   template <class Ask>
   auto answering(const std::string& answer, Ask ask) {
     const std::jthread server{[&] { serve(answer); }};
@@ -66,16 +66,16 @@ class ApiServer {
     trust::Tls tls{credentials, client.get(), trust::Tls::Side::server};
     for (;;) {
       const auto greeted = tls.do_handshake();
-      if (!greeted) return;  // the client refuses the certificate
+      if (!greeted) return;  // the client rejected the certificate
       if (greeted->need == trust::Tls::Need::none) break;
     }
     std::array<char, 4096> bytes{};
     const auto got = tls.read(bytes);  // the client sends its request in one piece
     request_.assign(bytes.data(), got ? got->bytes : 0);
     for (std::string_view rest = answer; !rest.empty();) {
-      constexpr std::size_t piece = 1000;  // so the client gets each answer in several parts
+      constexpr std::size_t piece = 1000;  // splits a long response into several TLS records
       const auto written = tls.write(rest.substr(0, piece));
-      if (!written) return;  // the client has heard enough
+      if (!written) return;  // the client closed the connection
       rest.remove_prefix(written->bytes);
     }
     tls.finish();

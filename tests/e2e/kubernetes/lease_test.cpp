@@ -15,7 +15,7 @@ using testing::HasSubstr;
 const std::string record =
     "holder=mail-1.4f1e9a20,token=1798030987246611,wait_ms=60000,nonce=9f3c1a7be204d856";
 
-/// What a real API server of version 1.34 has answered.
+/// Loads a response that was recorded from a real API server (Kubernetes 1.34).
 std::string recorded(const std::string& name) {
   const std::string text =
       test::text_of(DDG_SOURCE_DIR "/tests/e2e/kubernetes/answers/" + name + ".txt");
@@ -43,7 +43,7 @@ class Lease : public testing::Test {
   ApiServer server_;
 };
 
-TEST(LeaseName, has_names_as_kubernetes_permits_them) {
+TEST(LeaseName, accepts_only_valid_kubernetes_names) {
   EXPECT_EQ(parse_lease_name("kubernetes:default/mail-1.a").value().text(), "default/mail-1.a");
   EXPECT_EQ(parse_lease_name("kubernetes:mail").value().text(), "/mail");
   for (const char* const it : {"default/mail", "kubernetes:", "kubernetes:/mail",
@@ -59,11 +59,11 @@ TEST_F(Lease, has_no_record_when_it_is_new) {
                   "GET /apis/coordination.k8s.io/v1/namespaces/default/leases/mail HTTP/1.1\r\n"));
 }
 
-TEST_F(Lease, shows_its_record_and_its_version) {
+TEST_F(Lease, read_returns_the_record_and_its_version) {
   EXPECT_THAT(*read(recorded("held")), testing::MatchesRegex(record + ",version=[0-9]+"));
 }
 
-TEST_F(Lease, of_another_elector_has_its_holder_and_the_longer_wait) {
+TEST_F(Lease, held_by_another_elector_reports_that_holder_and_the_longer_wait) {
   const std::string taken = recorded("taken");
   const std::string shown = "holder=old-elector_3b9a,token=1798030987246611,wait_ms=";
   EXPECT_THAT(*read(taken), HasSubstr(shown + "60000"));
@@ -82,7 +82,7 @@ TEST_F(Lease, is_refused_if_kubernetes_chooses_the_holder) {
   EXPECT_THAT(answer.error().message, HasSubstr("spec.strategy is set; remove that field"));
 }
 
-TEST_F(Lease, is_replaced_by_one_patch_of_one_version) {
+TEST_F(Lease, swap_is_one_patch_conditional_on_the_resource_version) {
   ASSERT_TRUE(swap(recorded("held"), record));
   const std::string& sent = server_.request();
   EXPECT_THAT(sent, testing::StartsWith("PATCH "));
@@ -102,11 +102,11 @@ TEST_F(Lease, looks_free_to_other_electors_only_if_it_is) {
   EXPECT_THAT(written(), HasSubstr(R"("holderIdentity":"nobody","leaseDurationSeconds":6,)"));
 }
 
-TEST_F(Lease, that_another_write_has_changed_is_no_error) {
+TEST_F(Lease, swap_does_not_treat_a_conflict_as_an_error) {
   EXPECT_TRUE(swap(recorded("conflict"), record));
 }
 
-TEST_F(Lease, says_what_to_do_if_it_is_refused) {
+TEST_F(Lease, api_errors_have_a_helpful_message_and_exit_code) {
   const auto error = [this](const std::string& name) { return read(recorded(name)).error(); };
   EXPECT_EQ(error("missing").message,
             "Lease default/mail does not exist; apply the manifest that defines it");
@@ -118,7 +118,7 @@ TEST_F(Lease, says_what_to_do_if_it_is_refused) {
   EXPECT_THAT(error("late").message, HasSubstr(": Timeout: request did not complete"));
 }
 
-TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
+TEST_F(Lease, read_fails_on_a_truncated_malformed_or_oversized_response) {
   const std::string held = recorded("held");
   const std::string head = "HTTP/1.0 200 OK\r\n\r\n";
   for (const std::string& answer :
@@ -132,7 +132,7 @@ TEST_F(Lease, gives_no_record_if_the_answer_is_cut_wrong_or_too_long) {
   }
 }
 
-TEST_F(Lease, reports_changes_until_the_server_stops_it) {
+TEST_F(Lease, watch_reports_changes_until_the_server_closes_it) {
   int changes = 0;
   const ApiError end =
       server_.answering(recorded("watch"), [&](const ApiAccess& access, const ObjectName& lease) {
@@ -143,7 +143,7 @@ TEST_F(Lease, reports_changes_until_the_server_stops_it) {
   EXPECT_THAT(server_.request(), HasSubstr("fieldSelector=metadata.name%3Dmail "));
 }
 
-TEST_F(Lease, is_asked_with_the_present_token) {
+TEST_F(Lease, rereads_the_service_account_token_for_each_request) {
   std::ofstream{server_.directory() + "/token"} << "secret-2\n";
   ASSERT_TRUE(read(recorded("held")));
   EXPECT_THAT(server_.request(), HasSubstr("Bearer secret-2\r\n"));
@@ -152,7 +152,7 @@ TEST_F(Lease, is_asked_with_the_present_token) {
             exit_code::configuration);
 }
 
-TEST_F(Lease, is_only_read_from_a_server_with_the_right_certificate) {
+TEST_F(Lease, read_fails_if_the_server_certificate_does_not_verify) {
   const auto why = [this](const std::string& host) {
     return server_
         .answering(recorded("held"),

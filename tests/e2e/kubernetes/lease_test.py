@@ -1,6 +1,7 @@
-"""`duckduckgoose store` and `run` with a real API server, with the rights of the manifests.
+"""Tests `duckduckgoose store` and `run` against a real API server, with the permissions that the
+manifests grant.
 
-usage: lease_test.py PROGRAM; api_server.py says what it needs.
+usage: lease_test.py PROGRAM; see api_server.py for the requirements.
 """
 
 import json
@@ -41,7 +42,7 @@ class Lease(unittest.TestCase):
     def swap(self, *words):
         self.assertEqual(call("swap", *words), (0, "", ""))
 
-    def test_is_new_after_the_first_apply_and_stays_after_the_second(self):
+    def test_starts_empty_and_keeps_its_record_when_the_manifest_is_reapplied(self):
         new = self.read()
         self.assertRegex(new, r"^version=\d+$")
         self.swap(new, held_record("a", 1))
@@ -65,7 +66,7 @@ class Lease(unittest.TestCase):
             self.assertEqual(self.read(), now)
             old = now
 
-    def test_has_the_holder_of_another_elector(self):
+    def test_reports_a_holder_set_by_another_elector(self):
         self.swap(self.read(), held_record("a", 1))
         SERVER.kubectl("patch", "lease", "mail", "--type=merge", "--patch",
                        '{"spec": {"holderIdentity": "old_1", "leaseDurationSeconds": 15}}')
@@ -79,7 +80,7 @@ class Lease(unittest.TestCase):
             self.assertEqual(watch.stdout.readline(), "changed\n")
             watch.kill()
 
-    def test_says_which_right_is_missing(self):
+    def test_reports_which_permissions_are_missing(self):
         for what in ["read"], ["swap", "version=1", held_record("a", 1)], ["watch"]:
             code, text, errors = call(*what, name="other")
             self.assertEqual((code, text), (77, ""))
@@ -105,7 +106,7 @@ class Pods(RunTest):
                                                 "conditions": {"ready": True}}])
         harness.until("the EndpointSlice has the pod", is_published)
 
-    def test_make_the_lease_and_the_endpoint_slice_and_hand_both_on(self):
+    def test_create_the_lease_and_endpoint_slice_and_hand_both_over(self):
         SERVER.kubectl("delete", "lease", "mail", "--ignore-not-found")
         first = self.pod()
         self.until_published(1)
@@ -115,7 +116,7 @@ class Pods(RunTest):
         first.process.terminate()
         self.until_published(2)
 
-    def test_manifests_fit_the_profile_restricted(self):
+    def test_manifests_satisfy_the_restricted_pod_security_profile(self):
         SERVER.kubectl("create", "namespace", "strict")
         SERVER.kubectl("label", "namespace", "strict", "pod-security.kubernetes.io/warn=restricted")
         for name in "kubernetes.yml", "kubernetes-lease.yml":

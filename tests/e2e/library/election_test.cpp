@@ -21,7 +21,7 @@
 #include "rules.h"
 #include "wire/runner_protocol.hpp"
 
-/// The thread sanitizer asks for its options. A child may begin threads of its own.
+/// Tells ThreadSanitizer to let a forked child start threads.
 // NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
 extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
 
@@ -30,10 +30,10 @@ namespace {
 
 using namespace std::literals;
 
-constexpr auto limit = 50s;  ///< Only a failing test waits for so long.
+constexpr auto limit = 50s;  ///< Only a failing test waits this long.
 
-/// The end of the node. It gives the name to each program that waits, and takes it away again when
-/// the program has asked so often. With 0 it never prolongs a turn.
+/// A fake node. It grants a turn to every program that waits, and revokes it after `asks` renewal
+/// requests. If `asks` is 0, it never renews a lease.
 class FakeNode {
  public:
   explicit FakeNode(int asks, Duration lasts = 2s) : asks_{asks}, lasts_{lasts} {
@@ -57,7 +57,7 @@ class FakeNode {
   [[nodiscard]] ddg_options options() const {
     ddg_options options{};
     options.where = path_.c_str();
-    options.no_kill = 1;  // a sanitizer may stop this process for long
+    options.no_kill = 1;  // a sanitizer can pause this process for a long time
     return options;
   }
 
@@ -127,11 +127,11 @@ ddg_options in_memory() {
   return options;
 }
 
-TEST(Options, keep_their_size) {
+TEST(Options, struct_keeps_its_size_for_abi_compatibility) {
   EXPECT_EQ(sizeof(ddg_options), 56) << "programs that were compiled before would break";
 }
 
-TEST(Election, refuses_wrong_names_and_options) {
+TEST(Election, rejects_invalid_names_and_options) {
   const auto error_of = [](const char* name, const ddg_options& options) {
     errno = 0;
     EXPECT_EQ(ddg_join(name, &options), nullptr);
@@ -150,7 +150,7 @@ TEST(Election, refuses_wrong_names_and_options) {
   EXPECT_THROW(Election{"a b"}, std::system_error);
 }
 
-TEST(Election, says_why_there_is_no_turn) {
+TEST(Election, explains_that_no_node_is_listening) {
   ddg_options options{};
   options.where = "/nowhere.sock";
   Election mail{"mail", options};
@@ -158,13 +158,13 @@ TEST(Election, says_why_there_is_no_turn) {
   EXPECT_FALSE(mail.wait_for(1ms));
 }
 
-TEST(Election, has_a_reason_before_the_node_has_answered) {
+TEST(Election, suggests_waiting_again_before_the_node_has_responded) {
   FakeNode node{1000};
   Election mail{"mail", node.options()};
   EXPECT_TRUE(mail.why().contains("wait again with a non-zero timeout")) << mail.why();
 }
 
-TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {
+TEST(Election, explains_why_a_name_or_option_is_invalid) {
   const auto error_of = [](const std::string& name, const ddg_options& options) {
     try {
       return Election{name, options}.why();
@@ -185,8 +185,8 @@ TEST(Election, names_the_rule_that_a_name_or_an_option_breaks) {
   EXPECT_TRUE(error_of("mail", options).contains("priority"));
 }
 
-// A runner that keeps a program as a standby speaks to it as a node does.
-TEST(Election, finds_the_name_and_the_line_that_a_runner_has_set) {
+// A runner that keeps a program as a warm standby uses the same protocol as a node.
+TEST(Election, reads_the_name_and_socket_from_the_runners_environment) {
   FakeNode node{1000};
   ddg_options options = node.options();
   setenv("DUCK_LINE", options.where, 1);
@@ -204,7 +204,7 @@ TEST(Election, finds_the_name_and_the_line_that_a_runner_has_set) {
   unsetenv("DUCK_NAME");
 }
 
-TEST(Election, gives_each_turn_once) {
+TEST(Election, returns_each_turn_only_once) {
   Election mail{"mail", in_memory()};
   const auto turn = mail.wait_for(limit);
   ASSERT_TRUE(turn);
@@ -212,7 +212,7 @@ TEST(Election, gives_each_turn_once) {
   EXPECT_FALSE(mail.wait()) << "it has one already";
 }
 
-TEST(Election, is_woken_before_or_while_it_waits) {
+TEST(Election, wake_interrupts_the_current_or_next_wait) {
   Election mail{"mail", in_memory()};
   Election other{"mail", in_memory()};
   other.wake();
@@ -221,7 +221,7 @@ TEST(Election, is_woken_before_or_while_it_waits) {
   EXPECT_FALSE(other.wait());
 }
 
-TEST(Election, loses_its_time_at_once) {
+TEST(Election, simulated_lease_loss_ends_the_turn_immediately) {
   Election a{"mail", in_memory()};
   Election b{"mail", in_memory()};
   auto turn = a.wait_for(limit);
@@ -233,7 +233,7 @@ TEST(Election, loses_its_time_at_once) {
   EXPECT_GT(next->token(), turn->token());
 }
 
-TEST(Election, tells_event_loops_of_each_change) {
+TEST(Election, fd_becomes_readable_when_a_turn_begins_or_ends) {
   Election a{"mail", in_memory()};
   pollfd change{.fd = a.fd(), .events = POLLIN, .revents = 0};
   EXPECT_EQ(poll(&change, 1, -1), 1);
@@ -245,7 +245,7 @@ TEST(Election, tells_event_loops_of_each_change) {
   EXPECT_FALSE(turn->goes_on());
 }
 
-TEST(Election, leaves_the_name_to_a_turn_that_outlives_it) {
+TEST(Election, destructor_does_not_end_a_turn_in_progress) {
   auto mail = std::make_unique<Election>("mail", in_memory());
   Election other{"mail", in_memory()};
   auto turn = mail->wait_for(limit);
@@ -256,8 +256,8 @@ TEST(Election, leaves_the_name_to_a_turn_that_outlives_it) {
   EXPECT_TRUE(other.wait_for(0ms));
 }
 
-TEST(Election, waits_for_its_timeout_in_a_child_and_says_why_no_turn_comes) {
-  Election mail{"mail", in_memory()};  // its turn is ready, and stays that of the parent
+TEST(Election, wait_in_a_forked_child_times_out_and_explains_why) {
+  Election mail{"mail", in_memory()};  // its turn is ready, but belongs to the parent
   const pid_t child = fork();
   if (child == 0) {
     const auto begin = std::chrono::steady_clock::now();
@@ -273,7 +273,7 @@ TEST(Election, waits_for_its_timeout_in_a_child_and_says_why_no_turn_comes) {
   EXPECT_EQ(poll(&change, 1, 0), 1) << "the child has taken the news of its parent";
 }
 
-/// A turn of 9901 s, which nothing prolongs. So the time of the test itself does not count.
+/// A turn of 9901 s that is never renewed, so the test's own running time is negligible.
 struct LongTurn : testing::Test {
   static ddg_options killing(ddg_options options) {
     options.no_kill = 0;
@@ -284,7 +284,7 @@ struct LongTurn : testing::Test {
   std::optional<Turn> turn = mail.wait_for(limit);
 };
 
-TEST_F(LongTurn, ends_by_the_hardware_if_chrony_slows_the_other_clocks_down) {
+TEST_F(LongTurn, expires_by_the_hardware_clock_if_chrony_slows_the_other_clocks) {
   EXPECT_LE(timer_left(), 9'901 * 92 / 100) << "the kill would come late";
   clocks_pass(9'000, 9'000 * 92 / 100, 0);
   EXPECT_TRUE(turn->goes_on());
@@ -292,18 +292,18 @@ TEST_F(LongTurn, ends_by_the_hardware_if_chrony_slows_the_other_clocks_down) {
   EXPECT_FALSE(turn->goes_on());
 }
 
-TEST_F(LongTurn, goes_on_if_chrony_speeds_the_other_clocks_up) {
+TEST_F(LongTurn, continues_if_chrony_speeds_up_the_other_clocks) {
   clocks_pass(9'500, 9'500 * 108 / 100, 0);
   EXPECT_TRUE(turn->goes_on());
 }
 
-TEST_F(LongTurn, ends_while_the_machine_is_suspended) {
+TEST_F(LongTurn, expires_while_the_machine_is_suspended) {
   clocks_pass(0, 0, 9'902);
   EXPECT_FALSE(turn->goes_on());
 }
 
-// Threads wait, wake, join, look and fork at the same time, and the name comes and goes.
-TEST(Election, is_safe_among_threads_and_forks) {
+// Threads wait, wake, join, query and fork concurrently while turns begin and end.
+TEST(Election, is_thread_safe_and_fork_safe) {
   constexpr int turns = 50;
   FakeNode node{3};
   Election mail{"mail", node.options()};

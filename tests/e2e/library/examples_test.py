@@ -1,4 +1,4 @@
-"""The examples of the library are compiled, and run beside a node."""
+"""Compiles the library's examples and runs them against real nodes."""
 
 import pathlib
 import re
@@ -28,7 +28,7 @@ class Examples(WorkersTest):
         return [sys.executable, "-B", EXAMPLES / name]
 
     def check_turns(self, command, start):
-        """Two programs at one node: the second one begins when the first one is told to stop."""
+        """Runs two copies on one node. The second must take over when the first is stopped."""
         node = self.first()
         first = self.worker(node, *command)
         first.until_line(start)
@@ -37,30 +37,30 @@ class Examples(WorkersTest):
         second.until_line(start)
         return first.wait()
 
-    def test_worker(self):
-        """It is compiled with the command that the page names."""
+    def test_cpp_worker_hands_over_on_sigterm(self):
+        """The worker is compiled with the command from docs/library.md."""
         command = re.search(r"^g\+\+ .*(?= -o worker$)", PAGE, re.MULTILINE)[0]
         program = pathlib.Path(self.folder, "worker")
         subprocess.run(f"{command} -o {program}", shell=True, check=True, cwd=ROOT)
         self.assertEqual(self.check_turns([program], "sending mail"), 0)
 
-    def test_event_loop(self):
+    def test_event_loop_hands_over_on_sigterm(self):
         self.check_turns(self.compiled("event_loop"), "leading with token")
 
-    def test_worker_in_python(self):
+    def test_python_worker_hands_over_on_sigterm(self):
         self.check_turns(self.script("worker.py"), "sending mail")
 
-    def test_test(self):
+    def test_unit_test_example_passes(self):
         program = self.worker(self.node(), *self.compiled("lost_name"))
         self.assertEqual(program.wait(), 0, program.words())
 
-    def test_report(self):
+    def test_report_job_runs_and_exits(self):
         program = self.worker(self.first(), *self.script("report.py"))
         self.assertEqual(program.wait(), 0, program.words())
         program.until_line("writing the report with token")
 
     def check_client(self, *command):
-        """One without the library. It gives the name to another machine, and gets it back."""
+        """Checks that a client without the library hands the service over and gets it back."""
         nodes = self.cluster(3)
         client = self.worker(nodes[1], *command, "mail")
         client.until_line("starting with token")
@@ -72,11 +72,11 @@ class Examples(WorkersTest):
             to.until_line(start, times)
 
     @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
-    def test_client_in_javascript(self):
+    def test_javascript_client_hands_over_and_takes_over(self):
         self.check_client("node", EXAMPLES / "wait.js")
 
     @unittest.skipUnless(shutil.which("go"), "there is no Go")
-    def test_client_in_go(self):
+    def test_go_client_hands_over_and_takes_over(self):
         program = pathlib.Path(self.folder, "wait")
         environment = harness.environment(GOCACHE=self.folder, HOME=self.folder, GO111MODULE="off",
                                           CGO_ENABLED=0)
@@ -84,7 +84,7 @@ class Examples(WorkersTest):
                        env=environment)
         self.check_client(program)
 
-    def test_are_those_of_the_page(self):
+    def test_code_blocks_in_the_manual_match_the_example_files(self):
         files = "\n".join(it.read_text() for it in EXAMPLES.iterdir() if it.is_file())
         blocks = re.findall(r"^```(?:cpp|python)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
         self.assertEqual(len(blocks), 5)

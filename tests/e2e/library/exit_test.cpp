@@ -16,7 +16,7 @@
 namespace duckduckgoose {
 namespace {
 
-/// Its destructor lets the threads finish, like that of a pool of threads.
+/// Like a thread pool, this joins its threads in its destructor.
 struct Pool {
   ~Pool() {
     exits.set_value();
@@ -24,7 +24,7 @@ struct Pool {
     std::fputs("joined", stderr);
   }
 
-  /// Returns when the new thread sleeps in wait().
+  /// Starts a thread, and returns once it is blocked in wait().
   void start_waiting(Election& election) {
     std::promise<pid_t> id;
     auto known = id.get_future();
@@ -42,7 +42,8 @@ struct Pool {
   std::vector<std::thread> threads;
 };
 
-/// The elections are destroyed before the pool, while one thread has its turn and two others wait.
+/// Calls exit() while one thread has a turn and two others are waiting. The elections are destroyed
+/// before the pool.
 [[noreturn]] void exit_in_a_turn() {
   static const ddg_options options = [] {
     ddg_options it{};
@@ -64,11 +65,11 @@ struct Pool {
   begins.get_future().wait();
   pool.start_waiting(standby);
   pool.start_waiting(standby);
-  alarm(50);  // A wait that goes on would never end.
+  alarm(50);  // Kills the process if a wait is never interrupted.
   std::exit(0);
 }
 
-TEST(Exit, leaves_the_name_to_a_thread_and_ends_the_waits) {
+TEST(Exit, keeps_the_turn_of_a_running_thread_and_wakes_waiting_threads) {
   EXPECT_EXIT(exit_in_a_turn(), testing::ExitedWithCode(0), "^kept, joined$");
 }
 

@@ -1,4 +1,4 @@
-"""pip installs the library for Python into a virtual environment, as docs/library.md says."""
+"""Installs the Python library into a virtual environment with pip, following docs/library.md."""
 
 import pathlib
 import shutil
@@ -23,7 +23,7 @@ class Pip(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(LIBRARY, self.folder / "clone/library")
-        # The system's setuptools stand in for an index.
+        # Use the system's setuptools, so that no package index is needed.
         self.output_of(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages",
                        "env")
         self.python = self.folder / "env/bin/python"
@@ -40,13 +40,13 @@ class Pip(unittest.TestCase):
         shutil.rmtree(self.folder / "clone")
         self.assertRegex(self.output_of(self.python, "-c", PROGRAM), f"^True {self.folder}/env/")
 
-    def test_from_the_folder_with_its_types(self):
+    def test_installs_from_a_directory_with_type_hints(self):
         self.install_and_use("./clone/library")
         said = self.output_of("mypy", "--cache-dir=/dev/null", "--python-executable", self.python,
                               "-c", "import duckduckgoose; duckduckgoose.join(7)", code=1)
         self.assertIn('incompatible type "int"', said)
 
-    def test_from_a_git_url(self):
+    def test_installs_from_a_git_url(self):
         git = "git", "-C", "clone", "-c", "user.name=a", "-c", "user.email=a@b"
         for words in ("init",), ("add", "."), ("commit", "--message", "all"):
             self.output_of(*git, *words)

@@ -1,4 +1,4 @@
-"""A program of 32 bits, and the commands beside a program whose name has capital letters."""
+"""Tests the library in a 32-bit program, and the CLI with mixed-case service names."""
 
 import os
 import pathlib
@@ -15,13 +15,13 @@ from tests.support.library_fixture import SOURCES, WorkersTest
 
 class Programs(WorkersTest):
     @unittest.skipIf(os.geteuid() or platform.machine() != "x86_64", "needs root on x86-64")
-    def test_of_32_bits_are_killed_on_a_machine_that_is_up_for_a_month(self):
+    def test_32_bit_program_is_killed_on_lease_expiry_after_a_month_of_uptime(self):
         month = str(30 * 86400)
         wrapper = ("unshare", "--time", "--boottime", month, "--monotonic", month, "--kill-child")
         if subprocess.run([*wrapper, "true"], check=False).returncode:
             self.skipTest("there are no time namespaces here")
         program = pathlib.Path(self.folder, "program")
-        # Without -fwrapv, gcc may compute a product in 64 bits, and so hide that it overflows.
+        # Without -fwrapv, gcc might compute a product in 64 bits, which would hide an overflow.
         subprocess.run(["gcc", "-m32", "-fwrapv", "-idirafter", "/usr/include/x86_64-linux-gnu",
                         f"-I{ROOT / 'library'}", SOURCES / "thirty_two.c",
                         ROOT / "library/duckduckgoose.c", "-o", program], check=True)
@@ -38,7 +38,7 @@ class Capitals(WorkersTest):
         worker.until_line("waits")
         return worker
 
-    def test_are_taken_by_the_commands(self):
+    def test_cli_commands_accept_a_mixed_case_name(self):
         a, b, c = self.cluster_for_services()
         self.start(a, "sendMail").until_line("begin")
         second = self.start(b, "sendMail")
@@ -57,7 +57,7 @@ class Capitals(WorkersTest):
         self.assertEqual(c.command("handover", "--name", "sendMail")[0], 0)
         second.until_line("begin")
 
-    def test_are_taken_by_run_only_for_a_warm_command(self):
+    def test_run_accepts_a_mixed_case_name_only_with_warm(self):
         node = self.first_for_services()
         run = harness.PROGRAM, "run", "--name", f"sendMail{node.port}"
         self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{run[-1]}", ignore_errors=True)
@@ -68,7 +68,7 @@ class Capitals(WorkersTest):
         runner.signal(signal.SIGTERM)
         runner.wait()
 
-    def test_that_are_wrong_get_the_right_spelling(self):
+    def test_name_in_the_wrong_case_gets_a_suggestion(self):
         node = self.first_for_services()
         for name in "sendMail", "report":
             self.start(node, name).until_line("begin")

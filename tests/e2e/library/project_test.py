@@ -1,4 +1,4 @@
-"""A project of somebody else uses the library in all ways that docs/library.md names.
+"""Builds a third-party project with the library, in each way that docs/library.md describes.
 
 usage: project_test.py LIBRARY
 """
@@ -47,7 +47,7 @@ class Project(unittest.TestCase):
         shutil.copy(ROOT / "examples/library/lost_name.cpp", self.source / "main.cpp")
 
     def check(self, how, *settings, compilers=("g++", "clang++-19")):
-        """Builds and runs the program. No option of ours may reach it."""
+        """Builds and runs the program, and checks that none of our compiler flags leak into it."""
         (self.source / "CMakeLists.txt").write_text(PROJECT.format(how=how))
         for compiler in compilers:
             build = self.folder / compiler
@@ -79,7 +79,7 @@ class Project(unittest.TestCase):
             run(self.folder / "main", env={"LD_LIBRARY_PATH": prefix / "lib"})
             shutil.rmtree(prefix)
 
-    def test_fetches_it_with_git(self):
+    def test_builds_with_fetchcontent_from_git(self):
         clone = self.folder / "clone"
         shutil.copytree(ROOT / "library", clone / "library")
         git = "git", "-C", clone, "-c", "user.name=a", "-c", "user.email=a@b"
@@ -92,11 +92,11 @@ FetchContent_Declare(duckduckgoose GIT_REPOSITORY file://{clone} GIT_TAG main
   SOURCE_SUBDIR library)
 FetchContent_MakeAvailable(duckduckgoose)""", compilers=["g++"])
 
-    def test_brings_it_along(self):
+    def test_builds_with_a_vendored_copy(self):
         shutil.copytree(ROOT / "library", self.source / "third_party/duckduckgoose")
         self.check("add_subdirectory(third_party/duckduckgoose)")
 
-    def test_sees_only_the_functions_of_the_header(self):
+    def test_shared_library_exports_only_the_public_functions(self):
         lines = run("nm", "--dynamic", "--defined-only", LIBRARY).splitlines()
         self.assertEqual([it.split()[-1] for it in lines], [f"ddg_{it}" for it in FUNCTIONS])
         self.assertIn("[libduckduckgoose.so.0]", run("readelf", "--dynamic", LIBRARY))

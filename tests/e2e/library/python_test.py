@@ -1,4 +1,4 @@
-"""When the module for Python gives a name away, and when its waits end. It needs no node.
+"""Tests when the Python module releases a service and when its waits return. Needs no node.
 
 usage: python_test.py LIBRARY
 """
@@ -23,14 +23,14 @@ from tests.support.fake_socket_node import FakeSocketNode
 
 LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
 MODULES = ROOT / "library"
-LIMIT = 50  # Only a failing test waits for so many seconds.
-ctypes.CDLL(str(LIBRARY))  # Now the module finds the library by its name.
+LIMIT = 50  # Seconds. Only a failing test waits this long.
+ctypes.CDLL(str(LIBRARY))  # Preloaded, so that the module can load it by name.
 from library import duckduckgoose  # noqa: E402
 
 
 class MemoryTest(unittest.TestCase):
     def join(self):
-        """Each test has a name of its own, because some turns never end."""
+        """Joins under a name unique to this test, because some turns never end."""
         return duckduckgoose.join(self.id()[-64:].lstrip("._"), "memory")
 
     def is_free(self):
@@ -40,7 +40,7 @@ class MemoryTest(unittest.TestCase):
 
     def output_of(self, program):
         variables = {"LD_LIBRARY_PATH": str(LIBRARY.parent), "PYTHONPATH": str(MODULES),
-                     "PYTHONWARNINGS": "ignore:This process"}  # Python 3.12 warns of each fork
+                     "PYTHONWARNINGS": "ignore:This process"}  # Python 3.12 warns about fork()
         done = subprocess.run([sys.executable, "-B", "-c", textwrap.dedent(program)], text=True,
                               env=os.environ | variables, timeout=LIMIT, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -49,15 +49,15 @@ class MemoryTest(unittest.TestCase):
 
 
 class NameStays(MemoryTest):
-    def test_if_the_program_keeps_no_variable(self):
+    def test_if_the_program_keeps_no_reference(self):
         self.join().wait()
         self.assertFalse(self.is_free())
 
-    def test_if_the_program_takes_one_turn_by_next(self):
+    def test_if_the_turn_was_taken_with_next(self):
         turn = next(iter(self.join()))
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
-    def test_if_a_generator_has_passed_the_turn_on(self):
+    def test_if_the_turn_was_yielded_by_a_generator(self):
         turn = next(it for it in self.join())
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
@@ -68,7 +68,7 @@ class NameStays(MemoryTest):
             yield turn
         self.assertFalse(next(work(self.join())).goes_on())
 
-    def test_if_the_program_takes_one_turn_by_unpacking(self):
+    def test_if_the_turn_was_taken_by_unpacking(self):
         turn, = itertools.islice(self.join(), 1)
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
@@ -100,7 +100,7 @@ class NameStays(MemoryTest):
 
 
 class NameGoes(MemoryTest):
-    def test_when_break_or_an_exception_ends_a_pass_of_for(self):
+    def test_when_break_or_an_exception_leaves_the_for_loop(self):
         mail = self.join()
         for _, turn in enumerate(mail):
             break
@@ -110,17 +110,17 @@ class NameGoes(MemoryTest):
                 raise KeyError
         self.assertFalse(turn.goes_on())
 
-    def test_when_break_ends_a_long_pass_of_for(self):
-        """Python writes the jump over so long a body in two instructions."""
+    def test_when_break_leaves_a_for_loop_with_a_long_body(self):
+        """Python compiles a jump over such a long body into two instructions."""
         variables = {"mail": self.join()}
         exec("for turn in mail:\n" + " x = 1\n" * 300 + " break", variables)
         self.assertFalse(variables["turn"].goes_on())
 
-    def test_when_the_next_pass_of_for_begins(self):
+    def test_when_the_next_iteration_begins(self):
         first, second = itertools.islice(self.join(), 2)
         self.assertEqual((first.goes_on(), second.goes_on()), (False, True))
 
-    def test_by_close_in_a_turn(self):
+    def test_when_the_election_is_closed_during_a_turn(self):
         mail = self.join()
         for turn in mail:
             mail.close()
@@ -129,11 +129,11 @@ class NameGoes(MemoryTest):
         mail.wake()
         self.assertRaises(ValueError, mail.wait)
 
-    def test_with_an_election_that_is_dropped_without_a_turn(self):
+    def test_when_an_election_without_a_turn_is_garbage_collected(self):
         self.join()
         self.assertTrue(self.is_free())
 
-    def test_and_close_leaves_no_descriptor(self):
+    def test_without_leaking_a_file_descriptor_on_close(self):
         gc.collect()
         before = os.listdir("/proc/self/fd")
         with self.join() as mail, mail.wait(), self.join() as other:
@@ -154,7 +154,7 @@ class Waits(MemoryTest):
             self.assertLess(time.monotonic(), end)
             time.sleep(0.001)
 
-    def test_of_all_threads_end_by_close(self):
+    def test_close_interrupts_the_waits_of_all_threads(self):
         results = []
         threads = [threading.Thread(target=lambda: results.append(list(self.mail)), daemon=True)
                    for _ in range(3)]
@@ -167,7 +167,7 @@ class Waits(MemoryTest):
             thread.join(LIMIT)
         self.assertEqual(results, [[], [], []])
 
-    def test_end_by_close_in_a_signal_handler(self):
+    def test_close_in_a_signal_handler_interrupts_a_wait(self):
         def signal_main_thread():
             self.until_asleep(threading.main_thread())
             signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
@@ -175,7 +175,7 @@ class Waits(MemoryTest):
         threading.Thread(target=signal_main_thread).start()
         self.assertIsNone(self.mail.wait(float("inf")))
 
-    def test_sleep_in_a_child_and_have_a_reason(self):
+    def test_wait_in_a_forked_child_does_not_spin_and_explains_its_failure(self):
         self.assertRegex(self.output_of("""
             import duckduckgoose, os, sys
             mail = duckduckgoose.join("mail", "memory")
@@ -242,7 +242,7 @@ class Refusal(unittest.TestCase):
 
 
 class Errors(unittest.TestCase):
-    def test_name_the_rule(self):
+    def test_explain_why_a_name_or_option_is_invalid(self):
         for rule, name, options in (("1 to 64 letters", "jobs/mail", {}),
                                     ("1 to 64 letters", "mail\0two", {}),
                                     ("without a host", "mail", {"where": "a:4001"}),

@@ -3,7 +3,7 @@
 
 #include <time.h>
 
-// The library gets clocks that a test can put forward, and a timer that kills nobody.
+// Gives the library clocks that a test can advance, and a timer that does not kill the process.
 static int64_t ahead[CLOCK_BOOTTIME + 1];
 static int64_t timer_end;
 
@@ -21,7 +21,7 @@ static int fake_timer_settime(timer_t timer, int flags, const struct itimerspec*
 #define timer_settime fake_timer_settime
 #include "duckduckgoose.c"  // NOLINT(bugprone-suspicious-include)
 
-// CLOCK_MONOTONIC comes first, so that no thread sees a suspension that is too long.
+// Advance CLOCK_MONOTONIC first, so that no other thread overestimates the time spent suspended.
 void clocks_pass(int64_t hardware, int64_t corrected, int64_t suspended) {
   __atomic_add_fetch(&ahead[CLOCK_MONOTONIC], corrected, __ATOMIC_SEQ_CST);
   __atomic_add_fetch(&ahead[CLOCK_BOOTTIME], corrected + suspended, __ATOMIC_SEQ_CST);

@@ -1,28 +1,28 @@
-/* The rules of library/duckduckgoose.c, which are static there. Times are microseconds. */
+/* Exposes the static lease logic of library/duckduckgoose.c. Times are in microseconds. */
 #pragma once
 #include <stdint.h>
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-/* A program that fetches each turn at once, unless it `hangs`. */
+/* Models a program that accepts each turn immediately, unless `hangs` is set. */
 struct rules* rules_for(const char* name, int64_t stop);
 void rules_free(struct rules*);
 void rules_ask(struct rules*, int64_t now, char line[4096]);
 void rules_read(struct rules*, int64_t now, const char* line, int hangs);
 void rules_lapse(struct rules*, int64_t now);
 void rules_stopped(struct rules*);
-int64_t rules_until(const struct rules*); /* 0: there is no turn. */
+int64_t rules_until(const struct rules*); /* 0 if there is no turn. */
 int64_t rules_good_until(const struct rules*);
 int64_t rules_over_at(const struct rules*);
 uint64_t rules_token(const struct rules*);
 const char* rules_why(const struct rules*);
-void rules_hear(const char* line); /* as the first line of a node */
+void rules_hear(const char* line); /* Parses `line` as a node's first message. */
 
-/* These two count seconds. The clocks of the library jump: the one of the hardware, those that
- * chrony corrects, and the one that also counts a suspension. */
+/* These two functions use seconds. clocks_pass() advances the library's clocks: the hardware clock,
+ * the clocks that chrony adjusts, and the clock that also counts time spent suspended. */
 void clocks_pass(int64_t hardware, int64_t corrected, int64_t suspended);
-int64_t timer_left(void); /* until the kill, by CLOCK_BOOTTIME */
+int64_t timer_left(void); /* Time until the kill timer fires, on CLOCK_BOOTTIME. */
 
 #ifdef __cplusplus
 }

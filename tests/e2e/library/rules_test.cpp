@@ -15,7 +15,8 @@
 namespace duckduckgoose::names {
 namespace {
 
-/// It speaks only in lines, so this also shows that both sides understand them.
+/// Drives the library through encoded messages, which also tests that both sides agree on the
+/// format.
 struct OfLibrary final : Holder {
   std::unique_ptr<rules, decltype(&rules_free)> its{rules_for("mail", 8'000'000), rules_free};
   RunnerRequest request(Instant now) override {
@@ -42,14 +43,14 @@ struct OfLibrary final : Holder {
   bool must_end() override { return until() && rules_good_until(its.get()) == 0; }
 };
 
-TEST(Library, keeps_the_rules_of_a_holder) {
+TEST(Library, passes_the_shared_lease_holder_cases) {
   for (const Case& it : cases) {
     OfLibrary holder;
     play(it, holder);
   }
 }
 
-// ---- Rules of the library alone.
+// ---- Behaviour specific to the library.
 
 constexpr std::int64_t ms = 1000;
 constexpr const char* given =
@@ -60,12 +61,12 @@ struct LibraryAlone : testing::Test {
   std::unique_ptr<rules, decltype(&rules_free)> its{rules_for("mail", 300 * ms), rules_free};
   std::array<char, 4096> line{};
 
-  /// The last question said this about the name.
+  /// Whether the last request reported this state.
   bool said(const std::string& is) { return std::string{line.data()}.contains("\"" + is + "\""); }
   void request(std::int64_t now) { rules_ask(its.get(), now, line.data()); }
 };
 
-TEST_F(LibraryAlone, has_a_quarter_of_a_promise_to_end_its_work_if_no_node_answers) {
+TEST_F(LibraryAlone, gets_a_quarter_of_the_promise_to_stop_if_the_lease_is_not_renewed) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 0);
   EXPECT_EQ(rules_good_until(its.get()), (1979 - 250) * ms);
@@ -76,7 +77,7 @@ TEST_F(LibraryAlone, has_a_quarter_of_a_promise_to_end_its_work_if_no_node_answe
   EXPECT_STREQ(rules_why(its.get()), "the lease was not renewed");
 }
 
-TEST_F(LibraryAlone, has_its_own_time_to_end_its_work_if_the_name_moves) {
+TEST_F(LibraryAlone, gets_its_configured_stop_time_on_a_handover) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 0);
   request(100 * ms);
@@ -87,7 +88,7 @@ TEST_F(LibraryAlone, has_its_own_time_to_end_its_work_if_the_name_moves) {
   EXPECT_EQ(rules_over_at(its.get()), 401 * ms);
 }
 
-TEST_F(LibraryAlone, gives_a_turn_back_that_the_program_does_not_fetch) {
+TEST_F(LibraryAlone, releases_a_turn_that_the_program_does_not_accept_in_time) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 1);
   rules_lapse(its.get(), 300 * ms);
@@ -98,14 +99,14 @@ TEST_F(LibraryAlone, gives_a_turn_back_that_the_program_does_not_fetch) {
   EXPECT_TRUE(said("over")) << line.data();
 }
 
-TEST_F(LibraryAlone, reads_lines_with_texts_and_keys_that_it_does_not_know) {
+TEST_F(LibraryAlone, handles_unknown_keys_escaped_strings_and_truncated_lines) {
   request(0);
   const std::string more = R"({ "new" : {"token": 1, "list": ["}", "\"type\":", "\\"]}, "type" : )"
                            R"("answer" , "number" : 1 , "goose": "b:4001", "why": "\"\u001b b\\"})";
   rules_read(its.get(), 1 * ms, more.c_str(), 0);
   EXPECT_STREQ(rules_why(its.get()), "\"? b\\");
   EXPECT_EQ(rules_until(its.get()), 0);
-  // A line that was cut anywhere gives no turn, and nothing is read beyond its end.
+  // A line truncated before cluster_id grants no turn, and nothing is read past the end of a line.
   for (std::size_t size = 0; size + 1 < std::string{given}.size(); ++size) {
     const std::string cut = std::string{given}.substr(0, size);
     rules_read(its.get(), 1 * ms, std::vector<char>(cut.c_str(), cut.c_str() + size + 1).data(), 0);
@@ -115,8 +116,8 @@ TEST_F(LibraryAlone, reads_lines_with_texts_and_keys_that_it_does_not_know) {
   }
 }
 
-// The address sanitizer sees the fault.
-TEST(Library, reads_nothing_beyond_a_hello_that_is_cut) {
+// Relies on AddressSanitizer to detect an out-of-bounds read.
+TEST(Library, does_not_read_past_the_end_of_a_truncated_hello) {
   const std::string hello = R"({"type":"node","protocol":[1,1],"refused":"no \\ \u001b"})";
   for (std::size_t size = 0; size <= hello.size(); ++size) {
     const std::string cut = hello.substr(0, size);

@@ -1,4 +1,4 @@
-// Works for ever, also when its turn is over. programs_test.py compiles it for 32 bits.
+// Keeps running even after its turn has ended. programs_test.py compiles it as a 32-bit program.
 #include <stdio.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-"""What happens to a program that has a name: the table in docs/library.md, with three nodes."""
+"""Tests the table "What happens to the active program" in docs/library.md on three nodes."""
 
 import os
 import shutil
@@ -28,7 +28,7 @@ class Turns(WorkersTest):
         return worker
 
     def two(self, *words, **options):
-        """The first one has the name, and the second one waits for it."""
+        """Starts an active worker and a spare, and returns them in that order."""
         first = self.start(self.machines[1], *words, **options)
         first.until_line("begin")
         second = self.start(self.machines[2])
@@ -40,7 +40,7 @@ class Turns(WorkersTest):
         code, out, err = self.machines[0].command("handover", "--name", "mail")
         self.assertEqual(code, 0, out + err)
 
-    def test_end_when_an_operator_moves_the_name(self):
+    def test_end_when_an_operator_hands_the_service_over(self):
         first, second = self.two()
         self.move()
         self.assertGreater(token_of(second), token_of(first))
@@ -51,14 +51,14 @@ class Turns(WorkersTest):
         self.move()
         first.until_line("begin", 2)
 
-    def test_end_by_the_kernel_if_the_program_does_not_stop_in_its_time(self):
+    def test_program_is_killed_if_it_exceeds_its_stop_time(self):
         first, second = self.two("stubborn", stop_time=6.5)
         answer = self.ask(self.machines[0], "/names/mail/handover", b"{}")
         self.assertIn("which can take up to 6.5 s", answer["detail"])
         self.assertEqual(first.wait(), -signal.SIGKILL)
         self.assertGreater(token_of(second), token_of(first))
 
-    def test_go_on_when_the_node_restarts_or_crashes(self):
+    def test_continue_when_the_node_restarts_or_crashes(self):
         first, second = self.two()
         node, times = self.machines[1], 0
         for number in (signal.SIGTERM, signal.SIGKILL):
@@ -70,56 +70,56 @@ class Turns(WorkersTest):
         self.assertEqual(len(first.lines("begin")), 1)
         self.assertEqual(first.lines("end") + second.lines("begin"), [])
 
-    def test_end_in_time_when_the_node_stays_away(self):
+    def test_end_before_the_lease_expires_if_the_node_stays_down(self):
         first, second = self.two()
         self.machines[1].kill()
         self.assertEqual(first.until_line("end"), "end True the lease was not renewed")
         second.until_line("begin")
         self.assertTrue(first.runs())
 
-    def test_end_by_the_kernel_if_the_program_is_stopped(self):
+    def test_program_is_killed_if_it_is_frozen(self):
         first, second = self.two("alone")
         first.signal(signal.SIGSTOP)
         self.assertEqual(first.wait(), -signal.SIGKILL)
         second.until_line("begin")
 
-    def test_end_at_once_with_a_program_that_never_starts_others(self):
+    def test_end_immediately_when_a_program_with_the_alone_option_dies(self):
         first, second = self.two("alone")
         first.kill()
         second.until_line("begin")
         self.assert_says(self.machines[1], "mail is no longer on this machine: it has stopped")
 
-    def test_end_in_time_with_a_program_that_may_have_started_others(self):
+    def test_end_by_lease_expiry_when_a_program_that_might_have_children_dies(self):
         first, second = self.two()
         first.kill()
         second.until_line("begin")
         self.assert_says(self.machines[1], "mail is no longer on this machine: its runner did")
 
-    def test_are_not_inherited(self):
+    def test_are_not_inherited_by_a_forked_child(self):
         first, _ = self.two("forks")
         self.assertEqual(first.until_line("child"), "child False 0.0 None")
 
-    def test_go_to_the_next_start_of_a_program_whose_child_is_left(self):
+    def test_restarted_program_gets_a_turn_despite_a_leftover_child(self):
         first = self.start(self.machines[1], "pools", "alone")
         self.addCleanup(kill, int(first.until_line("child").split()[1]))
         first.until_line("begin")
         first.kill()
         self.start(self.machines[1]).until_line("begin")
 
-    def test_come_to_a_program_that_begins_to_wait_later_than_its_stop_time(self):
+    def test_program_gets_a_turn_even_if_it_first_waits_after_its_stop_time(self):
         node = self.machines[1]
         late = self.start(node, "blocks", "sleeps", stop_time=1)
         self.assert_says(node, "mail is no longer on this machine")
         late.signal(signal.SIGUSR1)
         late.until_line("begin")
 
-    def test_do_not_end_a_program_that_has_replaced_this_one(self):
+    def test_program_is_not_killed_after_exec(self):
         first, second = self.two("execs")
         second.until_line("begin")
         self.assertTrue(alive(first.process.pid))
 
     @unittest.skipIf(os.geteuid() or not shutil.which("unshare"), "needs root and namespaces")
-    def test_end_the_first_process_of_a_container(self):
+    def test_program_is_killed_even_as_pid_1_of_a_container(self):
         wrapper = ("unshare", "--pid", "--fork", "--kill-child")
         if subprocess.run([*wrapper, "true"], check=False).returncode:
             self.skipTest("there are no PID namespaces here")
@@ -128,7 +128,7 @@ class Turns(WorkersTest):
         self.assertEqual(first.wait(), 128 + signal.SIGKILL)
         second.until_line("begin")
 
-    def test_tell_the_others_where_the_name_is(self):
+    def test_spares_are_told_where_the_service_is_running(self):
         first = self.start(self.machines[1])
         first.until_line("begin")
         place = self.machines[1].address

@@ -1,5 +1,5 @@
-"""The worker of examples/library under `run --warm`, on three machines. Whatever happens to the one
-that has the name, it never works again after the next one has begun.
+"""Runs the worker from examples/library under `run --warm` on three machines. Whatever happens to
+the active worker, it must never do any work after its successor has started.
 """
 
 import contextlib
@@ -18,7 +18,7 @@ from tests.support.runner_fixture import RunnersTest
 class Warm(RunnersTest):
     def setUp(self):
         super().setUp()
-        self.name = "mail"  # that of the example
+        self.name = "mail"  # The name that the example uses.
         self.program = pathlib.Path(self.folder, "worker")
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", self.program], check=True)
@@ -31,7 +31,7 @@ class Warm(RunnersTest):
         self.assertEqual(self.tokens(), sorted(self.tokens()))
 
     def remove_notes(self):
-        """Other tests may run a command of the same name."""
+        """Removes only this test's files, because other tests might use the same service name."""
         notes = pathlib.Path("/run/duckduckgoose-names/mail")
         for it in self.nodes:
             shutil.rmtree(notes / str(it.port), ignore_errors=True)
@@ -52,13 +52,13 @@ class Warm(RunnersTest):
         return [int(it.split()[-1]) for it in self.lines()]
 
     def turn(self, after=0):
-        """Waits for a turn with a higher token. Returns it, its runner, and its worker."""
+        """Waits for a token above `after`. Returns the token, its runner and the worker's PID."""
         harness.until("a turn begins", lambda: max(self.tokens(), default=0) > after)
         port = int(self.mail()["goose"]["address"].split(":")[-1])
         runner = next(it for it in self.runners if it.port == port)
         return max(self.tokens()), runner, processes.child_named(runner.process.pid, "worker")
 
-    def test_moves_by_an_operator_and_the_program_stays(self):
+    def test_handover_keeps_the_program_running(self):
         token, first, worker = self.turn()
         for _ in range(2):
             self.assertEqual(self.machines[0].command("handover", "--name", "mail")[0], 0)
@@ -66,7 +66,7 @@ class Warm(RunnersTest):
         self.assertEqual(processes.child_named(first.process.pid, "worker"), worker)
         self.until_all_wait()
 
-    def test_takes_no_token_from_beyond_the_line_of_a_hook(self):
+    def test_hook_message_is_not_parsed_past_the_end_of_its_line(self):
         _, _, worker = self.turn()
         variables = pathlib.Path(f"/proc/{worker}/environ").read_text().split("\0")
         with socket.socket(socket.AF_UNIX) as hook:
@@ -75,7 +75,7 @@ class Warm(RunnersTest):
             hook.sendall(b"begin \n77")
             self.assertEqual(hook.recv(100), b"")
 
-    def test_moves_when_the_program_is_killed_or_stopped(self):
+    def test_fails_over_when_the_program_is_killed_or_frozen(self):
         token, runner, worker = self.turn()
         for number in signal.SIGKILL, signal.SIGSTOP:
             os.kill(worker, number)
@@ -83,9 +83,9 @@ class Warm(RunnersTest):
             token, next_runner, worker = self.turn(token)
             self.assertIsNot(next_runner, runner)
             runner = next_runner
-            self.until_all_wait()  # the command runs again
+            self.until_all_wait()  # The runner restarts the command.
 
-    def test_moves_when_the_runner_stops_or_dies(self):
+    def test_fails_over_when_the_runner_stops_dies_or_freezes(self):
         token, runner, worker = self.turn()
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0, runner.words())

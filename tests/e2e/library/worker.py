@@ -1,4 +1,4 @@
-"""Waits for a name, and prints what happens: worker.py NAME STOP_TIME WORD..."""
+"""Joins an election and prints what happens. Usage: worker.py NAME STOP_TIME WORD..."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""What the tests of the web UI share: a real Chromium, and fake nodes that serve the real page."""
+"""Fixtures for the web UI tests: a real Chromium, and fake nodes that serve the real page."""
 
 import tempfile
 import urllib.request
@@ -33,7 +33,7 @@ class PageTest(harness.ClusterTest):
         return self.browser.run(script)
 
     def until_shown(self, *parts, without=()):
-        """Waits until a reader sees all these words, and none of the others."""
+        """Waits until the visible text contains all of `parts` and none of `without`."""
         def seen():
             text = " ".join(self.browser.text().split())
             return all(it in text for it in parts) and not any(it in text for it in without)
@@ -45,7 +45,7 @@ class PageTest(harness.ClusterTest):
                                  f"Browser errors: {self.browser.errors()}") from None
 
     def fake_node(self, **changes):
-        """One more fake node. It has the page and the state of a real one."""
+        """Starts a fake node that serves the page, status and history copied from a real node."""
         if self.page is None:
             real = self.first()
             request = urllib.request.Request(f"http://{real.address}/",

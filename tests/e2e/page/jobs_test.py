@@ -45,7 +45,7 @@ class Jobs(PageTest):
         self.until_shown(f"succeeded on {node.address}", without=["last success: none"])
         self.assertEqual(self.browser.errors(), [])
 
-    def test_those_that_need_attention_come_first(self):
+    def test_sorts_jobs_that_need_attention_first(self):
         self.show(EVERY_STATE)
         self.until_shown("took 2 min", "running on a:1", "attempt 2", "a later run was skipped",
                          "waiting invoked at", without=["undefined", "NaN"])

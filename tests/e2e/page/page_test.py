@@ -10,11 +10,11 @@ from tests.e2e.page.fixture import PageTest, main
 from tests.support import harness
 from tests.support.fake_page_node import FakePageNode
 
-READERS_MAX = 16  # pages that read the events of one node
+READERS_MAX = 16  # The maximum number of pages that can stream events from one node.
 
 
 class Page(PageTest):
-    def test_tells_of_an_election_and_a_death(self):
+    def test_reports_the_first_election_and_a_failover(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         asked, other = (it for it in nodes if it is not goose)
@@ -41,7 +41,7 @@ class Page(PageTest):
                          without=["Machines", "History"])
         self.assertEqual(self.browser.errors(), [])
 
-    def test_says_that_a_cut_node_cannot_know_the_goose(self):
+    def test_shows_that_an_isolated_node_sees_no_goose(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         asked, other = (it for it in nodes if it is not goose)
@@ -53,7 +53,7 @@ class Page(PageTest):
                          "2 of 3 voters", "unreachable for", "No goose for")
         self.assertEqual(self.run_in_page("document.querySelectorAll('.gap').length"), 1)
 
-    def test_goes_to_another_node_when_its_own_one_dies(self):
+    def test_redirects_to_another_node_when_its_node_dies(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         self.look_at(goose)
@@ -69,7 +69,7 @@ class Page(PageTest):
         links = self.run_in_page("[...document.querySelectorAll('#moved a')].map((it) => it.href)")
         self.assertIn(f"http://{goose.address}/", links)
 
-    def test_shows_the_words_of_people_as_text(self):
+    def test_shows_untrusted_html_as_plain_text(self):
         bad = "<script>document.title='bad'</script><img src=x onerror=document.title='bad'>"
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
@@ -86,7 +86,7 @@ class Page(PageTest):
         self.assertEqual(self.run_in_page("document.images.length + document.scripts.length"), 1)
         self.assertIn("is the goose", self.run_in_page("document.title"))
 
-    def test_and_a_page_of_another_site_see_nothing_of_each_other(self):
+    def test_blocks_cross_origin_requests_and_framing(self):
         node = self.first()
         site = FakePageNode("<p>a site</p>", {"Content-Type": "text/html"}, harness.free_port())
         self.addCleanup(site.close)
@@ -107,14 +107,14 @@ class Page(PageTest):
         self.assertEqual(self.run_in_page(read.format(site.address)), "TypeError")
         self.assertEqual(len(site.asked), asked, "the page has asked another site")
 
-    def test_never_takes_an_older_answer_for_a_newer_one(self):
+    def test_never_replaces_a_newer_status_with_a_stale_one(self):
         old = self.fake_node()
         token, goose = old.status["token"], old.status["goose"]
         new = {"token": token + 1, "sequence": old.status["sequence"] + 1,
                "goose": goose | {"address": "new:1"}}
         other = self.fake_node(id="0" * 16)
         node = self.fake_node(**new)
-        # The page of `node` may go to `other`.
+        # Allow the page served by `node` to redirect to `other`.
         node.headers["Content-Security-Policy"] = node.headers["Content-Security-Policy"].replace(
             "'self'", f"'self' {other.address}")
         member = node.status["members"][0]
@@ -135,7 +135,7 @@ class Page(PageTest):
         other.say(**new | {"token": token + 2})
         self.until_shown("new:1 is the goose")
 
-    def test_asks_and_links_only_below_the_path_of_a_web_server_in_front(self):
+    def test_all_requests_and_links_stay_under_the_path_prefix_of_a_reverse_proxy(self):
         node = self.fake_node()
         node.prefix = "/ops/goose"
         for end in "/", "":
@@ -152,7 +152,7 @@ class Page(PageTest):
         node.end_streams()
         self.until_shown("Who are you?")
 
-    def test_leaves_places_for_programs(self):
+    def test_limits_its_event_streams_to_leave_room_for_other_clients(self):
         node = self.first()
         with contextlib.ExitStack() as stack:
             def code_of(path):
@@ -167,7 +167,7 @@ class Page(PageTest):
             self.joined(node)
             self.until_shown("non-voter")
 
-    def test_hands_out_commands_that_work(self):
+    def test_shows_a_handover_command_that_works(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         other = next(it for it in nodes if it is not goose)
@@ -183,7 +183,7 @@ class Page(PageTest):
         harness.until(command, lambda: harness.call(*words[1:])[0] == 0)
         self.until_shown(f"{other.address} is the goose")
 
-    def test_explains_each_change_by_keyboard(self):
+    def test_allows_keyboard_and_screen_reader_use_of_the_timeline(self):
         node = self.fake_node()
         last = node.history["tenures"][0]
         times = ["2026-01-01T03:00:00.000Z", "2026-01-01T03:10:00.000Z"]
@@ -225,7 +225,7 @@ class Page(PageTest):
                 self.run_in_page("document.querySelector('.tenure.now').click()")
                 self.until_shown(cause)
 
-    def test_follows_a_cause_that_the_node_learns_late(self):
+    def test_updates_the_election_cause_when_the_node_learns_it_late(self):
         node = self.fake_node(since_ms=0)
         self.look_at(node)
         self.until_shown("ago) after the cluster was created.")
@@ -234,7 +234,7 @@ class Page(PageTest):
         node.say(**causes)
         self.until_shown("ago) after the cluster was recovered.", without=["reports:"])
 
-    def test_fits_with_two_hundred_nodes(self):
+    def test_fits_the_screen_with_two_hundred_nodes(self):
         node = self.fake_node()
         first = node.status["members"][0]
         members = [first] + [

@@ -1,9 +1,9 @@
-"""Makes the picture of the README: the page of three real machines with four services.
+"""Takes the README's screenshot: the web UI of three real machines with four services.
 
     python3 -m tests.e2e.page.pictures PROGRAM docs/page-light.png
 
 The machines are network namespaces, so this needs root. It takes three minutes, because the
-timeline shows the time that has really passed.
+timeline shows real elapsed time.
 """
 
 import pathlib
@@ -15,7 +15,7 @@ from tests.support import browser, harness, namespaces
 from tests.support.runner_fixture import Runner
 
 HOSTS = {"node1": 1, "node2": 2, "node3": 3}
-# The first machine of each service.
+# The preferred machine of each service.
 HOMES = {"web": "node1", "db": "node2", "mail": "node3", "backup": "node3"}
 WIDTH, SCALE = 1120, 1.5
 
@@ -28,7 +28,7 @@ class Machine:
         self.folder.mkdir()
         self.node = harness.Node(self.folder, namespaces.PORT)
         self.node.address = f"{host}:{namespaces.PORT}"
-        # The mailer fails as long as this file is there.
+        # The mail service fails while this file exists.
         self.fault = pathlib.Path(folder, "fault")
         self.services = {
             "web": ["--vip", "10.0.0.7@net0", "--", "sleep", "infinity"],
@@ -36,7 +36,7 @@ class Machine:
             "mail": ["--", "sh", "-c", f"until [ -e {self.fault} ]; do sleep 0.1; done; exit 1"],
             "backup": ["--", "sleep", "infinity"]}
         self.runners = {name: Runner(self.folder, namespaces.PORT) for name in self.services}
-        # All hosts have the same port, so each needs its own folders for sockets and notes.
+        # All hosts use the same port, so each needs its own runtime directories under /run.
         mounts = ""
         for name in "duckduckgoose", "duckduckgoose-names":
             (self.folder / name).mkdir()
@@ -59,7 +59,7 @@ class Machine:
 
 
 def play(a, b, c):
-    """The mailer fails for a moment. Later a, which is the goose, is off for a while."""
+    """The mail service fails briefly. Later, the goose (machine a) is down for a while."""
     for it in a, b, c:
         it.start()
     time.sleep(5)

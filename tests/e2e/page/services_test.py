@@ -10,7 +10,7 @@ A, B, C = ({"id": it * 16, "address": f"{it}:1"} for it in "abc")
 
 
 def service(name, **changes):
-    """An entry of /names: the service runs on a, and b and c wait. None takes a key away."""
+    """An entry of /names: the service runs on a, with spares b and c. None removes a key."""
     entry = {"name": name, "goose": A, "token": 7, "since_ms": 7200000, "state": "running",
              "state_ms": 7200000, "runners": 3, "waiting": [B, C]} | changes
     return {key: value for key, value in entry.items() if value is not None or key == "goose"}
@@ -48,7 +48,7 @@ class ServicesTest(PageTest):
 
 
 class Services(ServicesTest):
-    def test_are_the_subject_only_if_there_are_some(self):
+    def test_are_the_headline_only_if_there_are_any(self):
         node = self.show(service("web", vips=["10.0.0.7"]), service("mail"), service("db"))
         self.until_look("good", "All 3 services are running", "a is the goose. It was elected at",
                         "web 10.0.0.7 running on a for 2 h spares: b and c")
@@ -56,7 +56,7 @@ class Services(ServicesTest):
         self.until_shown("a is the goose", without=["ervice"])
         self.assertEqual(self.browser.errors(), [])
 
-    def test_never_look_well_with_a_fault(self):
+    def test_show_faults_as_warnings_or_errors(self):
         bad = "<img src=x>"
         nowhere = {"goose": None, "state": None, "waiting": []}
         for changes, look, *parts in (
@@ -97,7 +97,7 @@ class Services(ServicesTest):
         self.until_shown("No services are running", "db and web are failing on a.",
                          "db and web have no spare")
 
-    def test_look_well_without_a_fault(self):
+    def test_harmless_states_are_shown_as_healthy(self):
         for changes, *parts in (
             ({"state": None, "state_ms": None}, "web is on a", "state unknown"),
             ({"state": "later", "machines": [B | {"state": "later"}]}, "unknown spares: b and c"),
@@ -112,7 +112,7 @@ class Services(ServicesTest):
         node.say(voters=1, voters_connected=1, members=node.status["members"][:1])
         self.until_look("good", "web is running on a", without=["no spare"])
 
-    def test_have_no_spare_that_cannot_take_over(self):
+    def test_machine_that_cannot_take_over_is_not_shown_as_a_spare(self):
         node = self.show(service("web"))
         self.until_shown("spares: b and c")
         a, b, c = node.status["members"]
@@ -121,7 +121,7 @@ class Services(ServicesTest):
         node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
         self.until_shown("spares: b unreachable: c")
 
-    def test_are_not_known_without_a_fresh_list(self):
+    def test_are_shown_as_unknown_without_a_fresh_list(self):
         node = self.show(service("web"))
         self.until_shown("web is running on a")
         names, node.names = node.names, None
@@ -132,7 +132,7 @@ class Services(ServicesTest):
         self.until_shown("Services cannot run without a goose", "web last seen on a",
                          without=["running on"])
 
-    def test_have_their_moves_and_outages_told(self):
+    def test_history_shows_failovers_and_outages(self):
         first = {"goose": C, "token": 6, "from": at("00:00"), "cause": "", "cause_code": "free"}
         last = {"goose": A, "token": 7, "from": at("10:00"), "gap_ms": 2500,
                 "cause": "c:1 fell silent", "cause_code": "silent"}
@@ -147,7 +147,7 @@ class Services(ServicesTest):
                          "web was failing on a for 42 s")
         self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
 
-    def test_fit_if_there_are_256_and_the_worst_comes_first(self):
+    def test_fit_a_list_of_256_on_the_screen_with_the_worst_first(self):
         names = [f"{i}-".ljust(64, "x") for i in range(255)]
         self.show(*map(service, names), service("web", state="failing"))
         self.until_shown("web failing on a", without=[names[-1]])
