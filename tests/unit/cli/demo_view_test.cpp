@@ -42,13 +42,13 @@ std::vector<DemoNode> cluster(int count) {
   return nodes;
 }
 
-TEST(Names, take_the_place_of_relay_addresses) {
+TEST(Names, replace_relay_addresses_in_messages) {
   const auto nodes = cluster(2);
   EXPECT_EQ(with_node_names("127.0.0.1:5001 beat 127.0.0.1:5002.", nodes), "node 1 beat node 2.");
   EXPECT_EQ(with_node_names("127.0.0.1:50019", nodes), "127.0.0.1:50019");
 }
 
-TEST(Goose, is_the_one_in_the_highest_term) {
+TEST(Goose, is_the_leader_with_the_highest_term) {
   auto nodes = cluster(3);
   EXPECT_EQ(goose_among(nodes), nullptr);
   make_goose(nodes[0], Term{1});
@@ -56,7 +56,7 @@ TEST(Goose, is_the_one_in_the_highest_term) {
   EXPECT_EQ(goose_among(nodes)->number, 3);
 }
 
-TEST(NodeLines, show_the_state_of_each_node_and_the_nodes_that_it_hears) {
+TEST(NodeLines, show_the_state_of_each_node_and_which_peers_it_reaches) {
   auto nodes = cluster(4);
   make_goose(nodes[0], Term{2});
   wire::MemberStatus heard;
@@ -76,7 +76,7 @@ TEST(NodeLines, show_the_state_of_each_node_and_the_nodes_that_it_hears) {
                           "  4  localhost:40004  -      -     ...-     -    dead"));
 }
 
-// The smallest terminal for which the demo is made.
+// This is the smallest terminal that the demo supports.
 TEST(Picture, fits_into_80_by_24_with_all_nodes_and_many_events) {
   auto nodes = cluster(DemoCluster::nodes_max);
   make_goose(nodes[0], Term{2});

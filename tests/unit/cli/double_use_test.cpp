@@ -24,7 +24,7 @@ wire::RunnerStatus unit_runner(std::string name, names::ServiceState state, std:
 }
 
 // The service db has been renamed to pg on a, but not yet on c.
-TEST(Findings, begin_with_a_unit_or_an_address_that_two_services_are_using) {
+TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
   using enum names::ServiceState;
   ProbeResults results = test::three_nodes();
   results.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";

@@ -5,9 +5,9 @@
 namespace duckduckgoose::cli {
 namespace {
 
-constexpr std::uint64_t silent = 9;  ///< The id of the voter that does not answer, if there is one.
+constexpr std::uint64_t silent = 9;  ///< The ID of the unreachable voter, if there is one.
 
-/// The status of a goose with this many voters and observers. One voter may be silent.
+/// A goose's status with this many voters and observers, optionally with one voter unreachable.
 wire::Status status_with(std::uint64_t voters, std::uint64_t observers, bool is_one_silent) {
   wire::Status status;
   for (std::uint64_t i = 1; i <= voters; ++i) {
@@ -37,9 +37,9 @@ struct Case {
   bool is_one_silent = false;
 };
 
-// As the goose chooses its voters (docs/membership.md): their number is odd, and observers take
-// free places.
-TEST(FaultTolerance, of_a_removal) {
+// The prediction must match how the goose chooses voters (docs/membership.md): their number is odd,
+// and observers fill vacancies.
+TEST(FaultTolerance, is_predicted_for_the_removal_of_a_node) {
   for (const Case& it : {
            Case{"five without one are three", 5, 0, 2, {2, 1}},
            Case{"an observer takes its place", 5, 1, 2, {2, 2}},
@@ -60,7 +60,7 @@ TEST(FaultTolerance, of_a_removal) {
   }
 }
 
-TEST(FaultTolerance, is_one_sentence) {
+TEST(FaultTolerance, change_is_described_in_one_sentence) {
   EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously it could survive 2).");
   EXPECT_EQ(to_text({1, 0}),
             "The cluster now cannot survive any failure (previously it could survive 1).");

@@ -5,8 +5,8 @@
 #include "cli/doctor/findings.hpp"
 #include "results_example.hpp"
 
-/// The findings about nodes that do not answer, although others may have links to them, and about
-/// names whose runners wait on cordoned machines.
+/// Tests the findings about nodes that do not respond although other nodes might be connected to
+/// them, and about services whose spares are cordoned.
 namespace duckduckgoose::cli {
 namespace {
 
@@ -15,7 +15,7 @@ using test::c;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// "WHAT [on HOSTS] $ COMMAND"
+/// Formats each finding as "WHAT [on HOSTS] $ COMMAND".
 std::vector<std::string> told(const ProbeResults& results) {
   std::vector<std::string> texts;
   for (const wire::Finding& it : diagnose(results)) {
@@ -25,7 +25,7 @@ std::vector<std::string> told(const ProbeResults& results) {
   return texts;
 }
 
-/// c does not answer a question from the machine of a.
+/// The results of a query from machine a, to which c did not respond.
 ProbeResults asked_on_a(QueryError silence, const std::string& error) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].dial_address = "localhost:4001";
@@ -33,7 +33,7 @@ ProbeResults asked_on_a(QueryError silence, const std::string& error) {
   return results;
 }
 
-TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_twice) {
+TEST(Reach, runner_on_another_port_is_reported_because_its_service_might_run_twice) {
   ProbeResults results = test::three_nodes();
   results.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
   results.nodes[0].figures.names = results.nodes[1].figures.names = {"web"};
@@ -45,7 +45,7 @@ TEST(Reach, of_a_runner_that_uses_another_port_is_reported_because_it_might_run_
   EXPECT_THAT(told(results), testing::Contains(finding));
 }
 
-TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
+TEST(Reach, node_reachable_only_over_existing_connections_suggests_a_network_check) {
   for (const auto& [silence, error] :
        {std::pair{QueryError::silent, "is not responding"},
         std::pair{QueryError::refused, "refused the connection: nobody listens there"}}) {
@@ -63,7 +63,7 @@ TEST(Reach, of_a_node_that_only_old_links_still_reach_is_cut_by_its_firewall) {
                   "1400 c"));
 }
 
-TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
+TEST(Reach, local_firewall_is_suspected_if_no_node_accepts_new_connections) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   test::silence(results.nodes[1], QueryError::silent, "is not responding");
   EXPECT_THAT(told(results),
@@ -73,7 +73,7 @@ TEST(Reach, of_all_other_nodes_behind_firewalls_is_not_that_of_a_cut_machine) {
                           "$ nft list ruleset"));
 }
 
-TEST(Reach, of_a_node_whose_name_cannot_be_resolved_is_not_blamed_on_a_firewall) {
+TEST(Reach, name_resolution_failure_is_not_blamed_on_a_firewall) {
   ProbeResults results = asked_on_a(QueryError::unresolved, "cannot be resolved");
   EXPECT_THAT(told(results), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
                                          "name server and /etc/hosts $ getent hosts c"));
@@ -84,7 +84,7 @@ TEST(Reach, of_a_node_whose_name_cannot_be_resolved_is_not_blamed_on_a_firewall)
   EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("the network, the name server")));
 }
 
-TEST(Relay, is_the_local_node_or_else_any_that_is_connected) {
+TEST(Relay, prefers_the_local_node_and_falls_back_to_any_connected_node) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const auto relay_of_c = [&] {
     const auto entry = choose_relay(results.nodes[2], results);
@@ -128,7 +128,7 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
   EXPECT_THAT(told(results), IsEmpty());
 }
 
-TEST(Findings, do_not_call_a_service_down_if_the_goose_could_not_be_asked) {
+TEST(Findings, do_not_report_a_service_as_down_if_the_goose_is_unreachable) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].figures.names = {"web"};
   results.nodes[0].figures.runners = {{.name = "web", .state = names::ServiceState::waiting}};
@@ -163,7 +163,7 @@ TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {
               ElementsAre(testing::EndsWith("DUCK_PORT=4003 duckduckgoose --data DIR")));
 }
 
-TEST(Reach, of_a_goose_that_hangs_says_that_its_command_may_still_run) {
+TEST(Reach, hung_former_goose_is_reported_as_possibly_still_running_its_command) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[2], QueryError::stuck, "accepts connections but is not responding");
   const auto tenure = [](NodeId goose, std::string why) {
@@ -179,9 +179,9 @@ TEST(Reach, of_a_goose_that_hangs_says_that_its_command_may_still_run) {
               testing::Not(testing::Contains(testing::HasSubstr("might still be running"))));
 }
 
-// A link to a dead machine looks healthy to a node without a vote, because it asks for no signs of
-// life.
-TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
+// To a non-voter, a connection to a dead machine still looks healthy, because a non-voter does not
+// request heartbeats.
+TEST(Reach, machine_is_reported_as_down_despite_stale_connections_to_it) {
   ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
   const std::string dead =
       "c:4001 is not responding: its machine or network is down, or a firewall is blocking it $ "
@@ -192,7 +192,7 @@ TEST(Reach, of_a_dead_machine_is_not_what_watching_nodes_believe) {
   for (const std::size_t i : {0U, 1U, 3U}) results.nodes[i].status->members.push_back(watcher);
   for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
   EXPECT_THAT(told(results), ElementsAre(dead));
-  // The goose has not heard it for long, but does not give it up yet.
+  // The goose has not heard from c for a long time, but has not yet dropped the connection.
   results.nodes[0].status->members[2].connected = false;
   results.nodes[1].status->members[2].connected = true;
   results.nodes[1].status->members[2].heard_ms = 1500;
@@ -205,7 +205,7 @@ wire::ServiceStatus on_b(std::string name) {
           .runners = 1};
 }
 
-TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
+TEST(Reach, machine_that_cannot_run_a_service_is_reported) {
   ProbeResults results = test::three_nodes();
   results.names = {on_b("mail"),
                    {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
@@ -216,7 +216,7 @@ TEST(Reach, of_names_is_cut_by_machines_that_cannot_do_their_work) {
                           "--name mail c:4001"));
 }
 
-TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
+TEST(Reach, cordon_that_leaves_a_service_down_or_without_a_spare_is_reported) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].status->members[2].cordoned = true;
   results.names = {on_b("mail"), {.name = "web"}};
@@ -230,8 +230,9 @@ TEST(Reach, of_names_is_cut_by_a_forgotten_cordon) {
   EXPECT_THAT(told(results), IsEmpty());
 }
 
-// Two builds of one release differ behind the plus sign, which earlier programs do not show.
-TEST(Version, is_older_without_the_time_of_its_build) {
+// Two builds of one release differ only in the build time after the plus sign, which older binaries
+// do not report.
+TEST(Version, is_older_if_its_build_time_is_earlier_or_missing) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) it.status->version = "0.1.0+20261223.145539";
   for (const std::string old : {"0.1.0", "0.1.0+20261222.235959"}) {

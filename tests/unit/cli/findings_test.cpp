@@ -20,7 +20,7 @@ using testing::Contains;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// "CODE: WHAT [on HOSTS] $ COMMAND"
+/// Formats a finding as "CODE: WHAT [on HOSTS] $ COMMAND".
 std::string text_of_finding(const wire::Finding& it) {
   std::string text = it.code + ": " + it.what;
   if (!it.on.empty()) text += " [on " + short_list(it.on) + "]";
@@ -33,7 +33,7 @@ std::vector<std::string> texts_in(const ProbeResults& results) {
   return texts;
 }
 
-/// One trouble in a healthy cluster of a, b and c, and the only finding that it leads to.
+/// A fault to inject into a healthy cluster of a, b and c, and the single finding it must produce.
 struct Trouble {
   std::string name;
   std::function<void(wire::Status& of_a, wire::Status& of_b, wire::Status& of_c)> make;
@@ -52,7 +52,7 @@ void no_goose(wire::Status& status, std::string code, std::string cause) {
 
 class OneTrouble : public testing::TestWithParam<Trouble> {};
 
-TEST_P(OneTrouble, is_found_with_its_remedy) {
+TEST_P(OneTrouble, produces_exactly_one_finding_with_its_fix) {
   ProbeResults results = test::three_nodes();
   GetParam().make(*results.nodes[0].status, *results.nodes[1].status, *results.nodes[2].status);
   EXPECT_THAT(texts_in(results), ElementsAre(GetParam().finding));
@@ -192,17 +192,17 @@ const std::vector<Trouble> troubles{
 INSTANTIATE_TEST_SUITE_P(Findings, OneTrouble, testing::ValuesIn(troubles),
                          [](const auto& it) { return it.param.name; });
 
-TEST(Findings, are_none_in_a_healthy_cluster) {
+TEST(Findings, are_empty_for_a_healthy_cluster) {
   ProbeResults results = test::three_nodes();
   EXPECT_THAT(texts_in(results), IsEmpty());
-  results.nodes[0].status->lease_slack_ms = 0;  // it was the goose before
+  results.nodes[0].status->lease_slack_ms = 0;  // a used to be the goose
   results.nodes[2].status->members[2].cordoned = true;
   EXPECT_THAT(texts_in(results), IsEmpty()) << "a can still follow the goose";
-  results.nodes[2].status->job.reset();  // an earlier program does not tell it
+  results.nodes[2].status->job.reset();  // older versions do not report this field
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-TEST(Findings, say_how_to_start_a_node_that_does_not_run) {
+TEST(Findings, say_how_to_start_a_stopped_node) {
   ProbeResults results = test::three_nodes();
   for (const std::size_t i : {0U, 2U}) {
     test::silence(results.nodes[i], QueryError::refused, "refused the connection");
@@ -215,7 +215,7 @@ TEST(Findings, say_how_to_start_a_node_that_does_not_run) {
           "systemctl start duckduckgoose"));
 }
 
-TEST(Findings, know_the_nodes_of_this_machine) {
+TEST(Findings, suggest_the_right_start_command_for_a_local_node) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].address = "localhost:4001";
   results.nodes[2].has_default_data = true;
@@ -224,7 +224,7 @@ TEST(Findings, know_the_nodes_of_this_machine) {
               ElementsAre("unreachable: localhost:4001 refused the connection $ DUCK_PORT=4001 "
                           "duckduckgoose"));
   for (const std::uint16_t port :
-       {std::uint16_t{4001}, std::uint16_t{4100}}) {  // the usual one, and that of its settings
+       {std::uint16_t{4001}, std::uint16_t{4100}}) {  // the default port, and a configured one
     results.service_port = port;
     results.nodes[2].address = "localhost:" + std::to_string(port);
     EXPECT_THAT(texts_in(results), ElementsAre("unreachable: " + results.nodes[2].address +
@@ -233,7 +233,7 @@ TEST(Findings, know_the_nodes_of_this_machine) {
   }
 }
 
-TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
+TEST(Findings, distinguish_a_dead_machine_from_a_network_partition) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[2], QueryError::silent, "is not responding");
   EXPECT_THAT(texts_in(results), ElementsAre("unreachable: c:4001 is not responding; other nodes "
@@ -248,7 +248,8 @@ TEST(Findings, tell_a_dead_machine_from_a_cut_network) {
                                              "systemctl restart duckduckgoose"));
 }
 
-// With two machines nobody knows which of them has lost its network. The other one may be dead.
+// With only two machines, there is no telling which one lost its network, or whether the other one
+// is down.
 TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
   ProbeResults results = test::three_nodes();
   results.nodes.pop_back();
@@ -261,7 +262,7 @@ TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
       Contains(testing::HasSubstr("b:4001 is not responding: its machine or network is down")));
 }
 
-TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
+TEST(Findings, blame_the_local_network_if_no_other_node_is_reachable) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].dial_address = "localhost:4001";
   results.nodes[0].status->cause_code = "no_majority";
@@ -275,7 +276,7 @@ TEST(Findings, blame_this_machine_if_it_reaches_no_other) {
               "$ ip -br address; ip route");
 }
 
-TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
+TEST(Findings, blame_the_local_secret_if_all_other_nodes_have_a_different_one) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].dial_address = "localhost:4001";
   for (const std::size_t i : {1U, 2U}) {
@@ -287,7 +288,7 @@ TEST(Findings, blame_this_machine_if_all_others_have_one_secret) {
               "c:4001 $ scp -p b:/etc/duckduckgoose/secret /etc/duckduckgoose/");
 }
 
-TEST(Findings, name_a_node_with_another_secret_once) {
+TEST(Findings, report_a_node_with_a_different_secret_only_once) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[2], QueryError::secret_mismatch, "it uses another secret");
   for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
@@ -299,7 +300,7 @@ TEST(Findings, name_a_node_with_another_secret_once) {
           "c:/etc/duckduckgoose/"));
 }
 
-TEST(Findings, name_slow_disks_machines_and_networks) {
+TEST(Findings, report_slow_disks_machines_and_networks) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].figures.saves = {.all = 9, .slow = 3};
   results.nodes[1].figures.round_trips = {{a, 99ms}, {c, 250ms}};
@@ -319,9 +320,9 @@ TEST(Findings, name_slow_disks_machines_and_networks) {
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-TEST(Findings, compare_a_clock_with_most_others) {
+TEST(Findings, compare_each_clock_with_the_majority) {
   ProbeResults results = test::three_nodes();
-  results.nodes[0].clock_ahead = 60s;  // the clock of this machine is the slow one
+  results.nodes[0].clock_ahead = 60s;  // the local clock is 60 s behind
   results.nodes[1].clock_ahead = 61s;
   results.nodes[2].clock_ahead = 20s;
   EXPECT_THAT(texts_in(results),
@@ -329,7 +330,7 @@ TEST(Findings, compare_a_clock_with_most_others) {
                           "timestamps are wrong [on c] $ timedatectl set-ntp true"));
 }
 
-TEST(Findings, begin_with_the_worst) {
+TEST(Findings, are_sorted_by_severity) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].status->version = "0.1.0";
   results.nodes[1].status->undone = {{"command"}};
@@ -339,7 +340,7 @@ TEST(Findings, begin_with_the_worst) {
   EXPECT_THAT(codes, ElementsAre("work_undone", "unreachable", "other_version"));
 }
 
-TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
+TEST(Findings, report_an_isolated_node_once_rather_than_once_per_connection) {
   ProbeResults results = test::three_nodes();
   results.nodes.push_back(test::answer(NodeId{0xd}, "d:4001"));
   for (ProbedNode& it : results.nodes) {
@@ -352,7 +353,7 @@ TEST(Findings, name_a_node_without_links_once_and_not_each_link) {
                   "$ duckduckgoose status a:4001"));
 }
 
-TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
+TEST(Findings, report_services_that_are_down_or_have_no_spare) {
   ProbeResults results = test::three_nodes();
   const auto on_c = [](std::string name) {
     return wire::ServiceStatus{.name = std::move(name),
@@ -379,14 +380,14 @@ TEST(Findings, name_what_no_machine_has_and_what_only_one_can_have) {
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-TEST(Findings, name_machines_that_cannot_do_the_work_of_a_name) {
+TEST(Findings, report_a_machine_that_cannot_run_a_service) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].figures.ill_names = {"mail"};
   EXPECT_THAT(texts_in(results), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
                                              "duckduckgoose status --name mail b:4001"));
 }
 
-TEST(Findings, name_each_node_that_would_ignore_a_takeover_delay) {
+TEST(Findings, report_each_node_that_would_ignore_a_takeover_delay) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) it.figures.delays = true;
   results.nodes[0].figures.runners = {
@@ -399,8 +400,8 @@ TEST(Findings, name_each_node_that_would_ignore_a_takeover_delay) {
                   "db might run on two machines at the same time; upgrade the node"));
 }
 
-// An operator has typed `recover` on c, although a and b were alive.
-TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
+// An operator ran `recover` on c, although a and b were still up.
+TEST(Findings, list_a_second_goose_in_another_cluster_first) {
   ProbeResults results = test::three_nodes();
   wire::Status& of_c = *results.nodes[2].status;
   of_c.cluster_id = ClusterId{8};
@@ -413,15 +414,16 @@ TEST(Findings, begin_with_a_second_goose_in_another_cluster) {
             "duckduckgoose; duckduckgoose reset; systemctl start duckduckgoose");
 }
 
-// The goose was cut off for a moment.
-TEST(Findings, suggest_no_longer_promise_because_a_lease_was_lost) {
+// The goose lost its lease because of a brief network partition.
+TEST(Findings, do_not_suggest_a_longer_promise_after_a_lost_lease) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].status->lease_slack_ms = 0;
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-// Each machine has a service for each of two clusters. Nobody knows the name of the second one.
-TEST(Findings, suggest_no_command_for_the_service_of_another_cluster) {
+// Each machine runs a node for each of two clusters. The name of the second node's systemd unit is
+// unknown.
+TEST(Findings, suggest_no_command_for_the_systemd_unit_of_another_cluster) {
   ProbeResults results = test::three_nodes();
   ProbedNode& second = results.nodes[2];
   second.address = second.status->address = "c:4002";

@@ -35,14 +35,14 @@ NodeHistory seen_by(NodeId node, std::vector<wire::PastTenure> tenures) {
   return {node, {.cluster_id = ClusterId{1}, .tenures = std::move(tenures)}};
 }
 
-/// A tenure that its goose has seen to its end, after `length`.
+/// Returns `tenure` with an observed end, `length` after its start.
 wire::PastTenure ended(wire::PastTenure tenure, milliseconds length) {
   tenure.lasted_ms = static_cast<std::uint64_t>(length / milliseconds{1});
   tenure.until = tenure.from + length;
   return tenure;
 }
 
-TEST(Merged, has_each_tenure_once_with_the_times_of_its_goose) {
+TEST(Merged, lists_each_tenure_once_with_the_times_reported_by_its_goose) {
   const auto early = tenure(n1, 1, midnight);
   auto late = tenure(n2, 2, midnight + hours{3});
   auto late_as_first_saw_it = tenure(n2, 2, midnight + hours{2});
@@ -56,8 +56,8 @@ TEST(Merged, has_each_tenure_once_with_the_times_of_its_goose) {
   EXPECT_EQ(all[1].goose.id, n1);
 }
 
-// The clock of n2 is 3 h ahead. n1 led for a second, and n2 has seen that, too.
-TEST(Merged, never_takes_the_length_of_a_tenure_from_two_clocks) {
+// The clock of n2 is 3 h ahead. n1 was the leader for one second, which n2 also observed.
+TEST(Merged, never_computes_the_length_of_a_tenure_from_two_different_clocks) {
   const auto of_goose = ended(tenure(n1, 1, midnight), milliseconds{1000});
   const auto of_other = ended(tenure(n1, 1, midnight + hours{3}), milliseconds{999});
   const auto present = tenure(n2, 2, midnight + hours{3});
@@ -71,7 +71,7 @@ TEST(Merged, never_takes_the_length_of_a_tenure_from_two_clocks) {
   EXPECT_EQ(merge_tenures(by_old_programs, present.token).back().lasted_ms, 1000U);
 }
 
-TEST(Merged, shows_all_times_by_the_clock_of_the_reader) {
+TEST(Merged, converts_all_times_to_the_local_clock) {
   wire::History ahead{.cluster_id = ClusterId{1},
                       .tenures = {ended(tenure(n2, 2, midnight + hours{3}), milliseconds{5})},
                       .now = midnight + hours{4}};
@@ -83,8 +83,8 @@ TEST(Merged, shows_all_times_by_the_clock_of_the_reader) {
   EXPECT_EQ(to_local_clock(ahead, midnight).tenures, ahead.tenures) << "by NTP, and a moment";
 }
 
-// n2 was the goose and was cut off. It hears of the next goose only when the network is back.
-TEST(Merged, takes_the_gap_from_the_nodes_that_were_there) {
+// n2 was the goose and was partitioned. It learns of its successor only when the partition heals.
+TEST(Merged, prefers_an_observed_gap_to_an_estimated_one) {
   auto as_cut_off_saw_it = tenure(n1, 2, midnight + hours{1});
   as_cut_off_saw_it.lasted_ms = 1;
   as_cut_off_saw_it.gap_ms = 300;
@@ -106,7 +106,7 @@ TEST(Merged, takes_the_gap_from_the_nodes_that_were_there) {
   EXPECT_TRUE(without_witness.front().is_estimate("gap_ms"));
 }
 
-TEST(Merged, takes_the_longest_part_of_a_tenure_that_a_node_has_seen) {
+TEST(Merged, uses_the_longest_duration_that_any_node_observed) {
   const auto whole = ended(tenure(n1, 1, midnight), hours{1});
   auto part = ended(tenure(n1, 1, midnight), minutes{20});
   part.mark_estimate("until");
@@ -129,7 +129,7 @@ TEST(Merged, ends_the_tenure_of_a_killed_goose_before_the_next_one) {
   EXPECT_TRUE(all[1].is_estimate("until"));
 }
 
-TEST(Merged, guesses_how_long_all_nodes_were_off) {
+TEST(Merged, estimates_the_gap_while_all_nodes_were_down) {
   auto early = tenure(n1, 1, midnight);
   early.until = midnight + hours{1};
   auto late = tenure(n2, 2, midnight + hours{3});
@@ -140,7 +140,7 @@ TEST(Merged, guesses_how_long_all_nodes_were_off) {
   EXPECT_EQ(all[1].until, early.until);
 }
 
-TEST(Merged, ignores_the_end_that_a_cut_off_node_has_seen) {
+TEST(Merged, ignores_an_end_of_tenure_seen_only_by_a_partitioned_node) {
   const auto present = tenure(n1, 1, midnight);
   const auto cut_off = ended(present, hours{1});
   const std::vector both{seen_by(n1, {present}), seen_by(n3, {cut_off})};
@@ -149,7 +149,7 @@ TEST(Merged, ignores_the_end_that_a_cut_off_node_has_seen) {
       << "now there is no goose";
 }
 
-TEST(HistoryText, is_the_table_in_the_docs) {
+TEST(HistoryText, matches_the_table_in_the_docs) {
   setenv("TZ", "UTC", 1);  // NOLINT(concurrency-mt-unsafe): there is one thread
   tzset();
   auto old = tenure(n1, 1, midnight - hours{3});

@@ -4,7 +4,7 @@
 #include "cli/client/name_status.hpp"
 #include "cli/commands/spread.hpp"
 
-/// Other tests have machines called a, b and c as well.
+/// A separate namespace, because other tests also define machines called a, b and c.
 namespace duckduckgoose::cli::test_of_names {
 namespace {
 
@@ -32,7 +32,7 @@ wire::ServiceStatus on(const wire::WaitingNode& machine, std::string name,
       .state = names::ServiceState::running};
 }
 
-/// The goose has not heard from the machine of this name for 800 ms.
+/// A service whose machine the goose has not heard from for 800 ms.
 wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
   wire::ServiceStatus it = on(machine, std::move(name), {b, c});
   it.goose->heard_ms = 800;
@@ -42,7 +42,7 @@ wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
   return it;
 }
 
-TEST(NamesText, is_the_table_in_the_docs) {
+TEST(NamesText, matches_the_table_in_the_docs) {
   EXPECT_THAT(service_table_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
               ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
                           "  mail     c:4001  running  1795478400127002  3 h     3",
@@ -50,7 +50,7 @@ TEST(NamesText, is_the_table_in_the_docs) {
                           "is not responding; another machine can take over in 1.1 s"));
 }
 
-TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
+TEST(NamesText, shows_virtual_ips_and_the_reason_for_a_failure) {
   wire::ServiceStatus web = on(c, "web", {});
   web.state = names::ServiceState::failing;
   web.why = "nginx.service has failed";
@@ -63,8 +63,8 @@ TEST(NamesText, has_the_addresses_and_the_reason_of_a_failure) {
           "  web      c:4001  failing  10.0.0.7  1795478400127002  3 h  1        " + *web.why));
 }
 
-// The command of mail ends soon, and that of web has ended.
-TEST(NamesText, says_why_the_goose_gives_no_names) {
+// The mail service is about to stop, and web has already stopped.
+TEST(NamesText, explains_why_the_goose_assigns_no_services) {
   wire::ServiceStatus mail = on(c, "mail", {});
   mail.cause = "the goose b:4001 is of an older release";
   const wire::ServiceStatus web{.name = "web", .cause = mail.cause, .runners = 1, .waiting = {c}};
@@ -76,24 +76,24 @@ TEST(NamesText, says_why_the_goose_gives_no_names) {
   EXPECT_THAT(stranded_lines({mail}, c.id), IsEmpty());
 }
 
-TEST(NamesText, of_a_cluster_without_names_is_empty) {
+TEST(NamesText, is_empty_for_a_cluster_without_services) {
   EXPECT_THAT(service_table_lines({}, plain), IsEmpty());
 }
 
-TEST(NamesText, says_that_a_machine_has_had_a_name_since_before_the_goose) {
+TEST(NamesText, shows_a_minimum_duration_if_the_service_predates_the_goose) {
   wire::ServiceStatus mail = on(c, "mail", {});
   mail.longer = true;
   EXPECT_THAT(service_table_lines({mail}, plain).back(), EndsWith("  over 3 h  1"));
 }
 
-TEST(NamesText, shows_no_control_characters_of_another_program) {
+TEST(NamesText, replaces_control_characters_in_untrusted_text) {
   wire::ServiceStatus mail = on(c, "ma\x1b[31mil", {});
   mail.goose->address = "c\n:4001";
   EXPECT_THAT(service_table_lines({mail}, plain).back(),
               testing::StartsWith("  ma?[31mil     c?:4001"));
 }
 
-TEST(NameText, names_the_machine_and_those_that_wait) {
+TEST(NameText, shows_the_active_machine_and_the_spares) {
   wire::NameStatus status;
   status.name = "mail";
   status.token = Token{1795478400127002};
@@ -118,7 +118,7 @@ TEST(NameText, names_the_machine_and_those_that_wait) {
   EXPECT_EQ(service_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
 }
 
-TEST(NameText, says_why_no_machine_has_it) {
+TEST(NameText, explains_why_a_service_is_down) {
   wire::NameStatus status;
   status.name = "report";
   status.cause = "a:4001 is not responding; another machine can take over in 1.1 s";
@@ -130,15 +130,15 @@ TEST(NameText, says_why_no_machine_has_it) {
   EXPECT_THAT(service_lines(status, nullptr, plain), ElementsAre("report is down"));
 }
 
-TEST(Cordon, names_what_stays_because_no_other_machine_waits) {
+TEST(Cordon, lists_services_that_stay_because_they_have_no_spare) {
   const std::vector names{on(a, "alone", {}), on(a, "mail", {b}), on(b, "web", {})};
   EXPECT_THAT(stranded_lines(names, a.id),
               ElementsAre("alone stays on a:4001 because it has no spare"));
   EXPECT_THAT(stranded_lines(names, c.id), IsEmpty());
 }
 
-// The machine that was set up first has all names.
-TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
+// All services start on the machine that was set up first.
+TEST(Spread, moves_services_until_the_counts_differ_by_at_most_one) {
   std::vector<wire::ServiceStatus> names;
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
   ForbiddenMoves barred;
@@ -156,7 +156,7 @@ TEST(Spread, moves_names_until_the_numbers_differ_by_one) {
             "a:4001 has 2 services, b:4001 has 2 services, c:4001 has 1 service");
 }
 
-TEST(Spread, moves_a_name_only_to_a_machine_that_waits_for_it) {
+TEST(Spread, moves_a_service_only_to_one_of_its_spares) {
   const std::vector names{on(a, "n1", {}), on(a, "n2", {}), on(a, "n3", {b}), on(c, "n4", {})};
   const auto move = next_move(names, {});
   ASSERT_TRUE(move);
@@ -165,7 +165,7 @@ TEST(Spread, moves_a_name_only_to_a_machine_that_waits_for_it) {
   EXPECT_EQ(next_move(names, {.excluded = {{"n3", b.id}}}), std::nullopt);
 }
 
-TEST(Spread, leaves_names_alone_whose_machine_is_silent) {
+TEST(Spread, skips_services_whose_machine_is_not_responding) {
   EXPECT_EQ(next_move({silent(a, "n1"), silent(a, "n2")}, {}), std::nullopt);
 }
 

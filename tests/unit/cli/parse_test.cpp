@@ -21,7 +21,7 @@ Expected<ParsedCommand> parsed(const std::vector<std::string>& words) {
   return parse(words, Environment{{}});
 }
 
-TEST(Parse, without_words_runs_a_node) {
+TEST(Parse, runs_a_node_if_there_are_no_arguments) {
   const auto call = parsed({});
   ASSERT_TRUE(call);
   EXPECT_EQ(call->command.name, "");
@@ -37,7 +37,7 @@ TEST(Parse, finds_command_options_and_argument) {
   EXPECT_EQ(call->values.find(Opt::timeout)->text, "2s");
 }
 
-TEST(Parse, takes_the_short_forms) {
+TEST(Parse, accepts_short_options_and_the_version_flag) {
   EXPECT_EQ(parsed({"demo", "-n", "5"})->values.find(Opt::nodes)->text, "5");
   EXPECT_EQ(parsed({"demo", "-n5"})->values.find(Opt::nodes)->text, "5");
   EXPECT_TRUE(parsed({"status", "-h"})->values.has_flag(Opt::help));
@@ -53,17 +53,17 @@ TEST(Parse, distinguishes_short_help_from_long_help) {
 }
 
 // CLI11 would read brackets as a list of values.
-TEST(Parse, leaves_values_as_they_are) {
+TEST(Parse, passes_option_values_through_unchanged) {
   EXPECT_EQ(parsed({"--listen", "[::1]"})->values.find(Opt::listen)->text, "[::1]");
   EXPECT_EQ(parsed({"--data=[a,b]"})->values.find(Opt::data)->text, "[a,b]");
   EXPECT_EQ(parsed({"--data", "a b"})->values.find(Opt::data)->text, "a b");
 }
 
-TEST(Parse, knows_commands_in_capital_letters) {
+TEST(Parse, accepts_commands_in_upper_case) {
   EXPECT_EQ(parsed({"STATUS"})->command.name, "status");
 }
 
-TEST(Parse, takes_a_setting_as_people_write_it) {
+TEST(Parse, accepts_common_ways_of_writing_a_setting) {
   using Words = std::vector<std::string>;
   for (const Words& typed :
        {Words{"promise", "2 s"}, Words{"promise", "2", "s"}, Words{"promise=2 s"},
@@ -86,7 +86,7 @@ struct Wrong {
 
 class WrongUse : public testing::TestWithParam<Wrong> {};
 
-TEST_P(WrongUse, is_refused_with_2_and_a_hint) {
+TEST_P(WrongUse, is_rejected_with_exit_code_2_and_a_one_line_hint) {
   const auto call = parsed(GetParam().words);
   ASSERT_FALSE(call);
   EXPECT_EQ(call.error().exit_code, exit_code::usage);
@@ -129,7 +129,7 @@ std::string answer_to(const std::vector<std::string>& words) {
   return call ? "" : call.error().message;
 }
 
-TEST(ForeignWords, lead_to_the_command_that_does_the_same) {
+TEST(ForeignWords, commands_from_other_tools_get_a_hint_to_the_equivalent) {
   const std::map<std::string, std::vector<std::vector<std::string>>> meant{
       {"handover --name",
        {{"move", "mail", "b"},
@@ -155,7 +155,7 @@ TEST(ForeignWords, lead_to_the_command_that_does_the_same) {
   }
 }
 
-TEST(Hints, never_lead_to_what_takes_something_away_for_good) {
+TEST(Hints, never_suggest_a_destructive_command) {
   for (const char* typed :
        {"move", "leader", "remov", "removed", "leav", "leaves", "rest", "resets", "recovery",
         "recove", "delete", "rm", "destroy", "lave", "revert"}) {
@@ -169,8 +169,8 @@ TEST(Hints, never_lead_to_what_takes_something_away_for_good) {
   EXPECT_THAT(answer_to({"leave", "b"}), HasSubstr("permanently"));
 }
 
-// Chats, wikis and word processors make one long dash of two.
-TEST(LongDash, is_named_before_every_option_of_every_command) {
+// Chat clients, wikis and word processors turn two hyphens into a long dash.
+TEST(LongDash, gets_a_hint_for_every_option_of_every_command) {
   for (const Command& command : all_commands()) {
     for (const Opt opt : command.options) {
       const std::string flag{spec_of(opt).flag};
@@ -192,7 +192,7 @@ TEST(LongDash, is_named_before_every_option_of_every_command) {
   EXPECT_EQ(text->values.find(Opt::because)->text, "\u2014 a new disk");
 }
 
-TEST(CurlyQuotes, are_named_if_they_cut_a_text) {
+TEST(CurlyQuotes, get_a_hint_if_they_fail_to_group_an_argument) {
   EXPECT_THAT(answer_to({"handover", "--because", "\u201ca", "new", "disk\u201d"}),
               HasSubstr("use \""));
   EXPECT_THAT(answer_to({"handover", "--because=\u2018a", "disk\u2019"}), HasSubstr("use '"));
@@ -202,7 +202,7 @@ TEST(CurlyQuotes, are_named_if_they_cut_a_text) {
   EXPECT_THAT(answer_to({"status", "--all\u00a0--json"}), HasSubstr("passed as a single argument"));
 }
 
-TEST(Commands, have_names_and_options_of_their_own) {
+TEST(Commands, have_unique_names_and_no_duplicate_options) {
   std::set<std::string_view> names;
   for (const Command& command : all_commands()) {
     EXPECT_TRUE(names.insert(command.name).second) << command.name;
@@ -215,7 +215,7 @@ TEST(Commands, have_names_and_options_of_their_own) {
 
 class EveryCommand : public testing::TestWithParam<const Command*> {};
 
-TEST_P(EveryCommand, has_a_help_with_its_options_and_examples) {
+TEST_P(EveryCommand, has_help_that_lists_its_options_and_examples) {
   const Command& command = *GetParam();
   const std::string help = help_text(command, HelpStyle::details);
   EXPECT_THAT(help, HasSubstr("Usage: " + full_name(command)));
@@ -238,8 +238,8 @@ TEST_P(EveryCommand, has_each_option_in_exactly_one_group) {
   EXPECT_THAT(grouped, testing::UnorderedElementsAreArray(options_of(*GetParam())));
 }
 
-// The parser accepts each command line that the help shows.
-TEST_P(EveryCommand, has_examples_that_can_be_typed) {
+// The parser must accept every command line that the help shows.
+TEST_P(EveryCommand, has_examples_that_parse) {
   for (const config::Example& example : GetParam()->examples) {
     const std::string_view begin = "duckduckgoose ";
     if (!example.line.starts_with(begin)) continue;
@@ -257,7 +257,7 @@ TEST_P(EveryCommand, has_examples_that_can_be_typed) {
   }
 }
 
-TEST_P(EveryCommand, is_completed_in_every_shell) {
+TEST_P(EveryCommand, has_completions_for_every_shell) {
   const Command& command = *GetParam();
   for (const char* shell : {"bash", "zsh", "fish"}) {
     const auto script = completion_script(shell);

@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(RecordText, says_where_a_name_is_and_why) {
+TEST(RecordText, says_where_a_service_is_running_and_why) {
   struct Evidence {
     elector::LeaseRecord record;
     std::string text;

@@ -16,8 +16,8 @@
 namespace duckduckgoose::cli::demo {
 namespace {
 
-constexpr int soon_ms = 5000;  ///< An event that must happen happens within this time.
-constexpr int never_ms = 100;  ///< An event that must not happen would happen within this time.
+constexpr int soon_ms = 5000;  ///< How long to wait for an expected event.
+constexpr int never_ms = 100;  ///< How long to watch for an event that must not happen.
 
 bool is_readable(const Descriptor& socket, int limit_ms) {
   pollfd asked{.fd = socket.get(), .events = POLLIN, .revents = 0};
@@ -43,7 +43,7 @@ Descriptor accepted(const Descriptor& listener) {
   return Descriptor{accept4(listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)};
 }
 
-/// Node 1 listens behind the relay. Node 2 is this process, which dials.
+/// Node 1 listens behind the relay. This process acts as node 2 and connects to it.
 class RelayTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -62,7 +62,7 @@ class RelayTest : public testing::Test {
   std::uint16_t relay_port = 0;
 };
 
-TEST_F(RelayTest, passes_bytes_and_the_end_both_ways) {
+TEST_F(RelayTest, forwards_data_in_both_directions_and_propagates_a_close) {
   Descriptor dialler = begin_connect(relay_port);
   say(dialler, "quack");
   Descriptor node = accepted(listener);
@@ -96,7 +96,7 @@ TEST_F(RelayTest, sends_small_messages_immediately_in_both_directions) {
   EXPECT_EQ(no_delay_at_peer_of(node), 1);
 }
 
-TEST_F(RelayTest, holds_everything_back_while_the_target_is_cut_off) {
+TEST_F(RelayTest, delays_data_and_new_connections_while_the_target_is_cut_off) {
   const Descriptor dialler = begin_connect(relay_port);
   const Descriptor node = accepted(listener);
   relay.cut(1, true);
@@ -109,7 +109,7 @@ TEST_F(RelayTest, holds_everything_back_while_the_target_is_cut_off) {
   EXPECT_TRUE(accepted(listener).is_open());
 }
 
-TEST_F(RelayTest, finds_the_dialling_node_and_cuts_that_one_off_too) {
+TEST_F(RelayTest, delays_data_while_the_connecting_node_is_cut_off) {
   const Descriptor dialler = begin_connect(relay_port);
   const Descriptor node = accepted(listener);
   relay.cut(2, true);
@@ -119,7 +119,7 @@ TEST_F(RelayTest, finds_the_dialling_node_and_cuts_that_one_off_too) {
   EXPECT_EQ(hear(dialler), "honk");
 }
 
-TEST_F(RelayTest, lets_others_through_while_a_node_is_cut_off) {
+TEST_F(RelayTest, forwards_other_clients_while_a_node_is_cut_off) {
   relay.set_pid(2, 1);  // another process, so this one is not a node
   relay.cut(2, true);
   const Descriptor dialler = begin_connect(relay_port);
@@ -127,13 +127,13 @@ TEST_F(RelayTest, lets_others_through_while_a_node_is_cut_off) {
   EXPECT_EQ(hear(accepted(listener)), "quack");
 }
 
-TEST_F(RelayTest, ends_a_connection_to_a_node_that_does_not_listen) {
+TEST_F(RelayTest, closes_the_connection_if_the_target_is_not_listening) {
   listener.close();
   const Descriptor dialler = begin_connect(relay_port);
   EXPECT_EQ(hear(dialler), "(end)");
 }
 
-TEST(Sockets, know_the_process_of_a_connection) {
+TEST(Sockets, identify_the_process_that_owns_a_connection) {
   const Descriptor listener = listen_on_free_port().value();
   const Descriptor dialler = begin_connect(port_of(listener));
   const std::string socket = socket_between(port_of(dialler), port_of(listener));

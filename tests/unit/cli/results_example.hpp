@@ -5,7 +5,7 @@
 
 #include "cli/doctor/probe_results.hpp"
 
-/// The answers of three healthy nodes, for the tests of `status --all`.
+/// Responses from three healthy nodes, for the tests of `status --all`.
 namespace duckduckgoose::cli::test {
 
 inline constexpr NodeId a{0xa1b2c3d4e5f60718};
@@ -48,7 +48,7 @@ inline ProbedNode answer(NodeId id, const std::string& address) {
           .clock_ahead = Duration{0}};
 }
 
-/// b is the goose, and a was asked first.
+/// b is the goose, and a was queried first.
 inline ProbeResults three_nodes() {
   return {.nodes = {answer(a, "a:4001"), answer(b, "b:4001"), answer(c, "c:4001")}, .seed = a};
 }

@@ -27,13 +27,13 @@ std::vector<std::string> lines_for(const ProbeResults& results) {
   return status_all_lines(results, diagnose(results), page);
 }
 
-/// The lines between the first two empty ones.
+/// The lines between the first two blank lines.
 std::vector<std::string> findings_among(const std::vector<std::string>& lines) {
   const auto begin = std::ranges::find(lines, "") + 1;
   return {begin, std::find(begin, lines.end(), "")};
 }
 
-TEST(StatusAllText, begins_with_the_goose_and_why) {
+TEST(StatusAllText, begins_with_the_goose_and_why_it_was_elected) {
   const auto lines = lines_for(test::three_nodes());
   ASSERT_EQ(lines.size(), 10U);
   EXPECT_THAT(lines[0], StartsWith("GOOSE  b:4001  since 20"));
@@ -46,8 +46,8 @@ TEST(StatusAllText, begins_with_the_goose_and_why) {
   EXPECT_EQ(lines[8], "  b:4001  goose  b:4001     0.2.0");
 }
 
-// Only the link between a and the goose b is cut, and b cannot be asked from here.
-TEST(StatusAllText, says_how_many_may_fail_as_the_node_that_sees_most_trouble) {
+// Only the connection between a and the goose b is down, and this machine cannot query b.
+TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[1], QueryError::silent, "does not answer");
   wire::Status& cut = *results.nodes[0].status;
@@ -62,7 +62,7 @@ TEST(StatusAllText, says_how_many_may_fail_as_the_node_that_sees_most_trouble) {
       << "a is cut off, and the others are not";
 }
 
-TEST(StatusAllText, tells_what_happened_since_yesterday) {
+TEST(StatusAllText, summarises_goose_changes_in_the_last_24_hours) {
   ProbeResults results = test::three_nodes();
   const wire::WallTime now{std::chrono::milliseconds{now_ms}};
   const auto began = [&](std::chrono::hours ago, std::uint64_t gap_ms) {
@@ -82,7 +82,7 @@ TEST(StatusAllText, tells_what_happened_since_yesterday) {
   EXPECT_EQ(lines_for(results)[3], "no goose changes in the last 24 h");
 }
 
-TEST(StatusAllText, says_what_is_wrong_and_what_to_type) {
+TEST(StatusAllText, shows_each_finding_with_the_command_that_fixes_it) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[2], QueryError::refused, "refused the connection");
   const auto lines = lines_for(results);
@@ -116,7 +116,7 @@ TEST(StatusAllText, never_hides_just_one_finding_or_note) {
   }
 }
 
-TEST(StatusAllText, fits_on_the_page) {
+TEST(StatusAllText, fits_in_80_columns) {
   ProbeResults results = test::three_nodes();
   std::string words;
   for (int i = 0; i < 99; ++i) words += "word ";
@@ -127,7 +127,7 @@ TEST(StatusAllText, fits_on_the_page) {
   EXPECT_THAT(findings_among(lines), Contains(testing::EndsWith(" ...")));
 }
 
-TEST(StatusAllText, shows_only_the_special_ones_of_many_nodes) {
+TEST(StatusAllText, lists_only_the_notable_nodes_of_a_large_cluster) {
   ProbeResults results = test::three_nodes();
   for (std::uint64_t i = 1; i <= 200; ++i) {
     results.nodes.push_back(test::answer(NodeId{i}, "n" + std::to_string(i) + ":4001"));
@@ -141,8 +141,8 @@ TEST(StatusAllText, shows_only_the_special_ones_of_many_nodes) {
   EXPECT_THAT(lines.back(), StartsWith("  and 194 more; "));
 }
 
-// A node that lies may not write lines of its own, or hide others.
-TEST(StatusAllText, keeps_the_words_of_nodes_in_their_place) {
+// A malicious node must not be able to inject lines or hide other output.
+TEST(StatusAllText, strips_control_characters_from_node_responses) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].status->cause = "it\n1. lies\x1b[8m";
   results.nodes[0].status->version = "\x1b[2J";
@@ -151,7 +151,7 @@ TEST(StatusAllText, keeps_the_words_of_nodes_in_their_place) {
   EXPECT_THAT(lines_for(results), Each(Not(testing::ContainsRegex("[\n\r\x1b]"))));
 }
 
-TEST(StatusAllText, says_first_that_there_is_no_goose_or_no_answer) {
+TEST(StatusAllText, begins_with_no_goose_or_no_answer_and_sets_the_exit_code) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) {
     it.status->goose.reset();
@@ -164,13 +164,13 @@ TEST(StatusAllText, says_first_that_there_is_no_goose_or_no_answer) {
   EXPECT_EQ(exit_code_of(results, {}), exit_code::nobody);
 }
 
-TEST(StatusAllText, has_an_exit_code_for_trouble) {
+TEST(StatusAllText, exit_code_is_nonzero_if_there_are_findings) {
   const ProbeResults results = test::three_nodes();
   EXPECT_EQ(exit_code_of(results, {}), exit_code::success);
   EXPECT_EQ(exit_code_of(results, {{.code = "other_version"}}), exit_code::no);
 }
 
-TEST(StatusAllText, is_one_line_of_json_with_the_answers_as_they_came) {
+TEST(StatusAllText, json_is_one_line_and_embeds_the_raw_responses) {
   ProbeResults results = test::three_nodes();
   results.nodes.erase(results.nodes.begin());
   results.seed = test::b;

@@ -56,7 +56,7 @@ wire::Status example() {
   return status;
 }
 
-TEST(StatusText, is_the_table_in_the_docs) {
+TEST(StatusText, matches_the_table_in_the_docs) {
   EXPECT_THAT(
       status_lines(example(), plain),
       ElementsAre(
@@ -88,7 +88,7 @@ TEST(StatusText, of_a_duck_names_the_goose) {
             "cluster default  3 of 3 voters, survives 1 failure");
 }
 
-TEST(StatusText, without_a_goose_says_so_and_why) {
+TEST(StatusText, explains_why_there_is_no_goose) {
   wire::Status status = example();
   status.mode = wire::Mode::duck;
   status.role = wire::NodeRole::restarting;
@@ -101,7 +101,7 @@ TEST(StatusText, without_a_goose_says_so_and_why) {
   EXPECT_EQ(lines[1], "because 2 of 3 voters unreachable: localhost:4002 (refused)");
 }
 
-TEST(StatusText, shows_since_when_a_member_is_silent) {
+TEST(StatusText, shows_when_a_disconnected_member_was_last_heard_from) {
   wire::Status status = example();
   status.members[1].connected = false;
   status.members[1].heard_ms = 35000;
@@ -127,7 +127,7 @@ TEST(StatusText, shows_keys_while_a_member_lacks_the_current_one) {
   EXPECT_THAT(lines[5], EndsWith("0.1.0    none"));
 }
 
-TEST(StatusText, shows_what_nodes_lack_to_do_the_work) {
+TEST(StatusText, shows_which_workload_settings_each_node_lacks) {
   wire::Status status = example();
   status.members[1].lacks = {{"command", "vip=10.0.0.5"}};
   const auto lines = status_lines(status, plain);
@@ -136,7 +136,7 @@ TEST(StatusText, shows_what_nodes_lack_to_do_the_work) {
   EXPECT_THAT(lines[4], EndsWith("0.1.0    a command, --vip 10.0.0.5"));
 }
 
-TEST(StatusText, warns_of_work_that_nobody_does_and_of_a_host_with_most_votes) {
+TEST(StatusText, warns_of_a_missing_workload_and_of_a_host_with_most_votes) {
   wire::Status status = example();
   status.undone = {{"command", "vip=10.0.0.5", "on_duck"}};
   status.fatal_host = wire::FatalHost{"10.0.0.4", 2};
@@ -153,7 +153,7 @@ TEST(StatusText, warns_of_work_that_nobody_does_and_of_a_host_with_most_votes) {
   EXPECT_THAT(status_lines(status, plain)[2], HasSubstr("NODE")) << "there is no goose anyway";
 }
 
-TEST(StatusText, shows_no_control_characters_of_a_node_that_lies) {
+TEST(StatusText, strips_control_characters_from_a_malicious_node) {
   wire::Status status = example();
   status.cluster = "a\nGOOSE b:1\x1b[2J";
   status.goose->address = "c:1\n";
@@ -165,7 +165,7 @@ TEST(StatusText, shows_no_control_characters_of_a_node_that_lies) {
   }
 }
 
-TEST(StatusText, says_how_many_observers_it_leaves_out) {
+TEST(StatusText, says_how_many_observers_are_omitted) {
   wire::Status status = example();
   status.members[2].voter = false;
   status.observers = 1;
@@ -177,7 +177,7 @@ TEST(StatusText, says_how_many_observers_it_leaves_out) {
             "  and 999 more observers; run `duckduckgoose members` for the full list");
 }
 
-TEST(StatusText, of_an_observer_does_not_count_the_others) {
+TEST(StatusText, of_an_observer_omits_the_number_of_observers) {
   wire::Status status = example();
   status.role = wire::NodeRole::observer;
   status.observers = 1;
@@ -187,7 +187,7 @@ TEST(StatusText, of_an_observer_does_not_count_the_others) {
   EXPECT_THAT(lines.back(), HasSubstr("`duckduckgoose members` for the full list"));
 }
 
-TEST(StatusText, names_cordoned_nodes_and_what_to_type) {
+TEST(StatusText, lists_cordoned_nodes_with_the_uncordon_command) {
   wire::Status status = example();
   status.members[1].cordoned = true;
   const auto lines = status_lines(status, plain);
@@ -196,7 +196,7 @@ TEST(StatusText, names_cordoned_nodes_and_what_to_type) {
             "uncordon localhost:4002`");
 }
 
-TEST(StatusText, of_a_node_that_knows_nothing_yet_is_short) {
+TEST(StatusText, of_a_joining_node_is_a_single_line) {
   wire::Status status;
   status.id = first;
   status.address = "localhost:4001";
@@ -221,7 +221,7 @@ TEST(StatusText, has_the_same_text_in_colour) {
   EXPECT_EQ(bare, expected);
 }
 
-TEST(NodeMeant, is_found_by_id_beginning_or_address) {
+TEST(NodeMeant, is_resolved_by_id_prefix_or_address) {
   auto members = example().members;
   members[2].id = NodeId{0xb1b2ffffe5f60718};
   EXPECT_EQ(resolve_node("9f3c1a7be204d856", members), first);
@@ -246,7 +246,7 @@ TEST(NodeMeant, is_found_by_id_beginning_or_address) {
   EXPECT_THAT(several.error().message, HasSubstr("localhost:4003"));
 }
 
-TEST(Terminal, gets_no_control_sequences_except_colours) {
+TEST(Terminal, output_has_no_control_sequences_except_colours) {
   testing::internal::CaptureStdout();
   print_line("\x1b[1;32mgoose\x1b[0m \x1b]0;title\x07 \x1b[2J \xc2\x9b 2J \r\x7f ä");
   EXPECT_EQ(testing::internal::GetCapturedStdout(),

@@ -21,26 +21,26 @@ TEST(Folded, keeps_a_long_word_whole) {
               ElementsAre("a", " http://a.example/path", " b"));
 }
 
-TEST(Folded, counts_no_colours) {
+TEST(Folded, ignores_colour_codes_when_measuring_width) {
   const std::string red = Colorizer{true}(Style::red, "two");
   EXPECT_THAT(wrap_line("one " + red + " three", 7, 0), ElementsAre("one " + red, "three"));
   EXPECT_EQ(display_width(red), 3U);
   EXPECT_EQ(display_width("Gänse"), 5U);
 }
 
-TEST(Colorizer, writes_no_control_characters_of_its_words) {
+TEST(Colorizer, replaces_control_characters_in_its_input) {
   EXPECT_EQ(Colorizer{false}(Style::bold, "a\nb\x1b[31mc\x7f\xc2\x9b"), "a?b?[31mc??");
   EXPECT_EQ(Colorizer{true}(Style::bold, "\x1b[8m"), "\x1b[1m?[8m\x1b[0m");
 }
 
-TEST(ShellWord, is_text_for_a_shell_whatever_it_has) {
+TEST(ShellWord, is_quoted_only_if_the_shell_requires_it) {
   EXPECT_EQ(shell_quote("localhost:4001"), "localhost:4001");
   EXPECT_EQ(shell_quote("a;b $(c)"), "'a;b $(c)'");
   EXPECT_EQ(shell_quote("it's"), "'it'\\''s'");
   EXPECT_EQ(shell_quote(""), "''");
 }
 
-TEST(Table, continues_the_last_cell_in_further_lines) {
+TEST(Table, wraps_the_last_cell_onto_further_lines) {
   Table table;
   table.add({{.text = "NODE"}, {.text = "WHY"}});
   table.add({{.text = "a:4001"}, {.text = "one two three four five six seven"}});
