@@ -54,7 +54,7 @@ TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
               HasSubstr("UTF-16"));
 }
 
-TEST(IgnoredSettings, are_found_if_they_lack_their_prefix) {
+TEST(IgnoredSettings, are_found_if_they_lack_the_duck_prefix) {
   EXPECT_EQ(
       why_ignored("DUCK_EXPECT=3\nVIP=10.0.0.7@eth0\n"),
       "line 2 of /etc/default/duckduckgoose has no effect without the DUCK_ prefix; use DUCK_VIP=");
@@ -63,7 +63,7 @@ TEST(IgnoredSettings, are_found_if_they_lack_their_prefix) {
   EXPECT_EQ(why_ignored("PORT=80\nVIPS=10.0.0.7"), "") << "a hook may need them";
 }
 
-TEST(IgnoredSettings, are_not_in_lines_that_systemd_reads) {
+TEST(IgnoredSettings, are_not_reported_for_lines_that_systemd_accepts) {
   EXPECT_EQ(why_ignored(""), "");
   EXPECT_EQ(why_ignored("# export DUCK_JOIN=a\n; export DUCK_JOIN=a\n\nPATH=/opt/duck_1\n"
                         "  DUCK_JOIN = a:4001\r\nDUCK_ON_GOOSE=\"export DUCK_X=1\"\nDUCK_EXPECT=3\n"
@@ -72,7 +72,7 @@ TEST(IgnoredSettings, are_not_in_lines_that_systemd_reads) {
             "");
 }
 
-TEST(IgnoredSettings, are_explained_to_a_node_that_must_not_be_alone) {
+TEST(IgnoredSettings, are_mentioned_in_the_error_of_a_node_that_needs_a_cluster) {
   const auto needs = [](Environment::Variables variables) {
     variables.emplace("DUCK_DATA", "d");
     const auto settings = node_settings(Values{{}, Environment{std::move(variables)}});

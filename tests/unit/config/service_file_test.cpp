@@ -18,7 +18,7 @@ std::string command_in(std::string_view text) {
   return file ? file->command : "refused: " + file.error().message;
 }
 
-TEST(ServiceFile, has_a_command_as_people_write_it) {
+TEST(ServiceFile, accepts_common_ways_of_writing_the_command) {
   constexpr std::string_view meant = "/usr/bin/mailer --queue mail";
   for (const std::string_view text :
        {"CMD=/usr/bin/mailer --queue mail", "CMD = /usr/bin/mailer --queue mail\r\n",
@@ -31,7 +31,7 @@ TEST(ServiceFile, has_a_command_as_people_write_it) {
   }
 }
 
-TEST(ServiceFile, keeps_the_quotes_of_words) {
+TEST(ServiceFile, keeps_the_quotes_around_command_arguments) {
   EXPECT_EQ(command_in("CMD='my mailer' 'a b'"), "'my mailer' 'a b'");
   EXPECT_EQ(command_in(R"(CMD="mailer \"a b\" \$HOME")"), R"(mailer "a b" $HOME)");
   EXPECT_EQ(command_in("CMD=mailer --subject='a b'"), "mailer --subject='a b'");
@@ -39,7 +39,7 @@ TEST(ServiceFile, keeps_the_quotes_of_words) {
   EXPECT_EQ(parse("CMD=mailer \\\n# --loud\nDUCK_GRACE=1s")->settings.size(), 1U);
 }
 
-TEST(ServiceFile, may_have_comments_behind_its_values) {
+TEST(ServiceFile, allows_trailing_comments) {
   EXPECT_EQ(command_in("HOLD=yes # only the address"), "");
   EXPECT_EQ(command_in("CMD='worker -v'  # the loud one"), "worker -v");
   EXPECT_EQ(command_in("CMD=worker -v # the shell reads this"), "worker -v # the shell reads this");
@@ -51,7 +51,7 @@ TEST(ServiceFile, may_have_comments_behind_its_values) {
   EXPECT_EQ(file->settings, meant);
 }
 
-TEST(ServiceFile, has_settings_for_the_command) {
+TEST(ServiceFile, parses_settings_alongside_the_command) {
   const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nduck-health = 'true'\n");
   ASSERT_TRUE(file);
   const Environment::Variables meant{{"DUCK_HEALTH", "true"}, {"DUCK_VIP", "10.0.0.7@eth0"}};
@@ -59,7 +59,7 @@ TEST(ServiceFile, has_settings_for_the_command) {
   EXPECT_TRUE(file->warnings.empty());
 }
 
-TEST(ServiceFile, names_settings_without_effect) {
+TEST(ServiceFile, warns_about_settings_that_have_no_effect) {
   const auto file = parse("CMD=x\nDUCK_JOIN=a:4001\nDUCK_VPI=1\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 2U);
@@ -70,8 +70,8 @@ TEST(ServiceFile, names_settings_without_effect) {
   EXPECT_TRUE(file->settings.empty());
 }
 
-// CMD and HOLD have no DUCK_ in front, so people leave it out elsewhere, too.
-TEST(ServiceFile, says_what_to_write_for_a_setting_without_its_prefix) {
+// CMD and HOLD have no DUCK_ prefix, so users tend to omit it from other settings too.
+TEST(ServiceFile, suggests_the_right_name_for_a_setting_without_its_prefix) {
   const auto warning = [](const std::string& line) {
     const auto file = parse("CMD=x\n" + line);
     EXPECT_TRUE(file && file->settings.empty() && file->warnings.size() == 1) << line;
@@ -93,7 +93,7 @@ TEST(ServiceFile, says_what_to_write_for_a_setting_without_its_prefix) {
   }
 }
 
-TEST(ServiceFile, names_lines_that_a_later_one_replaces) {
+TEST(ServiceFile, warns_about_a_setting_that_is_set_twice) {
   const auto file = parse("CMD=x\nDUCK_VIP=10.0.0.7@eth0\nDUCK_VIP=10.0.0.8@eth0\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
@@ -103,8 +103,8 @@ TEST(ServiceFile, names_lines_that_a_later_one_replaces) {
   EXPECT_EQ(file->settings.at("DUCK_VIP"), "10.0.0.8@eth0");
 }
 
-// People copy these lines from a unit.
-TEST(ServiceFile, names_lines_of_a_unit) {
+// Users copy these lines from a unit file.
+TEST(ServiceFile, warns_about_systemd_unit_directives) {
   const auto file = parse("CMD=x\nUser=worker\n");
   ASSERT_TRUE(file);
   ASSERT_EQ(file->warnings.size(), 1U);
@@ -116,7 +116,7 @@ TEST(ServiceFile, names_lines_of_a_unit) {
             std::string::npos);
 }
 
-TEST(ServiceFile, only_holds_the_name_if_it_says_so) {
+TEST(ServiceFile, runs_without_a_command_only_with_hold_yes) {
   EXPECT_EQ(command_in("HOLD=yes"), "");
   EXPECT_EQ(command_in("HOLD=maybe"),
             "refused: line 1 of names.d/mail: invalid HOLD \"maybe\": expected yes or no");
@@ -131,7 +131,7 @@ TEST(ServiceFile, only_holds_the_name_if_it_says_so) {
 
 using Units = std::vector<std::string>;
 
-TEST(ServiceFile, may_name_a_service_of_systemd) {
+TEST(ServiceFile, accepts_a_systemd_unit) {
   for (const std::string_view text : {"UNIT=nginx", "unit = \"nginx.service\" # web\r\n",
                                       "\357\273\277export UNIT='nginx'", "UNIT=x\nUNIT=nginx"}) {
     const auto file = parse(text);
@@ -147,7 +147,7 @@ TEST(ServiceFile, may_name_a_service_of_systemd) {
   }
 }
 
-TEST(ServiceFile, may_name_several_units_in_the_order_of_their_start) {
+TEST(ServiceFile, accepts_several_units_in_start_order) {
   const Units both{"redis.service", "app.service"};
   for (const std::string_view text : {"UNIT=redis app", "UNIT=redis,app.service # db",
                                       "UNIT=\"redis,\t app\"", "UNIT=redis \\\n app"}) {
@@ -156,7 +156,7 @@ TEST(ServiceFile, may_name_several_units_in_the_order_of_their_start) {
   }
 }
 
-TEST(ServiceFile, refuses_a_wrong_unit_and_still_names_the_others) {
+TEST(ServiceFile, rejects_an_invalid_unit_but_still_lists_the_valid_ones) {
   for (const auto& [text, why] : {std::pair{"UNIT=srv.mount app", "writing to a shared disk"},
                                   {"UNIT=app,srv.automount", "writing to a shared disk"},
                                   {"UNIT=app app.service", "app.service is listed twice"},
@@ -176,8 +176,8 @@ TEST(ServiceFile, has_at_most_32_units) {
   EXPECT_FALSE(parse(text + " db"));
 }
 
-// Its runner refuses to start. systemd must not start the service instead, on all machines.
-TEST(ServiceFile, names_its_service_although_another_line_is_wrong) {
+// The runner refuses to start, and systemd must not then start the unit on every machine.
+TEST(ServiceFile, lists_its_unit_even_if_another_line_is_invalid) {
   for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
                                       "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
     EXPECT_FALSE(parse(text)) << text;
@@ -185,7 +185,7 @@ TEST(ServiceFile, names_its_service_although_another_line_is_wrong) {
   }
 }
 
-TEST(ServiceFile, with_a_store_has_variables_for_its_script) {
+TEST(ServiceFile, passes_other_variables_to_the_script_of_an_external_store) {
   const auto file = parse(
       "PGHOST = db # the primary\nCMD=x\nhttps_proxy=a\nHTTPS_PROXY=b\nDUCK_GRACE=1s\n"
       "export PGPASSWORD='a # b'\nDUCK_ELECTOR=script:/pg.sh\n");
@@ -199,7 +199,7 @@ TEST(ServiceFile, with_a_store_has_variables_for_its_script) {
   EXPECT_TRUE(parse("CMD=x\nPGHOST=db\nDUCK_ELECTOR=")->external_store.variables.empty());
 }
 
-TEST(ServiceFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
+TEST(ServiceFile, still_warns_about_mistyped_settings_with_an_external_store) {
   for (const std::string line : {"VIP=10.0.0.7@eth0", "User=worker", "DUCK_VPI=1", "DUCK_NAME=x"}) {
     const auto file = parse("CMD=x\nDUCK_ELECTOR=script:/pg.sh\n" + line);
     ASSERT_TRUE(file) << line;
@@ -207,13 +207,13 @@ TEST(ServiceFile, with_a_store_still_names_lines_that_were_meant_as_settings) {
   }
 }
 
-TEST(ServiceFile, has_only_so_many_warnings) {
+TEST(ServiceFile, limits_the_number_of_warnings) {
   std::string text = "CMD=x\n";
   for (int i = 0; i < 1000; ++i) text += "A=1\n";
   EXPECT_LT(parse(text)->warnings.size(), 110U);
 }
 
-TEST(ServiceFile, must_be_a_file) {
+TEST(ServiceFile, must_be_an_existing_regular_file) {
   for (const auto& [name, why] :
        {std::pair{"tmp", "not a regular file"}, {"nosuch", "No such file"}}) {
     const auto file = read_service_file_for(name, "/");
@@ -223,7 +223,7 @@ TEST(ServiceFile, must_be_a_file) {
   }
 }
 
-TEST(NameOfService, is_checked_as_typed) {
+TEST(NameOfService, is_validated_with_a_suggestion_or_the_naming_rule) {
   for (const char* const fine : {"mail", "mail-2", "a.b_c", "7"}) EXPECT_TRUE(check_name(fine));
   for (const char* const typed :
        {"Mail", "mail@host", "mail.service", "duckduckgoose@mail", "duckduckgoose@mail.service"}) {

@@ -6,7 +6,7 @@
 namespace duckduckgoose::config {
 namespace {
 
-/// The flaw on a machine that has only `curl` and /bin/app.
+/// The warning for `command` on a machine that has only `curl` and /bin/app.
 std::string flaw_on_small_machine(std::string_view command, bool is_check = true) {
   Machine machine;
   machine.check_program = [](const std::string& program) -> Expected<void> {
@@ -46,7 +46,7 @@ TEST(ShellWarnings, accept_what_a_shell_can_run) {
   }
 }
 
-TEST(ShellWarnings, name_a_missing_program) {
+TEST(ShellWarnings, report_a_missing_program) {
   for (const char* command :
        {"/bin/ap", "/bin/ap -x >/dev/null 2>&1", "exec /bin/ap", "A=1 '/bin/ap'",
         "cd /srv && exec /bin/ap", "cd /srv; /bin/ap|cat", "set -e; /bin/ap", "true && /bin/ap",

@@ -26,7 +26,7 @@ Values values(Values::Flags flags, Environment::Variables variables = {}) {
   return Values{std::move(flags), Environment{std::move(variables)}};
 }
 
-TEST(Values, prefer_the_flag_to_the_variable_to_the_default) {
+TEST(Values, flag_overrides_variable_which_overrides_default) {
   EXPECT_EQ(values({{Opt::port, "1"}}, {{"DUCK_PORT", "2"}}).find(Opt::port),
             (SettingValue{.text = "1", .source = "--port"}));
   EXPECT_EQ(values({}, {{"DUCK_PORT", "2"}}).find(Opt::port),
@@ -35,12 +35,12 @@ TEST(Values, prefer_the_flag_to_the_variable_to_the_default) {
   EXPECT_EQ(values({}).port(), 4001);
 }
 
-TEST(Values, take_an_empty_variable_as_unset) {
+TEST(Values, treat_an_empty_variable_as_unset) {
   EXPECT_EQ(values({}, {{"DUCK_PORT", ""}}).port(), 4001);
   EXPECT_EQ(values({}, {{"DUCK_WITNESS", ""}}).is_on(Opt::witness), false);
 }
 
-TEST(Values, ignore_a_port_of_kubernetes_and_warn) {
+TEST(Values, ignore_a_duck_port_injected_by_kubernetes_and_warn) {
   const Environment environment{{{"DUCK_PORT", "tcp://10.0.0.1:80"}}};
   EXPECT_EQ(Values({}, environment).port(), 4001);
   ASSERT_EQ(environment.warnings().size(), 1U);
@@ -56,7 +56,7 @@ struct Bad {
 
 class BadValue : public testing::TestWithParam<Bad> {};
 
-TEST_P(BadValue, is_refused_with_its_source_and_the_rule) {
+TEST_P(BadValue, is_rejected_with_its_source_and_the_reason) {
   const auto& [opt, text, said] = GetParam();
   const auto from_flag = node_settings(values({{Opt::data, "d"}, {opt, text}}));
   ASSERT_FALSE(from_flag);
@@ -96,8 +96,9 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{Opt::join, "<host>:4001", "placeholder"},
         Bad{Opt::cluster, "\"mail\"", "remove the quotes"}));
 
-// Otherwise all nodes would have the same host, and one machine could get most of the votes.
-TEST(Host, that_is_a_placeholder_is_none) {
+// Otherwise all nodes would report the same failure domain, and one machine could get most of the
+// votes.
+TEST(Host, is_ignored_if_it_is_an_unexpanded_placeholder) {
   for (const char* typed : {"$(hostname)", "$HOSTNAME", "${HOSTNAME}", "`hostname`", "%H",
                             "rack-%H", "{{ inventory_hostname }}", "<host>", "<%= @hostname %>"}) {
     EXPECT_TRUE(is_placeholder(typed)) << typed;
@@ -110,8 +111,8 @@ TEST(Host, that_is_a_placeholder_is_none) {
   }
 }
 
-// A node that made such a folder would start over as a new node when somebody corrects the path.
-TEST(DataDirectory, that_nobody_meant_is_refused) {
+// A node that created such a directory would start over as a new node once the path was corrected.
+TEST(DataDirectory, is_rejected_if_the_path_is_obviously_a_mistake) {
   const auto reason = [](const char* path) {
     return values({}, {{"DUCK_DATA", path}}).data_directory().error().message;
   };
@@ -123,8 +124,8 @@ TEST(DataDirectory, that_nobody_meant_is_refused) {
   EXPECT_EQ(values({}, {{"DUCK_DATA", "/no/it's so"}}).data_directory()->text, "/no/it's so");
 }
 
-// Docker keeps quotes, templates write True, and editors leave blanks and line ends.
-TEST(Values, are_read_as_people_and_their_tools_write_them) {
+// Docker keeps quotes, templates write True, and editors leave spaces and carriage returns.
+TEST(Values, tolerate_quotes_whitespace_and_mixed_case) {
   const auto settings =
       node_settings(values({{Opt::data, "d"}}, {{"DUCK_JOIN", "\"A:4001, localhost:4002,\" "},
                                                 {"DUCK_EXPECT", "'3'"},
@@ -151,20 +152,20 @@ TEST(Values, are_read_as_people_and_their_tools_write_them) {
   EXPECT_EQ(settings->log.format, LogFormat::json);
 }
 
-TEST(Values, are_unset_if_only_quotes_or_blanks_are_there) {
+TEST(Values, are_unset_if_they_contain_only_quotes_or_whitespace) {
   for (const char* nothing : {"", " ", "\"\"", "''", "\r"}) {
     EXPECT_EQ(values({}, {{"DUCK_JOIN", nothing}}).find(Opt::join), std::nullopt) << nothing;
   }
 }
 
-TEST(Values, of_commands_paths_reasons_and_clusters_stay_as_they_were_written) {
+TEST(Values, of_commands_paths_reasons_and_cluster_names_are_kept_verbatim) {
   for (const Opt opt : {Opt::on_goose, Opt::on_duck, Opt::health, Opt::on_change, Opt::data,
                         Opt::secret_file, Opt::because, Opt::cluster, Opt::confirm}) {
     EXPECT_EQ(values({{opt, " 'A\u00a0b' "}}).find(opt)->text, " 'A\u00a0b' ");
   }
 }
 
-TEST(Values, know_the_words_of_a_switch_in_the_environment) {
+TEST(Values, accept_the_usual_boolean_words_in_variables) {
   for (const char* word : {"1", "true", "yes", "on"}) {
     EXPECT_EQ(values({}, {{"DUCK_WITNESS", word}}).is_on(Opt::witness), true) << word;
   }
@@ -177,7 +178,7 @@ TEST(Values, know_the_words_of_a_switch_in_the_environment) {
 }
 
 // $STATE_DIRECTORY, else $XDG_STATE_HOME/duckduckgoose/PORT, else ~/.local/state/...
-TEST(DataDirectory, is_found_by_the_rules_of_the_base_directories) {
+TEST(DataDirectory, defaults_to_the_systemd_or_xdg_state_directory) {
   const Environment::Variables all{{"STATE_DIRECTORY", "/var/lib/duckduckgoose:/var/lib/other"},
                                    {"XDG_STATE_HOME", "/state"},
                                    {"HOME", "/me"}};
@@ -192,7 +193,7 @@ TEST(DataDirectory, is_found_by_the_rules_of_the_base_directories) {
             (SettingValue{.text = "here", .source = "--data"}));
 }
 
-TEST(DataDirectory, must_be_given_if_no_rule_finds_one) {
+TEST(DataDirectory, is_required_if_there_is_no_default) {
   const auto homeless = values({}).data_directory();
   ASSERT_FALSE(homeless);
   EXPECT_EQ(homeless.error().exit_code, exit_code::configuration);
@@ -204,7 +205,7 @@ TEST(DataDirectory, must_be_given_if_no_rule_finds_one) {
   EXPECT_EQ(values({{Opt::port, "0"}, {Opt::data, "d"}}).port(), 0);
 }
 
-TEST(NodeToAsk, is_the_one_given_or_the_one_on_this_port) {
+TEST(NodeToAsk, defaults_to_localhost_on_the_configured_port) {
   EXPECT_EQ(values({}).node_address(), "localhost:4001");
   EXPECT_EQ(values({}, {{"DUCK_PORT", "4002"}}).node_address(), "localhost:4002");
   EXPECT_EQ(values({}, {{"DUCK_NODE", "a:1"}, {"DUCK_PORT", "4002"}}).node_address(), "a:1");
@@ -212,7 +213,7 @@ TEST(NodeToAsk, is_the_one_given_or_the_one_on_this_port) {
   EXPECT_EQ(values({{Opt::node, "a"}}).node_address().error().exit_code, exit_code::usage);
 }
 
-TEST(NodeSettings, are_read_with_the_source_of_each) {
+TEST(NodeSettings, record_the_source_of_each_value) {
   const auto settings = node_settings(
       values({{Opt::port, "4002"}, {Opt::witness, ""}}, {{"DUCK_JOIN", "localhost:4001,[::1]:4003"},
                                                          {"DUCK_DATA", "/data"},
@@ -244,7 +245,7 @@ TEST(NodeSettings, are_read_with_the_source_of_each) {
                   "log-level=info default", "log-format=auto default"));
 }
 
-TEST(NodeSettings, listen_on_all_addresses_for_nodes_of_other_hosts) {
+TEST(NodeSettings, listen_on_all_addresses_when_joining_a_remote_node) {
   const auto listen = [](const char* join, Values::Flags more = {}) {
     Values::Flags flags{{Opt::data, "d"}, {Opt::join, join}};
     flags.merge(more);
@@ -263,7 +264,7 @@ TEST(NodeSettings, listen_on_all_addresses_for_nodes_of_other_hosts) {
                                                     "default, because n1:4001 is not localhost"))));
 }
 
-/// A numeric address of this machine that other machines can reach. None: it has none.
+/// A non-loopback IPv4 address of this machine, or nullopt if there is none.
 std::optional<std::string> own_address() {
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) != 0) return std::nullopt;
@@ -286,7 +287,7 @@ TEST(NodeSettings, listen_on_localhost_if_the_other_nodes_are_on_this_machine) {
   EXPECT_EQ(settings->listen, "localhost");
 }
 
-TEST(NodeSettings, know_that_only_a_name_server_finds_pods) {
+TEST(NodeSettings, assume_that_hostnames_are_pods_when_running_in_kubernetes) {
   const auto joins_pods = [](const char* join, Environment::Variables variables) {
     return node_settings(values({{Opt::data, "d"}, {Opt::join, join}}, std::move(variables)))
         ->joins_pods;
@@ -297,7 +298,7 @@ TEST(NodeSettings, know_that_only_a_name_server_finds_pods) {
   EXPECT_FALSE(joins_pods("duck-0.duck:4001", {}));
 }
 
-TEST(Environment, names_unknown_settings_and_similar_known_ones) {
+TEST(Environment, reports_unknown_settings_and_suggests_similar_ones) {
   const Environment environment{{{"DUCK_JION", "a:1"},
                                  {"DUCK_COLOUR", "red"},
                                  {"DUCK_EMPTY", ""},
