@@ -9,7 +9,7 @@
 namespace duckduckgoose::systemd {
 namespace {
 
-/// A command as `systemctl show` prints it. An empty `status`: it has not exited.
+/// A command as `systemctl show` prints it. An empty `status` means that it has not exited.
 std::string command(const std::string& words, const std::string& status = "",
                     bool ignores_errors = false) {
   return "{ path=x ; argv[]=" + words + " ; ignore_errors=" + (ignores_errors ? "yes" : "no") +
@@ -28,7 +28,7 @@ UnitProperties unit_with(UnitProperties settings) {
   return settings;
 }
 
-TEST(Recorder, proves_a_stop_only_by_real_exit_codes) {
+TEST(Recorder, confirms_a_stop_only_from_real_exit_codes) {
   struct Row {
     std::string step, commands, success;
     bool is_proven;
@@ -57,7 +57,7 @@ TEST(Recorder, proves_a_stop_only_by_real_exit_codes) {
   }
 }
 
-TEST(Guard, refuses_with_an_exit_that_the_unit_does_not_count_as_a_success) {
+TEST(Guard, refuses_with_an_exit_status_that_is_not_in_success_exit_status) {
   const auto listing = [](const std::string& list) {
     return unit_with({{"SuccessExitStatus", list}});
   };
@@ -81,7 +81,7 @@ TEST(DropIn, commands_are_not_confused_with_similar_commands_of_the_unit) {
   EXPECT_TRUE(has_stop_command(unit));
 }
 
-TEST(DropIn, that_another_file_overrides_names_the_directive_and_the_file) {
+TEST(DropIn, override_is_reported_with_the_directive_and_the_file) {
   EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"SuccessExitStatus", "1"}})), "");
   EXPECT_EQ(why_drop_in_is_overridden(unit_with({{"ExecStop", command("down")}})), "");
   const std::vector<std::pair<std::string, std::string>> settings{

@@ -113,7 +113,7 @@ TEST(UnitStop, stops_waiting_for_dependent_units) {
                          {10, busy(active), UnitJob::stop_now}});
 }
 
-TEST(UnitStop, with_a_time_limit_asks_for_the_stop_before_it_gives_up) {
+TEST(UnitStop, with_a_time_limit_requests_the_stop_before_giving_up) {
   StopPlan plan = oneshot;
   plan.give_up_at = at(30);
   const Row gives_up{30, {}, UnitJob::stop_unless_starting, {}, Verdict::unconfirmed};
@@ -140,7 +140,7 @@ TEST(UnitStop, by_killing_thaws_the_group_only_for_the_cleanup) {
                          {0, {}, {}, GroupAction::freeze_and_kill, Verdict::unconfirmed}});
 }
 
-TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_behind_the_guard) {
+TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_if_the_unit_is_guarded) {
   UnitReport killed{.phase = failed, .cleanup_was_killed = true};
   const Row confirms{.report = killed, .verdict = Verdict::confirmed};
   expect_steps(killing, {{0, killed, UnitJob::refused_start, GroupAction::thaw}, confirms});
@@ -173,7 +173,7 @@ std::vector<std::optional<UnitReport>> all_reports() {
   return all;
 }
 
-/// The rules that must hold for any report, whatever came before it.
+/// Checks the invariants that must hold for any report, regardless of earlier reports.
 bool is_safe(const StopPlan& plan, const UnitStop& stop, const StopEffects& effects,
              const std::optional<UnitReport>& unit) {
   const bool is_oneshot = plan.method == Method::graceful_oneshot;
@@ -190,7 +190,7 @@ bool is_safe(const StopPlan& plan, const UnitStop& stop, const StopEffects& effe
   return (!runs_command || spares_command) && (effects.job == UnitJob::none || unit->is(active));
 }
 
-TEST(UnitStop, is_safe_after_any_two_reports_and_uses_its_whole_table) {
+TEST(UnitStop, is_safe_after_any_two_reports_and_uses_every_transition) {
   const auto reports = all_reports();
   std::set<Transition> seen;
   for (const StopPlan& plan : {StopPlan{}, oneshot, killing}) {
@@ -249,7 +249,7 @@ TEST(OneshotState, keeps_its_failure_unless_the_unit_is_blocked_anyway) {
       with_record({.phase = failed, .has_stop_command = false}, Record::started)));
 }
 
-TEST(StrayUnit, has_passed_its_conditions_with_our_drop_in_and_without_a_runner) {
+TEST(StrayUnit, is_a_started_unit_that_has_our_drop_in_but_no_runner) {
   for (const UnitPhase phase : {starting, active, reloading}) {
     EXPECT_TRUE(is_stray(busy(phase), true, false));
     EXPECT_FALSE(is_stray(busy(phase), false, false));
@@ -294,7 +294,7 @@ TEST_F(Group, stops_in_reverse_order) {
   EXPECT_TRUE(group.has_ended());
 }
 
-TEST_F(Group, survives_a_restart_but_not_the_end_of_a_unit) {
+TEST_F(Group, tolerates_a_unit_restart_but_stops_when_a_unit_fails) {
   start();
   EXPECT_EQ(step(busy(active), {.has_job = true}), no_job);
   EXPECT_FALSE(group.is_running() || group.is_stopping());
@@ -309,7 +309,7 @@ TEST_F(Group, stops_when_a_start_has_had_no_process_for_a_second) {
   EXPECT_EQ(step(busy(active), {.phase = starting}, 2), Job(UnitJob::stop, 1));
 }
 
-TEST_F(Group, kills_what_holds_up_a_restart_but_leaves_a_handover_to_the_keeper) {
+TEST_F(Group, kills_processes_that_block_a_restart_but_leaves_handovers_to_the_keeper) {
   group = UnitGroup{std::vector{StopPlan{}}, at(8) - at(0)};
   const auto kill_at = [this](int time, UnitPhase phase) {
     const auto kills = group.step(at(time), std::vector{busy(phase)}).kills;
@@ -343,7 +343,7 @@ TEST_F(Group, suspends_the_stop_timeout_only_while_a_restart_job_is_queued) {
   EXPECT_TRUE(kills_at(909, false));
 }
 
-TEST_F(Group, lets_leftovers_hold_up_the_next_unit_only_for_a_while) {
+TEST_F(Group, limits_how_long_leftover_processes_delay_stopping_the_next_unit) {
   group = UnitGroup{std::vector{StopPlan{}, StopPlan{.method = Method::graceful_oneshot}}};
   start();
   EXPECT_EQ(job_in(group.leave(at(10))), no_job);

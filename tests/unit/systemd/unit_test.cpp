@@ -20,14 +20,14 @@ std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
   return why_unit_is_unusable(unit, has_delay);
 }
 
-TEST(Unit, belongs_to_a_name_if_only_its_name_starts_it) {
+TEST(Unit, is_rejected_if_another_unit_triggers_it) {
   EXPECT_EQ(refusal_of({}), "");
   EXPECT_EQ(refusal_of({{"TriggeredBy", "web.socket"}}),
             "web.service is triggered by web.socket, but must be started only by duckduckgoose; "
             "run `systemctl mask --now web.socket`, or use CMD= to run the program directly");
 }
 
-TEST(Unit, is_not_told_to_mask_a_socket_that_it_requires) {
+TEST(Unit, error_does_not_suggest_masking_a_required_socket) {
   for (const char* const key : {"Requires", "BindsTo"}) {
     const std::string refusal =
         refusal_of({{"TriggeredBy", "web.timer web.socket"}, {key, "sysinit.target web.socket"}});
@@ -49,7 +49,7 @@ TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
   EXPECT_TRUE(report_of(units[1]).is_active());
 }
 
-TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
+TEST(Unit, stop_timeout_is_parsed_and_capped_at_four_minutes) {
   using namespace std::chrono_literals;
   EXPECT_EQ(parse_stop_timeout("5s"), 5s);
   EXPECT_EQ(parse_stop_timeout("1min 30s"), 90s);
@@ -58,7 +58,7 @@ TEST(Unit, has_the_time_to_stop_that_systemd_gives_it) {
   EXPECT_EQ(parse_stop_timeout("infinity"), 4min);
 }
 
-TEST(Unit, has_processes) {
+TEST(Unit, without_a_process_is_rejected_with_an_alternative) {
   const std::string refusal =
       refusal_of({{"Id", "postgresql.service"},
                   {"Type", "oneshot"},
@@ -70,7 +70,7 @@ TEST(Unit, has_processes) {
   EXPECT_NE(refusal_of({{"RemainAfterExit", "yes"}}).find("use CMD="), std::string::npos);
 }
 
-TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
+TEST(Unit, without_a_process_needs_a_takeover_delay_and_a_stop_command) {
   for (const char* const type : {"oneshot", "forking"}) {
     UnitProperties unit{{"Type", type}, {"RemainAfterExit", "yes"}, {"ExecStop", "{ path=down }"}};
     EXPECT_TRUE(refusal_of(unit).contains("set DUCK_TAKEOVER_DELAY"));
@@ -84,7 +84,7 @@ TEST(Unit, without_a_process_needs_a_delay_and_a_command_that_stops_it) {
                   .contains("add RemainAfterExit=yes"));
 }
 
-TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
+TEST(Units, are_rejected_if_listed_twice_or_against_their_systemd_ordering) {
   const UnitProperties db{{"Id", "db.service"}};
   const UnitProperties cache{{"Id", "cache.service"}};
   const UnitProperties app{{"Id", "app.service"}, {"After", "basic.target db.service"}};
@@ -94,14 +94,14 @@ TEST(Units, are_refused_in_an_order_that_systemd_contradicts) {
   EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("listed twice"));
 }
 
-TEST(Units, have_the_sum_of_their_times_to_stop) {
+TEST(Units, total_stop_timeout_is_the_sum_capped_at_four_minutes) {
   using namespace std::chrono_literals;
   const Unit unit{.name = {}, .group = {}, .stop_timeout = 90s};
   EXPECT_EQ(total_stop_timeout(std::vector{unit, unit}), 3min);
   EXPECT_EQ(total_stop_timeout(std::vector{unit, unit, unit}), 4min);
 }
 
-TEST(Unit, is_one_that_systemd_knows) {
+TEST(Unit, is_rejected_if_it_is_missing_or_masked) {
   EXPECT_NE(refusal_of({{"LoadState", "not-found"}}).find("/etc/systemd/system"),
             std::string::npos);
   EXPECT_EQ(refusal_of({{"LoadState", "masked"}}),
@@ -115,7 +115,7 @@ std::string group_of(std::string_view slice, const std::string& unit, int system
   return os::Cgroup::for_unit(slice, unit, version).path().substr(root.size());
 }
 
-// Slices lie in each other as their names say: systemd.slice(5).
+// Slices nest according to their names; see systemd.slice(5).
 TEST(Unit, has_its_control_group_below_its_slices) {
   EXPECT_EQ(group_of("-.slice", "web.service"), "web.service");
   EXPECT_EQ(group_of("system.slice", "web.service"), "system.slice/web.service");
@@ -136,7 +136,7 @@ TEST(Unit, has_an_escaped_control_group_if_its_name_is_reserved) {
   }
 }
 
-/// A systemd that knows web.service and these units. All others are loaded, and pull in nothing.
+/// A fake systemd with web.service and `units`. Any other unit is loaded and has no dependencies.
 struct FakeSystemd {
   std::map<std::string, UnitProperties> units{
       {"default.target", {{"Id", "multi-user.target"}, {"Wants", "cron.service"}}}};
@@ -177,7 +177,7 @@ TEST(UnitNotes, say_how_to_disable_the_unit) {
                   .contains("for vpn.service by a symlink in /run/systemd"));
 }
 
-TEST(UnitNotes, name_the_units_of_the_boot_that_start_it) {
+TEST(UnitNotes, list_the_units_that_start_it_at_boot) {
   FakeSystemd it;
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"WantedBy", "idle.service"}}), "");
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"RequiredBy", "cron.service idle.service"}}),
@@ -186,7 +186,7 @@ TEST(UnitNotes, name_the_units_of_the_boot_that_start_it) {
                   .contains("disable --now"));
 }
 
-TEST(UnitNotes, name_all_that_it_pulls_in) {
+TEST(UnitNotes, list_the_units_that_it_pulls_in_transitively) {
   FakeSystemd it;
   it.units["stack.target"] = {{"Wants", "redis.service"}};
   it.units["redis.service"] = {{"Requires", R"("srv-a\\x2db.mount" web.service)"}};
@@ -197,7 +197,7 @@ TEST(UnitNotes, name_all_that_it_pulls_in) {
             "web.service pulls in 1.mount, 2.mount, 3.mount, 4.mount, 5.mount, 6.mount and 2 more");
 }
 
-TEST(UnitNotes, leave_out_what_runs_anyway_or_never) {
+TEST(UnitNotes, omit_dependencies_that_run_anyway_or_never_run) {
   FakeSystemd it;
   it.units["cron.service"] = {{"Requires", "var.mount"}};
   it.units["network-online.target"] = {{"Wants", "wait-online.service"}};
@@ -209,7 +209,7 @@ TEST(UnitNotes, leave_out_what_runs_anyway_or_never) {
             "");
 }
 
-TEST(UnitNotes, name_what_the_boot_starts_only_through_this_unit) {
+TEST(UnitNotes, list_dependencies_that_start_at_boot_only_through_this_unit) {
   FakeSystemd it;
   it.units["default.target"]["Wants"] = "www.service";
   it.units["www.service"] = {{"Id", "web.service"}, {"Requires", "srv.mount"}};
@@ -217,13 +217,13 @@ TEST(UnitNotes, name_what_the_boot_starts_only_through_this_unit) {
             "web.service pulls in srv.mount");
 }
 
-TEST(UnitNotes, are_unknown_if_systemd_does_not_answer) {
+TEST(UnitNotes, are_unavailable_if_systemd_does_not_respond) {
   const auto silent = [](const auto&) { return std::nullopt; };
   EXPECT_FALSE(notes_on_dependencies({{"Wants", "a.service"}}, silent));
   EXPECT_FALSE(notes_on_dependencies({{"WantedBy", "a.service"}}, silent));
 }
 
-TEST(UnitNotes, tell_of_a_unit_that_has_changed_its_type_or_slice) {
+TEST(UnitNotes, report_a_changed_type_slice_or_control_group) {
   const UnitProperties state{{"LoadState", "loaded"},
                              {"DropInPaths", "/" + drop_in_name("web")},
                              {"ExecCondition", "only -E 1 --name web -- true unit-guard"}};
@@ -251,7 +251,7 @@ TEST(UnitNotes, warn_that_a_oneshot_unit_cannot_ignore_a_failed_stop) {
   EXPECT_TRUE(notes_on_settings(unit).empty());
 }
 
-TEST(UnitNotes, tell_of_a_main_process_in_another_group) {
+TEST(UnitNotes, report_a_main_process_in_another_control_group) {
   const UnitProperties web{{"Id", "web.service"}, {"PAMName", "login"}};
   EXPECT_EQ(note_on_main_process(web, ""), "");
   EXPECT_EQ(note_on_main_process(web, "1:cpu:/\n0::/system.slice/web.service\n"), "");
