@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// How a node asks for pre-votes, campaigns, wins and loses: thesis 3.4, 9.6; rules 3, 5 and 8.
+/// Pre-votes, campaigns and their outcomes: thesis 3.4, 9.6; rules 3, 5 and 8.
 namespace duckduckgoose::test {
 namespace {
 
@@ -22,8 +22,8 @@ struct Campaigning : Asking {
   Effects effects = answer_vote(raft, now, n2);
 };
 
-// Thesis 9.6: before it raises its term a node asks whether it would win.
-TEST(PreCandidate, asks_without_raising_its_term) {
+// Thesis 9.6: a node asks whether it would win before it increments its term.
+TEST(PreCandidate, requests_pre_votes_without_incrementing_its_term) {
   Raft raft = node();
   Effects effects = raft.step(at(0ms), Tick{});
   const Instant asks_at = effects.wake_at.value();
@@ -36,7 +36,8 @@ TEST(PreCandidate, asks_without_raising_its_term) {
   EXPECT_FALSE(effects.persist);
 }
 
-// Thesis 3.4: a candidate raises its term, votes for itself and saves both before it asks.
+// Thesis 3.4: a candidate increments its term, votes for itself and saves both before it requests
+// votes.
 TEST(PreCandidate, campaigns_once_a_majority_would_vote_for_it) {
   Campaigning it;
   EXPECT_TRUE(is<Candidate>(it.raft));
@@ -47,7 +48,7 @@ TEST(PreCandidate, campaigns_once_a_majority_would_vote_for_it) {
   EXPECT_FALSE(sent<VoteRequest>(it.effects).front().pre);
 }
 
-TEST(PreCandidate, counts_only_answers_to_its_last_question) {
+TEST(PreCandidate, counts_only_replies_to_its_latest_request) {
   Asking it;
   const auto round = std::get<PreCandidate>(it.raft.role()).round;
   const VoteReply stale{true, Term{2}, Round{round.value - 1}, Ballot::granted};
@@ -58,9 +59,8 @@ TEST(PreCandidate, counts_only_answers_to_its_last_question) {
   EXPECT_TRUE(is<PreCandidate>(it.raft));
 }
 
-// Rule 7: a voter with a newer configuration refuses, and sends the newer one along. The candidate
-// installs that, and asks again.
-TEST(PreCandidate, catches_up_with_a_newer_configuration_and_asks_again) {
+// Rule 7: a voter with a newer configuration refuses and includes that configuration in its reply.
+TEST(PreCandidate, installs_a_newer_configuration_from_a_refusal_and_retries) {
   Asking it;
   const auto& asking = std::get<PreCandidate>(it.raft.role());
   const Sender newer{.id = n2, .config = voters(three, {Term{1}, 5})};
@@ -81,14 +81,14 @@ TEST(PreCandidate, learns_of_a_higher_term_from_a_refusal) {
   EXPECT_EQ(std::get<PreCandidate>(it.raft.role()).asked, Term{9});
 }
 
-TEST(PreCandidate, follows_a_leader_that_it_hears) {
+TEST(PreCandidate, becomes_a_follower_on_a_heartbeat) {
   Asking it;
   const Effects effects = it.raft.step(it.now, heartbeat({.id = n3}));
   EXPECT_EQ(effects.announce.value().leader, life(n3));
 }
 
-// Thesis 3.4: a majority of the votes makes the leader of the term.
-TEST(Candidate, leads_with_a_majority) {
+// Thesis 3.4: a candidate with a majority of the votes becomes the leader of the term.
+TEST(Candidate, becomes_leader_with_a_majority_of_votes) {
   Campaigning it;
   const Effects effects = answer_vote(it.raft, it.now, n3);
   EXPECT_EQ(effects.announce.value().mine.value().term, Term{2});
@@ -97,9 +97,9 @@ TEST(Candidate, leads_with_a_majority) {
   EXPECT_EQ(sent<Heartbeat>(effects).size(), 2U);
 }
 
-// Rule 7: a new leader writes its own term into the configuration, and saves it. All nodes hear
-// before that save that it leads, because its lease rests on the votes alone.
-TEST(Candidate, rewrites_the_term_of_the_configuration_with_the_second_round_of_its_lease) {
+// Rule 7: a new leader writes its own term into the configuration and saves it. It can announce its
+// leadership before that save, because its lease depends only on the votes.
+TEST(Candidate, writes_its_term_into_the_configuration_with_its_second_heartbeat) {
   Campaigning it;
   Effects effects = answer_vote(it.raft, it.now, n2);
   EXPECT_FALSE(effects.persist);
@@ -111,9 +111,9 @@ TEST(Candidate, rewrites_the_term_of_the_configuration_with_the_second_round_of_
   EXPECT_EQ(effects.send.front().config.value().stamp, (ConfigVersion{Term{2}, 2}));
 }
 
-// A configuration of term 0 says that its cluster has never had a goose, and nodes may leave such a
-// cluster. So a new leader replaces it at once.
-TEST(Candidate, rewrites_at_once_the_term_of_a_configuration_under_which_nobody_has_led) {
+// A configuration with term 0 means that the cluster has never had a goose, and nodes are allowed
+// to leave such a cluster. A new leader therefore replaces it immediately.
+TEST(Candidate, writes_its_term_into_the_configuration_immediately_as_the_first_leader) {
   Configuration founded = voters({n1, n2, n3});
   founded.stamp.term = Term{};
   Raft raft = node({.config = founded});
@@ -124,9 +124,9 @@ TEST(Candidate, rewrites_at_once_the_term_of_a_configuration_under_which_nobody_
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{raft.record().term, 2}));
 }
 
-// Of two voters, n2 may leave after the first heartbeat. n1 can drop it only if n2 has acknowledged
-// a configuration of n1's term.
-TEST(Candidate, rewrites_at_once_the_term_of_the_configuration_of_an_even_number) {
+// With two voters, n2 might leave after the first heartbeat. n1 can drop it only if n2 has
+// acknowledged a configuration from n1's term.
+TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_the_voter_count_is_even) {
   Raft raft = node({.config = voters({n1, n2})});
   const Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -138,7 +138,7 @@ TEST(Candidate, rewrites_at_once_the_term_of_the_configuration_of_an_even_number
   EXPECT_EQ(outcome_in(effects), Outcome::in_force);
 }
 
-TEST(Candidate, counts_a_voter_once) {
+TEST(Candidate, counts_each_voter_only_once) {
   Raft raft = node({.config = voters({n1, n2, n3, n4, n5})});
   const Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -152,13 +152,13 @@ TEST(Candidate, counts_a_voter_once) {
   EXPECT_TRUE(is<Leader>(raft));
 }
 
-TEST(Candidate, counts_no_observer) {
+TEST(Candidate, ignores_votes_from_observers) {
   Campaigning it;
   static_cast<void>(answer_vote(it.raft, it.now, n4));
   EXPECT_TRUE(is<Candidate>(it.raft));
 }
 
-TEST(Candidate, takes_no_pre_vote_for_a_vote) {
+TEST(Candidate, does_not_count_a_pre_vote_as_a_vote) {
   Campaigning it;
   const auto& candidate = std::get<Candidate>(it.raft.role());
   const VoteReply pre{true, Term{2}, candidate.round.id, Ballot::granted};
@@ -166,7 +166,7 @@ TEST(Candidate, takes_no_pre_vote_for_a_vote) {
   EXPECT_TRUE(is<Candidate>(it.raft));
 }
 
-TEST(Candidate, takes_no_vote_of_an_older_round) {
+TEST(Candidate, ignores_a_vote_from_an_earlier_round) {
   Campaigning it;
   const auto& candidate = std::get<Candidate>(it.raft.role());
   const VoteReply old{false, Term{2}, Round{candidate.round.id.value - 1}, Ballot::granted};
@@ -174,8 +174,8 @@ TEST(Candidate, takes_no_vote_of_an_older_round) {
   EXPECT_TRUE(is<Candidate>(it.raft));
 }
 
-// Rule 5: votes that come after the promises have run out make no leader.
-TEST(Candidate, does_not_lead_on_promises_that_have_run_out) {
+// Rule 5: votes that arrive after their promises have expired do not elect a leader.
+TEST(Candidate, does_not_become_leader_on_expired_promises) {
   Campaigning it;
   const Effects effects = answer_vote(it.raft, it.now + minus_clock_drift(1s), n2);
   EXPECT_FALSE(it.raft.leader());
@@ -183,7 +183,7 @@ TEST(Candidate, does_not_lead_on_promises_that_have_run_out) {
 }
 
 // Rule 8: a candidate that has lost releases its voters.
-TEST(Candidate, releases_its_voters_when_it_has_lost) {
+TEST(Candidate, releases_its_voters_after_losing) {
   Campaigning it;
   static_cast<void>(answer_vote(it.raft, it.now, n2, Ballot::vote_is_given));
   EXPECT_TRUE(is<Candidate>(it.raft));
@@ -194,36 +194,35 @@ TEST(Candidate, releases_its_voters_when_it_has_lost) {
   EXPECT_EQ(releases[0], (Release{life(n1), Term{2}, ReleaseReason::lost_election, std::nullopt}));
 }
 
-// A voter without a link cannot answer. If the candidate waited for it, that would only delay the
-// next election.
-TEST(Candidate, gives_up_at_once_when_the_linked_voters_cannot_elect_it) {
+// A disconnected voter cannot reply, so waiting for it would only delay the next election.
+TEST(Candidate, gives_up_immediately_if_the_connected_voters_cannot_elect_it) {
   Campaigning it;
   static_cast<void>(it.raft.step(it.now, LinkDown{n2}));
   const Effects effects = answer_vote(it.raft, it.now, n3, Ballot::vote_is_given);
   EXPECT_TRUE(has_trace(effects, TraceKind::lost));
 }
 
-TEST(PreCandidate, ignores_a_request_to_hand_over) {
+TEST(PreCandidate, ignores_a_handover_request) {
   Asking it;
   static_cast<void>(it.raft.step(it.now, Drain{.reason = ReleaseReason::stopped}));
   EXPECT_TRUE(is<PreCandidate>(it.raft));
 }
 
-TEST(PreCandidate, that_stands_aside_asks_no_more) {
+TEST(PreCandidate, becomes_a_follower_when_it_stands_aside) {
   Asking it;
   static_cast<void>(it.raft.step(it.now, StandAside{it.now + 1s}));
   EXPECT_TRUE(is<Follower>(it.raft));
 }
 
-TEST(Candidate, gives_up_when_nobody_answers) {
+TEST(Candidate, gives_up_when_no_voter_replies) {
   Campaigning it;
   const Effects effects = it.raft.step(it.effects.wake_at.value(), Tick{});
   EXPECT_TRUE(has_trace(effects, TraceKind::lost));
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }
 
-// Rule 5: a node that has left a term cannot lead in it any more. So a late vote does not count.
-TEST(Candidate, cannot_win_a_term_that_it_has_given_up) {
+// Rule 5: a node that has abandoned a term can no longer lead in it, so a late vote is ignored.
+TEST(Candidate, cannot_win_an_election_that_it_has_abandoned) {
   Campaigning it;
   const auto round = std::get<Candidate>(it.raft.role()).round.id;
   static_cast<void>(it.raft.step(it.effects.wake_at.value(), Tick{}));
@@ -233,8 +232,9 @@ TEST(Candidate, cannot_win_a_term_that_it_has_given_up) {
   EXPECT_FALSE(it.raft.leader());
 }
 
-// With a save of 20 ms each vote takes 40 ms, so no election could be won within half of 50 ms.
-TEST(Candidate, asks_for_a_longer_promise_after_votes_that_came_too_late) {
+// If a save takes 20 ms, each vote takes 40 ms, so no election could be won within half of a 50 ms
+// promise.
+TEST(Candidate, requests_a_longer_promise_after_votes_arrived_too_late) {
   Campaigning it;
   const auto give_up_in_vain = [&](Duration vote_takes) {
     const SentRound round = std::get<Candidate>(it.raft.role()).round;
@@ -251,8 +251,8 @@ TEST(Candidate, asks_for_a_longer_promise_after_votes_that_came_too_late) {
   EXPECT_EQ(give_up_in_vain(1min), 6s) << "and not more";
 }
 
-// Thesis 3.4: a candidate that hears the leader of its term follows it, and frees the voters it
-// had.
+// Thesis 3.4: a candidate that hears from the leader of its term follows it. It also releases its
+// own voters.
 TEST(Candidate, follows_the_leader_of_its_term) {
   Campaigning it;
   const Effects effects = it.raft.step(it.now, heartbeat({.id = n3, .term = Term{2}}));
@@ -260,7 +260,7 @@ TEST(Candidate, follows_the_leader_of_its_term) {
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }
 
-TEST(Candidate, gives_way_to_a_higher_term) {
+TEST(Candidate, steps_down_and_votes_for_a_candidate_with_a_higher_term) {
   Campaigning it;
   const Effects effects = it.raft.step(it.now, request_vote({.id = n3, .term = Term{3}}));
   EXPECT_EQ(ballot_in(effects), Ballot::granted);
@@ -273,8 +273,8 @@ TEST(Candidate, refuses_its_vote_to_other_candidates_of_its_term) {
   EXPECT_EQ(ballot_in(effects), Ballot::vote_is_given);
 }
 
-// Thesis 3.4: a node votes once in a term, and keeps that vote when the election is lost.
-TEST(Candidate, keeps_its_vote_when_it_has_lost) {
+// Thesis 3.4: a node votes once per term, even if the election is lost.
+TEST(Candidate, keeps_its_own_vote_after_losing) {
   Campaigning it;
   static_cast<void>(answer_vote(it.raft, it.now, n2, Ballot::vote_is_given));
   static_cast<void>(answer_vote(it.raft, it.now, n3, Ballot::vote_is_given));
@@ -283,16 +283,17 @@ TEST(Candidate, keeps_its_vote_when_it_has_lost) {
   EXPECT_EQ(ballot_in(effects), Ballot::vote_is_given);
 }
 
-// Rule 9: a node whose disk was lost is a new node, even at the same address.
-TEST(Candidate, does_not_count_a_wiped_node_as_the_voter_that_it_was) {
+// Rule 9: a node that has lost its disk is a new node, even at the same address.
+TEST(Candidate, ignores_the_vote_of_a_new_node_at_a_voters_address) {
   Campaigning it;
   static_cast<void>(it.raft.step(it.now, LinkUp{life(n4), 1, member(n2).address, true}));
   static_cast<void>(answer_vote(it.raft, it.now, n4));
   EXPECT_TRUE(is<Candidate>(it.raft));
 }
 
-// The votes were given under the configuration of the campaign, so a newer configuration ends it.
-TEST(Candidate, gives_up_when_a_newer_configuration_comes) {
+// The votes were cast under the configuration of the campaign, so a newer configuration ends the
+// campaign.
+TEST(Candidate, gives_up_when_it_receives_a_newer_configuration) {
   Campaigning it;
   const Sender newer{.id = n2, .term = Term{2}, .config = voters({n1, n2, n3, n4}, {Term{1}, 5})};
   const Effects effects = it.raft.step(it.now, Received{message(newer, HeartbeatReply{}, true)});
@@ -300,8 +301,8 @@ TEST(Candidate, gives_up_when_a_newer_configuration_comes) {
   EXPECT_EQ(it.raft.record().config.stamp, (ConfigVersion{Term{1}, 5}));
 }
 
-// A single voter depends on no other node: it asks, campaigns and leads in one step.
-TEST(Candidate, that_is_the_only_voter_leads_at_once) {
+// A single voter depends on no other node, so the pre-vote and the election take a single step.
+TEST(Candidate, becomes_leader_immediately_as_the_only_voter) {
   Raft raft = node({.config = voters({n1})});
   const Effects effects = raft.step(at(0ms), Tick{});
   EXPECT_EQ(effects.announce.value().mine.value().term, Term{2});

@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// How the configuration changes: rule 7; logless dynamic reconfiguration, OPODIS 2021.
+/// Configuration changes: rule 7; logless dynamic reconfiguration, OPODIS 2021.
 namespace duckduckgoose::test {
 namespace {
 
@@ -10,7 +10,7 @@ std::optional<Outcome> ask(Raft& raft, Instant now, Edit edit) {
   return outcome_in(raft.step(now, ChangeRequest{std::move(edit), Ticket{1}}));
 }
 
-/// A leader that all voters and the observer n4 have acknowledged.
+/// A leader whose heartbeat all voters and the observer n4 have acknowledged.
 Elected leader_with_observer() {
   Elected it = settled_leader();
   static_cast<void>(it.raft.step(it.now, LinkUp{life(n4), 10, "localhost:4004", true}));
@@ -21,7 +21,7 @@ Elected leader_with_observer() {
   return it;
 }
 
-TEST(Change, is_in_force_once_a_majority_has_acknowledged_exactly_it) {
+TEST(Change, takes_effect_once_a_majority_of_the_new_voters_has_acknowledged_it) {
   auto [raft, now] = leader_with_observer();
   const Effects effects = raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}});
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{Term{2}, 3}));
@@ -46,9 +46,9 @@ TEST(Change, is_sent_with_heartbeats_until_it_is_acknowledged) {
   EXPECT_TRUE(carries(effects, n3));
 }
 
-// Rule 7a: the configuration is not changed before a majority has acknowledged the present one. The
-// answer names the voters that have not.
-TEST(Change, waits_until_the_present_configuration_is_on_a_majority) {
+// Rule 7a: the configuration does not change until a majority has acknowledged the current one. The
+// response lists the voters that have not.
+TEST(Change, is_refused_until_a_majority_has_the_current_configuration) {
   auto [raft, now] = leader();
   now = raft.leader()->heartbeat_at;
   static_cast<void>(raft.step(now, Tick{}));
@@ -57,9 +57,8 @@ TEST(Change, waits_until_the_present_configuration_is_on_a_majority) {
       << "the new leader's rewrite of the term is itself a change to be acknowledged";
 }
 
-// Rule 7: a majority may have acknowledged the configuration of an earlier term. That says nothing
-// about the leader's own term.
-TEST(Change, waits_for_the_new_leaders_rewrite_of_the_term) {
+// Rule 7: it is not enough that a majority has acknowledged the configuration of an earlier term.
+TEST(Change, is_refused_until_the_new_leaders_term_is_committed_to_the_configuration) {
   Raft raft = node();
   const Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -67,16 +66,16 @@ TEST(Change, waits_for_the_new_leaders_rewrite_of_the_term) {
   for (const NodeId id : {n2, n3}) static_cast<void>(acknowledge(raft, now, id, round_in(first)));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::change_in_flight);
 
-  // With a promise of one minute the next heartbeat would otherwise come after six seconds.
+  // With a one-minute promise, the next heartbeat would otherwise take six seconds.
   EXPECT_LT(raft.leader()->heartbeat_at, now + 20ms);
   const Instant then = now + 20ms;
   EXPECT_EQ(ask(raft, then, ChangeSettings{.promise = 2s}), Outcome::change_in_flight);
   EXPECT_TRUE(raft.has_claimed_configuration());
 }
 
-// n2 has acknowledged the configuration of the earlier term, and the new one is on its way. So n2
-// need not acknowledge that as well before it can take over.
-TEST(Change, of_the_term_alone_does_not_delay_a_handover) {
+// n2 has acknowledged the earlier term's configuration, and the new one differs only in its term
+// and version. n2 can take over without acknowledging that one too.
+TEST(Change, of_only_the_term_does_not_delay_a_handover) {
   Raft raft = node();
   Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -88,21 +87,21 @@ TEST(Change, of_the_term_alone_does_not_delay_a_handover) {
   EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
 }
 
-TEST(Change, is_made_one_at_a_time) {
+TEST(Change, is_refused_while_another_is_in_flight) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}}));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 3s}), Outcome::change_in_flight);
 }
 
-// Rule 7b: the lease must hold under the new configuration at that moment.
-TEST(Change, is_refused_when_the_lease_would_not_hold_under_it) {
+// Rule 7b: the leader's lease must also be valid under the new configuration.
+TEST(Change, is_refused_if_it_would_cost_the_leader_its_lease) {
   auto [alone, now] = leader({.config = voters({n1})});
   EXPECT_EQ(ask(alone, now, AddVoter{member(n2)}), Outcome::lease_would_end)
       << "n2 has acknowledged nothing: the leader would lose its lease by its own change";
   EXPECT_TRUE(alone.leader());
 }
 
-TEST(Change, counts_what_the_new_voter_has_acknowledged_as_an_observer) {
+TEST(Change, counts_a_new_voters_acknowledgements_from_when_it_was_an_observer) {
   auto [alone, now] = leader({.config = voters({n1})});
   static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
   now = alone.leader()->heartbeat_at;
@@ -114,10 +113,9 @@ TEST(Change, counts_what_the_new_voter_has_acknowledged_as_an_observer) {
       << "from now on somebody relies on its promise to itself";
 }
 
-// n1 has given a hold of 9 s, and then lowers the promise to 1 s. n2 may join only when it can
-// promise for as long as the hold still lasts. Otherwise later majorities could elect another
-// leader inside the hold.
-TEST(Change, of_voters_waits_for_a_hold_that_was_given_under_a_longer_promise) {
+// n1 grants a 9 s hold and then lowers the promise to 1 s. n2 can join only once its promise covers
+// the rest of the hold. Otherwise a later majority could elect another leader during the hold.
+TEST(Change, of_voters_waits_for_a_hold_granted_under_a_longer_promise) {
   Configuration config = voters({n1});
   config.promise = 10s;
   auto [alone, now] = leader({.config = config});
@@ -139,7 +137,7 @@ TEST(Change, of_voters_waits_for_a_hold_that_was_given_under_a_longer_promise) {
       << "made, and waiting to be acknowledged";
 }
 
-/// n1 leads with a promise of 10 s, has given a hold of 9 s, and has lowered the promise to 1 s.
+/// n1 was elected with a 10 s promise, has granted a 9 s hold, and has lowered the promise to 1 s.
 Elected leader_inside_a_longer_hold() {
   Configuration config = voters({n1, n2, n3, n4});
   config.promise = 10s;
@@ -153,9 +151,9 @@ Elected leader_inside_a_longer_hold() {
   return it;
 }
 
-// n1 is deposed, and elected again inside its own hold. The votes of its new term are promises of
-// only 1 s, and the hold still lasts.
-TEST(Change, of_voters_waits_for_a_hold_of_an_earlier_tenure) {
+// n1 is deposed and re-elected during its own hold. The votes of its new term promise only 1 s, but
+// the hold is still in effect.
+TEST(Change, of_voters_waits_for_a_hold_from_an_earlier_tenure) {
   auto [raft, now] = leader_inside_a_longer_hold();
   const Instant held = raft.held_until();
   const Sender stuck{.id = n4, .term = Term{5}, .config = raft.record().config};
@@ -180,26 +178,27 @@ TEST(Change, of_voters_waits_for_a_hold_of_an_earlier_tenure) {
   EXPECT_FALSE(raft.record().config.has(n4));
 }
 
-TEST(Change, of_a_follower_is_refused) {
+TEST(Change, is_refused_by_a_follower) {
   Raft follower = node();
   EXPECT_EQ(ask(follower, at(1ms), ChangeSettings{.promise = 2s}), Outcome::not_leader);
 }
 
-TEST(Change, while_draining_is_refused) {
+TEST(Change, is_refused_while_the_leader_is_draining) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   static_cast<void>(raft.step(now, Drain{}));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::draining);
 }
 
-TEST(Change, that_changes_nothing_is_in_force_already) {
+TEST(Change, that_changes_nothing_succeeds_immediately) {
   auto [raft, now] = settled_leader();
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 1s}), Outcome::in_force);
   EXPECT_EQ(ask(raft, now, AddVoter{member(n2)}), Outcome::in_force);
 }
 
-// The tokens of names contain the version, so a leader may need the next one without any change.
-TEST(Change, of_the_version_alone_is_made) {
+// Service tokens are derived from the version, so a leader might need a new version without any
+// other change.
+TEST(Change, can_increment_only_the_version) {
   auto [raft, now] = settled_leader();
   const Configuration before = raft.record().config;
   const Effects effects = raft.step(now, ChangeRequest{RenewVersion{}, Ticket{3}});
@@ -214,7 +213,7 @@ TEST(Change, of_the_version_alone_is_made) {
   EXPECT_EQ(after, before);
 }
 
-TEST(Change, is_refused_with_the_reason) {
+TEST(Change, that_is_invalid_is_refused_with_a_reason) {
   auto [raft, now] = settled_leader();
   EXPECT_EQ(ask(raft, now, DropVoter{n1, RemovedBy::operator_}), Outcome::is_leader);
   EXPECT_EQ(ask(raft, now, DropVoter{n5, std::nullopt}), Outcome::unknown_node);
@@ -226,8 +225,8 @@ TEST(Change, is_refused_with_the_reason) {
   EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo);
 }
 
-// Rule 7: a change adds or drops one voter, so that each majority before it and each one after it
-// have a voter in common.
+// Rule 7: a change adds or drops only one voter, so that the majorities before and after it always
+// overlap.
 TEST(Change, adds_one_voter_at_a_time) {
   auto [raft, now] = leader_with_observer();
   static_cast<void>(raft.step(now, LinkUp{life(n5), 10, "localhost:4005", true}));
@@ -235,8 +234,8 @@ TEST(Change, adds_one_voter_at_a_time) {
   EXPECT_EQ(raft.record().config.members.size(), 4U);
 }
 
-// A removed id never votes again, and the configuration says who has removed it.
-TEST(Change, remembers_the_removed_node_and_who_removed_it) {
+// A removed id never votes again.
+TEST(Change, records_the_removed_node_and_who_removed_it) {
   auto [raft, now] = settled_leader();
   const Effects effects =
       raft.step(now, ChangeRequest{DropVoter{n3, RemovedBy::operator_}, Ticket{1}});
@@ -245,7 +244,7 @@ TEST(Change, remembers_the_removed_node_and_who_removed_it) {
   EXPECT_EQ(ask(raft, now, AddVoter{member(n3)}), Outcome::unknown_node);
 }
 
-TEST(Change, that_removes_an_observer_bars_it) {
+TEST(Change, that_bars_an_observer_stops_its_heartbeats_and_notifies_it) {
   auto [raft, now] = leader_with_observer();
   const Effects effects = raft.step(now, ChangeRequest{BarNode{n4}, Ticket{1}});
   EXPECT_EQ(effects.persist.value().config.removed_by(n4), RemovedBy::operator_);
@@ -263,9 +262,8 @@ TEST(Configuration, remembers_the_last_sixty_four_removed_ids) {
   EXPECT_TRUE(config.removed_by(NodeId{1}));
 }
 
-// Rule 7: a leader may undo its own last change until a majority has acknowledged it. The former
-// members come back under the next version.
-TEST(Undo, brings_the_former_members_back_under_the_next_version) {
+// Rule 7: a leader can undo its own last change until a majority has acknowledged it.
+TEST(Undo, restores_the_previous_members_under_the_next_version) {
   auto [raft, now] = leader_with_observer();
   static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}}));
   const Effects effects = raft.step(now, ChangeRequest{Undo{}, Ticket{4}});
@@ -275,14 +273,14 @@ TEST(Undo, brings_the_former_members_back_under_the_next_version) {
   EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo) << "an undo is not undone";
 }
 
-TEST(Undo, is_refused_once_the_change_is_in_force) {
+TEST(Undo, is_refused_once_the_change_has_taken_effect) {
   auto [raft, now] = settled_leader();
   const Effects effects = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
   static_cast<void>(acknowledge(raft, now, n2, round_in(effects)));
   EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo);
 }
 
-// Rule 5: a round that went out under the old promise counts with the old promise.
+// Rule 5: a round that was sent under the old promise extends the lease by the old promise.
 TEST(Settings, apply_to_later_heartbeats_only) {
   auto [raft, now] = settled_leader();
   const Instant beat = raft.leader()->heartbeat_at;
@@ -295,8 +293,8 @@ TEST(Settings, apply_to_later_heartbeats_only) {
   EXPECT_EQ(raft.lease_end(), beat + minus_clock_drift(1s));
 }
 
-// Rule 7: a node that does not lead installs a newer configuration from any node.
-TEST(Configuration, that_is_newer_is_installed_from_any_node) {
+// Rule 7: any node other than the leader installs a newer configuration, whoever sends it.
+TEST(Configuration, is_installed_from_any_node_if_it_is_newer) {
   Raft observer = node({.self = n4});
   const Sender other{.id = n5, .config = voters({n1, n2, n4}, {Term{1}, 2}), .to = n4};
   static_cast<void>(observer.step(at(1ms), Received{message(other, HeartbeatReply{}, true)}));
@@ -312,7 +310,7 @@ TEST(Leader, keeps_its_configuration_unless_it_is_deposed) {
   EXPECT_TRUE(raft.record().config.has(n1));
 }
 
-TEST(Leader, deposed_by_a_newer_configuration_installs_it) {
+TEST(Leader, installs_a_newer_configuration_that_deposes_it) {
   auto [raft, now] = settled_leader();
   const Sender other{.id = n4, .term = Term{3}, .config = voters({n2, n3, n4}, {Term{3}, 9})};
   const Effects effects =
@@ -322,7 +320,7 @@ TEST(Leader, deposed_by_a_newer_configuration_installs_it) {
   EXPECT_FALSE(raft.may_campaign());
 }
 
-TEST(Configuration, forgets_those_that_upkeep_has_removed_first) {
+TEST(Configuration, forgets_automatic_removals_before_those_by_an_operator) {
   Configuration config;
   config.mark_removed(n1, RemovedBy::operator_);
   config.mark_removed(n2, RemovedBy::upkeep);
@@ -333,8 +331,8 @@ TEST(Configuration, forgets_those_that_upkeep_has_removed_first) {
   EXPECT_FALSE(config.removed_by(n2));
 }
 
-// The list is bounded, and so many others may have left since.
-TEST(Node, that_an_operator_has_removed_ignores_a_configuration_that_has_forgotten_it) {
+// The list of removed nodes is bounded, so later removals can push this node out of it.
+TEST(Node, removed_by_an_operator_stays_removed_even_if_the_cluster_forgets_it) {
   Configuration removed = voters({n2, n3}, {Term{1}, 5});
   removed.mark_removed(n1, RemovedBy::operator_);
   Past past;
@@ -350,7 +348,7 @@ TEST(Node, that_an_operator_has_removed_ignores_a_configuration_that_has_forgott
   EXPECT_EQ(raft.record().config.removed_by(n1), RemovedBy::operator_);
 }
 
-TEST(Enrolled, gives_a_fresh_node_its_cluster_and_any_term) {
+TEST(Enrolled, gives_a_fresh_node_its_cluster_and_term_however_high_the_term_is) {
   Record fresh;
   fresh.node = {n4, 1, true};
   Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
@@ -361,7 +359,7 @@ TEST(Enrolled, gives_a_fresh_node_its_cluster_and_any_term) {
   EXPECT_EQ(effects.persist.value().term, far);
 }
 
-TEST(Enrolled, that_is_the_only_voter_leads_at_once) {
+TEST(Enrolled, node_becomes_leader_immediately_as_the_only_voter) {
   Record fresh;
   fresh.node = {n1, 1, true};
   Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
@@ -371,8 +369,8 @@ TEST(Enrolled, that_is_the_only_voter_leads_at_once) {
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::founded);
 }
 
-// For example, an operator has recovered the cluster.
-TEST(Node, that_is_told_why_there_is_no_leader_says_so_when_it_leads) {
+// For example, after an operator has recovered the cluster.
+TEST(Node, reports_the_cause_given_at_startup_when_it_becomes_leader) {
   const Cause cause{.code = CauseCode::founded, .previous = n1};
   Raft raft{started_again(record_of({.config = voters({n1})})),
             {.nonce = {4}, .seed = 4, .cause = cause},
@@ -381,15 +379,15 @@ TEST(Node, that_is_told_why_there_is_no_leader_says_so_when_it_leads) {
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.previous, n1);
 }
 
-// A voter that was off since the founding comes back to a cluster that has had many leaders.
-TEST(Node, that_last_heard_of_the_founding_is_not_the_first_leader) {
+// A voter that has been down since the bootstrap returns to a cluster that has had many leaders.
+TEST(Node, does_not_report_a_bootstrap_as_the_cause_if_there_were_earlier_leaders) {
   Raft raft{started_again(record_of({.config = voters({n1}, {Term{7}, 2})})),
             {.nonce = {4}, .seed = 4, .cause = {.code = CauseCode::founded}},
             at(0ms)};
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::promise_ran_out);
 }
 
-TEST(Observers, that_get_heartbeats_are_at_most_eight) {
+TEST(Observers, get_heartbeats_only_up_to_a_limit_of_eight) {
   auto [raft, now] = settled_leader();
   for (std::uint64_t i = 10; i < 30; ++i) {
     const Effects linked = raft.step(now, LinkUp{life(NodeId{i}), 10, "localhost:1", true});
@@ -402,8 +400,8 @@ TEST(Observers, that_get_heartbeats_are_at_most_eight) {
   EXPECT_TRUE(changed.notice) << "the others hear of a change at once";
 }
 
-// n2 acknowledges the change. After that comes its answer to the heartbeat before the change.
-TEST(Leader, forgets_no_acknowledgement_because_of_a_late_one) {
+// n2 acknowledges the change, and then its reply to an earlier heartbeat arrives.
+TEST(Leader, does_not_let_a_late_acknowledgement_override_a_newer_one) {
   auto [raft, now] = settled_leader();
   const Sender before{.id = n2, .term = Term{2}, .config = raft.record().config};
   const Round old_round = round_in(raft.step(raft.leader()->heartbeat_at, Tick{}));
@@ -415,7 +413,7 @@ TEST(Leader, forgets_no_acknowledgement_because_of_a_late_one) {
   EXPECT_EQ(raft.leader()->find(n2)->acknowledged, raft.record().config.stamp);
 }
 
-TEST(Leader, knows_what_each_node_has_acknowledged) {
+TEST(Leader, tracks_what_each_node_has_acknowledged) {
   auto [raft, now] = leader_with_observer();
   EXPECT_EQ(raft.leader()->find(n4)->acknowledged, raft.record().config.stamp);
   EXPECT_EQ(raft.leader()->find(n4)->heard, now);

@@ -2,20 +2,19 @@
 
 #include "scene.hpp"
 
-/// How a follower answers heartbeats, and when it stops waiting for them: thesis 3.4, 4.2.3;
-/// rule 4.
+/// How a follower responds to heartbeats, and when it times out: thesis 3.4, 4.2.3; rule 4.
 namespace duckduckgoose::test {
 namespace {
 
-// Thesis 3.4: a heartbeat of the present term makes a follower of its leader.
-TEST(Follower, follows_and_acknowledges) {
+// Thesis 3.4: a node follows the sender of a heartbeat in its current term.
+TEST(Follower, acknowledges_a_heartbeat_and_follows_its_sender) {
   Raft follower = node();
   const Effects effects = follower.step(at(1ms), heartbeat({.id = n2}, Round{7}));
   EXPECT_EQ(reply_in<HeartbeatReply>(effects).value(), (HeartbeatReply{Round{7}, std::nullopt}));
   EXPECT_EQ(effects.announce.value().leader, life(n2));
 }
 
-// Rule 4: promise_max, the longest promise, is on the disk before the acknowledgement leaves.
+// Rule 4: promise_max, the longest promise, is on disk before the acknowledgement is sent.
 TEST(Follower, saves_a_longer_promise_with_the_acknowledgement) {
   Raft follower = node();
   const Effects first = follower.step(at(1ms), heartbeat({.id = n2}, Round{1}, 1s));
@@ -38,8 +37,8 @@ TEST(Follower, keeps_the_longer_promise) {
   EXPECT_EQ(ballot_in(outside), Ballot::granted);
 }
 
-// Rule 6: promise_max is lowered, on the disk too, once every longer promise is over.
-TEST(Follower, lowers_the_longest_promise_once_it_has_passed) {
+// Rule 6: promise_max is lowered, on disk too, once no longer promise remains in effect.
+TEST(Follower, lowers_promise_max_once_the_new_promise_outlasts_the_longer_one) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), heartbeat({.id = n2}, Round{1}, 3s)));
   const Effects inside = follower.step(at(1900ms), heartbeat({.id = n2}, Round{2}, 1s));
@@ -48,8 +47,8 @@ TEST(Follower, lowers_the_longest_promise_once_it_has_passed) {
   EXPECT_EQ(outside.persist.value().promise_max, 1s);
 }
 
-// Thesis 3.3: a heartbeat of an older term is refused. The leader learns of the newer term by that.
-TEST(Follower, refuses_a_heartbeat_of_an_old_term) {
+// Thesis 3.3: the refusal tells the stale leader about the newer term.
+TEST(Follower, refuses_a_heartbeat_with_a_stale_term) {
   Raft follower = node({.term = Term{4}});
   const Effects effects = follower.step(at(1ms), heartbeat({.id = n2, .term = Term{3}}));
   EXPECT_EQ(reply_in<HeartbeatReply>(effects).value().refused, HeartbeatRefusal::term_is_old);
@@ -57,7 +56,7 @@ TEST(Follower, refuses_a_heartbeat_of_an_old_term) {
   EXPECT_FALSE(effects.announce);
 }
 
-TEST(Follower, takes_on_the_term_and_the_configuration_of_a_new_leader) {
+TEST(Follower, adopts_the_term_and_configuration_of_a_new_leader) {
   Raft follower = node();
   const Sender newer{.id = n2, .term = Term{4}, .config = voters(three, {Term{4}, 2})};
   const Effects effects =
@@ -68,9 +67,9 @@ TEST(Follower, takes_on_the_term_and_the_configuration_of_a_new_leader) {
       << "the acknowledgement names what it holds";
 }
 
-// Rule 1: if a message brings a newer configuration that names its sender, the sender may raise the
-// term.
-TEST(Follower, learns_of_a_leader_that_its_old_configuration_does_not_name) {
+// Rule 1: a sender can raise the term if its message carries a newer configuration that lists the
+// sender.
+TEST(Follower, follows_a_leader_that_only_a_newer_configuration_lists) {
   Raft follower = node();
   const Sender stranger{.id = n4, .term = Term{3}, .config = voters({n1, n2, n4}, {Term{3}, 5})};
   const Effects effects =
@@ -86,7 +85,7 @@ TEST(Follower, ignores_a_leader_outside_its_configuration) {
   EXPECT_EQ(follower.record().term, Term{1});
 }
 
-// Rule 7: an older configuration is never installed.
+// Rule 7.
 TEST(Follower, never_installs_an_older_configuration) {
   Raft follower = node({.config = voters(three, {Term{2}, 3}), .term = Term{2}});
   const Sender older{.id = n2, .term = Term{2}, .config = voters({n2, n4, n5}, {Term{1}, 9})};
@@ -95,8 +94,8 @@ TEST(Follower, never_installs_an_older_configuration) {
   EXPECT_EQ(follower.record().config.stamp, (ConfigVersion{Term{2}, 3}));
 }
 
-// Rule 1: a node that installs a configuration is at least in the configuration's term.
-TEST(Follower, is_at_least_in_the_term_of_its_configuration) {
+// Rule 1: a node's term is never lower than the term of its configuration.
+TEST(Follower, raises_its_term_to_that_of_the_configuration_it_installs) {
   Raft follower = node({.voted_for = n1});
   const Sender observer{.id = n5, .term = Term{1}, .config = voters(three, {Term{6}, 2})};
   const Effects effects = follower.step(at(1ms), Received{message(observer, Notice{}, true)});
@@ -104,8 +103,8 @@ TEST(Follower, is_at_least_in_the_term_of_its_configuration) {
   EXPECT_EQ(effects.persist.value().voted_for, std::nullopt);
 }
 
-// Rule 4: a node that has promised something does not campaign before the promise is over.
-TEST(Follower, does_not_campaign_inside_its_promise) {
+// Rule 4.
+TEST(Follower, does_not_campaign_before_its_promise_expires) {
   Raft follower = node();
   const Effects effects = follower.step(at(1ms), heartbeat({.id = n2}));
   EXPECT_GE(effects.wake_at.value(), at(1001ms));
@@ -113,9 +112,9 @@ TEST(Follower, does_not_campaign_inside_its_promise) {
   EXPECT_GE(wait_until_it_asks(follower, at(1000ms)), at(1001ms));
 }
 
-// The end of the link to the leader ends no promise. It only makes the random wait after the
-// promise shorter (rule 8).
-TEST(Follower, asks_early_when_the_link_to_the_leader_is_lost_but_not_inside_its_promise) {
+// Losing the connection to the leader does not end a promise. It only shortens the random wait that
+// follows the promise (rule 8).
+TEST(Follower, campaigns_soon_after_its_promise_expires_if_the_leader_has_disconnected) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), LinkUp{life(n2), 10, "localhost:4002", true}));
   static_cast<void>(follower.step(at(1ms), heartbeat({.id = n2})));
@@ -124,8 +123,9 @@ TEST(Follower, asks_early_when_the_link_to_the_leader_is_lost_but_not_inside_its
   EXPECT_LE(cut.wake_at.value(), at(1051ms));
 }
 
-// This node gets no heartbeats, so it cannot know whether the leader is gone or only the link.
-TEST(Follower, outside_its_configuration_keeps_its_leader_when_their_link_ends) {
+// This node gets no heartbeats, so it cannot tell whether the leader or only the connection has
+// failed.
+TEST(Follower, as_an_observer_keeps_its_leader_after_a_disconnect) {
   Raft observer = node({.self = n4});
   static_cast<void>(observer.step(at(0ms), LinkUp{life(n2), 10, "localhost:4002", true}));
   Message notice = message({.id = n2, .to = n4}, Notice{life(n2), {}}, true);
@@ -135,8 +135,8 @@ TEST(Follower, outside_its_configuration_keeps_its_leader_when_their_link_ends) 
   EXPECT_EQ(observer.leadership().leader, life(n2));
 }
 
-// Thesis 3.4: timeouts are drawn anew for each try, so that two candidates do not collide for ever.
-TEST(Follower, draws_its_timeout_anew_for_each_try) {
+// Thesis 3.4: randomised timeouts keep two candidates from colliding indefinitely.
+TEST(Follower, picks_a_new_random_timeout_for_each_attempt) {
   Raft follower = node();
   Instant now = wait_until_it_asks(follower, at(0ms));
   std::vector<Duration> waits;
@@ -149,8 +149,8 @@ TEST(Follower, draws_its_timeout_anew_for_each_try) {
   EXPECT_GT(std::ranges::unique(waits).begin() - waits.begin(), 4);
 }
 
-/// The nodes to which a node without a leader, which may not campaign, has sent its configuration.
-/// That node must have sent nothing else.
+/// The recipients of the configuration that a node sends when it has no leader and is not allowed
+/// to campaign. Also checks that the node has sent nothing else.
 std::vector<NodeId> told_configuration(const Effects& effects, const Configuration& config) {
   std::vector<NodeId> told;
   for (const Message& it : effects.send) {
@@ -162,7 +162,7 @@ std::vector<NodeId> told_configuration(const Effects& effects, const Configurati
 }
 
 // Rule 9: a node that is not in its newest configuration never campaigns.
-TEST(Follower, outside_its_configuration_never_campaigns) {
+TEST(Follower, as_an_observer_never_campaigns) {
   Raft observer = node({.self = n4});
   const Effects late = observer.step(at(1h), Tick{});
   EXPECT_EQ(told_configuration(late, voters(three)), three);
@@ -170,9 +170,9 @@ TEST(Follower, outside_its_configuration_never_campaigns) {
   EXPECT_TRUE(is<Follower>(observer));
 }
 
-// Thousands of observers may lose their leader at the same moment, while the voters have to elect
-// the next one.
-TEST(Follower, as_an_observer_waits_before_it_reports_that_its_leader_is_gone) {
+// Thousands of observers might lose their leader at once, just when the voters have to elect the
+// next one.
+TEST(Follower, as_an_observer_waits_before_contacting_the_voters_after_losing_its_leader) {
   Raft observer = node({.self = n4});
   static_cast<void>(observer.step(at(1ms), heartbeat({.id = n2, .to = n4})));
   const Effects effects = observer.step(at(10s), Tick{});
@@ -182,8 +182,8 @@ TEST(Follower, as_an_observer_waits_before_it_reports_that_its_leader_is_gone) {
   EXPECT_EQ(told_configuration(later, voters(three)), three);
 }
 
-// A node that could not do the goose's work does not campaign for a while. It still votes.
-TEST(Follower, that_stands_aside_does_not_campaign_and_votes) {
+// A node stands aside for a while if it could not run the goose's workload.
+TEST(Follower, votes_but_does_not_campaign_while_it_stands_aside) {
   Raft follower = node();
   static_cast<void>(follower.step(at(1ms), heartbeat({.id = n2}, Round{1}, 1s)));
   static_cast<void>(follower.step(at(2ms), StandAside{at(10s)}));
@@ -201,7 +201,7 @@ TEST(Follower, that_stands_aside_does_not_campaign_and_votes) {
   EXPECT_EQ(ballot_in(vote), Ballot::granted);
 }
 
-TEST(Follower, that_stood_aside_campaigns_again_afterwards) {
+TEST(Follower, campaigns_again_after_standing_aside) {
   Raft follower = node();
   static_cast<void>(follower.step(at(1ms), StandAside{at(10s)}));
   std::optional<Instant> wake = follower.step(at(2ms), Tick{}).wake_at;
@@ -215,9 +215,8 @@ TEST(Follower, that_stood_aside_campaigns_again_afterwards) {
   EXPECT_TRUE(has_asked);
 }
 
-// The host is in order again, so the node need not wait any longer. As there is no goose, it
-// campaigns soon.
-TEST(Follower, that_need_not_stand_aside_any_more_campaigns_at_once) {
+// The host has recovered and there is no goose, so the node has no reason to keep waiting.
+TEST(Follower, campaigns_immediately_if_it_stops_standing_aside_early) {
   Raft follower = node();
   static_cast<void>(follower.step(at(1ms), StandAside{Instant::max()}));
   const Instant wake = follower.step(at(10s), Tick{}).wake_at.value();
@@ -227,7 +226,7 @@ TEST(Follower, that_need_not_stand_aside_any_more_campaigns_at_once) {
   EXPECT_FALSE(sent<VoteRequest>(follower.step(*ended.wake_at, Tick{})).empty());
 }
 
-TEST(Candidate, that_stands_aside_gives_up) {
+TEST(Candidate, gives_up_when_it_stands_aside) {
   Raft follower = node();
   std::optional<Instant> wake = follower.step(at(2ms), Tick{}).wake_at;
   while (std::holds_alternative<Follower>(follower.role())) {
@@ -237,7 +236,7 @@ TEST(Candidate, that_stands_aside_gives_up) {
   EXPECT_TRUE(std::holds_alternative<Follower>(follower.role()));
 }
 
-TEST(Follower, as_a_witness_never_campaigns_and_tells_the_configuration) {
+TEST(Follower, as_a_witness_sends_its_configuration_instead_of_campaigning) {
   Configuration config = voters({n2, n3});
   config.add(member(n1, false));
   Raft witness = node({.config = config});
@@ -248,16 +247,16 @@ TEST(Follower, as_a_witness_never_campaigns_and_tells_the_configuration) {
   EXPECT_EQ(late.wake_at, at(11s)) << "again after a promise";
 }
 
-// Observers acknowledge heartbeats, and so promise something. But no node asks for their votes.
-TEST(Follower, as_an_observer_acknowledges_rounds) {
+// An observer's acknowledgement is a promise too, although nobody requests its vote.
+TEST(Follower, as_an_observer_acknowledges_heartbeats) {
   Raft observer = node({.self = n4});
   const Effects effects = observer.step(at(1ms), heartbeat({.id = n2, .to = n4}));
   EXPECT_EQ(reply_in<HeartbeatReply>(effects).value().refused, std::nullopt);
   EXPECT_EQ(effects.persist.value().promise_max, 1s);
 }
 
-// Observers that get no heartbeats learn from notices, and promise nothing.
-TEST(Follower, as_an_observer_learns_from_a_notice) {
+// Observers that get no heartbeats rely on notices, and make no promises.
+TEST(Follower, as_an_observer_learns_the_leader_from_a_notice) {
   Raft observer = node({.self = n4});
   const Sender goose{.id = n2, .to = NodeId{}};
   const Effects effects = observer.step(at(1ms), Received{message(goose, Notice{life(n2), {}})});

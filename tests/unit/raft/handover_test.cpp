@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// How a leader hands over, and what keeps its Release back: rule 8.
+/// How a leader hands over, and what delays its Release: rule 8.
 namespace duckduckgoose::test {
 namespace {
 
@@ -19,7 +19,7 @@ TEST(Handover, withdraws_and_releases_in_one_step) {
   EXPECT_FALSE(raft.leader());
 }
 
-TEST(Handover, chooses_a_voter_that_was_heard_lately) {
+TEST(Handover, chooses_the_voter_that_responded_most_recently) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 101ms, n3, round_in(round)));
@@ -34,7 +34,7 @@ TEST(Handover, frees_the_old_leader_to_vote) {
   EXPECT_EQ(ballot_in(raft.step(now + 2ms, request_vote(next))), Ballot::granted);
 }
 
-// A leader that has handed over lets the others campaign first, and never leads again in that term.
+// A leader that has handed over never leads again in that term.
 TEST(Handover, lets_the_others_campaign_first) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now + 1ms, Drain{}));
@@ -43,8 +43,9 @@ TEST(Handover, lets_the_others_campaign_first) {
   EXPECT_EQ(std::get<PreCandidate>(raft.role()).asked, Term{3});
 }
 
-// A handover has two phases: while the command ends, the lease is still renewed.
-TEST(Handover, waits_for_the_work_to_end) {
+// A handover has two phases. In the first, the command is stopping and the lease is still being
+// renewed.
+TEST(Handover, waits_for_the_workload_to_stop) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   const Effects drains = raft.step(now + 1ms, Drain{.ticket = Ticket{4}});
@@ -59,9 +60,9 @@ TEST(Handover, waits_for_the_work_to_end) {
   EXPECT_EQ(sent<Release>(ended).size(), 2U);
 }
 
-// n2 could not do the leader's work a moment ago. If n1 handed over to n2, no node would lead until
-// n3 noticed that.
-TEST(Handover, passes_over_a_voter_that_stands_aside) {
+// n2 has just failed to run the leader's workload. If n1 handed over to n2, there would be no
+// leader until n3 noticed.
+TEST(Handover, skips_a_voter_that_stands_aside) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   const Instant then = now + 150ms;
@@ -89,8 +90,8 @@ TEST(Handover, is_refused_if_all_other_voters_stand_aside) {
   EXPECT_FALSE(sent<Release>(raft.step(then + 100ms, Drain{})).empty()) << "now they can lead";
 }
 
-// If the on-duck hook fails, there is no Release, and the promise runs out.
-TEST(Handover, waits_for_the_end_of_the_lease_when_the_work_ended_badly) {
+// If the on-duck hook fails, no Release is sent until the lease that was current then has expired.
+TEST(Handover, waits_for_the_lease_to_expire_if_the_workload_failed_to_stop) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   static_cast<void>(raft.step(now + 1ms, Drain{}));
@@ -103,7 +104,7 @@ TEST(Handover, waits_for_the_end_of_the_lease_when_the_work_ended_badly) {
   EXPECT_EQ(sent<Release>(raft.step(lease_end, Tick{})).size(), 2U);
 }
 
-TEST(Handover, waits_for_a_hold_to_pass) {
+TEST(Handover, waits_for_a_hold_to_expire) {
   auto [raft, now] = settled_leader();
   const Instant held = raft.step(now, Hold{300ms}).held.value();
   EXPECT_EQ(held, now + 300ms);
@@ -116,7 +117,7 @@ TEST(Handover, waits_for_a_hold_to_pass) {
   EXPECT_EQ(sent<Release>(raft.step(held, Tick{})).size(), 2U);
 }
 
-TEST(Handover, waits_for_the_longest_hold_to_pass) {
+TEST(Handover, waits_for_the_longest_hold_to_expire) {
   auto [raft, now] = settled_leader();
   const Instant held = raft.step(now, Hold{300ms}).held.value();
   static_cast<void>(raft.step(now + 1ms, Hold{10ms}));
@@ -130,14 +131,14 @@ TEST(Hold, ends_no_later_than_the_lease) {
   EXPECT_EQ(raft.step(now, Hold{1h}).held, raft.lease_end());
 }
 
-TEST(Hold, is_not_given_by_a_follower) {
+TEST(Hold, is_not_granted_by_a_follower) {
   Raft follower = node();
   EXPECT_EQ(follower.step(at(1ms), Hold{1s}).held, at(1ms));
 }
 
-// A leader is deposed inside its own hold, campaigns and loses. It must not send the Release of a
-// lost candidate yet, because that would end the promises of the hold as well.
-TEST(Hold, of_an_earlier_tenure_keeps_the_release_of_a_lost_candidate_back) {
+// A leader is deposed during its own hold, campaigns and loses. It must not send a losing
+// candidate's Release yet, because that would also end the promises that back the hold.
+TEST(Hold, from_an_earlier_tenure_delays_the_release_after_a_lost_election) {
   auto [raft, now] = settled_leader();
   const Instant held = raft.step(now, Hold{800ms}).held.value();
   const Sender higher{.id = n3, .term = Term{5}, .config = raft.record().config};
@@ -166,13 +167,14 @@ TEST(Handover, is_refused_without_a_possible_successor) {
   EXPECT_FALSE(alone.leader());
 }
 
-TEST(Handover, is_refused_to_a_voter_that_is_silent) {
+TEST(Handover, to_an_unresponsive_voter_is_refused) {
   auto [raft, now] = leader();
   EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n3})), Outcome::voters_silent);
 }
 
-// n3 has the newest configuration, but has answered nothing for a promise. It may be dead.
-TEST(Handover, is_refused_to_a_voter_that_was_silent_for_a_promise) {
+// n3 has the newest configuration, but has not responded for a whole promise period, so it might be
+// dead.
+TEST(Handover, to_a_voter_that_has_not_responded_for_a_promise_period_is_refused) {
   auto [raft, now] = settled_leader();
   const Instant heard = raft.leader()->find(n3)->heard;
   while (raft.leader()->heartbeat_at < heard + 1s) {
@@ -184,9 +186,9 @@ TEST(Handover, is_refused_to_a_voter_that_was_silent_for_a_promise) {
   EXPECT_TRUE(raft.leader());
 }
 
-// n2 has the configuration that the leader found, but not the change since then. Voters that have
-// the change would refuse n2.
-TEST(Handover, is_refused_to_a_voter_that_lacks_a_change) {
+// n2 has the configuration under which the leader was elected, but not the later change. Voters
+// that have the change would refuse to vote for n2.
+TEST(Handover, to_a_voter_with_an_outdated_configuration_is_refused) {
   Raft raft = node();
   Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -199,14 +201,14 @@ TEST(Handover, is_refused_to_a_voter_that_lacks_a_change) {
   EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::voters_silent);
 }
 
-TEST(Handover, is_refused_while_another_is_under_way) {
+TEST(Handover, is_refused_while_another_is_in_progress) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   static_cast<void>(raft.step(now, Drain{}));
   EXPECT_EQ(outcome_in(raft.step(now, Drain{})), Outcome::draining);
 }
 
-TEST(Handover, of_a_follower_is_refused) {
+TEST(Handover, is_refused_by_a_follower) {
   Raft follower = node();
   EXPECT_EQ(outcome_in(follower.step(at(1ms), Drain{})), Outcome::not_leader);
 }
@@ -220,9 +222,9 @@ TEST(Handover, that_outlasts_the_lease_is_reported_as_lost) {
   EXPECT_TRUE(sent<Release>(lapsed).empty()) << "the command may still live";
 }
 
-// Heartbeats of n1 that come late bind n2 and n3 for another promise, although n1 leads no more.
-// The Release frees them.
-TEST(Leader, whose_lease_has_ended_releases_its_voters) {
+// Delayed heartbeats from n1 would bind n2 and n3 for another promise period, although n1 is no
+// longer the leader. The Release prevents that.
+TEST(Leader, releases_its_voters_when_its_lease_expires) {
   auto [raft, now] = settled_leader();
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
   EXPECT_TRUE(lapsed.withdraw);
@@ -230,8 +232,8 @@ TEST(Leader, whose_lease_has_ended_releases_its_voters) {
   EXPECT_EQ(sent<Release>(lapsed), (std::vector{expected, expected})) << "to n2 and n3";
 }
 
-// The command may outlive the lease if no process could end it in time.
-TEST(Leader, whose_lease_has_ended_releases_nothing_before_its_command_is_dead) {
+// The command can outlive the lease if no process was able to kill it in time.
+TEST(Leader, sends_no_release_after_its_lease_expires_until_its_command_is_dead) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   const Instant end = raft.lease_end().value();
@@ -239,7 +241,7 @@ TEST(Leader, whose_lease_has_ended_releases_nothing_before_its_command_is_dead) 
   EXPECT_EQ(sent<Release>(raft.step(end + 1ms, WorkEnded{})).size(), 2U);
 }
 
-TEST(Candidate, that_stands_aside_releases_its_voters) {
+TEST(Candidate, releases_its_voters_when_it_stands_aside) {
   Raft raft = node();
   const Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));

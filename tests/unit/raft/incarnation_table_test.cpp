@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// Which messages a node reads at all: membership is by id, not by address (rule 9).
+/// Which messages a node accepts. Membership is by id, not by address (rule 9).
 namespace duckduckgoose::test {
 namespace {
 
@@ -14,7 +14,7 @@ std::optional<Refusal> refused(Raft& raft, Message message) {
 
 Message beat(const Sender& sender) { return message(sender, Heartbeat{Round{1}, 1s, {}}); }
 
-TEST(Message, of_another_cluster_is_refused) {
+TEST(Message, from_another_cluster_is_refused) {
   Raft raft = node();
   Message foreign = beat({.id = n2});
   foreign.cluster = ClusterId{78};
@@ -38,22 +38,22 @@ TEST(Message, to_a_fresh_node_is_refused) {
   EXPECT_EQ(refused(raft, early), Refusal::other_cluster);
 }
 
-TEST(Message, of_an_earlier_start_is_refused) {
+TEST(Message, from_an_earlier_incarnation_is_refused) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 40})), Refusal::old_incarnation);
 }
 
-// A process with an old copy of n2's data has no more saves than n2 has shown before. That gives it
-// away.
-TEST(Message, of_an_old_copy_of_the_data_is_refused) {
+// A process that starts from an old copy of n2's data is detected because its save count is not
+// higher than the one that n2 last sent.
+TEST(Message, from_an_old_copy_of_the_data_directory_is_refused) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 30})), Refusal::old_copy);
 }
 
-// The process with the old copy goes on and saves what it hears. Its data are as old as before.
-TEST(Message, of_an_old_copy_is_refused_however_often_it_saves) {
+// The process with the old copy keeps running and saving, but it has still forgotten votes.
+TEST(Message, from_an_old_copy_is_refused_however_often_the_copy_saves) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
@@ -64,14 +64,15 @@ TEST(Message, of_an_old_copy_is_refused_however_often_it_saves) {
       << "the start that was met before the copy is still heard";
 }
 
-TEST(Message, that_comes_late_may_show_fewer_saves) {
+TEST(Message, that_is_delayed_is_accepted_with_a_lower_save_count) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 29})), std::nullopt);
 }
 
-// n2 has shown 30 saves. A late message says 29 again; a copy with 30 is an old one all the same.
-TEST(Message, that_comes_late_does_not_hide_an_old_copy) {
+// n2 has reported 30 saves, and then a delayed message reports 29. A copy with 30 saves must still
+// count as old.
+TEST(Message, that_is_delayed_does_not_hide_an_old_copy) {
   Raft raft = node();
   for (const std::uint64_t saves : {30U, 29U}) {
     EXPECT_EQ(refused(raft, beat({.id = n2, .saves = saves})), std::nullopt);
@@ -79,9 +80,9 @@ TEST(Message, that_comes_late_does_not_hide_an_old_copy) {
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 30})), Refusal::old_copy);
 }
 
-// Two processes run on copies of one directory. Neither is heard until one of them is started
-// again.
-TEST(Message, of_either_of_two_clones_is_refused) {
+// Two processes are running on copies of the same directory. Both are refused until one of them
+// restarts.
+TEST(Message, from_either_of_two_clones_is_refused) {
   Raft raft = node();
   Message clone = beat({.id = n2});
   clone.from.nonce.back() = 1;
@@ -91,12 +92,12 @@ TEST(Message, of_either_of_two_clones_is_refused) {
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 2, .saves = 40})), std::nullopt);
 }
 
-TEST(Message, with_the_id_of_its_receiver_is_refused_as_a_clones) {
+TEST(Message, from_the_receivers_own_id_is_refused_as_a_clone) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n1, .to = n1})), Refusal::clone);
 }
 
-TEST(Message, that_was_refused_is_told_to_its_sender_and_traced_on_both_sides) {
+TEST(Message, refusal_is_reported_to_the_sender_and_traced_on_both_sides) {
   Raft raft = node();
   const Message foreign = beat({.id = n2, .to = n3});
   const Effects here = raft.step(at(1ms), Received{foreign});
@@ -109,7 +110,7 @@ TEST(Message, that_was_refused_is_told_to_its_sender_and_traced_on_both_sides) {
   EXPECT_TRUE(there.send.empty());
 }
 
-TEST(Link, of_an_old_copy_is_refused) {
+TEST(Link, from_an_old_copy_is_refused) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, LinkUp{life(n4, 3), 30, "localhost:4004", true}));
   static_cast<void>(raft.step(now, LinkDown{n2}));
@@ -118,7 +119,7 @@ TEST(Link, of_an_old_copy_is_refused) {
   EXPECT_EQ(raft.links().size(), 1U);
 }
 
-TEST(Record, keeps_the_incarnations_of_the_voters_that_the_node_has_met) {
+TEST(Record, stores_the_incarnations_of_the_voters_that_the_node_has_seen) {
   Raft raft = node();
   static_cast<void>(raft.step(at(1ms), request_pre_vote({.id = n4})));
   const Effects effects = raft.step(at(2ms), heartbeat({.id = n2, .saves = 33}));
@@ -127,9 +128,9 @@ TEST(Record, keeps_the_incarnations_of_the_voters_that_the_node_has_met) {
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 2, .saves = 33})), Refusal::old_copy);
 }
 
-// Otherwise the copy would pass for the real n2 after a power cut of all machines, as soon as it
-// has saved more often.
-TEST(Record, keeps_that_an_old_copy_was_met) {
+// Otherwise, after a power cut on all machines, the copy would pass for the real n2 as soon as its
+// save count was higher.
+TEST(Record, remembers_an_old_copy_across_a_restart) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
@@ -139,7 +140,7 @@ TEST(Record, keeps_that_an_old_copy_was_met) {
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 5, .saves = 31})), Refusal::old_copy);
 }
 
-TEST(Step, counts_its_saves_and_shows_them_in_every_message) {
+TEST(Step, increments_the_save_count_and_includes_it_in_messages) {
   Raft raft = node();
   const Effects effects = raft.step(at(1ms), heartbeat({.id = n2}));
   EXPECT_EQ(effects.persist.value().saves, 12U);

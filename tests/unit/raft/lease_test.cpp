@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// The lease and what a leader does with it: thesis 6.4; rule 5.
+/// The leader's lease: thesis 6.4; rule 5.
 namespace duckduckgoose::test {
 namespace {
 
@@ -12,13 +12,13 @@ Lease lease_with(std::vector<SentRound> rounds) {
   return lease;
 }
 
-TEST(Lease, runs_from_the_stamp_and_allows_for_drift) {
+TEST(Lease, starts_when_the_round_is_sent_and_allows_for_clock_drift) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   EXPECT_TRUE(lease.acknowledged(n2, Round{1}));
   EXPECT_EQ(lease.ends(voters(three), n1), at(989ms)) << "1010 ms * 0.99 / 1.01, less 1 ms";
 }
 
-TEST(Lease, lasts_as_long_as_a_majority_is_bound) {
+TEST(Lease, lasts_as_long_as_the_promises_of_a_majority) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 1010ms}});
   const Configuration five = voters({n1, n2, n3, n4, n5});
   lease.acknowledged(n2, Round{2});
@@ -29,7 +29,7 @@ TEST(Lease, lasts_as_long_as_a_majority_is_bound) {
   EXPECT_EQ(lease.ends(five, n1), at(1089ms));
 }
 
-TEST(Lease, of_two_voters_depends_on_the_other_one) {
+TEST(Lease, needs_the_other_voter_if_there_are_two) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   lease.acknowledged(n1, Round{1});
   EXPECT_EQ(lease.ends(voters({n1, n2}), n1), Instant{});
@@ -41,14 +41,14 @@ TEST(Lease, of_a_single_voter_runs_from_its_last_round) {
   EXPECT_EQ(lease.ends(voters({n1}), n1), at(989ms));
 }
 
-TEST(Lease, counts_no_observer) {
+TEST(Lease, ignores_acknowledgements_from_observers) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   lease.acknowledged(n4, Round{1});
   lease.acknowledged(n5, Round{1});
   EXPECT_EQ(lease.ends(voters(three), n1), Instant{});
 }
 
-// Rule 5: an old round counts with the promise that it carried, not with the present one.
+// Rule 5: an old round counts with the promise that it carried, not with the current one.
 TEST(Lease, counts_each_round_with_the_promise_that_it_carried) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 101ms}});
   lease.acknowledged(n2, Round{1});
@@ -56,7 +56,7 @@ TEST(Lease, counts_each_round_with_the_promise_that_it_carried) {
   EXPECT_EQ(lease.ends(voters(three), n1), at(989ms));
 }
 
-// n2's answers arrive in the wrong order: first the one to round 2, then the one to round 1.
+// n2's replies arrive out of order.
 TEST(Lease, is_not_shortened_by_a_late_acknowledgement) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 1010ms}});
   lease.acknowledged(n2, Round{2});
@@ -78,14 +78,14 @@ TEST(Lease, keeps_a_bounded_number_of_rounds) {
   EXPECT_TRUE(lease.acknowledged(n2, Round{2}));
 }
 
-// Rule 5: votes are the first acknowledgements. Their stamp was taken before the votes were asked
-// for.
+// Rule 5: votes are the first acknowledgements. The lease starts at a time taken before they were
+// requested.
 TEST(Leader, has_a_lease_from_its_votes) {
   auto [raft, now] = leader();
   EXPECT_EQ(raft.lease_end(), now + minus_clock_drift(1s));
 }
 
-TEST(Leader, renews_its_lease_from_the_stamp_of_the_acknowledged_round) {
+TEST(Leader, renews_its_lease_from_the_send_time_of_the_acknowledged_round) {
   auto [raft, now] = settled_leader();
   const Instant sent_at = raft.leader()->heartbeat_at;
   const Effects round = raft.step(sent_at, Tick{});
@@ -94,8 +94,8 @@ TEST(Leader, renews_its_lease_from_the_stamp_of_the_acknowledged_round) {
       << "not from the arrival of the acknowledgement";
 }
 
-// A late answer to an old round only says that the voter lived when that round was sent.
-TEST(Leader, has_heard_a_voter_when_the_round_was_stamped_not_when_its_answer_came) {
+// A late reply to an old round only proves that the voter was alive when that round was sent.
+TEST(Leader, dates_its_last_contact_with_a_voter_by_the_send_time_of_the_round) {
   auto [raft, now] = settled_leader();
   const Instant sent_at = raft.leader()->heartbeat_at;
   const Effects round = raft.step(sent_at, Tick{});
@@ -107,9 +107,9 @@ TEST(Leader, has_heard_a_voter_when_the_round_was_stamped_not_when_its_answer_ca
   EXPECT_EQ(raft.leader()->find(n3)->heard, sent_at + 100ms);
 }
 
-// Rule 5: a node leads only while its lease lasts. An acknowledgement after the end of the lease
-// does not renew it.
-TEST(Leader, loses_an_expired_lease_before_it_reads_the_next_event) {
+// Rule 5: a node leads only while its lease is valid. An acknowledgement cannot renew an expired
+// lease.
+TEST(Leader, steps_down_on_an_expired_lease_before_handling_the_next_event) {
   auto [raft, now] = settled_leader();
   const auto tenure = raft.leadership().mine;
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
@@ -122,14 +122,14 @@ TEST(Leader, loses_an_expired_lease_before_it_reads_the_next_event) {
   EXPECT_EQ(effects.announce.value().cause.heard, 1U);
 }
 
-TEST(Leader, whose_lease_has_ended_is_silent) {
+TEST(Leader, stops_sending_heartbeats_when_its_lease_expires) {
   auto [raft, now] = settled_leader();
   const Effects effects = raft.step(raft.lease_end().value(), Tick{});
   EXPECT_TRUE(sent<Heartbeat>(effects).empty());
   EXPECT_TRUE(sent<Heartbeat>(raft.step(effects.wake_at.value(), Tick{})).empty());
 }
 
-TEST(Leader, whose_lease_has_ended_leads_again_only_in_another_term) {
+TEST(Leader, needs_a_new_term_to_lead_again_after_its_lease_expires) {
   auto [raft, now] = settled_leader();
   const Term term = raft.record().term;
   Instant later = raft.lease_end().value();
@@ -138,9 +138,9 @@ TEST(Leader, whose_lease_has_ended_leads_again_only_in_another_term) {
   EXPECT_GT(std::get<PreCandidate>(raft.role()).asked, term);
 }
 
-// Rule 4: a leader has promised itself to vote for no other node until its lease ends. That holds
-// after it was deposed, too.
-TEST(Leader, deposed_votes_for_no_other_node_inside_its_own_lease) {
+// Rule 4: a leader promises itself not to vote for another node until its lease expires. That
+// promise still applies after it is deposed.
+TEST(Leader, votes_for_no_other_node_during_its_lease_even_if_deposed) {
   auto [raft, now] = settled_leader();
   const Instant end = raft.lease_end().value();
   const Sender higher{.id = n2, .term = Term{9}, .config = raft.record().config};
@@ -154,7 +154,7 @@ TEST(Leader, deposed_votes_for_no_other_node_inside_its_own_lease) {
   EXPECT_EQ(ballot_in(raft.step(end, request_vote(candidate))), Ballot::granted);
 }
 
-TEST(Leader, deposed_may_campaign_itself) {
+TEST(Leader, can_campaign_during_its_old_lease_after_being_deposed) {
   auto [raft, now] = settled_leader();
   const Instant end = raft.lease_end().value();
   const Sender higher{.id = n2, .term = Term{9}, .config = raft.record().config};
@@ -164,8 +164,8 @@ TEST(Leader, deposed_may_campaign_itself) {
   EXPECT_LT(wait_until_it_asks(raft, end - 500ms), end);
 }
 
-// No candidate deposes a leader whose lease lasts, however high its term is.
-TEST(Leader, is_not_deposed_by_a_candidate_of_a_higher_term) {
+// A candidate cannot depose a leader with a valid lease, however high its term is.
+TEST(Leader, is_not_deposed_by_a_candidate_with_a_higher_term) {
   auto [raft, now] = settled_leader();
   const Sender candidate{.id = n3, .term = Term{50}, .config = raft.record().config};
   const Effects effects = raft.step(now + 1ms, request_vote(candidate));
@@ -173,9 +173,9 @@ TEST(Leader, is_not_deposed_by_a_candidate_of_a_higher_term) {
   EXPECT_TRUE(raft.leader());
 }
 
-// n3 has raised its own term in a lost election. The leader must take over that term, as in Raft,
-// or n3 could never follow it.
-TEST(Leader, gives_way_to_a_voter_that_is_stuck_in_a_higher_term) {
+// n3 has raised its own term in an election that it lost. As in Raft, the leader must adopt that
+// term, or n3 could never follow it.
+TEST(Leader, adopts_the_higher_term_of_a_voter_that_refuses_its_heartbeat) {
   auto [raft, now] = settled_leader();
   const Sender stuck{.id = n3, .term = Term{5}, .config = raft.record().config};
   static_cast<void>(
@@ -184,9 +184,8 @@ TEST(Leader, gives_way_to_a_voter_that_is_stuck_in_a_higher_term) {
   EXPECT_EQ(raft.record().term, Term{5});
 }
 
-// n4 is in no configuration. It sends a newer configuration that does not name it. That deposes no
-// leader.
-TEST(Leader, does_not_give_way_to_the_configuration_of_an_outsider) {
+// n4 sends a newer configuration, but is not a voter in either that one or the leader's.
+TEST(Leader, is_not_deposed_by_a_configuration_from_a_non_voter) {
   auto [raft, now] = settled_leader();
   const Sender outsider{.id = n4, .term = Term{3}, .config = voters(three, {Term{3}, 9})};
   const Effects effects =
@@ -195,7 +194,7 @@ TEST(Leader, does_not_give_way_to_the_configuration_of_an_outsider) {
   EXPECT_TRUE(raft.leader());
 }
 
-TEST(Leader, does_not_give_way_to_a_removed_node) {
+TEST(Leader, is_not_deposed_by_a_removed_node) {
   auto [raft, now] = settled_leader();
   const Sender removed{.id = n4, .term = Term{5}, .config = raft.record().config};
   static_cast<void>(raft.step(
@@ -205,9 +204,9 @@ TEST(Leader, does_not_give_way_to_a_removed_node) {
   EXPECT_EQ(raft.record().term, Term{2});
 }
 
-// Rule 4: the leader's promise to itself counts in promise_max, which is saved before the heartbeat
-// leaves.
-TEST(Leader, saves_its_own_promise_before_a_longer_round_leaves) {
+// Rule 4: promise_max includes the leader's promise to itself, and is saved before the heartbeat is
+// sent.
+TEST(Leader, saves_a_longer_promise_before_sending_it_in_a_heartbeat) {
   auto [raft, now] = settled_leader();
   const Effects effects =
       raft.step(now + 1ms, ChangeRequest{ChangeSettings{.promise = 5s}, Ticket{1}});
@@ -215,8 +214,8 @@ TEST(Leader, saves_its_own_promise_before_a_longer_round_leaves) {
   EXPECT_EQ(effects.persist.value().promise_max, 5s);
 }
 
-// Rule 4: no round id is used again, not even after a restart.
-TEST(Leader, uses_no_round_id_of_an_earlier_start) {
+// Rule 4: round ids are never reused.
+TEST(Leader, does_not_reuse_round_ids_after_a_restart) {
   auto [first, now] = leader();
   Record record = first.record();
   const Round last = round_in(first.step(first.leader()->heartbeat_at, Tick{}));
@@ -226,9 +225,8 @@ TEST(Leader, uses_no_round_id_of_an_earlier_start) {
   static_cast<void>(asks);
 }
 
-// Until the longer promise is in force, the lease still rests on rounds of the shorter one. So the
-// leader sends heartbeats as often as before.
-TEST(Leader, keeps_its_pace_until_a_longer_promise_is_in_force) {
+// Until the longer promise takes effect, the lease still depends on rounds with the shorter one.
+TEST(Leader, keeps_its_heartbeat_interval_until_a_longer_promise_takes_effect) {
   auto [raft, now] = settled_leader();
   Effects effects = raft.step(now + 1ms, ChangeRequest{ChangeSettings{.promise = 60s}, Ticket{1}});
   EXPECT_EQ(raft.leader()->heartbeat_at, now + 101ms);
@@ -238,8 +236,8 @@ TEST(Leader, keeps_its_pace_until_a_longer_promise_is_in_force) {
   EXPECT_EQ(raft.leader()->heartbeat_at, now + 201ms + 6s);
 }
 
-// Thesis 6.4: a read is confirmed by a round that began after the question.
-TEST(Leader, confirms_with_a_round_that_began_after_the_question) {
+// Thesis 6.4.
+TEST(Leader, confirms_a_read_only_with_a_round_sent_after_the_request) {
   auto [raft, now] = settled_leader();
   const Effects before = raft.step(raft.leader()->heartbeat_at, Tick{});
   const Instant asked = now + 150ms;
@@ -251,9 +249,9 @@ TEST(Leader, confirms_with_a_round_that_began_after_the_question) {
   EXPECT_EQ(answered.answers, (std::vector{Answer{Ticket{7}, Outcome::in_force, {}}}));
 }
 
-// The lease remembers a limited number of rounds. If there were too many, the answer of a distant
-// voter would come too late, and it would look silent.
-TEST(Leader, confirms_many_questions_with_few_rounds) {
+// The lease remembers a limited number of rounds. With too many rounds, a distant voter's reply
+// would arrive too late and the voter would appear unresponsive.
+TEST(Leader, batches_read_confirmations_into_few_rounds) {
   auto [raft, now] = settled_leader();
   const Effects first = raft.step(now + 20ms, Confirm{Ticket{1}});
   EXPECT_EQ(sent<Heartbeat>(first).size(), 2U);
@@ -266,14 +264,14 @@ TEST(Leader, confirms_many_questions_with_few_rounds) {
   EXPECT_EQ(acknowledge(raft, now + 40ms, n2, round_in(second)).answers.size(), 2U);
 }
 
-TEST(Leader, whose_lease_ends_answers_every_question) {
+TEST(Leader, fails_pending_read_confirmations_when_its_lease_expires) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now + 1ms, Confirm{Ticket{1}}));
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
   EXPECT_EQ(lapsed.answers, (std::vector{Answer{Ticket{1}, Outcome::lost, {}}}));
 }
 
-TEST(Leader, keeps_a_bounded_number_of_questions) {
+TEST(Leader, limits_the_number_of_pending_read_confirmations) {
   auto [raft, now] = settled_leader();
   for (std::uint64_t i = 0; i < Raft::confirms_max; ++i) {
     EXPECT_TRUE(raft.step(now + 1ms, Confirm{Ticket{i}}).answers.empty());
@@ -281,7 +279,7 @@ TEST(Leader, keeps_a_bounded_number_of_questions) {
   EXPECT_EQ(outcome_in(raft.step(now + 1ms, Confirm{Ticket{999}})), Outcome::too_many);
 }
 
-TEST(Follower, confirms_nothing) {
+TEST(Follower, refuses_to_confirm_a_read) {
   Raft follower = node();
   EXPECT_EQ(outcome_in(follower.step(at(1ms), Confirm{Ticket{1}})), Outcome::not_leader);
 }

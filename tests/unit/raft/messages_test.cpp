@@ -5,7 +5,7 @@
 
 #include "scene.hpp"
 
-/// Every kind of message meets every role. The table says what comes of it.
+/// Delivers every kind of message to a node in every role, and checks the results against a table.
 namespace duckduckgoose::test {
 namespace {
 
@@ -32,7 +32,7 @@ std::string role_of(const Raft& raft) {
   return std::string{names.at(raft.role().index())};
 }
 
-/// The role after the message, and what was sent back: each as one line.
+/// Delivers the message, and returns the node's resulting role, term and replies as one line.
 std::string met(Elected it, std::uint64_t term, Body body) {
   const Sender sender{
       .id = n3, .term = Term{term}, .config = it.raft.record().config, .to = it.raft.self().id};
@@ -52,7 +52,7 @@ struct Case {
       expected;  ///< follower, pre-candidate, candidate, leader, observer
 };
 
-TEST(EveryMessage, in_every_role) {
+TEST(EveryMessage, has_the_expected_effect_in_every_role) {
   const std::array roles{follower(), pre_candidate(), candidate(), settled_leader(), observer()};
   const std::vector<Case> cases{
       {"an old heartbeat",

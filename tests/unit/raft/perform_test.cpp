@@ -28,19 +28,19 @@ Effects everything() {
   return effects;
 }
 
-TEST(Perform, withdraws_persists_sends_announces) {
+TEST(Perform, withdraws_then_persists_then_sends_then_announces) {
   Diary diary;
   EXPECT_TRUE(perform(everything(), diary));
   EXPECT_EQ(diary.written, "withdraw persist send announce ");
 }
 
-TEST(Perform, sends_and_announces_nothing_when_the_disk_refuses) {
+TEST(Perform, sends_and_announces_nothing_if_the_save_fails) {
   Diary diary{.written = {}, .disk_works = false};
   EXPECT_EQ(perform(everything(), diary).error(), "EIO");
   EXPECT_EQ(diary.written, "withdraw persist ");
 }
 
-TEST(Perform, persists_nothing_without_need) {
+TEST(Perform, skips_the_save_if_there_is_nothing_to_persist) {
   Diary diary;
   EXPECT_TRUE(perform(Effects{}, diary));
   EXPECT_EQ(diary.written, "send announce ");

@@ -2,8 +2,8 @@
 
 #include "scene.hpp"
 
-/// What the core does with the order in which its host prefers the nodes, and with nodes that may
-/// not lead or want no vote.
+/// How the core uses its host's ranking of the nodes, and how it treats nodes that are not allowed
+/// to lead or do not want to vote.
 namespace duckduckgoose::test {
 namespace {
 
@@ -14,14 +14,14 @@ Raft linked_to(Raft raft, const std::vector<NodeId>& ids) {
   return raft;
 }
 
-/// n1 follows n3 since at(0ms), and is linked to n2 and n3.
+/// n1, which has followed n3 since at(0ms) and is connected to n2 and n3.
 Raft follower_of_n3() {
   Raft raft = linked_to(node(), {n2, n3});
   static_cast<void>(raft.step(at(0ms), heartbeat({.id = n3})));
   return raft;
 }
 
-TEST(Preference, decides_who_follows_a_leader) {
+TEST(Preference, decides_the_successor_in_a_handover) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 101ms, n2, round_in(round)));
@@ -30,7 +30,7 @@ TEST(Preference, decides_who_follows_a_leader) {
   EXPECT_EQ(sent<Release>(effects).front().successor, n3) << "although n2 was heard later";
 }
 
-TEST(Preference, decides_who_campaigns_first_after_a_proven_death) {
+TEST(Preference, decides_who_campaigns_first_after_a_reported_crash) {
   const Release death{life(n3), {}, ReleaseReason::dead, std::nullopt};
   Raft raft = follower_of_n3();
   EXPECT_TRUE(has_trace(raft.step(at(1ms), released(death, {.id = n3})), TraceKind::campaigns));
@@ -41,8 +41,8 @@ TEST(Preference, decides_who_campaigns_first_after_a_proven_death) {
   EXPECT_EQ(effects.wake_at, at(51ms)) << "the turn of n2 is a twentieth of the promise";
 }
 
-// Nobody can prove that the machine of n3 has lost its power.
-TEST(Preference, decides_who_campaigns_first_after_a_silent_death) {
+// If n3's machine loses power, nothing can prove that n3 is dead.
+TEST(Preference, decides_who_campaigns_first_after_a_timeout) {
   for (const bool is_noticed : {false, true}) {
     for (const bool is_first : {true, false}) {
       Raft raft = follower_of_n3();
@@ -58,8 +58,8 @@ TEST(Preference, decides_who_campaigns_first_after_a_silent_death) {
   }
 }
 
-// If the best voter has died before, it is not linked, and no node waits for it.
-TEST(Preference, of_a_dead_voter_delays_nobody) {
+// The preferred voter died earlier and is disconnected, so no node waits for it.
+TEST(Preference, for_a_dead_voter_does_not_delay_the_election) {
   Raft raft = follower_of_n3();
   static_cast<void>(raft.step(at(1ms), Prefer{{n2, n1, n3}}));
   static_cast<void>(raft.step(at(2ms), LinkDown{n2}));
@@ -81,7 +81,7 @@ TEST(Preference, decides_which_observers_get_heartbeats) {
   EXPECT_EQ(raft.heartbeat_targets(), expected) << "n99 is not linked";
 }
 
-TEST(Observer, that_only_watches_follows_the_leader_and_acknowledges_nothing) {
+TEST(Observer, in_observer_only_mode_follows_the_leader_without_acknowledging) {
   const Past past{.self = n4};
   Raft raft{
       started_again(record_of(past)), {.nonce = nonce_of(n4), .observer_only = true}, at(0ms)};
@@ -90,15 +90,15 @@ TEST(Observer, that_only_watches_follows_the_leader_and_acknowledges_nothing) {
   EXPECT_EQ(raft.leadership().leader, life(n2));
 }
 
-// Otherwise a voter that is started again as an observer would cost the cluster a vote.
-TEST(Voter, that_wants_no_vote_keeps_its_promises_until_another_has_its_vote) {
+// Otherwise restarting a voter as an observer would cost the cluster a vote.
+TEST(Voter, in_observer_only_mode_acknowledges_heartbeats_until_it_is_demoted) {
   Raft raft{started_again(record_of({})), {.nonce = nonce_of(n1), .observer_only = true}, at(0ms)};
   EXPECT_TRUE(reply_in<HeartbeatReply>(raft.step(at(1ms), heartbeat({.id = n2}))));
 }
 
-// A restarted voter may not campaign before its earlier promises are over. If the leader handed
+// A restarted voter must not campaign until its earlier promises have expired. If the leader handed
 // over to it, another node would become the leader.
-TEST(Voter, that_has_just_restarted_says_that_it_cannot_lead_yet) {
+TEST(Voter, reports_after_a_restart_that_it_cannot_lead_yet) {
   Raft raft = node({.promised = 400ms});
   const auto aside = [&](Duration since) {
     return reply_in<HeartbeatReply>(raft.step(at(since), heartbeat({.id = n2}))).value().aside;
@@ -107,7 +107,7 @@ TEST(Voter, that_has_just_restarted_says_that_it_cannot_lead_yet) {
   EXPECT_EQ(aside(400ms), std::nullopt);
 }
 
-TEST(Change, that_forbids_a_voter_to_lead_leaves_it_its_vote) {
+TEST(Change, that_bars_a_voter_from_leading_does_not_remove_its_vote) {
   auto [raft, now] = settled_leader();
   const Effects effects = raft.step(now, ChangeRequest{SetMayLead{n2, false}, Ticket{3}});
   const Configuration& config = effects.persist.value().config;
@@ -119,7 +119,7 @@ TEST(Change, that_forbids_a_voter_to_lead_leaves_it_its_vote) {
   EXPECT_TRUE(again.persist.value().config.may_lead(n2));
 }
 
-TEST(Change, does_not_forbid_the_leader_to_lead) {
+TEST(Change, cannot_bar_the_current_leader_from_leading) {
   auto [raft, now] = settled_leader();
   const auto ask = [&](NodeId id, bool may_lead) {
     return outcome_in(raft.step(now, ChangeRequest{SetMayLead{id, may_lead}, Ticket{3}}));

@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// How a lease ends early, and what may not end it: rule 8.
+/// How a Release ends promises early, and when it must not: rule 8.
 namespace duckduckgoose::test {
 namespace {
 
@@ -10,13 +10,13 @@ Release of(NodeId id, Term term, ReleaseReason reason = ReleaseReason::handover)
   return {life(id), term, reason, std::nullopt};
 }
 
-/// n1 follows n2 in term 1 since at(0ms).
+/// n1, which has followed n2 in term 1 since at(0ms).
 struct Following {
   Raft raft = node();
   Effects heard = raft.step(at(0ms), heartbeat({.id = n2}));
 };
 
-TEST(Release, frees_the_voter_of_its_promise) {
+TEST(Release, frees_the_voter_from_its_promise) {
   Following it;
   const Effects effects = it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2}));
   EXPECT_EQ(effects.announce.value().leader, std::nullopt);
@@ -25,7 +25,7 @@ TEST(Release, frees_the_voter_of_its_promise) {
             Ballot::granted);
 }
 
-TEST(Release, lets_the_named_successor_ask_at_once) {
+TEST(Release, lets_the_named_successor_request_pre_votes_immediately) {
   Following it;
   Release release = of(n2, Term{1});
   release.successor = n1;
@@ -35,8 +35,8 @@ TEST(Release, lets_the_named_successor_ask_at_once) {
   EXPECT_TRUE(sent<VoteRequest>(effects).front().pre) << "it is linked to nobody";
 }
 
-// Thesis 3.10: a successor need not ask whether it would win.
-TEST(Release, lets_the_first_in_line_campaign_at_once_if_it_reaches_a_majority) {
+// Thesis 3.10: a successor can skip the pre-vote.
+TEST(Release, lets_the_first_in_line_skip_the_pre_vote_if_it_is_connected_to_a_majority) {
   for (const ReleaseReason reason : {ReleaseReason::dead, ReleaseReason::handover}) {
     Following it;
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
@@ -50,9 +50,9 @@ TEST(Release, lets_the_first_in_line_campaign_at_once_if_it_reaches_a_majority) 
   }
 }
 
-// The voters may hear of a death from the keeper before they notice the closed connection. So a
-// dead node that still looks linked must not count.
-TEST(Release, lets_the_first_in_line_ask_if_only_the_dead_would_make_it_a_majority) {
+// The keeper's death notice can arrive before the voters notice the closed connection, so a dead
+// node that still appears connected must not count.
+TEST(Release, does_not_count_the_dead_leader_towards_the_majority_for_skipping_the_pre_vote) {
   for (const ReleaseReason reason : {ReleaseReason::dead, ReleaseReason::handover}) {
     Following it;
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n2), 10, "", true}));
@@ -64,8 +64,8 @@ TEST(Release, lets_the_first_in_line_ask_if_only_the_dead_would_make_it_a_majori
   }
 }
 
-// n2 has lost an election, or its lease. So nobody knows whether n1 could get a majority.
-TEST(Release, that_names_no_successor_lets_nobody_campaign_at_once) {
+// n2 has lost an election or its lease, so it is unknown whether n1 could get a majority.
+TEST(Release, after_a_lost_election_or_lease_does_not_skip_the_pre_vote) {
   for (const ReleaseReason reason : {ReleaseReason::lost_election, ReleaseReason::lease_ran_low}) {
     Following it;
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
@@ -75,9 +75,9 @@ TEST(Release, that_names_no_successor_lets_nobody_campaign_at_once) {
   }
 }
 
-// n1 still follows n2 when it learns that n2 does not vote any more. Then the death of n2 must not
-// raise the term of n1.
-TEST(Release, of_a_leader_outside_the_configuration_lets_nobody_campaign_at_once) {
+// n1 is still following n2 when it learns that n2 is no longer a voter. n2's death must then not
+// raise n1's term.
+TEST(Release, of_a_leader_outside_the_configuration_does_not_skip_the_pre_vote) {
   Following it;
   static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
   const Sender other{.id = n3, .config = voters({n1, n3}, {Term{1}, 2})};
@@ -87,8 +87,8 @@ TEST(Release, of_a_leader_outside_the_configuration_lets_nobody_campaign_at_once
   EXPECT_EQ(it.raft.record().term, Term{1});
 }
 
-// n3 already asks for votes. If n1 campaigned against it, they would split the votes.
-TEST(Release, that_a_request_carries_lets_nobody_campaign_at_once) {
+// n3 is already requesting votes. If n1 campaigned too, they would split the vote.
+TEST(Release, attached_to_a_vote_request_does_not_start_a_campaign) {
   Following it;
   static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
   const VoteRequest request{true, Term{2}, Round{1}, 1s, of(n2, Term{1})};
@@ -97,13 +97,13 @@ TEST(Release, that_a_request_carries_lets_nobody_campaign_at_once) {
   EXPECT_FALSE(effects.persist);
 }
 
-// All voters hear of a death at the same moment. So their order is fixed, or they would split the
-// votes.
-TEST(Release, lets_linked_voters_with_lower_ids_campaign_first) {
+// All voters learn of a death at the same moment, so they campaign in a fixed order to avoid a
+// split vote.
+TEST(Release, lets_connected_voters_with_lower_ids_campaign_first) {
   for (const bool is_named : {false, true}) {
     Raft raft = node({.self = n3});
     static_cast<void>(raft.step(at(0ms), heartbeat({.id = n2, .to = n3})));
-    for (const NodeId id : {n1, n2}) {  // n2 is the dead one, and does not count
+    for (const NodeId id : {n1, n2}) {  // n2 is the dead leader, so it does not count
       static_cast<void>(raft.step(at(1ms), LinkUp{life(id), 10, "", true}));
     }
     Release release = of(n2, Term{1}, ReleaseReason::dead);
@@ -115,9 +115,9 @@ TEST(Release, lets_linked_voters_with_lower_ids_campaign_first) {
   }
 }
 
-// A leader that releases its lease has put everything outside in order, its address for example. If
-// its promise has run out instead, nobody knows.
-TEST(Release, is_known_to_the_next_leader_if_there_was_no_term_between) {
+// A leader that sends a Release has cleaned up, for example by removing its virtual IP. If the
+// promises merely expire, there is no such guarantee.
+TEST(Release, counts_for_the_next_leader_only_if_no_term_came_in_between) {
   for (const Term between : {Term{1}, Term{2}}) {
     Following it;
     static_cast<void>(it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2})));
@@ -133,9 +133,9 @@ TEST(Release, is_known_to_the_next_leader_if_there_was_no_term_between) {
   }
 }
 
-// n2 was elected because the promises to n3 had run out, and n2 releases its lease at once. So
-// nobody knows whether n3 has put everything in order.
-TEST(Release, says_nothing_about_earlier_leaders) {
+// n2 was elected because the promises to n3 had expired, and releases its lease immediately. It is
+// still unknown whether n3 has cleaned up.
+TEST(Release, does_not_cover_earlier_leaders) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), heartbeat({.id = n3, .term = Term{3}})));
   static_cast<void>(it.raft.step(at(1100ms), heartbeat({.id = n2, .term = Term{4}})));
@@ -159,8 +159,8 @@ TEST(Release, of_a_dead_incarnation_covers_every_term) {
             Ballot::granted);
 }
 
-// Only time, or a Release of exactly that incarnation, ends a promise.
-TEST(Release, of_another_incarnation_ends_no_promise) {
+// A promise ends only when it expires or when that exact incarnation is released.
+TEST(Release, of_another_incarnation_does_not_end_a_promise) {
   Following it;
   Release earlier = of(n2, Term{9}, ReleaseReason::dead);
   earlier.incarnation.starts = 0;
@@ -175,8 +175,7 @@ TEST(Release, of_another_incarnation_ends_no_promise) {
             Ballot::promised_to_another);
 }
 
-// A Release of an earlier term says nothing about a promise that was given in a later one.
-TEST(Release, of_an_earlier_term_ends_no_promise_of_a_later_one) {
+TEST(Release, for_an_earlier_term_does_not_end_a_promise_made_in_a_later_term) {
   Raft raft = node();
   const Sender goose{.id = n2, .term = Term{3}};
   static_cast<void>(raft.step(at(0ms), heartbeat(goose)));
@@ -186,9 +185,9 @@ TEST(Release, of_an_earlier_term_ends_no_promise_of_a_later_one) {
             Ballot::promised_to_another);
 }
 
-// n1 promised n2 something in term 1 and renewed that in term 3. A late Release of term 1 must
-// leave the renewed promise alone: n2 may lead by it.
-TEST(Release, of_an_earlier_term_ends_no_promise_that_was_renewed_since) {
+// n1 made a promise to n2 in term 1 and renewed it in term 3. A delayed Release for term 1 must not
+// end the renewed promise, because n2's lease might depend on it.
+TEST(Release, for_an_earlier_term_does_not_end_a_renewed_promise) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), heartbeat({.id = n2, .term = Term{3}}, Round{2})));
   static_cast<void>(it.raft.step(at(11ms), released(of(n2, Term{1}), {.id = n2})));
@@ -197,7 +196,7 @@ TEST(Release, of_an_earlier_term_ends_no_promise_that_was_renewed_since) {
 }
 
 // A heartbeat that was sent before the Release must not renew the promise.
-TEST(Release, makes_late_heartbeats_of_that_term_void) {
+TEST(Release, invalidates_delayed_heartbeats_of_its_term) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2})));
   const Effects late = it.raft.step(at(11ms), heartbeat({.id = n2}, Round{2}));
@@ -207,7 +206,7 @@ TEST(Release, makes_late_heartbeats_of_that_term_void) {
             Ballot::granted);
 }
 
-TEST(Release, makes_late_vote_requests_of_that_term_void) {
+TEST(Release, invalidates_delayed_vote_requests_of_its_term) {
   Following it;
   static_cast<void>(
       it.raft.step(at(10ms), released(of(n2, Term{2}, ReleaseReason::lost_election), {.id = n2})));
@@ -217,8 +216,8 @@ TEST(Release, makes_late_vote_requests_of_that_term_void) {
             Ballot::incarnation_was_released);
 }
 
-// The same incarnation may lead again, in a later term.
-TEST(Release, leaves_later_terms_of_the_same_incarnation_alone) {
+// The same incarnation can lead again in a later term.
+TEST(Release, does_not_affect_later_terms_of_the_same_incarnation) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2})));
   EXPECT_EQ(ballot_in(it.raft.step(at(11ms), request_vote({.id = n2, .term = Term{2}}))),
@@ -227,8 +226,7 @@ TEST(Release, leaves_later_terms_of_the_same_incarnation_alone) {
   EXPECT_EQ(reply_in<HeartbeatReply>(again).value().refused, std::nullopt);
 }
 
-// A Release counts for the incarnation that it names, not for its sender.
-TEST(Release, carried_by_another_counts_for_the_incarnation_that_it_names) {
+TEST(Release, applies_to_the_incarnation_it_names_and_not_to_its_sender) {
   Following it;
   const Effects effects = it.raft.step(at(10ms), request_pre_vote({.id = n3}, of(n2, Term{1})));
   EXPECT_EQ(ballot_in(effects), Ballot::granted)
@@ -238,9 +236,9 @@ TEST(Release, carried_by_another_counts_for_the_incarnation_that_it_names) {
   EXPECT_EQ(ballot_in(other), Ballot::promised_to_another) << "n3 itself has released nothing";
 }
 
-// n2 has restarted, and its new start may be heard first. The Release of its earlier start counts
-// all the same.
-TEST(Release, of_an_earlier_start_counts_when_the_next_start_has_been_met) {
+// n2 has restarted, and messages from its new incarnation can arrive before the Release of the old
+// one.
+TEST(Release, of_an_earlier_incarnation_applies_even_after_a_newer_one_was_seen) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), request_pre_vote({.id = n2, .starts = 2, .saves = 20})));
   const Release next_life{life(n2, 2), Term{2}, ReleaseReason::lost_election, std::nullopt};
@@ -252,8 +250,8 @@ TEST(Release, of_an_earlier_start_counts_when_the_next_start_has_been_met) {
             Ballot::granted);
 }
 
-// n2 is back before n1 hears that it has died.
-TEST(Release, of_a_leader_that_has_restarted_meanwhile_is_believed) {
+// n2 reconnects before n1 learns of its death.
+TEST(Release, of_a_dead_leader_is_accepted_even_if_it_has_already_restarted) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), LinkUp{life(n2, 2), 20, "", true}));
   const Release death = of(n2, Term{0}, ReleaseReason::dead);
@@ -261,8 +259,8 @@ TEST(Release, of_a_leader_that_has_restarted_meanwhile_is_believed) {
   EXPECT_EQ(effects.announce.value().cause.code, CauseCode::proof_of_death);
 }
 
-// Otherwise anybody could silence n2 for ever, by a Release of a start that is still to come.
-TEST(Release, of_a_start_that_was_never_met_changes_nothing) {
+// Otherwise any node could silence n2 indefinitely by releasing a future incarnation.
+TEST(Release, of_an_unknown_incarnation_is_ignored) {
   for (const ReleaseReason reason : {ReleaseReason::dead, ReleaseReason::handover}) {
     Following it;
     Release later = of(n2, Term{9}, reason);
@@ -275,7 +273,7 @@ TEST(Release, of_a_start_that_was_never_met_changes_nothing) {
   }
 }
 
-TEST(Release, raises_no_term) {
+TEST(Release, does_not_raise_the_term) {
   Following it;
   const Effects effects =
       it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n3, .term = Term{6}}));
@@ -283,7 +281,7 @@ TEST(Release, raises_no_term) {
   EXPECT_FALSE(effects.persist);
 }
 
-TEST(Release, of_a_lost_candidate_leaves_the_followers_of_a_leader_alone) {
+TEST(Release, of_a_losing_candidate_does_not_affect_the_followers_of_a_leader) {
   Following it;
   const Effects effects =
       it.raft.step(at(10ms), released(of(n3, Term{2}, ReleaseReason::lost_election), {.id = n3}));
@@ -291,16 +289,16 @@ TEST(Release, of_a_lost_candidate_leaves_the_followers_of_a_leader_alone) {
   EXPECT_FALSE(effects.announce);
 }
 
-TEST(Release, of_its_receiver_is_ignored) {
+TEST(Release, that_names_its_receiver_is_ignored) {
   auto [raft, now] = settled_leader();
   const Release rumour{raft.self(), Term{9}, ReleaseReason::dead, std::nullopt};
   static_cast<void>(raft.step(now, released(rumour, {.id = n2, .term = raft.record().term})));
   EXPECT_TRUE(raft.leader());
 }
 
-// A Release of a later start says that the earlier starts are over, even if this node has only
-// heard of them from others.
-TEST(Releases, of_a_newer_start_cover_the_older_ones) {
+// A Release of a later incarnation proves that the earlier ones have ended, even if this node has
+// only heard about them from others.
+TEST(Releases, of_a_newer_incarnation_cover_the_older_ones) {
   Releases releases;
   EXPECT_TRUE(releases.accept({life(n2, 3), Term{5}, ReleaseReason::handover, std::nullopt}));
   EXPECT_TRUE(releases.covers(life(n2, 2), Term{9}));
@@ -308,7 +306,7 @@ TEST(Releases, of_a_newer_start_cover_the_older_ones) {
   EXPECT_FALSE(releases.accept({life(n2, 2), Term{9}, ReleaseReason::dead, std::nullopt}));
 }
 
-TEST(Releases, keep_one_entry_for_each_node_and_forget_the_oldest) {
+TEST(Releases, are_limited_in_number_and_evict_the_oldest) {
   Releases releases;
   for (std::uint64_t i = 1; i <= Releases::entries_max + 1; ++i) {
     EXPECT_TRUE(releases.accept(of(NodeId{i}, Term{3})));

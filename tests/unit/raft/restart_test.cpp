@@ -2,18 +2,18 @@
 
 #include "scene.hpp"
 
-/// The limits of a node after a restart, because it has forgotten its promises (rule 6).
+/// The restrictions on a restarted node, which has forgotten to whom it made its promises (rule 6).
 namespace duckduckgoose::test {
 namespace {
 
-TEST(Restart, counts_starts_and_saves) {
+TEST(Restart, increments_the_start_and_save_counts) {
   const Record before = record_of({});
   const Record after = started_again(before);
   EXPECT_EQ(after.starts, before.starts + 1);
   EXPECT_EQ(after.saves, before.saves + 1);
 }
 
-TEST(Restart, inside_a_promise_gives_no_vote_and_no_pre_vote) {
+TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_it_expires) {
   Raft voter = node({.promised = 3s});
   EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_vote({.id = n2, .term = Term{2}}))),
             Ballot::restarted);
@@ -23,27 +23,27 @@ TEST(Restart, inside_a_promise_gives_no_vote_and_no_pre_vote) {
             Ballot::granted);
 }
 
-TEST(Restart, inside_a_promise_does_not_campaign) {
+TEST(Restart, during_a_promise_blocks_campaigning_until_it_expires) {
   Raft voter = node({.promised = 3s});
   EXPECT_GE(wait_until_it_asks(voter, at(0ms)), at(3s));
 }
 
-TEST(Restart, inside_a_promise_acknowledges_heartbeats_at_once) {
+TEST(Restart, during_a_promise_does_not_block_heartbeat_acknowledgements) {
   Raft voter = node({.promised = 3s});
   const Effects effects = voter.step(at(1ms), heartbeat({.id = n2}));
   EXPECT_EQ(reply_in<HeartbeatReply>(effects).value().refused, std::nullopt);
 }
 
-TEST(Restart, lowers_no_promise_that_it_has_forgotten) {
+TEST(Restart, keeps_promise_max_until_the_earlier_promises_have_expired) {
   Raft voter = node({.promised = 3s});
   EXPECT_FALSE(voter.step(at(2999ms), heartbeat({.id = n2}, Round{1}, 1s)).persist);
   EXPECT_EQ(voter.step(at(3s), heartbeat({.id = n2}, Round{2}, 1s)).persist.value().promise_max,
             1s);
 }
 
-// A hold or a command relies on the lease of a single voter. Then it waits after a restart, like
-// any other node.
-TEST(SingleVoter, leads_at_once_after_a_restart_unless_somebody_relied_on_its_lease) {
+// If a hold or a command relied on its lease, a single voter waits after a restart like any other
+// node.
+TEST(SingleVoter, leads_immediately_after_a_restart_unless_its_lease_was_relied_on) {
   auto [raft, now] = leader({.config = voters({n1})});
   EXPECT_EQ(raft.record().promise_max, 0s);
   Raft idle{started_again(raft.record()), {.nonce = {9}, .seed = 9}, now};
@@ -61,9 +61,9 @@ TEST(SingleVoter, that_started_a_command_also_waits_after_a_restart) {
   EXPECT_EQ(raft.step(now, WorkBegan{}).persist.value().promise_max, 1s);
 }
 
-// After the promise was lowered, the lease may still rest on rounds of the longer one, and binds
-// for that long.
-TEST(SingleVoter, that_lowered_its_promise_saves_how_long_its_lease_binds) {
+// After the promise is lowered, the lease can still depend on rounds with the longer promise, and
+// binds the node for that long.
+TEST(SingleVoter, saves_a_promise_that_covers_its_hold_after_lowering_the_promise) {
   auto [raft, now] = leader({.config = voters({n1})});
   const Effects held = raft.step(now, Hold{900ms});
   ASSERT_EQ(held.held, now + 900ms);
@@ -74,7 +74,7 @@ TEST(SingleVoter, that_lowered_its_promise_saves_how_long_its_lease_binds) {
   EXPECT_GE(later.persist.value().promise_max, later.held.value() - (then + 1ms));
 }
 
-TEST(Leader, saves_how_long_a_late_acknowledgement_of_a_longer_promise_binds_it) {
+TEST(Leader, saves_a_promise_that_covers_a_lease_extended_by_a_late_acknowledgement) {
   Configuration config = voters(three);
   config.promise = 4s;
   auto [raft, now] = settled_leader({.config = config});
@@ -82,7 +82,7 @@ TEST(Leader, saves_how_long_a_late_acknowledgement_of_a_longer_promise_binds_it)
   const Effects long_round = raft.step(sent_at, Tick{});
   Effects effects =
       raft.step(sent_at + 1ms, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}});
-  // Only short rounds are answered from here on, until the promise to itself is short again.
+  // From here on, only rounds with the short promise are acknowledged, until promise_max drops.
   Instant beat = raft.leader()->heartbeat_at;
   while (raft.record().promise_max > 1s) {
     effects = raft.step(beat, Tick{});
@@ -93,14 +93,14 @@ TEST(Leader, saves_how_long_a_late_acknowledgement_of_a_longer_promise_binds_it)
   EXPECT_GE(raft.record().promise_max, raft.lease_end().value() - beat);
 }
 
-TEST(SingleVoter, renews_its_lease_by_its_own_rounds) {
+TEST(SingleVoter, renews_its_lease_without_any_other_node) {
   auto [raft, now] = leader({.config = voters({n1})});
   const Instant end = raft.lease_end().value();
   static_cast<void>(raft.step(raft.leader()->heartbeat_at, Tick{}));
   EXPECT_EQ(raft.lease_end(), end + 100ms);
 }
 
-TEST(SingleVoter, that_slept_too_long_leads_again_only_in_a_new_term) {
+TEST(SingleVoter, needs_a_new_term_to_lead_again_after_a_long_pause) {
   auto [raft, now] = leader({.config = voters({n1})});
   const Term term = raft.record().term;
   Effects effects = raft.step(now + 1h, Tick{});

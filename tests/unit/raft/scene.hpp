@@ -11,7 +11,8 @@
 #include "raft/raft.hpp"
 #include "raft/text.hpp"
 
-/// Shared by the tests of the core: nodes n1, n2, ... of one cluster, messages between them, times.
+/// Helpers for the tests of the core: the nodes n1, n2, ... of one cluster, their messages, and
+/// times.
 namespace duckduckgoose::test {
 
 using namespace std::chrono_literals;
@@ -23,7 +24,8 @@ inline constexpr NodeId n3{3};
 inline constexpr NodeId n4{4};
 inline constexpr NodeId n5{5};
 
-/// A time so late that no promise of an earlier start binds any more.
+/// A time measured from the start of the test, which is late enough for all earlier promises to
+/// have expired.
 inline Instant at(Duration since) { return Instant{1h} + since; }
 
 inline Nonce nonce_of(NodeId id) { return {static_cast<std::uint8_t>(id.value)}; }
@@ -65,7 +67,7 @@ inline Record record_of(const Past& past) {
   return record;
 }
 
-/// A node that started at `at(0)` and knows no leader.
+/// A node that started at `at(0)` and has no leader.
 inline Raft node(const Past& past = {}) {
   return Raft{started_again(record_of(past)),
               {.nonce = nonce_of(past.self), .seed = past.self.value},
@@ -110,7 +112,7 @@ inline Event released(const Release& release, const Sender& carrier) {
   return Received{message(carrier, release)};
 }
 
-/// The messages of one kind among those that a step sends.
+/// All messages of the type `Kind` that a step sent.
 template <class Kind>
 std::vector<Kind> sent(const Effects& effects) {
   std::vector<Kind> found;
@@ -120,7 +122,7 @@ std::vector<Kind> sent(const Effects& effects) {
   return found;
 }
 
-/// The one message of a kind that a step sends.
+/// The message of the type `Kind` that a step sent, or none unless there is exactly one.
 template <class Kind>
 std::optional<Kind> reply_in(const Effects& effects) {
   const auto all = sent<Kind>(effects);
@@ -146,8 +148,8 @@ bool is(const Raft& raft) {
   return std::holds_alternative<Kind>(raft.role());
 }
 
-/// Lets time pass until the node asks for pre-votes, or leads if it is the only voter. Returns that
-/// time.
+/// Advances time until the node requests pre-votes, or becomes leader if it is the only voter.
+/// Returns that time.
 inline Instant wait_until_it_asks(Raft& raft, Instant now) {
   Effects effects = raft.step(now, Tick{});
   while (is<Follower>(raft)) {
@@ -157,7 +159,7 @@ inline Instant wait_until_it_asks(Raft& raft, Instant now) {
   return now;
 }
 
-/// `voter` answers the last request of `raft`, as a voter of `config` would.
+/// Delivers `voter`'s reply to the latest pre-vote or vote request of `raft`.
 inline Effects answer_vote(Raft& raft, Instant now, NodeId voter, Ballot ballot = Ballot::granted) {
   if (const auto* asking = std::get_if<PreCandidate>(&raft.role())) {
     const Sender from{.id = voter,
@@ -177,8 +179,8 @@ inline Effects answer_vote(Raft& raft, Instant now, NodeId voter, Ballot ballot 
       Received{message(from, VoteReply{false, raft.record().term, candidate.round.id, ballot})});
 }
 
-/// `voter` acknowledges the round `round` under the leader's present configuration, and stands
-/// aside for so long.
+/// Delivers `voter`'s acknowledgement of `round` under the leader's current configuration. `aside`
+/// is how long the voter stands aside.
 inline Effects acknowledge(Raft& leader, Instant now, NodeId voter, Round round,
                            std::optional<Duration> aside = {}) {
   const Sender from{.id = voter,
@@ -190,7 +192,7 @@ inline Effects acknowledge(Raft& leader, Instant now, NodeId voter, Round round,
 
 inline Round round_in(const Effects& effects) { return sent<Heartbeat>(effects).front().round; }
 
-/// A leader that was just elected by n2 and whose configuration n2 has acknowledged.
+/// A node and the current time. leader() returns a node that has just been elected.
 struct Elected {
   Raft raft;
   Instant now;

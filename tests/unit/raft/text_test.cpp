@@ -11,7 +11,7 @@ struct Short : Names {
   }
 };
 
-TEST(Text, of_values) {
+TEST(Text, formats_ids_versions_and_durations) {
   EXPECT_EQ(to_text(NodeId{0x9f3c1a7be204d856}), "9f3c1a7be204d856");
   EXPECT_EQ(to_text(NodeId{5}), "0000000000000005");
   EXPECT_EQ(to_text(ConfigVersion{Term{7}, 4}), "7.4");
@@ -21,7 +21,7 @@ TEST(Text, of_values) {
   EXPECT_EQ(to_text(Duration{0}), "0ms");
 }
 
-TEST(Text, of_messages) {
+TEST(Text, formats_messages) {
   const auto line = [](const Sender& sender, Body body) {
     return to_text(message(sender, std::move(body)), Short{});
   };
@@ -40,7 +40,7 @@ TEST(Text, of_messages) {
       "n2 -> n1 term 1 config 1.1 rejects: the rejected node's data directory is an old copy");
 }
 
-TEST(Text, of_causes) {
+TEST(Text, formats_causes) {
   const Cause cause{
       .code = CauseCode::promise_ran_out, .previous = n2, .quiet = 1s, .electors = {n1, n3}};
   EXPECT_EQ(to_text(cause, Short{}), "promise ran out of n2 after 1s, elected by n1, n3");
@@ -48,7 +48,7 @@ TEST(Text, of_causes) {
   EXPECT_EQ(to_text(lost, Short{}), "lost majority of n1, heard 1 of 3");
 }
 
-TEST(Text, of_events) {
+TEST(Text, formats_events) {
   EXPECT_EQ(to_text(Event{Tick{}}), "tick");
   EXPECT_EQ(to_text(Event{LinkUp{life(n2), 1, "localhost:4002", true}}, Short{}),
             "link to n2 at localhost:4002");

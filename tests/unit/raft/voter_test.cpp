@@ -2,7 +2,7 @@
 
 #include "scene.hpp"
 
-/// How a voter answers, and why: thesis 3.4, 3.6, 3.8, 4.2.3, 9.6; rules 1, 2 and 3.
+/// How a voter responds to vote requests: thesis 3.4, 3.6, 3.8, 4.2.3, 9.6; rules 1, 2 and 3.
 namespace duckduckgoose::test {
 namespace {
 
@@ -12,14 +12,13 @@ TEST(Voter, gives_one_vote_per_term) {
   const Effects first = voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}}));
   EXPECT_EQ(ballot_in(first), Ballot::granted);
   EXPECT_EQ(first.persist.value().voted_for, n2);
-  // The promise to n2 has run out by then; the vote has not.
+  // The promise to n2 has expired by then, but the vote still stands.
   const Effects second = voter.step(at(2s), request_vote({.id = n3, .term = Term{2}}));
   EXPECT_EQ(ballot_in(second), Ballot::vote_is_given);
   EXPECT_FALSE(second.persist);
 }
 
-// Thesis 3.4: a voter keeps its vote of a term, whatever happens in that term. To follow the leader
-// does not clear it.
+// Thesis 3.4: a vote stands for the whole term. Following that term's leader does not clear it.
 TEST(Voter, keeps_its_vote_when_it_follows_the_leader_of_the_same_term) {
   Raft voter = node({.term = Term{2}, .voted_for = n1});
   static_cast<void>(voter.step(at(1ms), heartbeat({.id = n2, .term = Term{2}})));
@@ -28,15 +27,15 @@ TEST(Voter, keeps_its_vote_when_it_follows_the_leader_of_the_same_term) {
   EXPECT_EQ(ballot_in(later), Ballot::vote_is_given);
 }
 
-// Thesis 3.8: the reply may be lost, so the same candidate gets the same answer again.
-TEST(Voter, answers_the_same_candidate_alike) {
+// Thesis 3.8: the first reply might have been lost.
+TEST(Voter, grants_a_repeated_request_from_the_same_candidate) {
   Raft voter = node();
   static_cast<void>(voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}})));
   const Effects again = voter.step(at(6ms), request_vote({.id = n2, .term = Term{2}}));
   EXPECT_EQ(ballot_in(again), Ballot::granted);
 }
 
-// Thesis 3.8: term and vote are saved together, in the step that answers.
+// Thesis 3.8: the term and the vote are saved together, in the step that sends the reply.
 TEST(Voter, saves_term_and_vote_together_with_the_reply) {
   Raft voter = node();
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{5}}));
@@ -46,7 +45,7 @@ TEST(Voter, saves_term_and_vote_together_with_the_reply) {
   EXPECT_EQ(reply_in<VoteReply>(effects).value().asked, Term{5});
 }
 
-// Thesis 3.8: a vote in the voter's present term changes only the vote. It is saved all the same.
+// Thesis 3.8: a vote in the voter's current term changes only the vote, but must still be saved.
 TEST(Voter, saves_a_vote_that_does_not_change_its_term) {
   Raft voter = node({.term = Term{5}, .promised = 1s});
   const Effects effects = voter.step(at(2s), request_vote({.id = n2, .term = Term{5}}));
@@ -54,17 +53,16 @@ TEST(Voter, saves_a_vote_that_does_not_change_its_term) {
   EXPECT_EQ(effects.persist.value().voted_for, n2);
 }
 
-// Thesis 3.3: a request of an older term is refused, and the refusal carries the newer one.
-TEST(Voter, refuses_an_old_term_and_tells_its_own) {
+// Thesis 3.3.
+TEST(Voter, refuses_a_stale_term_and_replies_with_its_own) {
   Raft voter = node({.term = Term{7}});
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{6}}));
   EXPECT_EQ(ballot_in(effects), Ballot::term_is_old);
   EXPECT_EQ(effects.send.front().term, Term{7});
 }
 
-// A voter elects no candidate with an older configuration, and sends it the newer one (OPODIS 2021;
-// rule 7).
-TEST(Voter, refuses_an_older_configuration_and_sends_the_newer) {
+// Rule 7; OPODIS 2021.
+TEST(Voter, refuses_a_candidate_with_an_older_configuration_and_sends_its_own) {
   Raft voter = node({.config = voters(three, {Term{1}, 4})});
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}}));
   EXPECT_EQ(ballot_in(effects), Ballot::configuration_is_old);
@@ -77,9 +75,9 @@ TEST(Voter, compares_configurations_by_term_before_version) {
   EXPECT_EQ(ballot_in(voter.step(at(5ms), request_vote(older))), Ballot::configuration_is_old);
 }
 
-// Thesis 4.2.3: while a voter is bound to a leader, a request of a higher term does not even raise
-// its term.
-TEST(Voter, ignores_a_higher_term_while_a_promise_to_another_is_live) {
+// Thesis 4.2.3: while a voter is bound by a promise to a leader, a request with a higher term does
+// not even raise the voter's term.
+TEST(Voter, ignores_a_higher_term_during_a_promise_to_another_node) {
   Raft voter = node();
   static_cast<void>(voter.step(at(1ms), heartbeat({.id = n2})));
   const Effects effects = voter.step(at(999ms), request_vote({.id = n3, .term = Term{9}}));
@@ -90,8 +88,8 @@ TEST(Voter, ignores_a_higher_term_while_a_promise_to_another_is_live) {
   EXPECT_EQ(ballot_in(after), Ballot::granted);
 }
 
-// This holds also if the request would be refused for another reason.
-TEST(Voter, ignores_a_higher_term_of_an_old_configuration_while_a_promise_is_live) {
+// The promise takes precedence even if there is another reason to refuse the request.
+TEST(Voter, ignores_a_higher_term_with_an_old_configuration_during_a_promise) {
   Raft voter = node({.config = voters(three, {Term{1}, 4})});
   static_cast<void>(
       voter.step(at(1ms), heartbeat({.id = n2, .config = voters(three, {Term{1}, 4})})));
@@ -102,9 +100,9 @@ TEST(Voter, ignores_a_higher_term_of_an_old_configuration_while_a_promise_is_liv
   EXPECT_EQ(voter.record().term, Term{1});
 }
 
-// The network may deliver a vote request twice. When the second one comes, the candidate may lead
-// already, and the voter must not forget that.
-TEST(Voter, answers_a_doubled_request_of_its_leader_and_still_follows_it) {
+// The network can deliver a vote request twice. By the time the duplicate arrives, the candidate
+// might be the leader, and the voter must not forget that.
+TEST(Voter, grants_a_duplicate_request_from_its_leader_and_keeps_following_it) {
   Raft voter = node();
   static_cast<void>(voter.step(at(1ms), request_vote({.id = n2, .term = Term{2}})));
   static_cast<void>(voter.step(at(2ms), heartbeat({.id = n2, .term = Term{2}})));
@@ -124,14 +122,14 @@ TEST(Voter, installs_the_configuration_of_a_request_that_it_refuses) {
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{Term{1}, 8}));
 }
 
-TEST(Voter, grants_nothing_to_a_node_outside_its_configuration) {
+TEST(Voter, refuses_a_candidate_outside_its_configuration) {
   Raft voter = node();
   const Effects effects = voter.step(at(5ms), request_vote({.id = n4, .term = Term{2}}));
   EXPECT_EQ(ballot_in(effects), Ballot::candidate_is_no_voter);
   EXPECT_EQ(voter.record().term, Term{1}) << "a foreign node raises nobody's term (rule 1)";
 }
 
-TEST(Voter, grants_nothing_to_a_witness) {
+TEST(Voter, refuses_to_vote_for_a_witness) {
   Configuration config = voters({n1, n3});
   config.add(member(n2, false));
   Raft voter = node({.config = config});
@@ -139,15 +137,15 @@ TEST(Voter, grants_nothing_to_a_witness) {
   EXPECT_EQ(ballot_in(voter.step(at(5ms), request_vote(witness))), Ballot::candidate_may_not_lead);
 }
 
-TEST(Voter, grants_nothing_when_it_is_no_voter_itself) {
+TEST(Voter, refuses_to_vote_if_it_is_only_an_observer) {
   Raft observer = node({.self = n4});
   const Effects effects =
       observer.step(at(5ms), request_vote({.id = n2, .term = Term{2}, .to = n4}));
   EXPECT_EQ(ballot_in(effects), Ballot::voter_is_no_voter);
 }
 
-// Thesis 9.6: answering a pre-vote changes nothing: no vote, no timer, no promise, no term.
-TEST(Voter, changes_nothing_when_it_answers_a_pre_vote) {
+// Thesis 9.6: a pre-vote does not affect the vote, the timer, the promise or the term.
+TEST(Voter, does_not_change_state_when_it_grants_a_pre_vote) {
   Raft voter = node();
   const auto wake_before = voter.step(at(1ms), Tick{}).wake_at;
   const Effects effects = voter.step(at(2ms), request_pre_vote({.id = n2}));
@@ -168,7 +166,7 @@ TEST(Voter, adopts_the_term_of_the_sender_of_a_pre_vote_request) {
   EXPECT_EQ(ballot_in(effects), Ballot::granted);
 }
 
-TEST(Voter, refuses_a_pre_vote_like_a_vote) {
+TEST(Voter, refuses_a_pre_vote_for_the_same_reasons_as_a_vote) {
   Raft voter = node({.config = voters(three, {Term{1}, 4}), .term = Term{3}, .voted_for = n3});
   const Sender fresh{.id = n2, .term = Term{2}, .config = voters(three, {Term{1}, 4})};
   EXPECT_EQ(ballot_in(voter.step(at(1ms), request_pre_vote(fresh))), Ballot::vote_is_given);
@@ -177,8 +175,8 @@ TEST(Voter, refuses_a_pre_vote_like_a_vote) {
             Ballot::configuration_is_old);
 }
 
-// Rule 3: a voter may grant a pre-vote to the node that it follows.
-TEST(Voter, grants_a_pre_vote_to_the_leader_that_it_believes_in) {
+// Rule 3: a promise to a leader does not prevent a pre-vote for that leader.
+TEST(Voter, grants_a_pre_vote_to_its_own_leader) {
   Raft voter = node();
   static_cast<void>(voter.step(at(1ms), heartbeat({.id = n2})));
   EXPECT_EQ(ballot_in(voter.step(at(2ms), request_pre_vote({.id = n2}))), Ballot::granted);
@@ -192,8 +190,8 @@ TEST(Voter, is_bound_to_the_candidate_that_it_voted_for) {
   EXPECT_EQ(ballot_in(other), Ballot::promised_to_another);
 }
 
-// Rule 9: no message may raise a term by more than 2^32. Only the first configuration of a fresh
-// node may.
+// Rule 9: a message must not raise the term by more than 2^32. The only exception is a fresh node's
+// first configuration.
 TEST(Voter, refuses_a_term_that_is_far_too_high) {
   Raft voter = node();
   const Effects far =
@@ -204,7 +202,7 @@ TEST(Voter, refuses_a_term_that_is_far_too_high) {
   EXPECT_EQ(ballot_in(near), Ballot::granted);
 }
 
-// The configuration that comes with a message has a term, too.
+// A configuration that is attached to a message also has a term.
 TEST(Voter, refuses_a_configuration_whose_term_is_far_too_high) {
   Raft voter = node();
   const auto refusal_of = [&](Term term) {
@@ -218,7 +216,7 @@ TEST(Voter, refuses_a_configuration_whose_term_is_far_too_high) {
   EXPECT_EQ(refusal_of(Term{1 + term_jump_max}), std::nullopt);
 }
 
-// A vote request names its own term twice. If the two differ, it must not write a vote into the
+// A vote request carries its term twice. If the two differ, the voter must not record a vote in the
 // wrong term.
 TEST(Voter, ignores_a_request_whose_terms_contradict_each_other) {
   Raft voter = node();
