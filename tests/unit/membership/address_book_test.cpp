@@ -27,7 +27,7 @@ constexpr NodeId n4{4};
 constexpr NodeId n5{5};
 constexpr Instant now{1h};
 
-/// The record of n4, which does not vote. n1 and n2 do, and there was a goose.
+/// The record of the observer n4, in a cluster that has the voters n1 and n2 and has had a goose.
 Record observer() {
   Record record;
   record.node.id = n4;
@@ -39,10 +39,9 @@ Record observer() {
   return record;
 }
 
-/// What n4 knows.
 AddressBook known_to_n4() { return {observer(), "d:4001", {"a:4001", "D:4001", "old:4001"}}; }
 
-/// The addresses that are dialled whatever node is there.
+/// The addresses that are dialled without expecting a particular node.
 Strings addresses_in(const std::vector<DialTarget>& goals) {
   Strings found;
   for (const DialTarget& it : goals) {
@@ -51,8 +50,9 @@ Strings addresses_in(const std::vector<DialTarget>& goals) {
   return found;
 }
 
-// A name may have led to the wrong machine. Then one of the two nodes has a wrong address.
-TEST(AddressBook, dials_its_own_address_if_another_node_says_that_it_is_there) {
+// A host name might resolve to the wrong machine, in which case one of the two nodes has the wrong
+// address.
+TEST(AddressBook, dials_its_own_address_if_another_node_claims_it) {
   AddressBook known = known_to_n4();
   const AddressBook::Situation all_linked{.linked = {n1, n2}, .reached = {n1, n2}};
   EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), IsEmpty());
@@ -62,7 +62,7 @@ TEST(AddressBook, dials_its_own_address_if_another_node_says_that_it_is_there) {
   EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), IsEmpty());
 }
 
-TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
+TEST(AddressBook, dials_other_known_addresses_while_its_configuration_might_be_outdated) {
   struct Case {
     std::string what;
     AddressBook::Situation now;
@@ -71,10 +71,11 @@ TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
   const Strings hints{"old:4001", "10.0.0.9:4001", "10.0.0.7:4001"};
   const std::vector<Case> cases{
       {"all voters are linked", {.linked = {n1, n2}}, {}},
-      // n5 may have become a voter and the goose meanwhile.
+      // n5 might have become a voter and the goose in the meantime.
       {"there is no goose all the same", {.linked = {n1, n2}, .is_lost = true}, hints},
       {"a voter is missing", {.linked = {n1}}, hints},
-      // n4 was cut off until all others had left, and the record knows who came after them.
+      // n4 was partitioned until all the voters had left. Its saved addresses lead to their
+      // successors.
       {"no voter is linked", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
       {"this node may be in a wrong cluster",
        {.linked = {n1, n2}, .must_dial_join = true},
@@ -89,27 +90,27 @@ TEST(AddressBook, are_searched_for_as_long_as_others_may_know_more) {
   }
 }
 
-TEST(AddressBook, are_the_voters_first_of_all) {
+TEST(AddressBook, dials_only_the_voters_while_all_are_connected) {
   EXPECT_THAT(known_to_n4().dial_targets({.linked = {n1, n2}}),
               ElementsAre(DialTarget{"a:4001", n1}, DialTarget{"b:4001", n2}));
 }
 
-TEST(AddressBook, are_dialled_at_the_address_of_a_displaced_voter) {
+TEST(AddressBook, dials_a_displaced_voters_address_without_expecting_that_voter) {
   AddressBook known = known_to_n4();
   known.on_verified(n5, "a:4001", {});
   EXPECT_THAT(addresses_in(known.dial_targets({})),
               ElementsAre("a:4001", "old:4001", "10.0.0.9:4001"));
 }
 
-// The name of n1 may lead nowhere after a restart of the name server.
-TEST(AddressBook, are_dialled_at_the_numeric_address_where_a_voter_was_met) {
+// n1's host name might not resolve after the DNS server restarts.
+TEST(AddressBook, dials_the_numeric_address_at_which_a_voter_was_last_seen) {
   AddressBook known = known_to_n4();
   known.set_endpoints(n1, {"10.0.0.1:4001"});
   EXPECT_THAT(addresses_in(known.dial_targets({.linked = {n2}})),
               ElementsAre("10.0.0.1:4001", "old:4001", "10.0.0.9:4001"));
 }
 
-TEST(AddressBook, forget_introductions_that_a_newer_configuration_has_made_useless) {
+TEST(AddressBook, forgets_introductions_when_it_gets_a_newer_configuration) {
   AddressBook known = known_to_n4();
   EXPECT_TRUE(known.introduced("10.0.0.7:4001"));
   EXPECT_FALSE(known.introduced("10.0.0.7:4001"));
@@ -121,7 +122,7 @@ TEST(AddressBook, forget_introductions_that_a_newer_configuration_has_made_usele
               ElementsAre("old:4001", "10.0.0.9:4001"));
 }
 
-TEST(AddressBook, keep_the_latest_introductions) {
+TEST(AddressBook, keeps_only_the_latest_introductions) {
   AddressBook known = known_to_n4();
   for (std::size_t i = 0; i <= AddressBook::addresses_max; ++i) {
     known.introduced("10.0.1." + std::to_string(i) + ":1");
@@ -131,7 +132,7 @@ TEST(AddressBook, keep_the_latest_introductions) {
   EXPECT_THAT(found, testing::Not(testing::Contains("10.0.1.0:1")));
 }
 
-TEST(AddressBook, are_introduced_to_each_other) {
+TEST(AddressBook, introduces_the_voters_to_a_new_peer_and_a_moved_voter_to_all_peers) {
   struct Case {
     std::string what;
     NodeId linked;
@@ -157,7 +158,7 @@ TEST(AddressBook, are_introduced_to_each_other) {
   }
 }
 
-TEST(AddressBook, are_displaced_if_another_node_answers_at_their_address) {
+TEST(AddressBook, marks_a_voter_as_displaced_if_another_node_responds_at_its_address) {
   struct Case {
     std::string what;
     AddressBook::DialResult answer;
@@ -178,7 +179,7 @@ TEST(AddressBook, are_displaced_if_another_node_answers_at_their_address) {
   }
 }
 
-TEST(AddressBook, are_not_displaced_any_more_when_they_are_back) {
+TEST(AddressBook, clears_the_displaced_mark_when_the_voter_returns) {
   AddressBook known = known_to_n4();
   EXPECT_TRUE(known.on_dial_result({n1, n4, none}, ours, false));
   known.on_verified(n5, "b:4001", {});
@@ -191,14 +192,15 @@ TEST(AddressBook, are_not_displaced_any_more_when_they_are_back) {
   EXPECT_EQ(known.address_of(n2), "b:4001");
 }
 
-TEST(AddressBook, are_not_displaced_by_a_node_that_shares_their_address_while_they_are_reached) {
+TEST(AddressBook, does_not_mark_a_reachable_voter_as_displaced_by_a_node_with_its_address) {
   AddressBook known = known_to_n4();
   known.on_verified(n5, "a:4001", {n1});
   EXPECT_THAT(known.displaced(), IsEmpty());
 }
 
-// The nodes that answer may be the voters of a newer configuration.
-TEST(AddressBook, show_that_their_cluster_has_ended) {
+// If the responding nodes are in the same cluster, they might be the voters of a newer
+// configuration.
+TEST(AddressBook, detects_that_the_cluster_has_ended_when_all_voters_are_displaced) {
   AddressBook lost = known_to_n4();
   lost.on_dial_result({n1, n1, theirs}, ours, false);
   EXPECT_FALSE(lost.has_cluster_ended(observer(), false, now));
@@ -215,7 +217,7 @@ TEST(AddressBook, show_that_their_cluster_has_ended) {
   EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 11s)) << "counts anew";
 }
 
-TEST(AddressBook, are_saved_with_their_addresses) {
+TEST(AddressBook, saves_the_addresses_of_voters_and_connected_nodes) {
   AddressBook known = known_to_n4();
   EXPECT_EQ(known.to_save(), Strings{"10.0.0.9:4001"});
   known.set_endpoints(n1, {"10.0.0.1:4001"});
@@ -224,7 +226,7 @@ TEST(AddressBook, are_saved_with_their_addresses) {
   EXPECT_EQ(known.to_save(), (Strings{"a:4001", "b:4001", "10.0.0.1:4001", "e:4001"}));
 }
 
-TEST(AddressBook, forget_the_node_noted_longest_ago_but_no_voter) {
+TEST(AddressBook, evicts_the_least_recently_updated_non_voter) {
   AddressBook known = known_to_n4();
   known.note(n5, "first:1");
   const NodeId second{6};
@@ -240,7 +242,7 @@ TEST(AddressBook, forget_the_node_noted_longest_ago_but_no_voter) {
   EXPECT_EQ(known.name_of(second), "00000000");
 }
 
-TEST(AddressBook, have_a_name_unless_their_address_is_numeric) {
+TEST(AddressBook, distinguishes_host_names_from_numeric_addresses_and_localhost) {
   for (const char* const name : {"a:1", "duck1.example.org:4001", "10.example:1"}) {
     EXPECT_TRUE(has_name(name)) << name;
   }

@@ -31,7 +31,7 @@ Record fresh_witness() {
   return record;
 }
 
-/// As the enumerators of StartErrorKind.
+/// In the order of the enumerators of StartErrorKind.
 const std::array<std::string, 3> reasons{"options: ", "protocol: ", "settings: "};
 
 std::string word_of(const Decision& decision) {
@@ -57,7 +57,7 @@ struct Beginning {
   const char* what = "";
   Record record;
   StartSettings start;
-  const char* expected = "";  ///< How the decision begins.
+  const char* expected = "";  ///< The expected prefix of the decision's text.
 };
 
 void check(std::initializer_list<Beginning> table) {
@@ -67,8 +67,8 @@ void check(std::initializer_list<Beginning> table) {
   }
 }
 
-// A record with a cluster is always resumed, whatever DUCK_JOIN says.
-TEST(Start, resumes_a_record_with_a_cluster) {
+// DUCK_JOIN is ignored if the record already has a cluster.
+TEST(Start, resumes_the_saved_cluster_unless_the_settings_conflict) {
   check({
       {"bare", record_of("pond"), {}, "resume"},
       {"told to join", record_of("pond"), {.join = {"a:4001"}}, "resume"},
@@ -85,9 +85,9 @@ TEST(Start, resumes_a_record_with_a_cluster) {
   });
 }
 
-// Three hosts were each tried alone first. If each resumed its own cluster, there would be three
-// geese.
-TEST(Start, refuses_to_join_other_hosts_with_a_cluster_of_one_known_on_loopback) {
+// Each of three hosts was first tried out on its own. If each resumed its own cluster, there would
+// be three geese.
+TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_cluster) {
   Record alone = fresh_record();
   const Enrolled founded = found_alone(alone, "pond", "localhost:4001");
   alone.cluster = founded.cluster;
@@ -116,9 +116,9 @@ TEST(Start, refuses_to_join_other_hosts_with_a_cluster_of_one_known_on_loopback)
   });
 }
 
-// Without settings a node founds a cluster of one, but only if it listens on loopback alone. With
-// `init` it does so wherever it listens.
-TEST(Start, founds_alone_on_loopback_or_when_told_to) {
+// Without settings, a node creates a single-node cluster only if it listens on nothing but
+// loopback. With `init`, the listening address does not matter.
+TEST(Start, creates_a_single_node_cluster_on_loopback_or_with_init) {
   check({
       {"bare", fresh_record(), {}, "found default"},
       {"named", fresh_record(), {.cluster = "pond"}, "found pond"},
@@ -141,9 +141,9 @@ TEST(Start, founds_alone_on_loopback_or_when_told_to) {
   });
 }
 
-// The settings of three hosts were lost. If each node founded a cluster alone, there would be three
+// Three hosts have lost their settings. If each node created its own cluster, there would be three
 // geese.
-TEST(Start, founds_nothing_alone_if_the_node_belongs_to_a_cluster) {
+TEST(Start, does_not_create_a_cluster_implicitly_if_the_settings_forbid_it) {
   const StartSettings told{.needs_cluster = "write it"};
   const auto with = [&told](auto change) {
     StartSettings start = told;
@@ -165,8 +165,7 @@ TEST(Start, founds_nothing_alone_if_the_node_belongs_to_a_cluster) {
   });
 }
 
-// A fresh node with --join asks every target.
-TEST(Start, asks_every_target) {
+TEST(Start, polls_every_join_address_on_a_fresh_node) {
   check({
       {"one", fresh_record(), {.join = {"a:4001"}}, "ask for default at a:4001"},
       {"two, named",
@@ -182,7 +181,7 @@ TEST(Start, asks_every_target) {
 }
 
 // --expect N needs the addresses of all N nodes in --join.
-TEST(Start, founds_with_all_nodes_that_join_names) {
+TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
   check({
       {"three",
        fresh_record(),
@@ -220,7 +219,7 @@ TEST(Start, founds_with_all_nodes_that_join_names) {
   });
 }
 
-TEST(FoundAlone, makes_a_cluster_of_one_of_durable_data) {
+TEST(FoundAlone, derives_a_single_node_cluster_from_the_saved_record) {
   const Enrolled founded = found_alone(fresh_record(), "pond", "localhost:4001", 100ms);
   EXPECT_EQ(founded.cluster.name, "pond");
   EXPECT_NE(founded.cluster.id, ClusterId{});
@@ -237,9 +236,9 @@ TEST(FoundAlone, makes_a_cluster_of_one_of_durable_data) {
   EXPECT_TRUE(founded.config.removed.empty());
 }
 
-// If a crash interrupts the founding, the next start founds the same cluster. A node without its
-// data founds another one.
-TEST(FoundAlone, derives_the_id_of_the_cluster_from_id_and_birth) {
+// If a crash interrupts the bootstrap, the next start creates the same cluster. A node that has
+// lost its data creates a different one.
+TEST(FoundAlone, derives_the_cluster_id_from_the_node_id_and_first_start_time) {
   const auto id_of = [](const Record& record) {
     return found_alone(record, "pond", "a:1").cluster.id;
   };
@@ -263,8 +262,8 @@ std::vector<Founder> three_founders() {
 
 const BootstrapConfig bootstrap{"pond", {"a:1", "b:1", "c:1"}, 100ms, {}};
 
-// All founders write version 1, term 0, and the newest `born` as the token base.
-TEST(FoundTogether, makes_the_cluster_from_the_answers_that_all_founders_got) {
+// All founders write version 1 and term 0, and use the latest `born` as the token base.
+TEST(FoundTogether, derives_the_configuration_from_the_founders_responses) {
   const Enrolled founded = found_together(bootstrap, three_founders());
   EXPECT_EQ(founded.cluster.name, "pond");
   EXPECT_EQ(founded.config.stamp, (ConfigVersion{Term{0}, 1}));
@@ -275,8 +274,7 @@ TEST(FoundTogether, makes_the_cluster_from_the_answers_that_all_founders_got) {
                 {NodeId{3}, "b:1", false}, {NodeId{5}, "c:1", true}, {NodeId{9}, "a:1", true}}));
 }
 
-// The id of the cluster is a hash of everything that it is founded on.
-TEST(FoundTogether, derives_the_id_of_the_cluster_from_all_of_it) {
+TEST(FoundTogether, derives_the_cluster_id_from_all_settings_and_founders) {
   const ClusterId id = found_together(bootstrap, three_founders()).cluster.id;
   EXPECT_NE(id, ClusterId{});
   EXPECT_EQ(found_together(bootstrap, three_founders()).cluster.id, id);
@@ -294,8 +292,8 @@ TEST(FoundTogether, derives_the_id_of_the_cluster_from_all_of_it) {
     EXPECT_NE(found_together(other, founders).cluster.id, id);
 }
 
-// The cluster never had a goose, and so many disks are lost that it can have no majority any more.
-TEST(Stillborn, is_a_cluster_that_never_had_a_goose_and_has_lost_its_majority) {
+// The cluster has never had a goose, and so many disks are lost that it can never reach a quorum.
+TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goose) {
   Record record = fresh_record();
   record.cluster = {"pond", ClusterId{99}};
   record.config = found_together(bootstrap, three_founders()).config;
@@ -308,8 +306,8 @@ TEST(Stillborn, is_a_cluster_that_never_had_a_goose_and_has_lost_its_majority) {
   EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}})) << "it had a goose";
 }
 
-// An operator has said that the majority is lost for ever.
-TEST(Recovered, is_a_node_alone_in_a_new_cluster_with_larger_tokens) {
+// By running `recover`, an operator declares that the quorum is permanently lost.
+TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   Record record = fresh_record();
   record.cluster = {"pond", ClusterId{99}};
   record.config = found_together(bootstrap, three_founders()).config;
@@ -343,7 +341,7 @@ TEST(Recovered, is_a_node_alone_in_a_new_cluster_with_larger_tokens) {
   EXPECT_TRUE(may_be_recovered(recovered(record, 7))) << "it joined later";
 }
 
-TEST(Recovered, nodes_of_one_cluster_give_different_tokens) {
+TEST(Recovered, nodes_from_the_same_cluster_issue_different_tokens) {
   Record record = fresh_record();
   record.config = found_together(bootstrap, three_founders()).config;
   record.node.id = NodeId{3};
@@ -352,7 +350,7 @@ TEST(Recovered, nodes_of_one_cluster_give_different_tokens) {
   EXPECT_NE(recovered(record, 7).config.token(Term{1}), one.config.token(Term{1}));
 }
 
-TEST(Stillborn, is_what_an_observer_leaves_when_all_voters_are_gone) {
+TEST(Stillborn, cluster_is_detected_by_an_observer_once_all_voters_are_lost) {
   Record record = fresh_record();
   EXPECT_FALSE(can_never_have_leader(record, {}));
   record.cluster = {"pond", ClusterId{99}};

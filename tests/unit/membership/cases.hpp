@@ -13,8 +13,8 @@
 /// Tables of cases for reconcile().
 namespace duckduckgoose::membership {
 
-/// One line of a table: the voters, the observers (test_cluster.hpp says how they are written), and
-/// the change that must follow, with its reason. "" means that no change follows.
+/// One row of a table: the voters and observers (in the notation of test_cluster.hpp), and the
+/// expected change with its reason. "" means that no change is expected.
 struct Case {
   const char* what;
   const char* voters;

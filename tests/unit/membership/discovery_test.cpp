@@ -43,7 +43,7 @@ std::string word_of(const Choice& choice) {
   return (refuse.reason == StartErrorKind::protocol ? "protocol: " : "settings: ") + refuse.message;
 }
 
-/// Plays one round.
+/// Runs one round of polling with these results.
 Choice decide(Discovery& search, const std::vector<PollResult>& heard) {
   search.begin_round();
   for (const PollResult& it : heard) search.on_answer(it);
@@ -62,8 +62,9 @@ Choice choose(const std::vector<PollResult>& heard) {
 
 std::string choice_of(const std::vector<PollResult>& heard) { return word_of(choose(heard)); }
 
-// If any target is in a cluster of the wanted name, the node joins that one, and founds none.
-TEST(Join, joins_the_cluster_of_its_name) {
+// If any target is in a cluster with the configured name, the node joins it instead of creating
+// one.
+TEST(Join, joins_the_cluster_with_the_configured_name) {
   EXPECT_EQ(choice_of({member("a:1", 1)}), "joining cluster pond through a:1");
   EXPECT_EQ(choice_of({fresh("c:1", 3), TargetFailure{"b:1", "refused"}, member("a:1", 1)}),
             "joining cluster pond through a:1");
@@ -71,7 +72,7 @@ TEST(Join, joins_the_cluster_of_its_name) {
             "joining cluster pond through a:1");
 }
 
-TEST(Join, takes_the_newest_configuration_that_it_was_told) {
+TEST(Join, uses_the_newest_configuration_among_the_responses) {
   const Choice choice = choose({member("a:1", 1, {Term{3}, 9}), member("b:1", 2, {Term{4}, 1}),
                                 member("c:1", 3, {Term{2}, 20})});
   ASSERT_TRUE(std::holds_alternative<Join>(choice));
@@ -81,7 +82,7 @@ TEST(Join, takes_the_newest_configuration_that_it_was_told) {
   EXPECT_EQ(std::get<Join>(choice).message, "joining cluster pond through b:1");
 }
 
-// The node joins even if that cluster has lost its majority, and then says so.
+// The node joins even if the cluster has lost its quorum.
 TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
@@ -90,8 +91,8 @@ TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
             "requires a majority of the 2 voters");
 }
 
-// The exception is a cluster that never had a leader and does not name this node.
-TEST(Join, does_not_join_a_never_led_cluster_that_does_not_name_it) {
+// This is the exception to joining a cluster that has no goose.
+TEST(Join, skips_a_cluster_that_has_never_had_a_leader_unless_it_lists_this_node) {
   TargetResponse never_led = member("a:1", 1, {Term{0}, 1});
   EXPECT_EQ(
       choice_of({never_led}),
@@ -106,9 +107,9 @@ const std::string how_to_found =
     "; to create a cluster, start all N nodes with --expect N (DUCK_EXPECT) and a --join that "
     "lists each of them separately, or run `duckduckgoose init` without --join on one of them";
 
-// Only observers of that cluster are left. They start over under new ids, too. If they joined each
-// other, they would wait for a goose for ever.
-TEST(Join, does_not_join_a_cluster_of_which_all_voters_are_gone) {
+// Only observers are left in that cluster, and they will also start over under new ids. If they
+// joined each other, they would wait for a goose indefinitely.
+TEST(Join, skips_a_cluster_whose_voters_are_all_gone) {
   const TargetResponse observer = member("c:1", 3);
   EXPECT_EQ(choice_of({fresh("a:1", 11), fresh("b:1", 12), observer}),
             "again: is waiting to join cluster pond: a:1 (not in a cluster yet), b:1 (not in a "
@@ -120,7 +121,7 @@ TEST(Join, does_not_join_a_cluster_of_which_all_voters_are_gone) {
             "joining cluster pond through b:1");
 }
 
-TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goose) {
+TEST(Discovery, rejoins_a_cluster_that_it_left_only_if_the_cluster_has_a_goose) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
   Discovery search{me, {"pond", {"a:1"}, {}, answer.cluster.id}};
@@ -130,8 +131,8 @@ TEST(Discovery, comes_back_to_a_cluster_that_it_has_left_only_if_that_has_a_goos
   EXPECT_EQ(word_of(decide(search, {answer})), "joining cluster pond through a:1");
 }
 
-// A node with --join asks again for ever, and says what it waits for.
-TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
+// A node with --join retries indefinitely, and reports what it is waiting for.
+TEST(Join, waits_until_a_target_is_in_the_cluster) {
   EXPECT_EQ(
       choice_of(
           {TargetFailure{"a:1", "connection refused"}, TargetFailure{"b:1", "no answer for 5 s"}}),
@@ -142,8 +143,9 @@ TEST(Join, waits_for_a_node_that_is_in_the_cluster) {
             "again: is waiting to join cluster pond: a:1 (this node itself)");
 }
 
-// Waiting for a node of another version is useless. But a silent one may be upgraded already.
-TEST(Join, ends_if_no_target_speaks_its_protocol) {
+// It is pointless to wait for a node with an incompatible version, but an unreachable node might be
+// compatible.
+TEST(Join, fails_if_no_target_speaks_its_protocol) {
   const TargetFailure newer{"a:1", "upgrade this node first", true};
   EXPECT_EQ(choice_of({newer}), "protocol: a:1: upgrade this node first");
   EXPECT_EQ(choice_of({newer, in_cluster(member("b:1", 2), "lake", ClusterId{5})}),
@@ -153,7 +155,7 @@ TEST(Join, ends_if_no_target_speaks_its_protocol) {
             "again: is waiting to join cluster pond: b:1 (refused); a:1: upgrade this node first");
 }
 
-TEST(Join, joins_no_cluster_of_another_name) {
+TEST(Join, refuses_a_cluster_with_another_name) {
   const PollResult lake = in_cluster(member("a:1", 1), "lake", ClusterId{5});
   EXPECT_THAT(
       choice_of({lake}),
@@ -163,16 +165,16 @@ TEST(Join, joins_no_cluster_of_another_name) {
             "again: is waiting to join cluster pond: b:1 (refused); a:1 is in cluster lake");
 }
 
-// Clusters are never merged, so only an operator knows which of the two is meant.
-TEST(Join, joins_neither_of_two_clusters_of_one_name) {
+// Clusters are never merged, so only an operator can decide which of the two is meant.
+TEST(Join, joins_neither_of_two_clusters_with_the_same_name) {
   EXPECT_THAT(choice_of({member("a:1", 1), in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
               testing::AllOf(HasSubstr("again: "), HasSubstr("a:1"), HasSubstr("b:1"),
                              HasSubstr("different clusters that are both named pond")));
 }
 
-// A late answer and a lost disk may cause two foundings that both name this node. Neither has a
-// majority without it.
-TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
+// A delayed response and a lost disk can result in two bootstrapped clusters that both list this
+// node. Neither has a quorum without it.
+TEST(Join, picks_the_newest_of_several_clusters_that_list_it_and_never_had_a_leader) {
   const auto founded = [](const std::string& target, std::uint64_t cluster, std::uint64_t base) {
     TargetResponse answer = in_cluster(member(target, 1, {Term{0}, 1}), "pond", ClusterId{cluster});
     answer.config.token_base = base;
@@ -187,7 +189,7 @@ TEST(Join, chooses_among_clusters_that_were_never_led_and_name_it) {
       << "one that had a goose goes first";
 }
 
-TEST(Join, asks_less_and_less_often) {
+TEST(Join, backs_off_exponentially_up_to_five_seconds) {
   EXPECT_EQ(poll_backoff(0), 100ms);
   EXPECT_EQ(poll_backoff(1), 200ms);
   EXPECT_EQ(poll_backoff(5), 3200ms);
@@ -211,7 +213,7 @@ Discovery founding(std::optional<std::string> advertise = {}) {
 const std::vector<PollResult> all_three{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
 
 // The second round begins only after the first one is complete.
-TEST(Founding, needs_two_rounds_with_the_same_answers) {
+TEST(Founding, needs_two_rounds_with_identical_responses) {
   Discovery search = founding();
   EXPECT_EQ(word_of(decide(search, all_three)),
             "again: has found all 3 nodes of cluster pond and is checking them once more before "
@@ -225,7 +227,7 @@ TEST(Founding, needs_two_rounds_with_the_same_answers) {
   EXPECT_EQ(enrolled.config, found_together(trio, founders).config);
 }
 
-TEST(Founding, begins_anew_when_a_round_shows_something_else) {
+TEST(Founding, starts_over_if_the_second_round_differs) {
   const std::vector<std::vector<PollResult>> others{
       {founder("a:1", 1), founder("b:1", 3), founder("g:1", 7)},
       {founder("a:1", 1), TargetFailure{"b:1", "refused"}, founder("g:1", 7)}};
@@ -267,16 +269,15 @@ TEST(Founding, says_which_nodes_are_missing_and_why) {
   }
 }
 
-// A node that hears of a cluster founds none.
-TEST(Founding, gives_way_to_a_cluster_that_is_there) {
+TEST(Founding, joins_an_existing_cluster_instead_of_creating_one) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
   EXPECT_EQ(word_of(decide(search, {founder("a:1", 1), member("b:1", 2), founder("g:1", 7)})),
             "joining cluster pond through b:1");
 }
 
-// This node's own address may be new, and it may not know yet which slot it is.
-TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
+// This node's own address might be new, so it might not know yet which slot is its own.
+TEST(Founding, delays_joining_while_an_unreachable_slot_might_be_its_own) {
   const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
                                        TargetFailure{"g:1", "no such name"}};
   Discovery search = founding();
@@ -290,8 +291,8 @@ TEST(Founding, waits_for_a_silent_slot_where_it_needs_its_own_to_join) {
             "joining cluster pond through b:1");
 }
 
-// The machine of that slot may be dead for good.
-TEST(Founding, joins_without_its_slot_after_some_rounds) {
+// The machine at that slot might be permanently down.
+TEST(Founding, joins_without_knowing_its_slot_after_a_limited_number_of_rounds) {
   const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
                                        TargetFailure{"g:1", "no answer"}};
   Discovery search = founding();
@@ -304,8 +305,8 @@ TEST(Founding, joins_without_its_slot_after_some_rounds) {
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
 }
 
-// A member of the old cluster has just asked for the node that was here.
-TEST(Founding, waits_for_the_answer_of_a_new_target) {
+// A member of the old cluster has just dialled the node that used to be at this address.
+TEST(Founding, waits_for_a_new_target_to_be_polled) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
   search.begin_round();
@@ -314,7 +315,7 @@ TEST(Founding, waits_for_the_answer_of_a_new_target) {
   EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: has found all 3"));
 }
 
-TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
+TEST(Founding, requires_a_slot_that_points_to_this_node) {
   const std::vector<PollResult> without{founder("a:1", 1), founder("b:1", 2), founder("g:1", 3)};
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
@@ -326,7 +327,7 @@ TEST(Founding, takes_part_only_with_a_slot_of_its_own) {
   EXPECT_FALSE(search.own_slot());
 }
 
-TEST(Founding, knows_its_slot_by_its_own_answer_or_by_what_it_was_told) {
+TEST(Founding, learns_its_slot_from_its_own_response_or_from_advertise) {
   Discovery answered = founding();
   static_cast<void>(decide(answered, all_three));
   EXPECT_EQ(answered.own_slot(), "g:1");
@@ -406,7 +407,7 @@ TEST(Founding, suggests_advertise_if_only_its_own_slot_can_be_missing) {
               HasSubstr("if the missing address is this node's own, set --advertise"));
 }
 
-TEST(Founding, does_not_take_a_common_name_for_its_slot) {
+TEST(Founding, does_not_mistake_a_shared_host_name_for_its_slot) {
   Discovery joining{me, {"pond", {"ducks:1"}, {}}, "g:1"};
   static_cast<void>(decide(joining, {founder("ducks:1", 7)}));
   EXPECT_EQ(joining.own_slot(), "g:1");
@@ -428,7 +429,7 @@ TEST(Founding, needs_a_node_that_may_lead) {
               HasSubstr("all the nodes in --join are witnesses, so none can become the goose"));
 }
 
-TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {
+TEST(Discovery, counts_only_the_first_response_from_each_target_per_round) {
   Discovery search{me, {"pond", {"a:1", "b:1"}, {}}};
   search.begin_round();
   search.on_answer(TargetFailure{"a:1", "refused"});
@@ -440,7 +441,7 @@ TEST(Discovery, counts_one_answer_of_each_target_in_a_round) {
             "again: is waiting to join cluster pond: a:1 (refused), b:1 (refused)");
 }
 
-TEST(Discovery, takes_more_targets_up_to_a_limit) {
+TEST(Discovery, accepts_additional_targets_up_to_a_limit) {
   Discovery search{me, {"pond", {"a:1"}, {}}};
   EXPECT_FALSE(search.add_target("a:1"));
   for (std::size_t number = 1; number < Discovery::targets_max; ++number) {

@@ -15,13 +15,13 @@
 
 namespace duckduckgoose::membership {
 
-/// Real cores in a world without delay and loss. After every step the leader looks after its
-/// voters.
+/// Real Raft cores on a network without delay or loss. The leader calls reconcile() after every
+/// step.
 class Flock {
  public:
   Flock() { found(); }
 
-  /// A new node joins, and is linked to all living nodes.
+  /// Adds a new node and connects it to all live nodes.
   NodeId join() {
     const NodeId id{cores_.size() + 1};
     Record record = started(id);
@@ -46,7 +46,8 @@ class Flock {
     settle();
   }
 
-  /// The node stops, but its links stay. So the others notice it only by its silence.
+  /// Stops the node without closing its connections, so the others notice only that it no longer
+  /// responds.
   void freeze(NodeId id) { dead_.push_back(id); }
 
   void remove(NodeId id) {
@@ -69,8 +70,8 @@ class Flock {
     now_ = end;
   }
 
-  /// Kills the new voter of the next change with the reason `when`, before the voter can
-  /// acknowledge it.
+  /// The next time that a voter is added for the reason `when`, kills it before it can acknowledge
+  /// the change.
   void kill_on_change(Why when) { kill_on_ = when; }
 
   [[nodiscard]] const Raft* leader() const {
@@ -130,8 +131,8 @@ class Flock {
     if (effects.wake_at) wake_at_.insert_or_assign(id, *effects.wake_at);
   }
 
-  /// Delivers messages until none is under way, and lets the leader look after its voters
-  /// meanwhile.
+  /// Delivers messages until none is in flight, and lets the leader reconcile its voters along the
+  /// way.
   void settle() {
     std::size_t deliveries = 0;
     do {
@@ -169,8 +170,8 @@ class Flock {
     }
   }
 
-  /// While no time passes. Without a limit a wrong change that is undone each time would hang the
-  /// test.
+  /// The limit per instant of simulated time. Without it, a wrong change that is repeatedly made
+  /// and undone would hang the test.
   static constexpr std::size_t deliveries_max = 10'000;
 
   Instant now_ = Instant{} + std::chrono::hours{1};

@@ -4,8 +4,8 @@
 #include "flock.hpp"
 #include "test_cluster.hpp"
 
-/// Upkeep by real leaders: the core accepts the changes that reconcile() proposes, and the leader
-/// goes on leading.
+/// Reconciliation with real leaders: the core accepts the changes that reconcile() proposes, and
+/// the leader stays in office.
 namespace duckduckgoose::membership {
 namespace {
 
@@ -21,8 +21,8 @@ TEST(LeaderView, exists_only_on_the_leader) {
   EXPECT_TRUE(leader_view_of(*flock.leader(), flock.now()));
 }
 
-// Upkeep looks at the nodes after every step. With a thousand ducks it must not look at all.
-TEST(LeaderView, may_leave_out_observers_that_get_no_heartbeats) {
+// Reconciliation runs after every step, so it must not examine each of a thousand ducks.
+TEST(LeaderView, can_omit_observers_that_get_no_heartbeats) {
   Flock flock;
   for (int i = 0; i < 20; ++i) flock.join();
   flock.run(1s);
@@ -37,7 +37,7 @@ TEST(LeaderView, may_leave_out_observers_that_get_no_heartbeats) {
   EXPECT_EQ(std::ranges::count(few, true, &PeerView::acknowledged), std::ssize(few));
 }
 
-TEST(LeaderView, proposes_no_change_while_the_leader_hands_over) {
+TEST(LeaderView, does_not_exist_during_a_handover) {
   Flock flock;
   Raft leader = *flock.leader();
   (void)leader.step(flock.now(), WorkBegan{});
@@ -47,7 +47,7 @@ TEST(LeaderView, proposes_no_change_while_the_leader_hands_over) {
   EXPECT_FALSE(leader_view_of(leader, flock.now()));
 }
 
-TEST(LeaderView, lets_a_new_leader_first_make_the_configuration_its_own) {
+TEST(LeaderView, reports_a_change_in_flight_until_a_new_leader_has_claimed_the_configuration) {
   Flock flock;
   flock.join();
   flock.join();
@@ -77,7 +77,7 @@ TEST(LeaderView, promotes_the_second_and_third_node_back_to_back) {
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 3, 4, 5));
 }
 
-TEST(LeaderView, undoes_the_addition_of_a_voter_that_dies_at_once) {
+TEST(LeaderView, undoes_the_addition_of_a_voter_that_dies_immediately) {
   Flock flock;
   const auto tenure = flock.leader()->leadership().mine;
   flock.join();
@@ -90,7 +90,7 @@ TEST(LeaderView, undoes_the_addition_of_a_voter_that_dies_at_once) {
   EXPECT_THAT(flock.reasons(), ElementsAre(Why::pair_is_there, Why::newcomer_is_silent));
 }
 
-TEST(LeaderView, undoes_a_removal_that_cannot_come_into_force) {
+TEST(LeaderView, undoes_a_removal_that_cannot_take_effect) {
   Flock flock;
   const auto tenure = flock.leader()->leadership().mine;
   flock.join();
@@ -107,7 +107,7 @@ TEST(LeaderView, undoes_a_removal_that_cannot_come_into_force) {
   EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_was_asked, Why::majority_is_silent));
 }
 
-TEST(LeaderView, goes_back_to_one_when_one_of_three_is_removed) {
+TEST(LeaderView, shrinks_to_one_voter_when_one_of_three_is_removed) {
   Flock flock;
   const auto tenure = flock.leader()->leadership().mine;
   flock.join();
@@ -120,7 +120,7 @@ TEST(LeaderView, goes_back_to_one_when_one_of_three_is_removed) {
   EXPECT_EQ(flock.leader()->leadership().mine, tenure);
 }
 
-TEST(LeaderView, replaces_a_dead_voter_and_drops_two) {
+TEST(LeaderView, replaces_a_dead_voter_and_drops_two_that_have_no_replacement) {
   Flock flock;
   const auto tenure = flock.leader()->leadership().mine;
   for (int i = 0; i < 5; ++i) flock.join();
@@ -158,7 +158,7 @@ TEST(LeaderView, removes_the_only_voter_after_it_has_handed_over) {
   EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_needs_a_successor, Why::removal_was_asked));
 }
 
-TEST(LeaderView, removes_a_leader_of_three_after_it_has_handed_over) {
+TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
   Flock flock;
   for (int i = 0; i < 3; ++i) flock.join();
   flock.run(200ms);
@@ -170,7 +170,7 @@ TEST(LeaderView, removes_a_leader_of_three_after_it_has_handed_over) {
   EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_was_asked, Why::number_is_even));
 }
 
-// Otherwise the next leader, which may not have heard of their removal, could hand over to one of
+// Otherwise the next leader, which might not know about their removal, could hand over to one of
 // them.
 TEST(LeaderView, removes_others_before_the_leader) {
   const auto next = [](std::string_view voters, std::string_view observers,
@@ -186,7 +186,7 @@ TEST(LeaderView, removes_others_before_the_leader) {
   EXPECT_EQ(next("1 2 3", "4 5", {1}), "");
 }
 
-TEST(LeaderView, removes_the_leader_once_the_change_in_flight_is_in_force) {
+TEST(LeaderView, hands_over_for_the_leaders_removal_only_if_no_change_is_in_flight) {
   const auto due = [](std::string_view voters, std::optional<InFlight> in_flight) {
     TestCluster made = cluster(voters, "");
     made.leader_view.removals = ids({1});
@@ -198,8 +198,8 @@ TEST(LeaderView, removes_the_leader_once_the_change_in_flight_is_in_force) {
   EXPECT_EQ(due("1 2o 3o", {}), std::nullopt);
 }
 
-// The reasons with which `duckduckgoose remove` refuses at once.
-TEST(LeaderView, says_what_cannot_be_removed) {
+// The reasons for which `duckduckgoose remove` fails immediately.
+TEST(LeaderView, reports_why_a_node_cannot_be_removed) {
   Flock flock;
   const auto why_not = [&](std::uint64_t number) {
     const Raft& leader = *flock.leader();

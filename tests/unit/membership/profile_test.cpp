@@ -16,7 +16,7 @@ Profile worker(int priority = priority_default) {
   return {.work = {"command", "vip=10.0.0.5"}, .priority = priority};
 }
 
-TEST(Profile, is_announced_by_the_features_of_the_hello) {
+TEST(Profile, round_trips_through_the_features_of_the_hello) {
   const Profile profile{.address = "a:4001",
                         .host = "rack1",
                         .work = {"command", "on_goose", "vip=10.0.0.5"},
@@ -30,7 +30,7 @@ TEST(Profile, is_announced_by_the_features_of_the_hello) {
   EXPECT_EQ(parse_profile(features_of({}), "a:4001"), (Profile{.address = "a:4001", .host = "a"}));
 }
 
-TEST(Profile, ignores_features_that_it_does_not_know) {
+TEST(Profile, ignores_unknown_features_and_clamps_the_priority) {
   const Profile profile =
       parse_profile({"compression", "priority=900", "vip=10.0.0.5", "command"}, "");
   EXPECT_THAT(profile.work, ElementsAre("command", "vip=10.0.0.5"));
@@ -39,15 +39,16 @@ TEST(Profile, ignores_features_that_it_does_not_know) {
   EXPECT_EQ(parse_profile({"priority=-3"}, "").priority, 1);
 }
 
-TEST(Host, is_the_host_of_the_address) {
+TEST(Host, is_taken_from_the_address_and_is_localhost_for_loopback) {
   EXPECT_EQ(host_of("10.0.0.4:4001"), "10.0.0.4");
   EXPECT_EQ(host_of("[fd00::4]:4001"), "[fd00::4]");
   for (const char* const local : {"localhost:4001", "127.0.0.1:4002", "127.1.2.3:1", "[::1]:4003"})
     EXPECT_EQ(host_of(local), "localhost");
 }
 
-// "The same as the leader" would be wrong: after a crash a node that only watches may lead.
-TEST(Work, is_all_that_any_node_announces) {
+// Using the leader's workload would be wrong, because a node without a workload might become leader
+// after a crash.
+TEST(Work, is_the_union_of_what_all_nodes_announce) {
   const Profiles profiles{{NodeId{1}, {}},
                           {NodeId{2}, {.work = {"command"}}},
                           {NodeId{3}, {.work = {"command", "on_goose"}}}};
@@ -59,7 +60,7 @@ TEST(Work, is_all_that_any_node_announces) {
   EXPECT_TRUE(can_do({}, all_work({{NodeId{1}, {}}}))) << "there is no work";
 }
 
-TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) {
+TEST(Address, might_outlast_the_lease_unless_all_other_nodes_free_it) {
   Configuration config;
   for (const std::uint64_t id : {1U, 2U})
     config.add({.id = NodeId{id}, .address = "", .may_lead = true});
@@ -78,15 +79,17 @@ TEST(Address, may_outlast_the_lease_of_any_machine_that_does_not_say_otherwise) 
       << "that one was a voter until it died";
 }
 
-// A program that does not announce its hooks may have them. During an upgrade no vote must move.
-TEST(Work, of_an_older_program_needs_no_hooks) {
+// An older version does not announce its hooks, but might have them. An upgrade must not change the
+// voters.
+TEST(Work, of_an_older_version_is_assumed_to_include_all_hooks) {
   const Profile older = parse_profile({"vip=10.0.0.5", "command"}, "");
   EXPECT_TRUE(can_do(older, {"command", "on_goose", "vip=10.0.0.5"}));
   EXPECT_FALSE(can_do(parse_profile({"command"}, ""), {"command", "vip=10.0.0.5"}));
 }
 
-// All workers are dead and were removed. The nodes that only watch must not seem to do the work.
-TEST(Profiles, remember_the_work_of_dead_nodes_until_they_are_back) {
+// All nodes with a workload have died and been removed. The remaining nodes must not appear able to
+// run it.
+TEST(Profiles, keep_the_workload_of_a_dead_node_until_it_returns) {
   const auto leader_with = [](const Configuration& config) {
     Record record;
     record.node.id = NodeId{1};
@@ -112,7 +115,7 @@ TEST(Profiles, remember_the_work_of_dead_nodes_until_they_are_back) {
   EXPECT_EQ(profiles.size(), 1U);
 }
 
-TEST(Profiles, remember_who_may_not_lead) {
+TEST(Profiles, mark_voters_that_are_barred_from_leading_as_cordoned) {
   Record record;
   record.node.id = NodeId{1};
   record.cluster.id = ClusterId{7};
@@ -134,7 +137,7 @@ std::vector<std::uint64_t> numbers(const std::vector<NodeId>& nodes) {
   return made;
 }
 
-TEST(Succession, begins_with_the_work_and_then_goes_by_priority) {
+TEST(Succession, ranks_voters_by_ability_to_run_the_workload_and_then_by_priority) {
   const Configuration config = cluster("1 2 3 4 5", "").config;
   Profiles profiles{{NodeId{1}, {.priority = 200}},
                     {NodeId{2}, worker(50)},
@@ -149,13 +152,14 @@ TEST(Succession, begins_with_the_work_and_then_goes_by_priority) {
       << "n5 would campaign by another order";
 }
 
-TEST(Succession, has_no_order_if_all_voters_are_equally_good) {
+TEST(Succession, is_empty_if_all_voters_rank_equally) {
   const Configuration config = cluster("1 2", "").config;
   EXPECT_THAT(succession_of(config, {{NodeId{1}, worker()}, {NodeId{2}, worker()}}), ElementsAre());
 }
 
-// Beside 25 nodes that only watch, a worker that returns must get heartbeats, or it can never vote.
-TEST(PreferredByLeader, has_room_for_workers_and_for_other_hosts) {
+// Even among 25 nodes without a workload, a returning node that has one must get heartbeats, or it
+// could never become a voter.
+TEST(PreferredByLeader, favours_observers_that_run_the_workload_or_are_on_other_hosts) {
   Profiles profiles;
   std::vector<LinkedPeer> links;
   for (std::uint64_t number = 1; number <= 30; ++number) {
@@ -179,7 +183,7 @@ TEST(PreferredByLeader, has_room_for_workers_and_for_other_hosts) {
       << "nothing is known of n4 and n29 but their addresses";
 }
 
-TEST(AddProfiles, tells_what_the_nodes_have_announced) {
+TEST(AddProfiles, copies_what_the_nodes_have_announced_into_the_leader_view) {
   TestCluster made = cluster("1 2 3w 4", "5 6");
   made.leader_view.peers.insert(made.leader_view.peers.begin(), node_in("1"));
   const Profiles profiles{{NodeId{1}, {.host = "a"}},

@@ -9,8 +9,7 @@
 #include "membership/reconcile.hpp"
 #include "test_cluster.hpp"
 
-/// The properties of upkeep in every cluster: each single change is sound, and the changes come to
-/// an end.
+/// Properties of reconcile() in any cluster: every change is safe, and the changes converge.
 namespace duckduckgoose::membership {
 namespace {
 
@@ -69,7 +68,7 @@ std::vector<Member> newcomers(const TestCluster& cluster) {
   return found;
 }
 
-/// The cluster after one more edit, which is in force: all nodes that answer have acknowledged it.
+/// The cluster after `edit` has taken effect, with all responsive nodes having acknowledged it.
 TestCluster after(const TestCluster& cluster, const Edit& edit) {
   TestCluster next = cluster;
   next.config = edited(cluster.config, edit);
@@ -142,8 +141,9 @@ void expect_sound(const TestCluster& before, const Reconciliation& upkeep,
   }
 }
 
-/// One voter dies just after `upkeep`. If the cluster had survived that before the change, it must
-/// survive it now: the change is undone, or the next change repairs the damage.
+/// One voter dies just after the change from `before` to `next`. If the cluster would have survived
+/// that before, it must survive it now: either the change is undone, or the next change repairs the
+/// damage.
 void expect_survives(const TestCluster& before, const TestCluster& next, NodeId victim,
                      bool is_in_force) {
   TestCluster hurt = next;
@@ -186,7 +186,7 @@ void expect_at_rest(const TestCluster& cluster) {
   }
 }
 
-/// Makes one change after the other until none is left.
+/// Applies changes until reconcile() proposes no more, and checks each one.
 void expect_sound_until_rest(TestCluster cluster) {
   SCOPED_TRACE(picture(cluster));
   const bool is_held = holds(cluster);
@@ -235,8 +235,8 @@ TestCluster with_peers(const std::vector<PeerView>& peers, int limit) {
   return made;
 }
 
-// Up to five voters and three observers, in every combination of silences.
-TEST(UpkeepProperty, every_small_cluster_comes_to_rest) {
+// Up to five voters and three observers, with every combination of times since their last response.
+TEST(UpkeepProperty, every_small_cluster_converges) {
   constexpr std::array voter_silences{50ms, 400ms, 31'000ms, 180'000ms};
   constexpr std::array observer_silences{50ms, 400ms};
   for (std::size_t voters = 0; voters < 5; ++voters) {
@@ -279,9 +279,9 @@ TestCluster random_cluster(Prng& prng) {
   return made;
 }
 
-// Clusters with witnesses, removed nodes, nodes to remove, and up to nine voters, sometimes an even
-// number.
-TEST(UpkeepProperty, random_clusters_come_to_rest) {
+// Clusters with witnesses, removed nodes, pending removals and up to nine voters, sometimes an even
+// number of them.
+TEST(UpkeepProperty, random_clusters_converge) {
   constexpr std::uint64_t seeds = 5'000;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     Prng prng{seed};

@@ -27,7 +27,7 @@ TEST(Reconciliation, promotes_observers_in_pairs) {
   });
 }
 
-TEST(Reconciliation, promotes_only_observers_that_answer) {
+TEST(Reconciliation, promotes_only_responsive_observers) {
   expect_changes({
       {"one is silent", "1", "2 3~400ms", ""},
       {"one was slow", "1", "2 3~200ms", ""},
@@ -39,7 +39,7 @@ TEST(Reconciliation, promotes_only_observers_that_answer) {
   });
 }
 
-// A removed id never votes again, whoever has removed it.
+// A removed id never votes again, regardless of who removed it.
 TEST(Reconciliation, never_promotes_a_removed_id) {
   expect_changes({
       {"one of two is removed", "1", "2 3", "", 5, {}, {3}},
@@ -59,7 +59,7 @@ TEST(Reconciliation, never_promotes_a_removed_id) {
 
 // Two voters must not stay two. If no observer can be promoted, the leader demotes the other voter.
 // Four voters become five or three.
-TEST(Reconciliation, never_rests_at_an_even_number) {
+TEST(Reconciliation, never_settles_on_an_even_number_of_voters) {
   expect_changes({
       {"two, alone", "1 2", "", "demote voter 2: number_is_even"},
       {"two, an observer that is slow", "1 2", "3~250ms", "demote voter 2: number_is_even"},
@@ -75,8 +75,9 @@ TEST(Reconciliation, never_rests_at_an_even_number) {
   });
 }
 
-// If a voter does not answer and another id is met at its address, the voter is replaced at once.
-TEST(Reconciliation, replaces_a_voter_at_whose_address_a_new_node_is) {
+// If a voter is not responding and another id appears at its address, the voter is replaced
+// immediately.
+TEST(Reconciliation, replaces_a_voter_whose_address_a_new_node_has_taken) {
   expect_changes({
       {"at once", "1 2 3!u", "4@n3", "remove voter 3 by upkeep: lost_disk"},
       {"silent, though linked", "1 2 3!~334ms", "4@n3", "remove voter 3 by upkeep: lost_disk"},
@@ -91,9 +92,10 @@ TEST(Reconciliation, replaces_a_voter_at_whose_address_a_new_node_is) {
   });
 }
 
-// The second of two voters may die just after it was added. The leader needs it for its lease. So a
-// third of a promise after its last answer it is dropped, or its addition is undone.
-TEST(Reconciliation, drops_the_second_voter_before_it_takes_the_majority_along) {
+// The second of two voters might die just after it was added, and the leader needs it for its
+// lease. A third of a promise after the voter's last response, it is therefore dropped or its
+// addition is undone.
+TEST(Reconciliation, drops_an_unresponsive_second_voter_before_the_quorum_is_lost) {
   expect_changes({
       {"in force, answered a moment ago", "1 2~332ms", "3~9s", "demote voter 2: number_is_even"},
       {"in force, silent", "1 2~334ms", "", "demote voter 2: voter_is_silent"},
@@ -162,8 +164,8 @@ TEST(Reconciliation, waits_for_a_change_in_flight) {
   });
 }
 
-// Rule 7a: a majority has acknowledged exactly the present configuration.
-TEST(Reconciliation, changes_nothing_before_a_majority_is_in_the_configuration) {
+// Rule 7a: a majority must have acknowledged exactly the current configuration.
+TEST(Reconciliation, changes_nothing_until_a_majority_has_the_current_configuration) {
   expect_changes({
       {"one of two voters lacks it", "1 2o", "3", ""},
       {"one of three", "1 2 3o", "4 5", "add voter 4: pair_is_there"},
@@ -173,8 +175,8 @@ TEST(Reconciliation, changes_nothing_before_a_majority_is_in_the_configuration) 
   });
 }
 
-// Rule 7b: the lease would hold under the next configuration.
-TEST(Reconciliation, changes_nothing_if_too_few_voters_answer) {
+// Rule 7b: the lease must remain valid under the next configuration.
+TEST(Reconciliation, changes_nothing_if_too_few_voters_respond) {
   expect_changes({
       {"removal of the voter that answers", "1 2 3~2s", "", "", 5, {2}},
       {"removal of the voter that does not",
@@ -194,9 +196,8 @@ TEST(Reconciliation, changes_nothing_if_too_few_voters_answer) {
   });
 }
 
-// A voter that has been dead for replace_after is replaced by a living observer: first it is
-// removed, then the observer is added.
-TEST(Reconciliation, replaces_the_dead) {
+// A voter that has been dead for replace_after is removed first, and then a live observer is added.
+TEST(Reconciliation, replaces_a_dead_voter_with_an_observer) {
   expect_changes({
       {"not yet", "1 2 3~29s", "4", ""},
       {"now", "1 2 3~30s", "4", "remove voter 3 by upkeep: dead_is_replaced"},
@@ -213,9 +214,9 @@ TEST(Reconciliation, replaces_the_dead) {
   });
 }
 
-// If no observer can replace them, dead voters are dropped two at a time after shrink_after. Then
-// their number is odd again, and never below three.
-TEST(Reconciliation, drops_two_dead_voters_when_nobody_replaces_them) {
+// If no observer can replace them, dead voters are dropped two at a time after shrink_after. That
+// keeps the number of voters odd. It never drops below three.
+TEST(Reconciliation, drops_two_dead_voters_that_cannot_be_replaced) {
   expect_changes({
       {"three: there are never fewer", "1 2 3~9min", "", ""},
       {"five, one dead", "1 2 3 4 5~9min", "", ""},
@@ -230,8 +231,8 @@ TEST(Reconciliation, drops_two_dead_voters_when_nobody_replaces_them) {
   });
 }
 
-// Upkeep by itself always leaves at least two voters that may lead while three or more vote.
-TEST(Reconciliation, keeps_two_that_may_lead) {
+// With three or more voters, automatic changes always leave at least two that are allowed to lead.
+TEST(Reconciliation, keeps_two_voters_that_can_lead) {
   expect_changes({
       {"two witnesses and one leader cannot fail over", "1", "2w 3w", ""},
       {"one witness is fine: the other goes first", "1", "2w 3", "add voter 3: pair_is_there"},
@@ -253,9 +254,9 @@ TEST(Reconciliation, keeps_two_that_may_lead) {
   });
 }
 
-// When an operator removes a voter, another one is demoted, or an observer is promoted. So the
-// number stays odd.
-TEST(Reconciliation, removes_what_an_operator_asks_for) {
+// When an operator removes a voter, another one is demoted or an observer is promoted, so that the
+// number of voters stays odd.
+TEST(Reconciliation, removes_nodes_at_an_operators_request) {
   expect_changes({
       {"a voter of three", "1 2 3", "", "remove voter 3 by operator: removal_was_asked", 5, {3}},
       {"then another is demoted", "1 2", "", "demote voter 2: number_is_even", 5, {3}, {3}},
@@ -293,7 +294,7 @@ TEST(Reconciliation, removes_what_an_operator_asks_for) {
   });
 }
 
-// A leader that shall be removed hands over first. It never drops itself.
+// A leader never drops itself.
 TEST(Reconciliation, lets_the_leader_hand_over_before_it_is_removed) {
   expect_changes({
       {"nobody could follow", "1", "", "", 5, {1}},
@@ -342,7 +343,7 @@ TEST(Reconciliation, lets_the_leader_hand_over_before_it_is_removed) {
   });
 }
 
-TEST(Reconciliation, keeps_to_a_lower_limit) {
+TEST(Reconciliation, demotes_voters_when_the_limit_is_lowered) {
   expect_changes({
       {"the highest id", "1 2 3 4 5", "", "demote voter 5: limit_is_lower", 3},
       {"the silent first", "1 2 3~400ms 4 5", "", "demote voter 3: limit_is_lower", 3},
@@ -352,7 +353,7 @@ TEST(Reconciliation, keeps_to_a_lower_limit) {
   });
 }
 
-TEST(Reconciliation, notes_a_new_address) {
+TEST(Reconciliation, records_a_voters_new_address) {
   expect_changes({
       {"met elsewhere", "1 2@b9 3", "", "2 is now at b9: address_is_new"},
       {"known", "1 2 3", "", ""},
@@ -365,7 +366,7 @@ TEST(Reconciliation, notes_a_new_address) {
   });
 }
 
-TEST(Reconciliation, gives_no_vote_to_a_node_at_the_address_of_a_voter_that_answers) {
+TEST(Reconciliation, does_not_promote_a_node_with_the_address_of_a_responsive_voter) {
   expect_changes({
       {"it answers", "1 2 3", "4@n2 5", ""},
       {"so does the leader", "1 2 3", "4@n1 5", ""},
@@ -373,9 +374,9 @@ TEST(Reconciliation, gives_no_vote_to_a_node_at_the_address_of_a_voter_that_answ
   });
 }
 
-// A promise may be longer than replace_after. A voter that may still be bound does not count as
-// dead.
-TEST(Reconciliation, takes_no_voter_for_dead_within_a_promise) {
+// The promise can be longer than replace_after. A voter that might still be bound by its promise
+// does not count as dead.
+TEST(Reconciliation, does_not_treat_a_voter_as_dead_within_a_promise_period) {
   TestCluster made = cluster("1 2 3~31s", "4");
   made.config.promise = std::chrono::seconds{60};
   EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
@@ -391,8 +392,7 @@ TEST(Reconciliation, does_nothing_about_a_change_that_cannot_be_undone) {
   EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
 }
 
-// One line for people, with names and numbers.
-TEST(Reconciliation, says_why) {
+TEST(Reconciliation, explains_each_change_in_a_readable_message) {
   const auto line = [](const Case& it) {
     const TestCluster made = cluster_of(it);
     return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,

@@ -12,23 +12,23 @@
 #include "membership/spread.hpp"
 #include "test_cluster.hpp"
 
-/// The properties of upkeep when hosts fail as a whole and some nodes cannot do the work. Each
-/// random cluster makes changes and hands over until nothing is left to do. Then dead nodes return,
-/// and it goes on.
+/// Properties of reconcile() when whole hosts fail and some nodes cannot run the workload. Each
+/// random cluster makes changes and hands over until it has converged, and again after its dead
+/// nodes return.
 namespace duckduckgoose::membership {
 namespace {
 
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 
-/// A cluster in which all that upkeep asks for comes into force at once.
+/// A cluster in which every change that reconcile() proposes takes effect immediately.
 class Village {
  public:
   static constexpr std::size_t steps_max = 40;
 
   explicit Village(TestCluster cluster) : cluster_(std::move(cluster)) { refresh(); }
 
-  /// Makes changes until none is left.
+  /// Applies changes until the cluster has converged.
   void rest() {
     std::vector<std::string> past;
     for (std::size_t step = 0; step < steps_max; ++step) {
@@ -43,7 +43,7 @@ class Village {
 
   void set_silence(NodeId id, Duration silent) {
     view(id).silent = silent;
-    // A removed node comes back under a new id. Here it keeps its number.
+    // In reality a removed node returns under a new id. Here it keeps its id.
     if (is_responsive(id))
       std::erase_if(cluster_.config.removed, [id](const Removed& it) { return it.id == id; });
     refresh();
@@ -64,7 +64,8 @@ class Village {
     }
     return votes;
   }
-  /// The number of nodes that may fail, or -1 if there is no majority already.
+  /// The number of node failures that the cluster can survive, or -1 if it has already lost its
+  /// quorum.
   [[nodiscard]] std::ptrdiff_t tolerated_nodes() {
     const auto answering = std::ranges::count(votes(), true, &Vote::is_responsive);
     return std::max<std::ptrdiff_t>(
@@ -94,7 +95,7 @@ class Village {
       cluster_.config = edited(cluster_.config, change->edit);
       refresh();
       EXPECT_GE(tolerated_nodes(), nodes) << "fewer nodes may fail than before";
-      // An even number lasts only until the next change, which can be made at once.
+      // An even number of voters lasts only until the next change, which can follow immediately.
       if (cluster_.config.members.size() % 2 == 0) {
         hosts_before_ = hosts_before_.value_or(hosts);
       } else {
@@ -121,10 +122,10 @@ class Village {
   }
 
   TestCluster cluster_;
-  std::optional<std::size_t> hosts_before_;  ///< Before the present even number of voters.
+  std::optional<std::size_t> hosts_before_;  ///< tolerated_hosts() before the count became even.
 };
 
-/// Up to 12 nodes on up to 6 hosts. The lowest ids vote, and a majority of them answers.
+/// Up to 12 nodes on up to 6 hosts. The nodes with the lowest ids are the voters.
 Village random_village(Prng& prng) {
   TestCluster made = cluster("", "");
   made.config.limits.voters = prng.below(3) == 0 ? 3 : 5;
@@ -143,7 +144,7 @@ Village random_village(Prng& prng) {
   return Village{made};
 }
 
-/// No vote could move to a better node. This looks at each exchange of one voter for itself.
+/// Checks that no single swap of a voter for an observer would be an improvement.
 void expect_best_voters(Village& village) {
   SCOPED_TRACE("at rest, " + village.picture());
   const TestCluster& cluster = village.cluster();
@@ -170,7 +171,7 @@ void expect_best_voters(Village& village) {
   }
 }
 
-/// All sets of `size` voters that the leader could have: itself, and nodes that answer.
+/// All possible sets of `size` voters that consist of the leader and responsive nodes.
 std::vector<std::vector<Vote>> possible_sets(Village& village, std::size_t size) {
   std::vector<Vote> others;
   for (const PeerView& it : village.cluster().leader_view.peers) {
@@ -189,9 +190,9 @@ std::vector<std::vector<Vote>> possible_sets(Village& village, std::size_t size)
   return sets;
 }
 
-// A dead voter is replaced, unless one host could end the cluster then. There must be no other set
-// of as many voters that any host may leave.
-TEST(SpreadProperty, there_are_fewer_voters_only_if_one_host_could_end_the_cluster_with_more) {
+// A dead voter is replaced, unless the failure of one host would then cost the quorum. If the
+// cluster shrinks, there must be no set of the original size that survives the failure of any host.
+TEST(SpreadProperty, cluster_shrinks_only_if_no_replacement_would_survive_a_host_failure) {
   constexpr std::uint64_t seeds = 1'000;
   std::size_t fewer = 0;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
@@ -216,8 +217,8 @@ TEST(SpreadProperty, there_are_fewer_voters_only_if_one_host_could_end_the_clust
   EXPECT_GT(fewer, 10U);
 }
 
-// With other voters the cluster could not bear more hosts and as many nodes.
-TEST(SpreadProperty, no_other_voters_would_bear_more) {
+// Compares the chosen voters with every possible set that is at least as large.
+TEST(SpreadProperty, no_other_set_of_voters_would_survive_more_host_failures) {
   constexpr std::uint64_t seeds = 1'000;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     Prng prng{seed};
@@ -234,7 +235,7 @@ TEST(SpreadProperty, no_other_voters_would_bear_more) {
   }
 }
 
-TEST(SpreadProperty, votes_go_to_the_best_nodes_and_come_back_to_them) {
+TEST(SpreadProperty, best_nodes_are_voters_before_and_after_a_host_outage) {
   constexpr std::uint64_t seeds = 2'000;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
@@ -243,7 +244,7 @@ TEST(SpreadProperty, votes_go_to_the_best_nodes_and_come_back_to_them) {
     village.rest();
     if (HasFailure()) return;
     expect_best_voters(village);
-    // One host fails, for so long that others get its votes. Then it is back.
+    // One host is down long enough for its voters to be replaced, and then returns.
     const auto& peers = village.cluster().leader_view.peers;
     const std::string host = peers.at(prng.below(peers.size())).host;
     if (tolerated_hosts(village.votes()) == 0 || village.view(village.leader()).host == host)
@@ -265,7 +266,8 @@ TEST(SpreadProperty, votes_go_to_the_best_nodes_and_come_back_to_them) {
   }
 }
 
-/// A whole host dies before the new voter is in force. Then the change is undone.
+/// Checks that the cluster keeps its quorum, by an undo if necessary, if a whole host dies before
+/// `edit` has taken effect.
 void expect_undo(const Village& before, const Edit& edit) {
   for (const PeerView& victim : before.cluster().leader_view.peers) {
     Village hurt{before.cluster()};
@@ -283,8 +285,8 @@ void expect_undo(const Village& before, const Edit& edit) {
   }
 }
 
-// Any node may die between the two steps that move a vote.
-TEST(SpreadProperty, a_death_while_a_vote_moves_costs_no_majority) {
+// Any node can die between the two steps that swap one voter for another.
+TEST(SpreadProperty, quorum_survives_a_node_failure_during_a_voter_swap) {
   constexpr std::uint64_t seeds = 1'000;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -4,11 +4,11 @@
 
 #include "cases.hpp"
 
-/// Hosts that fail as a whole, and nodes that cannot do the work.
+/// Voter selection when whole hosts can fail and some nodes cannot run the workload.
 namespace duckduckgoose::membership {
 namespace {
 
-/// "a a b~" are two voters on host a, and one on host b that does not answer.
+/// "a a b~" means two voters on host a, and an unresponsive one on host b.
 std::vector<Vote> votes(std::string_view text) {
   std::vector<Vote> made;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -18,7 +18,7 @@ std::vector<Vote> votes(std::string_view text) {
   return made;
 }
 
-TEST(Hosts, that_may_fail_leave_a_majority) {
+TEST(Hosts, can_fail_as_long_as_a_majority_of_voters_remains) {
   const auto may_fail = [](std::string_view text) { return tolerated_hosts(votes(text)); };
   EXPECT_EQ(may_fail(""), 0U);
   EXPECT_EQ(may_fail("a"), 0U);
@@ -44,7 +44,7 @@ TEST(Hosts, are_fatal_if_their_votes_are_needed_for_a_majority) {
   EXPECT_EQ(fatal_host(votes("a"), true), std::nullopt);
 }
 
-TEST(Hosts, are_not_fatal_with_fewer_votes_if_there_are_three_hosts_at_least) {
+TEST(Hosts, stop_being_fatal_with_fewer_voters_only_if_there_are_at_least_three) {
   const auto better = [](std::string_view text) { return fatal_host(votes(text), false)->better; };
   EXPECT_EQ(better("a a a b c"), 3U);
   EXPECT_EQ(better("a a a a b b c"), 5U);
@@ -52,7 +52,7 @@ TEST(Hosts, are_not_fatal_with_fewer_votes_if_there_are_three_hosts_at_least) {
   EXPECT_EQ(better("a a a b b"), 0U) << "only a third host helps";
 }
 
-TEST(Worth, comes_first_from_the_spread_and_then_from_the_work) {
+TEST(Worth, ranks_spread_across_hosts_above_the_ability_to_run_the_workload) {
   const auto score = [](std::string_view text, int penalty) {
     Score made = score_of(votes(text));
     made.penalty = penalty;
@@ -64,8 +64,9 @@ TEST(Worth, comes_first_from_the_spread_and_then_from_the_work) {
   EXPECT_EQ(score("a b c", 1), score("c d e", 1));
 }
 
-// The fourth host runs three nodes that only watch, and one of the others reboots for too long.
-TEST(Reconciliation, gives_no_host_a_majority_that_had_none) {
+// For example, the fourth host runs three nodes without a workload, and another host takes too long
+// to reboot.
+TEST(Reconciliation, avoids_giving_one_host_a_majority_of_the_voters) {
   expect_changes({
       {"a pair on the host of a voter", "1/a 2/b 3/c", "4/c 5/c", ""},
       {"... on two hosts", "1/a 2/b 3/c", "4/c 5/d", "add voter 5: pair_is_there"},
@@ -93,8 +94,8 @@ TEST(Reconciliation, gives_no_host_a_majority_that_had_none) {
   });
 }
 
-// A wrong guess about hosts costs spread, but never a vote.
-TEST(Reconciliation, lets_all_nodes_of_one_host_vote) {
+// A wrong guess about hosts can reduce the spread, but must never cost a voter.
+TEST(Reconciliation, promotes_nodes_even_if_all_are_on_one_host) {
   expect_changes({
       {"three", "1/a", "2/a 3/a", "add voter 2: pair_is_there"},
       {"then", "1/a 2/a", "3/a", "add voter 3: number_is_even"},
@@ -104,7 +105,7 @@ TEST(Reconciliation, lets_all_nodes_of_one_host_vote) {
   });
 }
 
-TEST(Reconciliation, moves_a_vote_to_another_host) {
+TEST(Reconciliation, swaps_a_voter_for_a_node_on_another_host) {
   expect_changes({
       {"two on one host", "1/a 2/a 3/b", "4/c", "add voter 4: vote_moves"},
       {"the second step", "1/a 2/a 3/b 4/c", "", "demote voter 2: number_is_even"},
@@ -120,7 +121,7 @@ TEST(Reconciliation, moves_a_vote_to_another_host) {
   });
 }
 
-TEST(Reconciliation, moves_a_vote_to_a_node_that_can_do_the_work) {
+TEST(Reconciliation, swaps_a_voter_for_a_node_that_can_run_the_workload) {
   expect_changes({
       {"a worker is back", "1 2 3-", "4", "add voter 4: vote_moves"},
       {"the second step", "1 2 3- 4", "", "demote voter 3: number_is_even"},
@@ -136,9 +137,10 @@ TEST(Reconciliation, moves_a_vote_to_a_node_that_can_do_the_work) {
   });
 }
 
-// Two nodes have one voter. If that one cannot do the work, the other one has to lead. And a worker
-// on the host of the leader gets no vote for its own sake, because that host would have two.
-TEST(Reconciliation, lets_a_node_lead_that_can_do_the_work_if_no_voter_can) {
+// A two-node cluster has one voter. If that voter cannot run the workload, the other node has to
+// lead. The same applies to a capable node on the leader's host, which is not normally promoted
+// because that host would have two voters.
+TEST(Reconciliation, promotes_a_successor_if_no_voter_can_run_the_workload) {
   expect_changes({
       {"the other node can", "1-", "2", "add voter 2: work_needs_a_successor"},
       {"then it takes over, and both stay voters until then", "1- 2", "", ""},
@@ -182,7 +184,7 @@ TEST(HandoverDue, goes_to_the_best_voter) {
   EXPECT_EQ(due("1 2 3~400ms", {1}), 0U) << "n2 could not remove n1 without n3 either";
 }
 
-TEST(HandoverDue, is_no_matter_of_priority) {
+TEST(HandoverDue, is_not_triggered_by_priority) {
   TestCluster made = cluster("1 2 3", "");
   made.leader_view.peers.front().priority = priority_max;
   EXPECT_EQ(handover_due(made.config, made.leader_view), std::nullopt);
@@ -190,22 +192,22 @@ TEST(HandoverDue, is_no_matter_of_priority) {
   EXPECT_EQ(handover_due(made.config, made.leader_view), NodeId{2});
 }
 
-TEST(Cordon, is_refused_for_the_last_voter_that_may_lead) {
+TEST(Cordon, is_refused_for_the_last_voter_that_can_lead) {
   const Configuration config = cluster("1 2 3w", "").config;
   EXPECT_EQ(why_not_cordon(config, NodeId{1}), std::nullopt);
   EXPECT_EQ(why_not_cordon(config, NodeId{4}), Outcome::unknown_node);
   EXPECT_EQ(why_not_cordon(cluster("1 2w 3w", "").config, NodeId{1}), Outcome::last_leader);
 }
 
-// n5 may not lead, but it is no witness: its hello says that it may.
-TEST(Cordon, costs_no_vote) {
+// n5 is not allowed to lead, but it is not a witness: its hello says that it can lead.
+TEST(Cordon, does_not_make_a_voter_the_first_to_be_demoted) {
   TestCluster made = cluster("1 2w 3 5", "");
   std::ranges::find(made.config.members, NodeId{5}, &Member::id)->may_lead = false;
   EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)),
             "demote voter 2: number_is_even");
 }
 
-TEST(Reconciliation, says_why_a_vote_moves) {
+TEST(Reconciliation, explains_changes_made_for_hosts_or_the_workload) {
   const auto line = [](std::string_view voters, std::string_view observers) {
     const TestCluster made = cluster(voters, observers);
     return to_text(reconcile(made.config, made.leader_view).value(), made.config, made.leader_view,

@@ -8,7 +8,7 @@
 namespace duckduckgoose::membership {
 namespace {
 
-/// n1, n2 and n3 vote.
+/// A configuration with the voters n1, n2 and n3.
 Configuration three() {
   Configuration config;
   for (std::uint64_t id = 1; id <= 3; ++id) {
@@ -17,7 +17,7 @@ Configuration three() {
   return config;
 }
 
-/// The id of the voter in whose place the new node 4 has come; 0: none.
+/// The id of the voter that the new node n4 is replacing, or 0 if there is none.
 std::uint64_t found(const std::vector<std::string>& here, const Configuration& config,
                     const std::vector<NodeId>& linked, bool may_lead = true) {
   const Member* const old =
@@ -25,30 +25,31 @@ std::uint64_t found(const std::vector<std::string>& here, const Configuration& c
   return old == nullptr ? 0 : old->id.value;
 }
 
-TEST(Predecessor, is_the_silent_voter_with_the_address_of_the_new_node) {
+TEST(Predecessor, is_the_disconnected_voter_at_the_new_nodes_address) {
   EXPECT_EQ(found({"n3:4001"}, three(), {NodeId{1}, NodeId{2}}), 3U);
   EXPECT_EQ(found({"n4:4001"}, three(), {NodeId{1}, NodeId{2}}), 0U) << "it is an additional node";
 }
 
-// Somebody has given the address of n3 to another node as well. That one is as ready as any other.
-TEST(Predecessor, is_no_voter_that_lives) {
+// Another node has been given n3's address too. It is just an additional node.
+TEST(Predecessor, is_never_a_connected_voter) {
   EXPECT_EQ(found({"n3:4001"}, three(), {NodeId{1}, NodeId{2}, NodeId{3}}), 0U);
 }
 
-TEST(Predecessor, may_be_any_silent_voter_if_the_new_node_does_not_know_its_address) {
+TEST(Predecessor, can_be_any_disconnected_voter_if_the_new_node_does_not_know_its_address) {
   const std::vector<std::string> join{"n1:4001", "n2:4001", "n3:4001"};
   EXPECT_EQ(found(join, three(), {NodeId{1}, NodeId{3}}), 2U);
   EXPECT_EQ(found(join, three(), {NodeId{1}, NodeId{2}, NodeId{3}}), 0U);
 }
 
-TEST(Predecessor, has_been_replaced_when_the_new_node_votes) {
+TEST(Predecessor, no_longer_exists_once_the_new_node_is_a_voter) {
   Configuration config = three();
   config.add({NodeId{4}, "n3:4001", true});
   EXPECT_EQ(found({"n3:4001"}, config, {NodeId{1}, NodeId{2}}), 0U);
 }
 
-// The leader leaves two voters that may lead. So it keeps n3, and the new node would wait for ever.
-TEST(Predecessor, is_none_that_a_witness_cannot_replace) {
+// The leader keeps at least two voters that can lead. It would therefore keep n3, and the new
+// witness would wait indefinitely.
+TEST(Predecessor, of_a_witness_is_never_one_of_the_last_two_voters_that_can_lead) {
   Configuration config = three();
   EXPECT_EQ(found({"n3:4001"}, config, {NodeId{1}, NodeId{2}}, false), 3U);
   config.members.front().may_lead = false;

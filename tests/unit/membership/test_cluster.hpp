@@ -12,10 +12,10 @@
 #include "base/ensure.hpp"
 #include "membership/reconcile.hpp"
 
-/// Clusters written in one line, for the tests of upkeep: "1 2 3~31s".
+/// A one-line notation for clusters in the tests of reconcile(): "1 2 3~31s".
 namespace duckduckgoose::membership {
 
-/// Names node 3 "3".
+/// Shows each node as its number.
 class Numbers : public Names {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override { return std::to_string(id.value); }
@@ -32,20 +32,20 @@ inline Duration duration_in(std::string_view text) {
   return std::chrono::minutes{value};
 }
 
-/// A node is its number, followed by any of these:
+/// Parses a node, which is its number followed by any of these marks:
 /// `w`    it is a witness
-/// `o`    it has last acknowledged an older configuration
-/// `!`    another id was met at its address
+/// `o`    its last acknowledgement was for an older configuration
+/// `!`    another id has been seen at its address
 /// `?`    it has acknowledged nothing in this term
-/// `u`    it is not linked
-/// `@x`   its link comes from the address x, not from its own (n3 for node 3)
-/// `/x`   it fails with the host x, and not alone
-/// `-`    it cannot do the work
-/// `v`    it only watches
+/// `u`    it is disconnected
+/// `@x`   it connected with the address x instead of its own (n3 for node 3)
+/// `/x`   it is on the host x instead of a host of its own
+/// `-`    it cannot run the workload
+/// `v`    it is observer-only
 /// `a`    it stands aside
 /// `g`    it has just handed over to the leader
-/// `k`    nothing is known of it, because it was never linked
-/// `~31s` it has been silent for so long, else for 50 ms; this comes last
+/// `k`    nothing is known about it, because it has never connected
+/// `~31s` the time since its last response (default 50 ms); must come last
 inline PeerView node_in(std::string_view text) {
   PeerView view{.member = {},
                 .voter = false,
@@ -101,7 +101,7 @@ struct TestCluster {
   LeaderView leader_view;
 };
 
-/// `config` after `edit`. An Undo brings the members `former` back.
+/// `config` after `edit`. An Undo restores the members `former`.
 inline Configuration edited(Configuration config, const Edit& edit,
                             const std::vector<Member>& former = {}) {
   if (const auto* add = std::get_if<AddVoter>(&edit)) {
@@ -120,8 +120,8 @@ inline Configuration edited(Configuration config, const Edit& edit,
   return config;
 }
 
-/// Node 1 leads. The promise is 1 s, and the limits are the default ones. The leader is among the
-/// peers only if something is special about it.
+/// Node 1 is the leader, the promise is 1 s, and the limits have their defaults. The leader is
+/// listed among the peers only if it is marked with a host, `-` or `v`.
 inline TestCluster cluster(std::string_view voters, std::string_view observers) {
   TestCluster made;
   made.config.stamp = {Term{3}, 7};
