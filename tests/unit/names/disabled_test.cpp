@@ -1,6 +1,6 @@
 #include "parties.hpp"
 
-/// Rule N13: a disabled name stops, and is not given away.
+/// Rule N13: a disabled name is stopped and is not granted to any node.
 namespace duckduckgoose::names {
 namespace {
 
@@ -22,7 +22,7 @@ TEST(Disabled, name_stops_on_its_holder_and_starts_again_when_it_is_enabled) {
   EXPECT_EQ(Goose::told(node(2), goose.effects(2100ms)), "mail 1011002");
 }
 
-/// n2 has the name, and n3 would win any ordinary placement.
+/// n2 holds the name, which has just been disabled.
 Goose disabled_on_n2() {
   Goose goose;
   goose.ask(2s, node(2), {waits("mail")});
@@ -32,7 +32,8 @@ Goose disabled_on_n2() {
   return goose;
 }
 
-/// Enables the name while these claims are waiting, and returns the node that gets it.
+/// Enables the name and returns the node that gets it. n3 is waiting, and would win any ordinary
+/// placement.
 std::optional<NodeId> holder_after_enable(Goose& goose, Duration now, Claim of_n2) {
   Claim preferred = waits("mail");
   preferred.priority = 200;
@@ -74,7 +75,7 @@ TEST(Disabled, name_that_never_stopped_can_be_moved_afterwards) {
   EXPECT_EQ(goose.allocator.view(at(2100ms)).at(0).holder, node(3).id);
 }
 
-TEST(Disabled, name_leaves_other_names_alone) {
+TEST(Disabled, name_does_not_affect_other_names) {
   Goose goose;
   goose.disabled = {{.name = "mail"}};
   EXPECT_EQ(goose.ask(2s, node(2), {waits("mail"), waits("web")}), "web 1011001 late");

@@ -9,10 +9,10 @@ namespace {
 
 using names::authority_of;
 
-TEST(GrantAuthority, is_only_for_a_goose) { EXPECT_FALSE(authority_of(node())); }
+TEST(GrantAuthority, is_not_given_to_a_follower) { EXPECT_FALSE(authority_of(node())); }
 
-// Until a majority has the goose's configuration, the next goose could have another promise, and
-// wait for a shorter time than the grants of this one last.
+// Until a majority has the goose's configuration, the next goose could have a shorter promise, and
+// would not wait long enough for this goose's grants to expire.
 TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
   auto [raft, now] = leader();
   EXPECT_FALSE(authority_of(raft)) << "it has not written its term into the configuration";
@@ -27,7 +27,7 @@ TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
   EXPECT_EQ(authority->version, 2U);
 }
 
-TEST(GrantAuthority, pauses_while_a_change_is_under_way) {
+TEST(GrantAuthority, is_suspended_while_a_change_is_in_flight) {
   auto [raft, now] = settled_leader();
   const Effects longer = raft.step(now, ChangeRequest{ChangeSettings{.promise = 5s}, Ticket{1}});
   EXPECT_FALSE(authority_of(raft));

@@ -9,7 +9,7 @@
 namespace duckduckgoose::names {
 namespace {
 
-/// A goose whose electors have reported that all earlier grants end after 1.1 s.
+/// A goose whose electors have reported that all earlier grants expire at 1.1 s.
 Goose informed_goose() {
   Goose goose;
   goose.allocator = {
@@ -33,7 +33,7 @@ TEST(GrantLimit, new_goose_waits_between_one_and_two_promises) {
   EXPECT_EQ(wait(std::nullopt), 2s);
 }
 
-TEST(GrantLimit, informed_goose_gives_a_name_early_and_without_a_wait_for_its_vip) {
+TEST(GrantLimit, informed_goose_grants_a_name_early_and_without_a_vip_delay) {
   Goose goose = informed_goose();
   EXPECT_EQ(goose.ask(1099ms, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(1100ms, node(2), {waits("mail")}), "mail 1011001");
@@ -102,7 +102,7 @@ TEST(GrantHistory, reports_from_its_last_promise_unless_the_newest_heartbeat_was
   EXPECT_FALSE(witness.grants_left(at(3s), promise));
 }
 
-TEST(GrantHistory, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) {
+TEST(GrantHistory, reports_nothing_after_acknowledging_an_outdated_heartbeat) {
   GrantHistory witness;
   witness.on_heartbeat(term, Round{2}, false, at(1s));
   witness.on_heartbeat(term, Round{1}, false, at(1s), true);
@@ -113,7 +113,7 @@ TEST(GrantHistory, cannot_tell_after_it_has_acknowledged_an_outdated_heartbeat) 
   EXPECT_TRUE(witness.grants_left(at(1s), promise));
 }
 
-TEST(GrantHistory, former_goose_covers_an_unlimited_grant_that_is_younger_than_its_last_round) {
+TEST(GrantHistory, former_goose_accounts_for_an_unlimited_grant_made_after_its_last_round) {
   GrantHistory witness;
   witness.on_leading(at(0s), promise, term, true, at(980ms));  // its last round
   const Instant grant_end = at(500ms) + grant_length(promise);

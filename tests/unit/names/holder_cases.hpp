@@ -17,7 +17,7 @@ inline constexpr Instant start{1h};
 inline constexpr ClusterId its_cluster{9};
 inline constexpr ClusterId other_cluster{10};
 
-/// What a holder of a name knows. Two programs have these rules: each runner, and the library.
+/// The holder's side of a lease on a name. Both the runner and the library implement these rules.
 struct Holder {
   Holder() = default;
   Holder(const Holder&) = delete;
@@ -30,21 +30,22 @@ struct Holder {
   virtual bool must_end() = 0;
 };
 
-/// The answer to the question that was `back` questions before the last one.
+/// The response to the holder's latest request, or to the one `back` requests before it.
 struct Reply {
   int back = 0;
   std::uint64_t token = 0;  ///< 0: none.
-  Duration lasts = 2020ms;  ///< 1979 ms count: 99/101, less 1 ms (N2).
+  Duration lasts = 2020ms;  ///< The holder counts 1979 ms: 99/101, less 1 ms (N2).
   ClusterId from = its_cluster;
   bool end = false;
 };
-/// The holder asks at this time, and reads these answers. Then it has the name `until` that time.
+/// The holder sends a request at the time `at` and receives `answers`. It must then hold the name
+/// until `until`.
 struct Step {
   Duration at{};
   std::vector<Reply> answers{};
-  Duration until{};  ///< 0: it does not have the name.
+  Duration until{};  ///< 0: it does not hold the name.
   bool must_end = false;
-  bool stops = false;  ///< Its command has ended before the question.
+  bool stops = false;  ///< Its command has stopped before the request.
 };
 struct Case {
   const char* name;
@@ -63,7 +64,7 @@ inline const std::vector<Case> cases{
     {"takes no token twice (N7)",
      {{.at = 0ms, .answers = {{.token = 2}}, .until = 1979ms},
       {.at = 1s, .answers = {{.token = 2}, {.token = 1}}, .stops = true}}},
-    // All nodes have lost their data, and the clock was wrong when they founded a new cluster.
+    // All nodes have lost their data, and the clock was wrong when they created a new cluster.
     {"takes lower tokens of another cluster",
      {{.at = 0ms, .answers = {{.token = 2}}, .until = 1979ms},
       {.at = 1s,
@@ -83,7 +84,7 @@ inline const std::vector<Case> cases{
       {.at = 100ms, .answers = {{.token = 1, .lasts = 1010ms}}, .until = 1979ms}}},
 };
 
-/// Checks each question, too: it names the last turn, and the time that is left.
+/// Runs one case. Also checks that each request reports the last turn and the remaining time.
 inline void play(const Case& it, Holder& holder) {
   RunnerRequest expected;
   for (const Step& step : it.steps) {

@@ -3,7 +3,7 @@
 namespace duckduckgoose::names {
 namespace {
 
-TEST(Name, is_a_file_a_part_of_a_url_and_an_instance_of_a_unit_as_it_is) {
+TEST(Name, is_valid_only_if_it_needs_no_escaping_in_a_path_url_or_unit_name) {
   const std::string longest(name_bytes_max, 'x');
   const std::vector<std::string> good{"mail", "a", "9", "Report-2026.weekly", "a_b", longest};
   for (const std::string& it : good) EXPECT_TRUE(is_name(it)) << it;

@@ -5,7 +5,7 @@
 namespace duckduckgoose::names {
 namespace {
 
-TEST(NameAgent, asks_nothing_without_a_runner) {
+TEST(NameAgent, sends_no_request_without_a_runner) {
   Node node;
   EXPECT_EQ(node.ask(0s), "-");
   const NameAgent::Effects orders = node.agent.effects(at(0s), term);
@@ -13,7 +13,7 @@ TEST(NameAgent, asks_nothing_without_a_runner) {
   EXPECT_FALSE(orders.wake_at);
 }
 
-TEST(NameAgent, asks_at_once_when_a_runner_begins_to_wait_and_calls_it_when_it_has_the_name) {
+TEST(NameAgent, requests_a_name_immediately_and_wakes_the_runner_when_it_is_granted) {
   Node node;
   node.attach(0s, r1);
   EXPECT_FALSE(node.agent.effects(at(0s), term).must_send);
@@ -31,8 +31,8 @@ TEST(NameAgent, asks_at_once_when_a_runner_begins_to_wait_and_calls_it_when_it_h
   EXPECT_EQ(node.ask(20ms), "mail runs 1011001");
 }
 
-// N2
-TEST(NameAgent, counts_a_grant_from_the_question) {
+// Rule N2.
+TEST(NameAgent, measures_a_grant_from_the_time_of_the_request) {
   Node node;
   node.hold(0s);
   EXPECT_EQ(node.ask(500ms), "as before");
@@ -41,7 +41,7 @@ TEST(NameAgent, counts_a_grant_from_the_question) {
   EXPECT_EQ(node.run(1s, r1, first).lasts, minus_clock_drift(2s) - 500ms);
 }
 
-TEST(NameAgent, calls_the_runner_if_most_of_its_time_was_over_before_the_goose_answered) {
+TEST(NameAgent, wakes_the_runner_on_a_renewal_if_its_lease_had_nearly_expired) {
   Node node;
   node.hold(0s);
   node.ask(500ms);
@@ -52,7 +52,7 @@ TEST(NameAgent, calls_the_runner_if_most_of_its_time_was_over_before_the_goose_a
   EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).wakeups, std::vector{r1});
 }
 
-// N4
+// Rule N4.
 TEST(NameAgent, claims_its_names_from_each_new_goose) {
   Node node;
   node.hold(0s);
@@ -62,7 +62,7 @@ TEST(NameAgent, claims_its_names_from_each_new_goose) {
   EXPECT_EQ(node.ask(200ms, Term{5}), "mail runs 1011001") << "not answered yet";
 }
 
-TEST(NameAgent, prolongs_only_the_names_that_the_goose_names) {
+TEST(NameAgent, renews_only_the_names_in_the_gooses_response) {
   Node node;
   node.hold(0s);
   node.ask(1s);
@@ -70,8 +70,8 @@ TEST(NameAgent, prolongs_only_the_names_that_the_goose_names) {
   EXPECT_EQ(node.agent.entries().at("mail").until, at(0s) + minus_clock_drift(2s));
 }
 
-// N5
-TEST(NameAgent, says_that_a_turn_is_over_only_if_its_runner_says_so) {
+// Rule N5.
+TEST(NameAgent, reports_the_end_of_a_turn_only_after_a_runner_confirms_it) {
   Node node;
   node.hold(0s);
   EXPECT_EQ(node.ask(0s), "as before");
@@ -84,7 +84,7 @@ TEST(NameAgent, says_that_a_turn_is_over_only_if_its_runner_says_so) {
   EXPECT_EQ(node.ask(300ms), "mail waits 1011001");
 }
 
-TEST(NameAgent, repeats_that_a_turn_is_over_until_the_goose_has_heard_it) {
+TEST(NameAgent, repeats_the_end_of_a_turn_until_the_goose_responds) {
   Node node;
   node.hold(0s);
   const RunnerRequest end{
@@ -100,14 +100,14 @@ TEST(NameAgent, repeats_that_a_turn_is_over_until_the_goose_has_heard_it) {
   EXPECT_TRUE(node.agent.entries().empty());
 }
 
-TEST(NameAgent, names_no_turn_that_ended_before_this_start_of_the_node) {
+TEST(NameAgent, does_not_report_a_turn_that_ended_before_the_node_restarted) {
   Node node{2};
   node.attach(0s, r1);
   node.wait(0s, r1, first);
   EXPECT_EQ(node.ask(0s), "mail waits");
 }
 
-TEST(NameAgent, lets_a_command_go_on_that_has_outlived_its_node) {
+TEST(NameAgent, lets_a_command_keep_running_across_a_node_restart) {
   Node node{2};
   node.attach(0s, r1);
   EXPECT_FALSE(node.run(10ms, r1, first, 0s).token) << "its time is over";
@@ -118,7 +118,7 @@ TEST(NameAgent, lets_a_command_go_on_that_has_outlived_its_node) {
   EXPECT_EQ(node.ask(10ms), "mail runs 1011001");
 }
 
-TEST(NameAgent, passes_on_no_claim_of_another_cluster) {
+TEST(NameAgent, ignores_a_claim_from_another_cluster) {
   Node node{2};
   node.attach(0s, r1);
   const RunnerRequest ask{
@@ -127,8 +127,8 @@ TEST(NameAgent, passes_on_no_claim_of_another_cluster) {
   EXPECT_EQ(node.ask(0s), "-");
 }
 
-// N6
-TEST(NameAgent, reads_no_answer_to_an_earlier_start) {
+// Rule N6.
+TEST(NameAgent, ignores_a_response_meant_for_an_earlier_incarnation) {
   Node before{1};
   before.attach(0s, r1);
   before.wait(0s, r1);
@@ -142,8 +142,8 @@ TEST(NameAgent, reads_no_answer_to_an_earlier_start) {
   EXPECT_FALSE(node.wait(0s, r1).token);
 }
 
-// N7
-TEST(NameAgent, takes_a_token_only_once) {
+// Rule N7.
+TEST(NameAgent, accepts_each_token_only_once) {
   Node node;
   node.hold(0s);
   node.ask(100ms);
@@ -154,7 +154,7 @@ TEST(NameAgent, takes_a_token_only_once) {
   EXPECT_EQ(node.wait(100ms, r1, first).token, second);
 }
 
-TEST(NameAgent, revives_no_turn_whose_time_is_over) {
+TEST(NameAgent, does_not_revive_an_expired_turn) {
   Node node;
   node.hold(0s);
   node.ask(1900ms);
@@ -163,7 +163,7 @@ TEST(NameAgent, revives_no_turn_whose_time_is_over) {
   EXPECT_EQ(node.ask(2s), "mail over 1011001");
 }
 
-TEST(NameAgent, gives_a_name_back_that_its_runner_does_not_take) {
+TEST(NameAgent, returns_a_name_that_its_runner_does_not_pick_up_in_time) {
   Node node;
   node.attach(0s, r1);
   node.wait(0s, r1);
@@ -176,7 +176,7 @@ TEST(NameAgent, gives_a_name_back_that_its_runner_does_not_take) {
   EXPECT_EQ(node.ask(1100ms), "mail waits 1011001");
 }
 
-TEST(NameAgent, claims_no_name_for_a_runner_that_hangs) {
+TEST(NameAgent, stops_claiming_a_name_if_its_runner_hangs) {
   Node node;
   node.hold(0s);
   for (Duration now = 100ms; now < 2s; now += 100ms) {
@@ -186,7 +186,7 @@ TEST(NameAgent, claims_no_name_for_a_runner_that_hangs) {
   EXPECT_EQ(node.ask(2s), "");
 }
 
-TEST(NameAgent, lets_a_second_runner_wait_for_the_first) {
+TEST(NameAgent, makes_a_second_runner_wait_for_the_first) {
   Node node;
   node.hold(0s);
   node.attach(0s, r2);
@@ -198,7 +198,7 @@ TEST(NameAgent, lets_a_second_runner_wait_for_the_first) {
   EXPECT_EQ(node.ask(100ms), "mail waits 1011001");
 }
 
-TEST(NameAgent, tells_the_runner_once_that_another_node_gets_the_name) {
+TEST(NameAgent, wakes_the_runner_only_once_for_a_handover) {
   Node node;
   node.hold(0s);
   for (const Duration now : {100ms, 200ms}) {
@@ -209,7 +209,7 @@ TEST(NameAgent, tells_the_runner_once_that_another_node_gets_the_name) {
   }
 }
 
-TEST(NameAgent, gives_a_name_back_only_after_a_hold) {
+TEST(NameAgent, returns_a_name_only_after_its_hold_expires) {
   Node node;
   EXPECT_FALSE(node.agent.hold(at(0s), "mail", 1s));
   node.hold(0s);
@@ -222,8 +222,8 @@ TEST(NameAgent, gives_a_name_back_only_after_a_hold) {
   EXPECT_EQ(node.ask(2s), "mail waits 1011001");
 }
 
-// The goose has to free the name. Otherwise the next runner here would get it with the same token.
-TEST(NameAgent, says_after_a_hold_that_a_turn_is_over_although_the_promise_is_shorter_now) {
+// The goose has to free the name. Otherwise the next local runner would get it with the same token.
+TEST(NameAgent, reports_the_end_of_a_turn_after_a_hold_even_if_the_promise_was_shortened) {
   Node node{2};
   node.attach(0s, r1);
   EXPECT_EQ(node.run(0s, r1, first).token, first);
@@ -239,7 +239,7 @@ TEST(NameAgent, says_after_a_hold_that_a_turn_is_over_although_the_promise_is_sh
   EXPECT_EQ(node.ask(3s), "mail waits " + std::to_string(first.value));
 }
 
-// Nobody else gets the name before the end of the hold, so the command goes on until then.
+// No other node can get the name until the hold expires, so the command keeps running until then.
 TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold) {
   Node node;
   node.hold(0s);
@@ -254,7 +254,7 @@ TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold) {
   EXPECT_TRUE(node.run(500ms, r1, first).end);
 }
 
-// Its command has failed, so there is nothing that could go on until the end of the hold.
+// The command has failed, so there is nothing to keep running until the hold expires.
 TEST(NameAgent, lets_a_runner_end_its_turn_during_a_hold_if_it_gives_the_name_up) {
   Node node;
   node.hold(0s);
@@ -272,7 +272,7 @@ TEST(NameAgent, lets_a_runner_end_its_turn_during_a_hold_if_it_gives_the_name_up
   EXPECT_EQ(node.ask(500ms), "mail waits 1011001");
 }
 
-TEST(NameAgent, hears_of_a_dead_command_from_the_keeper_of_its_runner) {
+TEST(NameAgent, accepts_a_keepers_report_that_the_command_is_dead) {
   Node node;
   node.hold(0s);
   node.attach(0s, r2);
@@ -288,8 +288,8 @@ TEST(NameAgent, hears_of_a_dead_command_from_the_keeper_of_its_runner) {
   EXPECT_EQ(node.ask(100ms), "mail waits 1011001");
 }
 
-// The runner was told to end before it had read that it has the name.
-TEST(NameAgent, gives_a_name_back_that_its_runner_never_took) {
+// The runner was told to stop before it had read the grant.
+TEST(NameAgent, returns_a_name_if_its_runner_exits_without_using_it) {
   Node node;
   node.attach(0s, r1);
   node.wait(0s, r1);
@@ -300,14 +300,14 @@ TEST(NameAgent, gives_a_name_back_that_its_runner_never_took) {
   EXPECT_EQ(node.ask(0s), "mail over 1011001");
 }
 
-TEST(NameAgent, believes_no_runner_that_has_more_time_than_any_grant) {
+TEST(NameAgent, caps_the_lease_that_a_runner_claims_at_the_longest_possible_grant) {
   Node node{2};
   node.attach(0s, r1);
   EXPECT_LE(node.run(0s, r1, first, 1h).lasts, 10s);
 }
 
-// Each frame has the whole list, and too many of them would end the link to the goose.
-TEST(NameAgent, sends_few_frames_when_many_runners_change_their_state) {
+// Each frame carries the whole list, and too many frames would break the connection to the goose.
+TEST(NameAgent, rate_limits_frames_when_many_runners_change_state) {
   Node node;
   int frames = 0;
   for (std::uint64_t i = 1; i <= 100; ++i) {
@@ -322,7 +322,7 @@ TEST(NameAgent, sends_few_frames_when_many_runners_change_their_state) {
   EXPECT_TRUE(node.agent.effects(at(100ms), term).must_send);
 }
 
-TEST(NameAgent, gives_its_names_up_when_it_is_cordoned) {
+TEST(NameAgent, gives_up_its_names_when_it_is_cordoned) {
   Node node;
   node.hold(0s);
   node.attach(0s, r2, "web");
@@ -334,14 +334,14 @@ TEST(NameAgent, gives_its_names_up_when_it_is_cordoned) {
   EXPECT_EQ(node.ask(0s), "mail runs 1011001, web waits");
 }
 
-TEST(NameAgent, repeats_its_list_if_the_goose_does_not_answer) {
+TEST(NameAgent, resends_its_full_list_if_the_goose_does_not_respond) {
   Node node;
   node.hold(0s);
   for (int i = 0; i < NameAgent::unanswered_max; ++i) EXPECT_EQ(node.ask(100ms), "as before");
   EXPECT_EQ(node.ask(100ms), "mail runs 1011001");
 }
 
-TEST(NameAgent, speaks_for_a_limited_number_of_names) {
+TEST(NameAgent, limits_the_number_of_names) {
   Node node;
   for (std::size_t i = 0; i < names_max; ++i)
     node.attach(0s, RunnerId{i + 1}, "n" + std::to_string(i));

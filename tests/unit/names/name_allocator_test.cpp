@@ -5,37 +5,37 @@
 namespace duckduckgoose::names {
 namespace {
 
-// N3
-TEST(NameAllocator, gives_no_name_away_for_two_promises) {
+// Rule N3.
+TEST(NameAllocator, grants_no_free_name_for_two_promises_after_its_election) {
   Goose goose;
   EXPECT_EQ(goose.ask(0s, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(1999ms, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(2s, node(2), {waits("mail")}), "mail 1011001 late");
 }
 
-TEST(NameAllocator, wakes_when_the_wait_is_over_and_gives_the_names_then) {
+TEST(NameAllocator, wakes_up_and_grants_names_when_its_initial_wait_ends) {
   Goose goose;
   goose.take(1500ms, node(2), {waits("mail")});
   EXPECT_EQ(goose.effects(1500ms).wake_at, at(2s));
   EXPECT_EQ(Goose::told(node(2), goose.effects(2s)), "mail 1011001 late");
 }
 
-// N4
-TEST(NameAllocator, lets_the_holder_of_an_earlier_tenure_go_on) {
+// Rule N4.
+TEST(NameAllocator, renews_a_grant_from_an_earlier_tenure) {
   Goose goose;
   EXPECT_EQ(goose.ask(10ms, node(3), {runs("mail", earlier)}), "mail 1009003");
   EXPECT_EQ(goose.ask(2s, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(2s, node(3), {runs("mail", earlier)}), "mail 1009003");
 }
 
-TEST(NameAllocator, believes_no_claim_that_comes_after_the_wait) {
+TEST(NameAllocator, ignores_a_claim_from_an_earlier_tenure_after_its_initial_wait) {
   Goose goose;
   EXPECT_EQ(goose.ask(2s, node(3), {runs("mail", earlier)}), "");
   EXPECT_EQ(goose.ask(2s, node(2), {waits("mail")}), "mail 1011001 late");
 }
 
-// N1
-TEST(NameAllocator, answers_only_with_a_lease_and_a_configuration_in_force) {
+// Rule N1.
+TEST(NameAllocator, responds_only_with_a_valid_lease_and_an_acknowledged_configuration) {
   struct Case {
     const char* what;
     bool may_answer;
@@ -61,8 +61,9 @@ TEST(NameAllocator, answers_only_with_a_lease_and_a_configuration_in_force) {
   }
 }
 
-// The grant of an earlier tenure may end before the next heartbeat.
-TEST(NameAllocator, answers_a_question_of_a_heartbeat_with_the_next_one_except_the_first) {
+// The first response cannot wait, because a grant from an earlier tenure might expire before the
+// next heartbeat.
+TEST(NameAllocator, defers_responses_to_the_next_heartbeat_except_for_a_nodes_first) {
   Goose goose;
   goose.take(0s, node(3), {runs("mail", earlier)}, Transport::heartbeat);
   EXPECT_EQ(Goose::told(node(3), goose.effects(0s)), "mail 1009003");
@@ -79,8 +80,9 @@ TEST(NameAllocator, answers_a_question_of_a_heartbeat_with_the_next_one_except_t
       << "a later start";
 }
 
-// N5: what the holder n3 of `first` says at 3 s, and whether n2 gets the name at once.
-TEST(NameAllocator, frees_a_name_at_once_only_if_its_node_says_that_this_turn_is_over) {
+// Rule N5. n3 holds the token `first`. Each case gives the request that arrives at 3 s, and whether
+// n2 then gets the name immediately.
+TEST(NameAllocator, frees_a_name_early_only_if_its_holder_reports_the_end_of_that_turn) {
   struct Case {
     const char* what;
     std::uint64_t from;
@@ -109,7 +111,7 @@ TEST(NameAllocator, frees_a_name_at_once_only_if_its_node_says_that_this_turn_is
   }
 }
 
-TEST(NameAllocator, gives_a_name_away_when_the_grant_of_a_silent_holder_is_over) {
+TEST(NameAllocator, reassigns_a_name_when_the_grant_of_an_unresponsive_holder_expires) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   ASSERT_EQ(goose.ask(3s, node(3), {runs("mail", first)}), "mail 1011001 late");
@@ -117,15 +119,16 @@ TEST(NameAllocator, gives_a_name_away_when_the_grant_of_a_silent_holder_is_over)
   EXPECT_EQ(goose.ask(5s, node(2), {waits("mail")}), "mail 1011002 late");
 }
 
-// Nobody has to wait for the address of a silent machine that frees it in time.
-TEST(NameAllocator, says_whether_a_silent_holder_may_have_its_address) {
+// The next holder does not have to wait for a virtual IP that the unresponsive machine frees in
+// time.
+TEST(NameAllocator, does_not_mark_a_grant_as_late_if_the_last_holder_frees_its_vip) {
   for (const bool is_over : {false, true}) {
     Goose goose;
     ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
     Claim claim = runs("mail", first);
     claim.frees_vip = true;
     ASSERT_EQ(goose.ask(3s, node(3), {claim}), "mail 1011001 late");
-    // The node may live, and say so when the time of a dead runner is over.
+    // The node might be alive, and report the end of the turn when its dead runner's lease expires.
     if (is_over) {
       ASSERT_EQ(goose.ask(4990ms, node(3), {over("mail", first)}), "");
     }
@@ -138,8 +141,8 @@ Claim failed(Claim claim) {
   return claim;
 }
 
-// N9
-TEST(NameAllocator, takes_a_failing_service_away_only_for_a_machine_that_has_not_failed) {
+// Rule N9.
+TEST(NameAllocator, moves_a_failing_service_only_to_a_machine_where_it_has_not_failed) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   ASSERT_EQ(goose.ask(2100ms, node(2), {failed(waits("mail", {}, 200))}), "");
@@ -152,22 +155,22 @@ TEST(NameAllocator, takes_a_failing_service_away_only_for_a_machine_that_has_not
   EXPECT_EQ(Goose::told(node(4), goose.effects(2300ms)), "mail 1011002");
 }
 
-TEST(NameAllocator, repeats_an_answer_that_was_lost_under_the_same_token) {
+TEST(NameAllocator, repeats_a_lost_response_with_the_same_token) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(3s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(4s, node(2), {waits("mail")}), "");
 }
 
-// N7: an earlier start may have taken the token.
-TEST(NameAllocator, gives_the_next_start_of_a_node_no_token_of_the_last_one) {
+// Rule N7: the earlier incarnation might have used the token.
+TEST(NameAllocator, does_not_reuse_a_token_for_a_restarted_node) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(2100ms, node(3, 2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(4s, node(3, 2), {waits("mail")}), "mail 1011002 late");
 }
 
-TEST(NameAllocator, lets_a_command_go_on_whose_node_has_started_again) {
+TEST(NameAllocator, renews_the_grant_of_a_running_command_after_its_node_restarts) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(3s, node(3, 2), {runs("mail", first)}), "mail 1011001 late");
@@ -175,8 +178,8 @@ TEST(NameAllocator, lets_a_command_go_on_whose_node_has_started_again) {
   EXPECT_EQ(goose.ask(3s, node(3, 2), {runs("mail", first)}), "mail 1011001 late");
 }
 
-// N6
-TEST(NameAllocator, reads_no_question_for_another_goose) {
+// Rule N6.
+TEST(NameAllocator, ignores_a_request_for_another_term) {
   Goose goose;
   goose.allocator.on_request(at(2s), node(3),
                              {.number = 1, .term = Term{3}, .list = {waits("mail")}},
@@ -185,7 +188,7 @@ TEST(NameAllocator, reads_no_question_for_another_goose) {
   EXPECT_FALSE(goose.allocator.has_names());
 }
 
-TEST(NameAllocator, knows_a_list_by_the_number_of_its_question) {
+TEST(NameAllocator, accepts_a_reference_to_the_list_of_an_earlier_request) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   const std::uint64_t had_list = goose.number;
@@ -199,8 +202,8 @@ TEST(NameAllocator, knows_a_list_by_the_number_of_its_question) {
   EXPECT_EQ(ask_as(had_list + 1), "-") << "it has no list of that question";
 }
 
-// N7
-TEST(NameAllocator, needs_the_next_version_when_its_tokens_are_used_up) {
+// Rule N7.
+TEST(NameAllocator, requests_a_new_configuration_version_when_it_runs_out_of_tokens) {
   Goose goose;
   Token token;
   for (std::uint64_t turn = 1; turn <= NameAllocator::tokens_max; ++turn) {
@@ -218,7 +221,7 @@ TEST(NameAllocator, needs_the_next_version_when_its_tokens_are_used_up) {
   EXPECT_FALSE(goose.effects(2s).renew_version);
 }
 
-// N9: who gets the name `mail`, which is free.
+// Rule N9. Each case gives the node that gets the free name `mail`.
 TEST(NameAllocator, chooses_by_priority_and_then_by_the_number_of_names) {
   struct Case {
     const char* what;
@@ -242,7 +245,7 @@ TEST(NameAllocator, chooses_by_priority_and_then_by_the_number_of_names) {
   for (const Case& it : cases) {
     Goose goose;
     for (const auto& [id, claims] : it.nodes) goose.take(1900ms, node(id), claims);
-    goose.effects(1900ms);  // the holders may go on
+    goose.effects(1900ms);  // renews the existing grants
     goose.effects(2s);
     for (const NameAllocator::View& view : goose.allocator.view(at(2s))) {
       if (view.name != "mail") continue;
@@ -251,7 +254,7 @@ TEST(NameAllocator, chooses_by_priority_and_then_by_the_number_of_names) {
   }
 }
 
-TEST(NameAllocator, spreads_the_names_of_a_dead_machine_over_the_others) {
+TEST(NameAllocator, spreads_free_names_evenly_across_the_waiting_nodes) {
   Goose goose;
   const std::vector<Claim> all{waits("a"), waits("b"), waits("c"),
                                waits("d"), waits("e"), waits("f")};
@@ -263,7 +266,7 @@ TEST(NameAllocator, spreads_the_names_of_a_dead_machine_over_the_others) {
   EXPECT_EQ(std::ranges::count(views, NodeId{3}, &NameAllocator::View::holder), 3);
 }
 
-TEST(NameAllocator, gives_a_name_back_to_the_node_that_gave_it_up_only_if_no_other_waits) {
+TEST(NameAllocator, prefers_another_node_to_the_one_that_just_gave_the_name_up) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail", {}, 200)}), "mail 1011001 late");
   goose.take(3s, node(2), {waits("mail")});
@@ -272,15 +275,15 @@ TEST(NameAllocator, gives_a_name_back_to_the_node_that_gave_it_up_only_if_no_oth
   EXPECT_EQ(goose.ask(3s, node(3), {waits("mail", first, 200)}), "mail 1011003");
 }
 
-TEST(NameAllocator, gives_nothing_to_a_node_that_has_been_silent) {
+TEST(NameAllocator, grants_nothing_to_a_node_whose_requests_have_stopped) {
   Goose goose;
   goose.take(1s, node(2), {waits("mail")}, Transport::heartbeat);
-  goose.take(1s, node(3), {waits("mail")}, Transport::own_frame);  // asks once in a promise
+  goose.take(1s, node(3), {waits("mail")}, Transport::own_frame);  // sends one request per promise
   goose.effects(2s);
   EXPECT_EQ(goose.allocator.view(at(2s)).front().holder, NodeId{3});
 }
 
-TEST(NameAllocator, moves_a_name_if_an_operator_wants_it) {
+TEST(NameAllocator, moves_a_name_at_an_operators_request) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   using MoveResult = NameAllocator::MoveResult;
@@ -297,7 +300,7 @@ TEST(NameAllocator, moves_a_name_if_an_operator_wants_it) {
   EXPECT_EQ(Goose::told(node(4), goose.effects(2100ms)), "mail 1011002");
 }
 
-TEST(NameAllocator, moves_a_name_that_its_holder_leaves_once_another_node_waits) {
+TEST(NameAllocator, moves_a_name_that_its_holder_offers_once_another_node_is_waiting) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(2s, node(3), {leaves("mail", first)}), "mail 1011001 late");
@@ -307,8 +310,8 @@ TEST(NameAllocator, moves_a_name_that_its_holder_leaves_once_another_node_waits)
   EXPECT_EQ(goose.ask(2s, node(3), {leaves("mail", first)}), "mail 1011001 late, end mail");
 }
 
-// N8
-TEST(NameAllocator, makes_grants_shorter_before_the_promise_gets_shorter) {
+// Rule N8.
+TEST(NameAllocator, shortens_grants_before_the_promise_is_shortened) {
   Goose goose;
   const auto next = [&goose](Duration now, Duration wanted) {
     return goose.allocator.next_promise(at(now), wanted);
@@ -328,8 +331,8 @@ TEST(NameAllocator, makes_grants_shorter_before_the_promise_gets_shorter) {
   EXPECT_EQ(next(3s, 400ms), 500ms);
 }
 
-// The command of a name may go on although its node is dead. So a new goose that has heard of no
-// names does not know yet that there are none.
+// A service's command can keep running after its node has died, so a new goose that has received no
+// claims cannot yet be sure that there are no names.
 TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
   Goose goose;
   for (const Duration wanted : {100ms, 10'000ms}) {
@@ -345,8 +348,9 @@ TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
   EXPECT_EQ(without_names.next_promise(at(0s), 100ms), 100ms) << "6 s are too long for names";
 }
 
-// The runner and its keeper have died, so its node says that the turn is over when its time is.
-TEST(NameAllocator, warns_the_next_holder_if_the_last_one_has_run_out_of_time) {
+// The runner and its keeper have died, so their node reports the end of the turn only when the
+// lease expires.
+TEST(NameAllocator, marks_a_grant_as_late_if_the_last_holder_timed_out) {
   for (const bool is_quick : {true, false}) {
     Goose goose;
     ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
@@ -359,7 +363,7 @@ TEST(NameAllocator, warns_the_next_holder_if_the_last_one_has_run_out_of_time) {
   }
 }
 
-TEST(NameAllocator, has_a_limit_of_nodes) {
+TEST(NameAllocator, limits_the_number_of_nodes) {
   Goose goose;
   for (std::uint64_t id = 1; id <= NameAllocator::nodes_max; ++id) goose.take(0s, node(id), {});
   EXPECT_EQ(goose.ask(2s, node(NameAllocator::nodes_max + 1), {waits("mail")}), "-");
@@ -373,7 +377,7 @@ TEST(NameAllocator, judges_a_grant_by_its_own_length_after_the_promise_was_lower
   goose.ask(2s, node(2), {runs("mail", first)});
   goose.take(3200ms, node(3), {waits("mail")});
   static_cast<void>(goose.allocator.next_promise(at(3200ms), promise / 2));
-  // 0.8 s are left: less than half of this grant, but more than half of a new one.
+  // 0.8 s remain: less than half of this grant, but more than half of a new one.
   goose.take(3200ms, node(2), {over("mail", first)});
   EXPECT_EQ(Goose::told(node(3), goose.effects(3200ms)), "mail 1011002 late");
 }

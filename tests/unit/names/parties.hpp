@@ -2,16 +2,16 @@
 
 #include "scene.hpp"
 
-/// A goose and a node, each with the other side played by the test.
+/// Test fixtures for a goose and for a node. In each, the test plays the other side.
 namespace duckduckgoose::names {
 
 inline constexpr std::uint64_t version = 7;
-inline constexpr Token earlier{1009003};  ///< Of the goose before this one.
+inline constexpr Token earlier{1009003};  ///< A token issued by the previous goose.
 
-/// A goose that was elected at 0 s and renews its lease all the time.
+/// A goose that was elected at 0 s and continuously renews its lease.
 class Goose {
  public:
-  /// The answer to the node at once, in words. "-": none.
+  /// Delivers a request, and returns the immediate response as text, or "-" if there is none.
   std::string ask(Duration now, const Incarnation& from, std::vector<Claim> list) {
     take(now, from, std::move(list));
     return told(from, effects(now));
@@ -55,7 +55,7 @@ class Goose {
 inline constexpr RunnerId r1{1};
 inline constexpr RunnerId r2{2};
 
-/// "mail waits 1011001". Only what a goose reads.
+/// Formats claims as the goose interprets them, for example "mail waits 1011001".
 inline std::string words(const std::vector<Claim>& list) {
   std::string text;
   for (const Claim& it : list) {
@@ -71,7 +71,7 @@ inline std::string words(const std::vector<Claim>& list) {
   return text;
 }
 
-/// A node whose goose answers at once.
+/// A node's NameAgent. The test plays its runners and the goose.
 class Node {
  public:
   explicit Node(std::uint64_t starts = 1)
@@ -80,7 +80,7 @@ class Node {
   void attach(Duration now, RunnerId runner, const std::string& name = "mail") {
     EXPECT_TRUE(agent.attach(at(now), runner, name, priority_default, delay));
   }
-  /// The runner says that it waits, and that the turn with this token is over.
+  /// The runner reports that it is waiting, and that its turn with the token `last` has ended.
   RunnerResponse wait(Duration now, RunnerId runner, std::optional<Token> last = {}) {
     return agent.on_request(at(now), runner,
                             {.number = ++number, .token = last, .cluster_id = cluster});
@@ -93,17 +93,17 @@ class Node {
                              .cluster_id = cluster,
                              .left = left});
   }
-  /// The claims that the node sends to the goose, in words. "-": it sends none.
+  /// The claims that the node sends to the goose, as text, or "-" if it sends no request.
   std::string ask(Duration now, Term goose = term) {
     request = agent.request(at(now), goose, Transport::heartbeat);
     if (!request) return "-";
     return request->as ? "as before" : words(request->list);
   }
-  /// The goose answers the last question.
+  /// Delivers the goose's response to the last request.
   void read(Duration now, std::vector<Grant> yours, std::vector<std::string> end = {}) {
     agent.on_response(at(now), {request->number, 2 * promise, std::move(yours), std::move(end)});
   }
-  /// The runner r1 has the name `mail` under the token `first`, and both sides know it.
+  /// Makes the runner r1 the holder of `mail` under the token `first`, as seen by both sides.
   void hold(Duration now) {
     attach(now, r1);
     wait(now, r1);
@@ -115,7 +115,7 @@ class Node {
   }
 
   NameAgent agent;
-  Duration delay{0};  ///< The takeover delay of the runners that come.
+  Duration delay{0};  ///< The takeover delay of runners that attach from now on.
   std::optional<RenewRequest> request;
   std::uint64_t number = 0;
 };

@@ -16,7 +16,7 @@ Claim last_resort(Claim claim) {
   return claim;
 }
 
-/// A goose that gave `mail` to n3 at 2 s, and has renewed it until `until`.
+/// A goose that granted `mail` to n3 at 2 s, and has renewed it until `until`.
 Goose held_by_n3(Duration until = 2s) {
   Goose goose;
   goose.ask(2s, node(3), {waits("mail")});
@@ -63,7 +63,7 @@ TEST(Links, get_time_to_come_up_on_a_new_holder) {
       must_hand_over(held_by_n3(7s), 7999ms, with_link(down, runs("mail", first)), waits("mail")));
 }
 
-TEST(Links, keep_a_name_on_a_cordoned_node_unless_its_own_link_is_down) {
+TEST(Links, that_are_down_on_the_spare_keep_a_name_on_a_cordoned_node_with_a_working_link) {
   Claim cordoned = leaves("mail", first);
   cordoned.cordoned = true;
   const Claim unplugged = with_link(just_down, waits("mail"));
@@ -87,7 +87,7 @@ TEST(Links, do_not_prevent_a_failover) {
   EXPECT_FALSE(cordoned.request->list.front().cordoned) << "its runner offers the name, too";
 }
 
-TEST(Links, that_are_down_get_a_name_from_an_operator_only_if_the_node_is_named) {
+TEST(Links, that_are_down_are_the_target_of_a_move_only_if_named_or_all_are_down) {
   using enum NameAllocator::MoveResult;
   Goose goose = held_by_n3();
   goose.take(2s, node(2), {with_link(down, waits("mail"))});

@@ -14,7 +14,7 @@ struct OfRunner final : Holder {
   bool must_end() override { return runner.must_end(); }
 };
 
-TEST(RunnerLease, keeps_the_rules_of_a_holder) {
+TEST(RunnerLease, passes_the_shared_cases_for_lease_holders) {
   for (const Case& it : cases) {
     OfRunner holder;
     play(it, holder);

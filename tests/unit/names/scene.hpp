@@ -20,7 +20,7 @@ inline Instant at(Duration since) { return Instant{1h + since}; }
 inline constexpr Duration promise = 1s;
 inline constexpr Term term{4};
 inline constexpr ClusterId cluster{9};
-/// The first tokens of a tenure with the token 1004 and version 7 of the configuration.
+/// The first two tokens of a tenure that has the token 1004 and configuration version 7.
 inline constexpr Token first{1011001};
 inline constexpr Token second{1011002};
 
@@ -42,7 +42,8 @@ inline Claim over(std::string name, Token token) {
   return {.name = std::move(name), .is = ClaimState::over, .token = token};
 }
 
-/// "mail 1011001, web 1011002 late, end mail". Empty: no name.
+/// Formats a response, for example "mail 1011001, web 1011002 late, end mail". Empty if it lists no
+/// names.
 inline std::string words(const RenewResponse& answer) {
   std::string text;
   const auto add = [&text](const std::string& more) { text += (text.empty() ? "" : ", ") + more; };

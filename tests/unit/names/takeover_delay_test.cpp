@@ -1,7 +1,7 @@
 #include "names/runner_lease.hpp"
 #include "parties.hpp"
 
-/// The rules N10 to N12.
+/// Rules N10 to N12: the takeover delay, confirmed stops and blocks.
 namespace duckduckgoose::names {
 namespace {
 
@@ -15,7 +15,7 @@ Claim stopped(Claim claim) {
 }
 Claim blocks() { return {.name = "db", .is = ClaimState::over, .delay = 20s, .blocks = true}; }
 
-/// A goose that has given `db` to n3 at 30 s, under the token `first`.
+/// A goose that granted `db` to n3 at 30 s, under the token `first`.
 Goose with_holder(Duration delay = 20s) {
   Goose goose;
   EXPECT_EQ(goose.ask(30s, node(3), {delayed(waits("db"), delay)}), "db 1011001 late");
@@ -30,7 +30,7 @@ TEST(TakeoverDelay, counts_from_the_election_of_a_new_goose) {
   EXPECT_EQ(Goose::told(node(2), goose.effects(22s)), "db 1011001 late");
 }
 
-TEST(TakeoverDelay, is_the_longest_that_the_holder_or_a_waiting_machine_has_named) {
+TEST(TakeoverDelay, is_the_longest_that_the_holder_or_a_spare_has_requested) {
   for (const auto& [of_holder, of_spare] : {std::pair{20s, 0s}, {0s, 20s}, {20s, 5s}, {5s, 20s}}) {
     Goose goose = with_holder(of_holder);
     const Claim spare = delayed(waits("db"), of_spare);
@@ -59,12 +59,12 @@ TEST(TakeoverDelay, is_not_shortened_by_a_later_claim_of_the_holder) {
   EXPECT_EQ(goose.ask(52s, node(2), {waits("db")}), "db 1011002 late");
 }
 
-TEST(TakeoverDelay, is_five_minutes_at_most) {
+TEST(TakeoverDelay, is_capped_at_five_minutes) {
   Goose goose;
   EXPECT_EQ(goose.ask(302s, node(2), {delayed(waits("db"), 24h)}), "db 1011001 late");
 }
 
-TEST(TakeoverDelay, gives_the_last_holder_no_more_time) {
+TEST(TakeoverDelay, does_not_extend_the_last_holders_grant) {
   Goose goose = with_holder();
   EXPECT_EQ(goose.ask(33s, node(2), {waits("db")}), "");
   EXPECT_EQ(goose.ask(33s, node(3), {delayed(runs("db", first))}), "");
@@ -81,14 +81,14 @@ TEST(TakeoverDelay, ends_with_a_confirmed_stop) {
   }
 }
 
-TEST(TakeoverDelay, goes_on_if_only_the_time_of_the_turn_is_over) {
+TEST(TakeoverDelay, continues_if_the_turn_expired_without_a_confirmed_stop) {
   Goose goose = with_holder();
   const Claim again = delayed(waits("db", first));
   for (Duration now = 31s; now < 52s; now += 1s) EXPECT_EQ(goose.ask(now, node(3), {again}), "");
   EXPECT_EQ(goose.ask(52s, node(3), {again}), "db 1011002 late");
 }
 
-TEST(TakeoverDelay, goes_on_if_this_goose_has_never_prolonged_the_token) {
+TEST(TakeoverDelay, continues_after_the_stop_of_a_turn_that_this_goose_never_renewed) {
   Goose goose;
   goose.may_answer = false;
   goose.ask(10ms, node(3), {delayed(runs("db", earlier))});
@@ -98,7 +98,7 @@ TEST(TakeoverDelay, goes_on_if_this_goose_has_never_prolonged_the_token) {
   EXPECT_EQ(goose.ask(22s, node(2), {waits("db")}), "db 1011001 late");
 }
 
-TEST(TakeoverDelay, does_not_begin_anew_for_a_name_that_is_free_already) {
+TEST(TakeoverDelay, does_not_restart_for_a_name_that_is_already_free) {
   Goose goose;
   goose.ask(10ms, node(3), {delayed(runs("db", earlier))});
   goose.ask(20ms, node(3), {stopped(over("db", earlier))});
@@ -106,7 +106,7 @@ TEST(TakeoverDelay, does_not_begin_anew_for_a_name_that_is_free_already) {
   EXPECT_EQ(goose.ask(10s, node(2), {delayed(waits("db"))}), "db 1011001");
 }
 
-TEST(Block, lasts_until_its_node_falls_silent_and_the_delay_is_over) {
+TEST(Block, lasts_until_its_node_stops_reporting_it_and_the_takeover_delay_has_passed) {
   Goose goose;
   for (Duration now = 1s; now <= 60s; now += 1s) {
     EXPECT_EQ(goose.ask(now, node(3), {blocks()}), "");
@@ -118,7 +118,7 @@ TEST(Block, lasts_until_its_node_falls_silent_and_the_delay_is_over) {
   EXPECT_EQ(goose.ask(82s, node(2), {waits("db")}), "db 1011001 late");
 }
 
-TEST(Block, ends_when_its_machine_is_clean) {
+TEST(Block, ends_when_its_node_reports_that_it_is_waiting_again) {
   Goose goose;
   goose.ask(60s, node(3), {blocks()});
   EXPECT_EQ(goose.ask(61s, node(3), {delayed(waits("db"))}), "db 1011001 late");
@@ -132,7 +132,7 @@ TEST(Block, does_not_end_the_turn_of_another_machine) {
   EXPECT_EQ(goose.allocator.move(at(31s), "db", {}), NameAllocator::MoveResult::blocked);
 }
 
-TEST(Block, is_sent_by_a_runner_whose_lease_is_over_until_it_has_seen_the_stop) {
+TEST(Block, is_sent_by_a_runner_with_an_expired_lease_until_it_confirms_the_stop) {
   RunnerLease runner;
   runner.on_response({.number = runner.request(at(0s)).number, .token = first, .lasts = 2s});
   runner.set_unconfirmed_stop(true);
@@ -150,7 +150,7 @@ Node with_delay(std::uint64_t starts = 1) {
   return node;
 }
 
-TEST(Confirmation, comes_from_the_runner_and_not_from_the_time) {
+TEST(Confirmation, of_a_stop_comes_from_the_runner_and_not_from_lease_expiry) {
   Node node = with_delay();
   node.hold(0s);
   node.agent.detach(at(1s), r1);
@@ -162,7 +162,7 @@ TEST(Confirmation, comes_from_the_runner_and_not_from_the_time) {
   EXPECT_EQ(node.ask(4s), "mail waits 1011001 stopped");
 }
 
-TEST(Confirmation, is_no_part_of_a_block) {
+TEST(Confirmation, of_a_stop_is_not_implied_by_a_block) {
   Node node = with_delay();
   node.hold(0s);
   static_cast<void>(node.agent.on_request(at(1s), r1, {.is = ClaimState::over, .blocks = true}));
@@ -172,7 +172,7 @@ TEST(Confirmation, is_no_part_of_a_block) {
   EXPECT_EQ(node.ask(2s), "mail over 1011001");
 }
 
-TEST(Confirmation, is_passed_on_by_a_later_start_when_the_holds_of_the_earlier_one_are_over) {
+TEST(Confirmation, of_a_stop_is_forwarded_after_a_restart_once_earlier_holds_have_expired) {
   Node node = with_delay(2);
   node.attach(0s, r1);
   node.wait(0s, r1, first);
