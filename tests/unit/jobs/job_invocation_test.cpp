@@ -67,7 +67,7 @@ TEST_F(Invocation, stops_reporting_to_a_goose_that_does_not_support_jobs) {
   EXPECT_EQ(effects.outcome, JobVerdict::unconfirmed);
 }
 
-TEST_F(Invocation, gives_a_head_start_of_5_s_or_a_quarter_of_the_window) {
+TEST_F(Invocation, gives_others_a_head_start_of_at_most_5_s_or_a_quarter_of_the_window) {
   for (const auto& [period, head_start] : {std::pair<Duration, Duration>{24h, 5s}, {8s, 1s}}) {
     begin(Kind::scheduled, period);
     respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
@@ -80,13 +80,13 @@ TEST_F(Invocation, gives_a_head_start_of_5_s_or_a_quarter_of_the_window) {
   }
 }
 
-TEST_F(Invocation, gives_no_head_start_beside_a_service) {
+TEST_F(Invocation, gives_no_head_start_if_it_is_tied_to_a_service) {
   begin(Kind::with_service);
   respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
   EXPECT_TRUE(effects.compete);
 }
 
-TEST_F(Invocation, with_now_replaces_a_run_that_it_has_merely_joined) {
+TEST_F(Invocation, with_now_starts_a_new_run_instead_of_joining_an_existing_one) {
   begin(Kind::now);
   const std::uint64_t first = request.invocation;
   respond({.verdict = JobVerdict::waiting, .run = 1, .attempt = 1});

@@ -6,7 +6,7 @@
 #include <array>
 #include <vector>
 
-/// The edges of the job table that the simulator's single job does not reach.
+/// Edge cases of the job table that the simulator's single job does not reach.
 namespace duckduckgoose::jobs {
 namespace {
 
@@ -40,7 +40,7 @@ TEST_F(Jobs, window_is_half_the_period_and_at_most_an_hour) {
   }
 }
 
-TEST_F(Jobs, repeated_request_of_a_retry_creates_one_run) {
+TEST_F(Jobs, resending_a_retry_request_creates_only_one_run) {
   const JobRequest retry{.invocation = 99, .after = send({}).run, .previous = table.clock};
   EXPECT_EQ(send(retry).run, retry.after + 1);
   EXPECT_EQ(send(retry).run, retry.after + 1);
