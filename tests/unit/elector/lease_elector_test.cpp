@@ -17,7 +17,7 @@ constexpr Token clock_now{1000};
 
 Instant at(Duration time) { return Instant{} + 1h + time; }
 
-/// A store that does each write at once, and the machines that use it.
+/// A store that applies each write immediately, and the machines that use it.
 class Room : public testing::Test {
  protected:
   static LeaseElector start(const std::string& me, const std::string& former = "") {
@@ -34,7 +34,8 @@ class Room : public testing::Test {
     store_ = {.version = std::to_string(nonce_), .record = swap->record};
     return swap->record;
   }
-  /// What was written. Nothing: this differs from all other records.
+  /// The record that was written, or a placeholder that differs from all real records if there was
+  /// no write.
   static LeaseRecord in(const std::optional<LeaseRecord>& written) {
     return written.value_or(LeaseRecord{.holder = "-", .wait = -1s, .asks = "-", .successor = "-"});
   }
@@ -61,7 +62,7 @@ struct Taking {
   const char* why;
 };
 
-TEST_F(Room, is_taken_only_if_no_other_command_can_run) {
+TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
   const LeaseRecord held{.holder = "b.1", .token = Token{7}, .wait = 60s};
   const std::vector<Taking> cases{
       {{.token = Token{7}}, 0s, true, "it is free"},
@@ -99,7 +100,7 @@ TEST_F(Room, is_taken_only_if_no_other_command_can_run) {
   }
 }
 
-TEST_F(Room, is_not_taken_while_its_holder_writes) {
+TEST_F(Room, lease_is_not_acquired_while_its_holder_keeps_renewing) {
   put({});
   for (Duration now = 0s; now < 3 * wait; now += 30s) {
     settles(a_, now);
@@ -107,7 +108,7 @@ TEST_F(Room, is_not_taken_while_its_holder_writes) {
   }
 }
 
-TEST_F(Room, is_not_taken_by_a_machine_that_does_not_want_it) {
+TEST_F(Room, lease_is_not_acquired_by_a_machine_that_does_not_want_it) {
   put({});
   a_.wants(false);
   EXPECT_FALSE(acts(a_, 0s));
@@ -115,8 +116,8 @@ TEST_F(Room, is_not_taken_by_a_machine_that_does_not_want_it) {
   EXPECT_TRUE(acts(a_, 0s));
 }
 
-// E2
-TEST_F(Room, gives_a_turn_that_counts_from_before_the_write) {
+// Rule E2.
+TEST_F(Room, lease_is_measured_from_before_the_write) {
   put({});
   acts(a_, 0s);
   a_.read(at(20s), store_);
@@ -126,14 +127,14 @@ TEST_F(Room, gives_a_turn_that_counts_from_before_the_write) {
   EXPECT_EQ(a_.until(), at(20s + minus_clock_drift(wait)));
 }
 
-TEST_F(Room, gives_no_turn_if_the_answer_comes_too_late) {
+TEST_F(Room, turn_does_not_start_if_the_write_is_confirmed_too_late) {
   put({});
   acts(a_, 0s);
   a_.read(at(minus_clock_drift(wait)), store_);
   EXPECT_FALSE(a_.until());
 }
 
-TEST_F(Room, revives_no_turn_whose_time_was_over) {
+TEST_F(Room, expired_turn_is_not_revived) {
   put({});
   settles(a_, 0s);
   acts(a_, 10s);
@@ -145,7 +146,7 @@ TEST_F(Room, revives_no_turn_whose_time_was_over) {
   EXPECT_FALSE(a_.until());
 }
 
-TEST_F(Room, gives_no_turn_to_a_machine_that_stops_meanwhile) {
+TEST_F(Room, turn_does_not_start_on_a_machine_that_is_stopping) {
   put({});
   acts(a_, 0s);
   EXPECT_TRUE(a_.may_hold(at(0s)));
@@ -158,8 +159,8 @@ TEST_F(Room, gives_no_turn_to_a_machine_that_stops_meanwhile) {
   EXPECT_FALSE(a_.may_hold(at(1s)));
 }
 
-// A write that got no answer may still arrive for some time.
-TEST_F(Room, is_watched_by_a_machine_that_stops_until_its_write_cannot_arrive) {
+// A write that got no response can still reach the store for some time.
+TEST_F(Room, stopping_machine_waits_until_its_pending_write_can_no_longer_arrive) {
   put({});
   const ReadResult free = store_;
   acts(a_, 0s);
@@ -170,8 +171,8 @@ TEST_F(Room, is_watched_by_a_machine_that_stops_until_its_write_cannot_arrive) {
   EXPECT_FALSE(a_.may_hold(at(2s)));
 }
 
-// E4
-TEST_F(Room, gets_a_token_that_is_higher_than_all_others) {
+// Rule E4.
+TEST_F(Room, new_token_is_higher_than_the_previous_one_and_follows_the_clock) {
   struct Case {
     std::uint64_t seen, clock, token;
   };
@@ -188,15 +189,15 @@ TEST_F(Room, gets_a_token_that_is_higher_than_all_others) {
   }
 }
 
-TEST_F(Room, keeps_its_token_for_the_whole_turn) {
+TEST_F(Room, token_stays_the_same_for_the_whole_turn) {
   put({});
   settles(a_, 0s);
   EXPECT_EQ(in(acts(a_, 6s)).token, clock_now);
   EXPECT_EQ(a_.token(), clock_now);
 }
 
-// E5
-TEST_F(Room, is_freed_when_all_processes_are_dead) {
+// Rule E5.
+TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
   put({});
   settles(a_, 0s);
   a_.wants(false);
@@ -209,8 +210,8 @@ TEST_F(Room, is_freed_when_all_processes_are_dead) {
   EXPECT_FALSE(acts(a_, 7s)) << "the record is not its own any more";
 }
 
-// The last write of the turn arrives after the record was freed for the first time.
-TEST_F(Room, is_freed_until_it_does_not_name_the_holder) {
+// The turn's last renewal reaches the store after the first attempt to release the lease.
+TEST_F(Room, release_is_retried_while_the_record_still_names_the_holder) {
   put({});
   settles(a_, 0s);
   a_.read(at(6s), store_);
@@ -222,8 +223,8 @@ TEST_F(Room, is_freed_until_it_does_not_name_the_holder) {
   EXPECT_EQ(in(acts(a_, 7s)).wait, 0s);
 }
 
-// E6
-TEST_F(Room, is_replaced_by_an_empty_record_if_nobody_can_trust_it) {
+// Rule E6.
+TEST_F(Room, missing_corrupt_or_older_record_is_replaced_by_an_empty_one) {
   const ReadResult older{.version = "old", .record = LeaseRecord{.token = Token{6}, .nonce = 1}};
   for (const ReadResult& bad : {ReadResult{}, ReadResult{.version = "hello"}, older}) {
     put({.holder = "b.1", .token = Token{7}, .wait = 60s});
@@ -238,7 +239,7 @@ TEST_F(Room, is_replaced_by_an_empty_record_if_nobody_can_trust_it) {
   }
 }
 
-TEST_F(Room, gets_its_holder_back_after_it_was_lost) {
+TEST_F(Room, holder_keeps_its_turn_after_the_record_is_lost) {
   put({});
   settles(a_, 0s);
   store_ = {};
@@ -249,8 +250,8 @@ TEST_F(Room, gets_its_holder_back_after_it_was_lost) {
   EXPECT_EQ(a_.token(), clock_now);
 }
 
-// E7
-TEST_F(Room, is_handed_over) {
+// Rule E7.
+TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
   put({});
   settles(a_, 0s);
   settles(b_, 0s);
@@ -278,7 +279,7 @@ TEST_F(Room, is_handed_over) {
   EXPECT_FALSE(b_.is_late());
 }
 
-TEST_F(Room, has_only_the_heir_that_was_asked) {
+TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
   put({});
   settles(a_, 0s);
   a_.seek_successor("c");
@@ -288,7 +289,7 @@ TEST_F(Room, has_only_the_heir_that_was_asked) {
   EXPECT_EQ(in(acts(c, 1s)).successor, "c.1");
 }
 
-TEST_F(Room, stays_with_its_holder_if_nobody_comes) {
+TEST_F(Room, holder_keeps_the_lease_if_it_cancels_the_handover) {
   put({});
   settles(a_, 0s);
   a_.seek_successor(anybody);
@@ -298,7 +299,7 @@ TEST_F(Room, stays_with_its_holder_if_nobody_comes) {
   EXPECT_FALSE(acts(b_, 6s));
 }
 
-TEST_F(Room, is_handed_over_if_an_operator_asks_for_it) {
+TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
   put({});
   settles(a_, 0s);
   LeaseRecord asked = *store_.record;
@@ -314,7 +315,7 @@ TEST_F(Room, is_handed_over_if_an_operator_asks_for_it) {
   EXPECT_EQ(a_.sought_successor(), "b");
 }
 
-TEST_F(Room, is_handed_over_if_the_heir_was_quicker_than_its_holder) {
+TEST_F(Room, holder_accepts_a_successor_that_saw_the_handover_request_first) {
   put({});
   settles(a_, 0s);
   LeaseRecord asked = *store_.record;
@@ -325,8 +326,8 @@ TEST_F(Room, is_handed_over_if_the_heir_was_quicker_than_its_holder) {
   EXPECT_TRUE(a_.has_successor());
 }
 
-// E8
-TEST_F(Room, ends_a_turn_when_another_machine_has_it) {
+// Rule E8.
+TEST_F(Room, turn_ends_when_another_machine_has_taken_the_lease) {
   struct Case {
     LeaseRecord record;
     bool ends;
@@ -353,8 +354,8 @@ TEST_F(Room, ends_a_turn_when_another_machine_has_it) {
   }
 }
 
-// So the machine may still have the addresses of the last turn.
-TEST_F(Room, says_if_the_last_holder_fell_silent) {
+// A holder that timed out might still have the virtual IPs of its turn.
+TEST_F(Room, new_holder_knows_whether_the_last_holder_timed_out) {
   struct Case {
     LeaseRecord record;
     Duration seen_for;
@@ -379,8 +380,8 @@ TEST_F(Room, says_if_the_last_holder_fell_silent) {
   }
 }
 
-// The first write arrives, but its sender does not read it in time.
-TEST_F(Room, says_so_also_if_the_first_write_was_late) {
+// The first write reaches the store, but the writer does not read it back in time.
+TEST_F(Room, new_holder_remembers_the_timeout_even_if_its_first_write_was_confirmed_late) {
   put({.holder = "b.1", .wait = 60s});
   a_.read(at(0s), store_);
   a_.read(at(60s), store_);
@@ -391,7 +392,7 @@ TEST_F(Room, says_so_also_if_the_first_write_was_late) {
   EXPECT_EQ(store_.record->why, "was-silent");
 }
 
-TEST_F(Room, is_written_again_only_if_the_last_write_was_lost) {
+TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
   put({});
   const ReadResult free = store_;
   acts(a_, 0s);
@@ -402,7 +403,7 @@ TEST_F(Room, is_written_again_only_if_the_last_write_was_lost) {
   EXPECT_TRUE(acts(a_, 2s)) << "another write was earlier, so that one cannot arrive";
 }
 
-TEST_F(Room, is_written_again_at_once_if_an_earlier_write_was_late) {
+TEST_F(Room, lease_is_renewed_immediately_if_a_delayed_write_overtook_the_last_one) {
   put({});
   settles(a_, 0s);
   a_.read(at(10s), store_);
@@ -414,7 +415,7 @@ TEST_F(Room, is_written_again_at_once_if_an_earlier_write_was_late) {
   EXPECT_TRUE(acts(a_, 17s)) << "the turn still counts from the first second";
 }
 
-TEST_F(Room, is_read_in_time) {
+TEST_F(Room, next_read_is_scheduled_for_when_an_action_is_due) {
   a_.read(at(0s), {});
   EXPECT_EQ(a_.read_at(at(0s), true), at(2s)) << "it waits for its first write";
   put({});

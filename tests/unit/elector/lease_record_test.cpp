@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 const std::string shortest = "holder=,token=0,wait_ms=0,nonce=0000000000000000";
 
-TEST(RecordText, has_all_that_the_record_has) {
+TEST(RecordText, round_trips_all_fields) {
   const LeaseRecord record{.holder = "mail-1.4f1e9a20",
                            .token = Token{1798030987246611},
                            .wait = 60s,
@@ -29,11 +29,11 @@ TEST(RecordText, has_all_that_the_record_has) {
   EXPECT_EQ(parse_record(shortest), LeaseRecord{});
 }
 
-TEST(RecordText, takes_keys_of_later_releases_and_of_the_store) {
+TEST(RecordText, ignores_keys_added_by_later_releases_or_the_store) {
   EXPECT_EQ(parse_record("version=81,mood=a=b," + shortest + ",x="), LeaseRecord{});
 }
 
-// A wait that gets shorter by that could end before the turn of the holder.
+// If it were rounded down, the wait could end before the holder's turn does.
 TEST(RecordText, rounds_the_wait_up) {
   EXPECT_EQ(parse_record(to_text({.wait = 5s + 1us}))->wait, 5001ms);
 }
@@ -53,16 +53,16 @@ TEST(RecordText, is_never_longer_than_the_limit) {
   EXPECT_EQ(parse_record(to_text(longest) + version), longest);
 }
 
-TEST(RecordText, is_refused_if_it_is_no_record) {
+TEST(RecordText, is_refused_if_it_is_malformed) {
   const std::vector<std::string> texts{
       "",
       "hello",
       ",",
       shortest + ",",                            // a pair is missing
-      shortest + ",x",                           // a sign is missing
-      shortest + "\n",                           // more than a number
+      shortest + ",x",                           // no equals sign
+      shortest + "\n",                           // text after the number
       shortest + ",token=1",                     // two tokens
-      shortest + ",why=a b",                     // a character that a shell would take
+      shortest + ",why=a b",                     // a character that is special to shells
       shortest + ",x=" + std::string(500, 'x'),  // longer than the limit
       "token=1,wait_ms=1,nonce=1",
       "holder=,wait_ms=1,nonce=1",
@@ -70,7 +70,7 @@ TEST(RecordText, is_refused_if_it_is_no_record) {
       "holder=,token=1,wait_ms=1",
       "holder=,token=-1,wait_ms=1,nonce=1",
       "holder=,token=,wait_ms=1,nonce=1",
-      "holder=,token=9007199254740993,wait_ms=1,nonce=1",  // see Strong
+      "holder=,token=9007199254740993,wait_ms=1,nonce=1",  // more than 2^53
       "holder=,token=1,wait_ms=86400001,nonce=1",          // more than a day
       "holder=,token=1,wait_ms=1.5,nonce=1",
       "holder=,token=1,wait_ms=1,nonce=xyz",
@@ -79,7 +79,7 @@ TEST(RecordText, is_refused_if_it_is_no_record) {
   for (const std::string& text : texts) EXPECT_FALSE(parse_record(text)) << text;
 }
 
-TEST(NameOfStart, differs_for_each_start_and_names_the_machine) {
+TEST(NameOfStart, combines_the_sanitised_machine_name_with_the_run_id) {
   EXPECT_EQ(runner_name("mail-1", "4f1e9a20c3"), "mail-1.4f1e9a20");
   EXPECT_EQ(runner_name("büro 1", "4f1e9a20"), "b--ro-1.4f1e9a20");
   EXPECT_EQ(machine_of("a.example.4f1e9a20"), "a.example");

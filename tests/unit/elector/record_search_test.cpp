@@ -5,10 +5,10 @@
 namespace duckduckgoose::sim {
 namespace {
 
-TEST(RecordSearch, finds_no_two_commands_and_no_end_of_all_commands) {
+TEST(RecordSearch, finds_no_overlapping_commands_and_no_permanent_outage) {
   for (const RecordWorld& world : record_worlds()) {
     RecordSearch search{world};
-    constexpr std::size_t few = 2000;  // with sanitizers it is slow
+    constexpr std::size_t few = 2000;  // more would be slow under sanitizers
     search.run(few);
     EXPECT_FALSE(search.violation()) << world.name << ": " << search.violation()->what << "\n"
                                      << search.story();

@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 const LeaseRecord record{.holder = "a.1", .token = Token{7}, .wait = 60s, .nonce = 5};
 constexpr Duration long_enough = 60s;
 
-/// A script of the test, for which `$F` is a folder.
+/// Runs a shell script that the test supplies. In the script, `$F` is a temporary directory.
 class Scripts : public testing::Test {
  protected:
   void SetUp() override { ASSERT_NE(mkdtemp(directory_.data()), nullptr); }
@@ -62,7 +62,7 @@ class Scripts : public testing::Test {
     text << std::ifstream{directory_ + "/" + name}.rdbuf();
     return text.str();
   }
-  /// Runs the loop until this is true.
+  /// Runs the loop until `is_true` returns true.
   void until(const std::function<bool()>& is_true) {
     while (!is_true()) {
       const net::Timer timer = loop_.timer_at(net::Loop::now() + 1ms, [this] { loop_.stop(); });
@@ -89,7 +89,7 @@ TEST_F(Scripts, read_and_replace_the_record) {
   EXPECT_EQ(said_, std::vector<std::string>{});
 }
 
-TEST_F(Scripts, get_each_version_as_they_have_printed_it) {
+TEST_F(Scripts, receive_the_version_exactly_as_they_printed_it) {
   const std::string odd = " it's \"odd\" $(x) \\ \n\n* ";
   start("[ $1 = read ] && exec cat $F/odd; printf %s \"$2\" >$F/old");
   std::ofstream{directory_ + "/odd"} << odd << "\n";
@@ -98,12 +98,12 @@ TEST_F(Scripts, get_each_version_as_they_have_printed_it) {
   EXPECT_EQ(text_of("old"), odd);
 }
 
-TEST_F(Scripts, know_how_much_time_they_have) {
+TEST_F(Scripts, receive_their_timeout_in_the_environment) {
   start("echo $DUCK_TIMEOUT_MS");
   EXPECT_EQ(read(), ReadResult{.version = "60000"});
 }
 
-TEST_F(Scripts, give_no_answer_if_they_fail) {
+TEST_F(Scripts, report_an_error_if_they_fail) {
   start(R"(echo holder=; printf 'no such table\nLINE 1: x\n        ^\n' >&2; exit 3)");
   EXPECT_FALSE(read());
   EXPECT_EQ(
@@ -113,14 +113,14 @@ TEST_F(Scripts, give_no_answer_if_they_fail) {
   EXPECT_EQ(said_.size(), 2U);
 }
 
-TEST_F(Scripts, give_no_answer_if_they_cannot_be_run) {
+TEST_F(Scripts, report_an_error_if_they_cannot_be_run) {
   start("");
   std::filesystem::remove(directory_ + "/script");
   EXPECT_FALSE(read());
   EXPECT_NE(said_.back().find("cannot find program"), std::string::npos) << said_.back();
 }
 
-TEST_F(Scripts, give_no_answer_if_they_print_too_much) {
+TEST_F(Scripts, report_an_error_if_their_output_is_too_long_or_binary) {
   for (const char* const text :
        {"head -c 501 /dev/zero | tr '\\0' x", "head -c 3 /dev/zero", "seq 1000000"}) {
     start(text);
@@ -129,7 +129,7 @@ TEST_F(Scripts, give_no_answer_if_they_print_too_much) {
   }
 }
 
-TEST_F(Scripts, are_killed_after_their_time_with_all_that_they_have_started) {
+TEST_F(Scripts, are_killed_with_all_their_children_on_timeout) {
   start("setsid sleep 1000 & echo $! >$F/daemon; while :; do echo x; done", 200ms);
   EXPECT_FALSE(read());
   EXPECT_EQ(said_.back(),
@@ -139,13 +139,13 @@ TEST_F(Scripts, are_killed_after_their_time_with_all_that_they_have_started) {
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 
-TEST_F(Scripts, leave_no_process_behind_when_they_end) {
+TEST_F(Scripts, leave_no_process_behind_when_they_exit) {
   start("setsid sleep 1000 >/dev/null & echo $! >$F/daemon");
   EXPECT_TRUE(read());
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 
-TEST_F(Scripts, report_changes) {
+TEST_F(Scripts, report_changes_while_watching) {
   start(
       "echo changed; while [ ! -e $F/go ]; do sleep 0.01; done; echo changed; "
       "while [ ! -e $F/end ]; do sleep 0.01; done");
@@ -161,14 +161,14 @@ TEST_F(Scripts, report_changes) {
   EXPECT_EQ(changes, 3) << "the loss of the watch must trigger a read";
 }
 
-TEST_F(Scripts, need_not_report_changes) {
+TEST_F(Scripts, work_without_support_for_watching) {
   start("[ $1 = read ]");
   script_->watch([] { ADD_FAILURE(); });
   EXPECT_TRUE(read());
   EXPECT_FALSE(script_->is_watched());
 }
 
-TEST_F(Scripts, tell_if_nobody_runs_them_any_more) {
+TEST_F(Scripts, report_an_error_if_their_helper_process_has_died) {
   start("");
   for (const pid_t child : os::children_of(getpid())) kill(child, SIGKILL);
   loop_.run();
