@@ -10,8 +10,8 @@ namespace {
 
 using How = FakeDisk::Fault::How;
 
-/// Ends a process on `disk` before each of its calls in turn, and passes the disk on as it is then.
-/// A call that only reads leaves nothing new to judge.
+/// Crashes a process on `disk` before each of its system calls in turn, and passes the resulting
+/// disk to `judge`. Skips crash points that changed nothing, such as reads.
 template <class Judge>
 int at_every_crash_point(const FakeDisk& disk, int saves, Judge judge) {
   std::optional<std::pair<FakeDisk, NodeInstance>> last;
@@ -30,7 +30,7 @@ int at_every_crash_point(const FakeDisk& disk, int saves, Judge judge) {
   }
 }
 
-/// If a disk does not write sectors as a whole, the next start must find the record damaged.
+/// If a disk does not write sectors atomically, the next start must report the record as corrupt.
 int expect_refusal_of_torn_sectors(const FakeDisk& crashed) {
   const auto torn = crashed.after_torn_sector();
   for (const FakeDisk& left : torn) {
@@ -48,8 +48,8 @@ void expect_allowed(const FakeDisk& left, const NodeInstance& life,
   EXPECT_TRUE(is_allowed(*found, life, before));
 }
 
-/// The next start finds the old record or the new one, or nothing if no save had returned. It never
-/// refuses, and it can save.
+/// Checks that after a power cut at any point, the next start finds the old or the new record, or
+/// none if no save had returned. That start must succeed and be able to save.
 void expect_survival_of_power_cuts(const FakeDisk& disk) {
   const std::optional<Record> before = load(disk).value();
   int outcomes = 0;
@@ -73,16 +73,17 @@ void expect_survival_of_power_cuts(const FakeDisk& disk) {
   EXPECT_GT(torn, 100);
 }
 
-TEST(Crash, of_the_first_start_leaves_nothing_or_what_was_saved) {
+TEST(Crash, during_the_first_start_leaves_no_record_or_a_complete_one) {
   expect_survival_of_power_cuts(FakeDisk{});
 }
 
-TEST(Crash, of_a_later_start_leaves_the_old_record_or_the_new_one) {
+TEST(Crash, during_a_later_start_leaves_the_old_record_or_the_new_one) {
   for (const int saves : {1, 2, 3}) expect_survival_of_power_cuts(disk_after(saves));
 }
 
-// The sector that is being written when the power goes is old or new. All others stay as they are.
-TEST(Crash, amid_a_hot_save_leaves_the_old_record_or_the_new_one) {
+// The sector that is being written when the power fails is either old or new. All other sectors are
+// unchanged.
+TEST(Crash, during_a_hot_save_leaves_the_old_record_or_the_new_one) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
@@ -102,9 +103,9 @@ TEST(Crash, amid_a_hot_save_leaves_the_old_record_or_the_new_one) {
   EXPECT_GT(expect_refusal_of_torn_sectors(disk), 50);
 }
 
-// A process was killed, but the page cache stays. So the next process may read what is on no disk
-// yet.
-TEST(Crash, of_a_process_and_then_of_the_machine_leaves_no_other_record) {
+// The page cache survives when a process is killed, so the next process might read data that is not
+// on disk yet.
+TEST(Crash, of_a_process_and_then_of_the_machine_loses_no_completed_save) {
   for (const int saves : {0, 1}) {
     const FakeDisk disk = disk_after(saves);
     const std::optional<Record> before = load(disk).value();
@@ -126,9 +127,9 @@ TEST(Crash, of_a_process_and_then_of_the_machine_leaves_no_other_record) {
   }
 }
 
-// If the directory is lost, so is the record. So each new directory is synced into its parent
+// Losing the directory would lose the record, so each new directory is synced into its parent
 // before a save can return.
-TEST(Crash, never_loses_a_directory_that_was_made_for_the_record) {
+TEST(Crash, never_loses_a_newly_created_data_directory) {
   FakeDisk disk;
   const NodeInstance life = live(disk, 1);
   ASSERT_FALSE(life.error);
@@ -137,7 +138,7 @@ TEST(Crash, never_loses_a_directory_that_was_made_for_the_record) {
   }
 }
 
-TEST(Crash, does_not_hide_that_the_record_vanishes_later) {
+TEST(Crash, does_not_prevent_detecting_a_later_loss_of_the_record) {
   at_every_crash_point(disk_after(0), 3, [&](const auto& crashed, const NodeInstance& life) {
     if (!life.saved) return;
     for (FakeDisk left : crashed.after_power_cut()) {

@@ -12,7 +12,7 @@ namespace {
 using testing::HasSubstr;
 using testing::StartsWith;
 
-/// The error that a node gets if its record has these bytes.
+/// The error that a node gets if its state file contains `text`.
 Error refusal_of(const std::string& text) {
   static const FakeDisk whole = disk_after(2);
   FakeDisk disk = whole;
@@ -24,7 +24,7 @@ Error refusal_of(const std::string& text) {
 
 std::string whole_text() { return to_text(full_record(), "0.1.0"); }
 
-TEST(Damage, of_any_single_bit_is_refused) {
+TEST(Damage, to_any_single_bit_is_detected) {
   const std::string whole = whole_text();
   for (std::size_t bit = 0; bit < whole.size() * 8; ++bit) {
     std::string flipped = whole;
@@ -33,7 +33,7 @@ TEST(Damage, of_any_single_bit_is_refused) {
   }
 }
 
-TEST(Damage, by_any_truncation_is_refused) {
+TEST(Damage, by_truncation_at_any_length_is_detected) {
   const std::string whole = whole_text();
   for (std::size_t length = 0; length < whole.size(); ++length) {
     ASSERT_EQ(refusal_of(whole.substr(0, length)).kind, ErrorKind::damaged) << length;
@@ -43,7 +43,7 @@ TEST(Damage, by_any_truncation_is_refused) {
   }
 }
 
-TEST(Damage, by_one_byte_more_is_refused) {
+TEST(Damage, by_extra_bytes_is_detected) {
   const std::string whole = whole_text();
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
@@ -53,7 +53,7 @@ TEST(Damage, by_one_byte_more_is_refused) {
   EXPECT_EQ(refusal_of(whole + whole).kind, ErrorKind::damaged);
 }
 
-TEST(Damage, by_any_byte_of_another_value_is_refused) {
+TEST(Damage, to_any_single_byte_is_detected) {
   const std::string whole = whole_text();
   for (std::size_t at = 0; at < whole.size(); ++at) {
     std::string changed = whole;
@@ -65,9 +65,8 @@ TEST(Damage, by_any_byte_of_another_value_is_refused) {
   }
 }
 
-// Parts of two records never fit together: neither an old vote with new members, nor a new vote
-// with old ones.
-TEST(Damage, by_parts_of_two_records_is_refused) {
+// An old vote must never be combined with new members, nor a new vote with old members.
+TEST(Damage, by_splicing_two_records_is_detected) {
   const std::string one = to_text(saved_record(2), "0.1.0");
   const std::string other = to_text(saved_record(3), "0.1.0");
   ASSERT_NE(one.substr(hot_bytes), other.substr(hot_bytes));
@@ -80,7 +79,7 @@ TEST(Damage, by_parts_of_two_records_is_refused) {
   }
 }
 
-TEST(Damage, by_two_lines_exchanged_is_refused) {
+TEST(Damage, by_editing_two_values_is_detected) {
   std::string text = whole_text();
   const auto saves = text.find("saves 12");
   const auto starts = text.find("starts 3");
@@ -88,7 +87,7 @@ TEST(Damage, by_two_lines_exchanged_is_refused) {
   EXPECT_EQ(refusal_of(text).kind, ErrorKind::damaged);
 }
 
-TEST(Damage, is_said_with_the_path_and_what_to_do) {
+TEST(Damage, is_reported_with_the_path_and_how_to_fix_it) {
   const std::string message = refusal_of("").message;
   EXPECT_THAT(message, StartsWith("the state file /var/lib/duck/record is corrupt: it is empty; "));
   EXPECT_THAT(message, HasSubstr("`duckduckgoose reset --data /var/lib/duck`"));
@@ -105,7 +104,7 @@ TEST(Damage, is_said_with_the_path_and_what_to_do) {
               HasSubstr("maximum size of 262144 bytes"));
 }
 
-TEST(Damage, of_a_file_without_end_costs_no_memory) {
+TEST(Damage, by_a_huge_file_is_detected_without_reading_all_of_it) {
   FakeDisk disk = disk_after(1);
   disk.text_at(record_path) = std::string(8 * record_bytes_max, 'x');
   auto directory = Directory::open(disk, data_path);
@@ -113,7 +112,7 @@ TEST(Damage, of_a_file_without_end_costs_no_memory) {
   EXPECT_LT(std::ranges::count(disk.calls(), "read"), 100);
 }
 
-TEST(Damage, leaves_the_damaged_record_as_it_is) {
+TEST(Damage, is_left_untouched_by_a_failed_load) {
   FakeDisk disk = disk_after(2);
   disk.text_at(record_path)[7] ^= 1;
   const std::string before = disk.text_at(record_path);
@@ -121,7 +120,7 @@ TEST(Damage, leaves_the_damaged_record_as_it_is) {
   EXPECT_EQ(disk.text_at(record_path), before);
 }
 
-TEST(Damage, is_told_from_another_format) {
+TEST(Damage, is_distinguished_from_an_unknown_format) {
   const Error refusal = refusal_of(
       sealed("duckduckgoose record format 3\nwritten_by 0.9.0\n", "nothing that format 2 knows\n"));
   EXPECT_EQ(refusal.kind, ErrorKind::unknown_format);
@@ -131,7 +130,7 @@ TEST(Damage, is_told_from_another_format) {
                         "or run `duckduckgoose reset --data"));
 }
 
-TEST(Damage, by_losing_the_record_is_refused) {
+TEST(Damage, by_deleting_the_record_is_detected) {
   FakeDisk disk = disk_after(2);
   disk.remove_at(record_path);
   const auto loaded = load(disk);
@@ -143,7 +142,7 @@ TEST(Damage, by_losing_the_record_is_refused) {
                          "that it used to exist); if you moved the state file, move it back"));
 }
 
-TEST(Damage, is_not_done_by_a_save_that_was_cut_off) {
+TEST(Damage, is_not_caused_by_an_interrupted_save) {
   FakeDisk disk = disk_after(2);
   const auto before = load(disk).value();
   {

@@ -24,7 +24,7 @@ using testing::HasSubstr;
 using testing::StartsWith;
 using testing::UnorderedElementsAre;
 
-/// The real files of this machine, in a folder that is removed at the end.
+/// Uses the real file system, in a temporary directory that is removed afterwards.
 class OnDisk : public testing::Test {
  public:
   ~OnDisk() override { fs::remove_all(root_); }
@@ -55,7 +55,7 @@ class OnDisk : public testing::Test {
   SystemFiles files_;
 };
 
-TEST_F(OnDisk, the_directory_is_made_with_its_parents_for_its_owner_alone) {
+TEST_F(OnDisk, the_directory_and_its_parents_are_created_with_owner_only_access) {
   const auto directory = open();
   ASSERT_TRUE(directory) << directory.error().message;
   EXPECT_EQ(directory->path(), data_);
@@ -76,7 +76,7 @@ TEST_F(OnDisk, a_new_directory_has_no_record_and_keeps_what_is_saved) {
   for (const std::string& name : names()) EXPECT_EQ(mode_of(data_ + "/" + name), 0600) << name;
 }
 
-TEST_F(OnDisk, a_cordon_outlives_the_process_and_a_reset_until_it_is_ended) {
+TEST_F(OnDisk, a_cordon_survives_a_restart_and_a_reset_until_it_is_lifted) {
   {
     auto directory = open();
     EXPECT_FALSE(directory->is_cordoned());
@@ -94,7 +94,7 @@ TEST_F(OnDisk, a_cordon_outlives_the_process_and_a_reset_until_it_is_ended) {
   EXPECT_FALSE(open()->is_cordoned());
 }
 
-TEST_F(OnDisk, a_cordon_that_could_not_be_noted_is_noted_by_the_next_call) {
+TEST_F(OnDisk, a_cordon_that_could_not_be_saved_is_saved_by_the_next_call) {
   {
     auto directory = open();
     ASSERT_TRUE(directory->load());
@@ -106,7 +106,7 @@ TEST_F(OnDisk, a_cordon_that_could_not_be_noted_is_noted_by_the_next_call) {
   EXPECT_TRUE(open()->is_cordoned());
 }
 
-TEST_F(OnDisk, a_path_is_made_absolute_and_a_link_is_followed) {
+TEST_F(OnDisk, the_path_is_normalised_and_a_symlink_is_followed) {
   fs::create_directories(root_ + "/elsewhere/real");
   fs::create_directory_symlink(root_ + "/elsewhere/real", root_ + "/link");
   auto directory = Directory::open(files_, root_ + "/./x/../link/");
@@ -117,7 +117,7 @@ TEST_F(OnDisk, a_path_is_made_absolute_and_a_link_is_followed) {
   EXPECT_TRUE(fs::exists(root_ + "/elsewhere/real/record"));
 }
 
-TEST_F(OnDisk, two_never_share_the_directory) {
+TEST_F(OnDisk, the_directory_cannot_be_opened_twice) {
   auto first = open();
   ASSERT_TRUE(first);
   const auto second = open();
@@ -130,7 +130,7 @@ TEST_F(OnDisk, two_never_share_the_directory) {
   EXPECT_TRUE(open());
 }
 
-TEST_F(OnDisk, removing_the_lock_file_frees_nothing) {
+TEST_F(OnDisk, deleting_the_lock_file_does_not_release_the_lock) {
   const auto first = open();
   fs::remove(data_ + "/lock");
   const auto second = open();
@@ -150,7 +150,7 @@ TEST_F(OnDisk, a_lock_on_the_file_alone_is_respected) {
   EXPECT_TRUE(open());
 }
 
-TEST_F(OnDisk, the_directory_of_another_process_is_free_once_that_is_dead) {
+TEST_F(OnDisk, the_lock_of_another_process_is_released_when_it_dies) {
   int ready[2];
   ASSERT_EQ(pipe(ready), 0);
   const pid_t child = fork();
@@ -173,8 +173,8 @@ TEST_F(OnDisk, the_directory_of_another_process_is_free_once_that_is_dead) {
   EXPECT_TRUE(open());
 }
 
-// A record whose save has returned is there after kill -9, and the next process goes on from it.
-TEST_F(OnDisk, a_process_killed_amid_saves_has_kept_all_that_returned) {
+// A save that has returned survives kill -9, and the next process continues from it.
+TEST_F(OnDisk, killing_a_process_loses_no_completed_save) {
   for (int life = 0; life < 5; ++life) {
     int returned[2];
     ASSERT_EQ(pipe(returned), 0);
@@ -205,7 +205,7 @@ TEST_F(OnDisk, a_process_killed_amid_saves_has_kept_all_that_returned) {
   }
 }
 
-TEST_F(OnDisk, a_record_that_is_gone_is_missed) {
+TEST_F(OnDisk, a_deleted_record_is_reported_as_vanished) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(saved_record(1)));
@@ -213,7 +213,7 @@ TEST_F(OnDisk, a_record_that_is_gone_is_missed) {
   EXPECT_EQ(directory->load().error().kind, ErrorKind::vanished);
 }
 
-TEST_F(OnDisk, a_save_goes_where_the_lock_is_even_if_the_directory_was_moved) {
+TEST_F(OnDisk, a_save_goes_to_the_locked_directory_even_if_it_was_moved) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   fs::rename(data_, root_ + "/moved");
@@ -235,7 +235,7 @@ TEST_F(OnDisk, a_save_into_a_directory_that_was_removed_fails) {
                 "still exists and its disk is mounted, then restart the node");
 }
 
-TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {
+TEST_F(OnDisk, a_file_in_place_of_the_directory_is_refused) {
   std::ofstream(root_ + "/file") << "text";
   const auto directory = Directory::open(files_, root_ + "/file/4001");
   ASSERT_FALSE(directory);
@@ -245,25 +245,25 @@ TEST_F(OnDisk, a_file_in_the_place_of_the_directory_is_refused) {
                                            "data directory with --data");
 }
 
-TEST_F(OnDisk, a_pipe_in_the_place_of_the_record_does_not_hang_the_node) {
+TEST_F(OnDisk, a_fifo_in_place_of_the_record_does_not_hang_the_node) {
   auto directory = open();
   ASSERT_EQ(mkfifo((data_ + "/record").c_str(), 0600), 0);
   EXPECT_EQ(directory->load().error().kind, ErrorKind::damaged);
 }
 
-TEST_F(OnDisk, a_directory_in_the_place_of_the_record_is_refused) {
+TEST_F(OnDisk, a_directory_in_place_of_the_record_is_refused) {
   auto directory = open();
   fs::create_directory(data_ + "/record");
   EXPECT_THAT(directory->load().error().message, HasSubstr("Is a directory"));
 }
 
-TEST_F(OnDisk, a_disk_that_is_full_refuses_the_save_and_keeps_the_old_record) {
+TEST_F(OnDisk, a_save_on_a_full_disk_fails_and_keeps_the_old_record) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(saved_record(1)));
   fs::remove(data_ + "/record.new");
   fs::create_symlink("/dev/full", data_ + "/record.new");
-  // The addresses of others can wait, but the configuration binds the node.
+  // A save can omit new peer addresses if the disk is full, but not a configuration change.
   Record next = saved_record(3);
   ++next.config.token_base;
   const auto saved = directory->save(next);
@@ -275,8 +275,9 @@ TEST_F(OnDisk, a_disk_that_is_full_refuses_the_save_and_keeps_the_old_record) {
   EXPECT_EQ(open()->load().value(), saved_record(1));
 }
 
-// The command of the goose runs as the owner of the data, and root types `duckduckgoose reset`.
-TEST_F(OnDisk, root_follows_no_link_in_a_directory_of_another_user) {
+// The goose's command runs as the owner of the data directory and could plant a symlink there
+// before root runs `duckduckgoose reset`.
+TEST_F(OnDisk, root_does_not_follow_symlinks_in_another_users_directory) {
   if (geteuid() != 0) GTEST_SKIP() << "only root writes there";
   fs::create_directories(data_);
   const std::string victim = root_ + "/victim";
@@ -291,7 +292,7 @@ TEST_F(OnDisk, root_follows_no_link_in_a_directory_of_another_user) {
   EXPECT_EQ(found.st_uid, 0U);
 }
 
-TEST_F(OnDisk, a_record_is_read_while_a_node_runs) {
+TEST_F(OnDisk, the_record_can_be_read_while_a_node_is_running) {
   EXPECT_FALSE(read_record(files_, data_).value().record);
   auto directory = open();
   EXPECT_FALSE(read_record(files_, data_).value().record);
@@ -320,7 +321,7 @@ TEST_F(OnDiskDeathTest, refreshing_what_was_not_saved_is_a_bug) {
   EXPECT_DEATH((void)directory->refresh(saved_record(2)), "broken invariant");
 }
 
-TEST_F(OnDiskDeathTest, saving_without_raising_saves_is_a_bug) {
+TEST_F(OnDiskDeathTest, saving_without_incrementing_the_save_count_is_a_bug) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(saved_record(5)));

@@ -12,9 +12,9 @@ using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-constexpr int saves_made = 4;  ///< In each process: some whole, some hot, in any order.
+constexpr int saves_made = 4;  ///< Per process: a mix of full and hot saves.
 
-/// Lets each call of one process fail in turn, in each possible way.
+/// Makes each system call of one process fail in turn, in every possible way.
 template <class Judge>
 int at_every_call(const FakeDisk& disk, Judge judge) {
   int failed = 0;
@@ -51,8 +51,8 @@ TEST(FailingCall, leaves_the_old_record_or_the_new_one) {
   }
 }
 
-// The next process reads what the page cache says, and saves. That record must be right again.
-TEST(FailingCall, spoils_no_save_of_the_next_process) {
+// The next process reads from the page cache and then saves. That save must be durable.
+TEST(FailingCall, does_not_corrupt_a_save_of_the_next_process) {
   for (const int saves : {0, 1}) {
     at_every_call(disk_after(saves), [&](const auto& failing, const NodeInstance&) {
       FakeDisk next = failing.after_kill();
@@ -67,9 +67,9 @@ TEST(FailingCall, spoils_no_save_of_the_next_process) {
   }
 }
 
-TEST(FailingCall, is_named_in_a_sentence_that_says_what_to_do) {
+TEST(FailingCall, is_reported_with_the_error_and_how_to_fix_it) {
   at_every_call(disk_after(1), [&](const FakeDisk&, const NodeInstance& life) {
-    if (!life.error) return;  // closing what was only read, or a lock file that is not there
+    if (!life.error) return;  // a harmless failure: close after a read, or a missing lock file
     const std::string& message = life.error->message;
     EXPECT_THAT(life.error->kind, AnyOf(ErrorKind::disk, ErrorKind::full));
     EXPECT_THAT(message, StartsWith("cannot "));
@@ -79,9 +79,9 @@ TEST(FailingCall, is_named_in_a_sentence_that_says_what_to_do) {
   });
 }
 
-/// The numbers of the calls with this beginning of their names that the saves of one process make
-/// on `disk`. A file that is closed was synced before. The calls that only make room for the next
-/// save do not count.
+/// The positions of the system calls that one process's saves make on `disk`, limited to those
+/// whose names start with `only`. Omits close, because the file has already been synced, and the
+/// calls that only reserve space for the next save.
 std::vector<int> calls_of_saves(FakeDisk disk, const std::string& only = "") {
   live(disk, saves_made);
   const std::vector<std::string>& calls = disk.calls();
@@ -97,7 +97,7 @@ std::vector<int> calls_of_saves(FakeDisk disk, const std::string& only = "") {
   return numbers;
 }
 
-TEST(FailingCall, of_a_save_is_always_noticed) {
+TEST(FailingCall, during_a_save_is_always_noticed) {
   for (const int saves : {0, 1}) {
     const std::vector<int> numbers = calls_of_saves(disk_after(saves));
     EXPECT_GT(numbers.size(), 20U);
@@ -113,7 +113,7 @@ TEST(FailingCall, of_a_save_is_always_noticed) {
   }
 }
 
-TEST(FailingCall, that_writes_only_a_part_is_no_failure) {
+TEST(FailingCall, is_not_assumed_after_a_short_write) {
   const FakeDisk disk = disk_after(1);
   for (int call = 1;; ++call) {
     FakeDisk slow = disk;
@@ -127,11 +127,11 @@ TEST(FailingCall, that_writes_only_a_part_is_no_failure) {
   }
 }
 
-/// After a failed fsync the kernel takes the lost pages for clean, and the next fsync reports
+/// After a failed fsync, the kernel marks the lost pages as clean, and the next fsync reports
 /// success.
-TEST(FailingCall, m35_a_failed_fsync_is_never_retried_nor_believed) {
+TEST(FailingCall, m35_a_failed_fsync_is_never_retried_or_ignored) {
   std::vector<int> syncs = calls_of_saves(disk_after(0), "fsync");
-  ASSERT_EQ(syncs.size(), 6U);  // file and names, twice, and the mark that the first save leaves
+  ASSERT_EQ(syncs.size(), 6U);  // file and directory twice, and the first save's marker
   const std::vector<int> hot_syncs = calls_of_saves(disk_after(0), "fdatasync");
   ASSERT_EQ(hot_syncs.size(), 2U);
   syncs.insert(syncs.end(), hot_syncs.begin(), hot_syncs.end());

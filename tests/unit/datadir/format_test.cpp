@@ -21,25 +21,25 @@ std::string with(std::string text, const std::string& what, const std::string& i
   return text.replace(at, what.size(), instead);
 }
 
-/// Why the sealed text is refused; "" if it is not.
+/// The reason why `text` is refused once it has valid checksums, or "" if it is accepted.
 std::string complaint(const std::string& text) {
   const auto record = from_text(resealed(text));
   return record ? "" : record.error().detail;
 }
 
-TEST(Format, is_the_one_that_the_page_specifies) {
+TEST(Format, matches_the_example_in_the_documentation) {
   std::ifstream page(DDG_SOURCE_DIR "/docs/state-file.md");
   const std::string text((std::istreambuf_iterator<char>(page)), {});
   Record record = full_record();
-  record.cluster.name = "duck-island";  // the other name is only in older records
+  record.cluster.name = "duck-island";  // the documentation's example uses this name
   EXPECT_THAT(text, HasSubstr("```\n" + to_text(record, "0.1.0") + "```\n"));
 }
 
-TEST(Format, gives_back_every_field) {
+TEST(Format, round_trips_every_field) {
   EXPECT_EQ(from_text(to_text(full_record(), "0.1.0")), full_record());
 }
 
-TEST(Format, gives_back_the_extremes) {
+TEST(Format, round_trips_extreme_values) {
   constexpr auto most = std::numeric_limits<std::uint64_t>::max();
   Record record;
   record.node.id = NodeId{most};
@@ -58,14 +58,14 @@ TEST(Format, gives_back_the_extremes) {
   EXPECT_EQ(from_text(to_text(record, "0.1.0")), record);
 }
 
-// No release has written such records, but test clusters may still have them.
+// No release has written such records, but test clusters might still have them.
 TEST(Format, reads_a_nonce_of_64_bits) {
   const std::string old =
       with(full_body(), "nonce=fedcba98765432100000000000000000", "nonce=18364758544493064720");
   EXPECT_EQ(from_text(resealed(old)), full_record());
 }
 
-TEST(Format, gives_back_every_byte_of_a_text) {
+TEST(Format, round_trips_arbitrary_bytes_in_strings) {
   Record record = full_record();
   record.cluster.name.clear();
   for (int byte = 0; byte < 256; ++byte) record.cluster.name += static_cast<char>(byte);
@@ -75,7 +75,7 @@ TEST(Format, gives_back_every_byte_of_a_text) {
   EXPECT_EQ(from_text(text), record);
 }
 
-TEST(Format, has_one_slot_or_none) {
+TEST(Format, allows_at_most_one_slot) {
   Record record = full_record();
   record.slot = "localhost:4001";
   const std::string text = to_text(record, "0.1.0");
@@ -85,7 +85,7 @@ TEST(Format, has_one_slot_or_none) {
   EXPECT_THAT(complaint(full_body() + line + line), HasSubstr("field slot appears more than once"));
 }
 
-TEST(Format, is_text_that_harms_no_terminal) {
+TEST(Format, escapes_terminal_control_characters) {
   Record record = full_record();
   record.addresses = {"\x1b[2J", "\u009b2J", "\x7f", "\r", "ü"};
   const std::string text = to_text(record, "0.1.0");
@@ -96,15 +96,15 @@ TEST(Format, is_text_that_harms_no_terminal) {
   EXPECT_THAT(text, HasSubstr("known address=\"ü\"\n"));
 }
 
-// A newer version of the same format may have more fields. They are ignored, and decide nothing.
-TEST(Format, ignores_what_it_does_not_know) {
+// A newer version can add fields without changing the format.
+TEST(Format, ignores_unknown_fields_and_attributes) {
   std::string text =
       with(full_body(), "starts 3\n", "starts 3\nlanguage \"fr\"\nstarts_often 9\n\n");
   text = with(text, "may_lead=no", "rack=\"a \\x22 may_lead=yes\" may_lead=no weight=3");
   EXPECT_EQ(from_text(resealed(text)), full_record());
 }
 
-TEST(Format, refuses_a_field_that_is_missing_or_there_twice) {
+TEST(Format, refuses_a_missing_or_duplicate_field) {
   EXPECT_EQ(complaint(with(full_body(), "term 7\n", "")), "field term is missing");
   EXPECT_EQ(complaint(with(full_body(), "term 7\n", "term 7\nterm 7\n")),
             "field term appears more than once");
@@ -113,7 +113,7 @@ TEST(Format, refuses_a_field_that_is_missing_or_there_twice) {
               HasSubstr("field seen"));
 }
 
-TEST(Format, takes_numbers_exactly_or_not_at_all) {
+TEST(Format, refuses_malformed_and_out_of_range_numbers) {
   for (const char* number : {"", "-1", "+7", "07", "7.0", "7e0", "0x7", "7 ", " 7", "7\r", "seven",
                              "18446744073709551616"}) {
     EXPECT_THAT(complaint(with(full_body(), "term 7\n", std::string("term ") + number + "\n")),
@@ -125,7 +125,7 @@ TEST(Format, takes_numbers_exactly_or_not_at_all) {
   EXPECT_THAT(complaint(with(full_body(), "voters 3", "voters 2147483648")), HasSubstr("voters"));
 }
 
-TEST(Format, takes_words_exactly_or_not_at_all) {
+TEST(Format, refuses_malformed_ids_keywords_and_strings) {
   const std::pair<const char*, const char*> changes[] = {
       {"node.may_lead yes", "node.may_lead true"},
       {"voted_for 9f3c1a7be204d856", "voted_for 9F3C1A7BE204D856"},
@@ -147,7 +147,7 @@ TEST(Format, takes_words_exactly_or_not_at_all) {
   }
 }
 
-TEST(Format, refuses_what_is_no_record) {
+TEST(Format, refuses_text_without_a_header) {
   EXPECT_EQ(complaint(""), "it does not start with a state file header");
   EXPECT_EQ(complaint("duckduckgoose record format 2\n"),
             "it does not start with a state file header");
@@ -155,7 +155,7 @@ TEST(Format, refuses_what_is_no_record) {
             "it does not start with a state file header");
 }
 
-TEST(Format, says_which_version_wrote_another_format) {
+TEST(Format, reports_which_version_wrote_an_unknown_format) {
   for (const char* format : {"0", "3", "02", "2 ", "1 ", "x"}) {
     const auto record =
         from_text(resealed(with(full_body(), "format 2", std::string("format ") + format)));
@@ -167,11 +167,11 @@ TEST(Format, says_which_version_wrote_another_format) {
 }
 
 // CRC-64/XZ and its published check value.
-TEST(Format, has_the_checksum_of_xz) {
+TEST(Format, uses_the_crc64_of_xz) {
   EXPECT_THAT(sealed("", "123456789"), HasSubstr("\ncold bytes=9 crc64=995dc9bbdf1939fa\nend "));
 }
 
-TEST(Format, of_a_record_of_five_voters_has_about_a_kilobyte) {
+TEST(Format, needs_less_than_1600_bytes_for_five_voters) {
   Record record = full_record();
   record.config.members.resize(5, record.config.members[0]);
   record.config.removed.clear();
@@ -180,8 +180,8 @@ TEST(Format, of_a_record_of_five_voters_has_about_a_kilobyte) {
   EXPECT_LT(to_text(record, "0.1.0").size(), 1600U);
 }
 
-// A vote, a won election, and the configuration that this changes fit into one sector. The checksum
-// in it binds it to the rest of the record.
+// Everything that a vote or a won election changes fits into one sector. A checksum in that sector
+// ties it to the rest of the record.
 TEST(Format, keeps_what_changes_at_an_election_in_its_first_sector) {
   Record later = full_record();
   const std::string before = to_text(later, "0.1.0");
@@ -201,7 +201,7 @@ TEST(Format, keeps_what_changes_at_an_election_in_its_first_sector) {
   EXPECT_THAT(mixed.error().detail, HasSubstr("its first 512 bytes end with \"cold bytes="));
 }
 
-/// A record that has seen so many peers. The first one has `saves` saves, and the others have more.
+/// A record that has seen `peers` peers, whose save counts increase from `saves`.
 Record seer(std::size_t peers, std::uint64_t saves) {
   Record record = full_record();
   record.seen.resize(peers, record.seen[0]);
@@ -209,7 +209,7 @@ Record seer(std::size_t peers, std::uint64_t saves) {
   return record;
 }
 
-/// How many peers have their saves in the cold part.
+/// The number of peers whose save count is stored in the cold part.
 std::size_t cold_saves(const Record& record) {
   const std::string text = to_text(record, "0.1.0");
   EXPECT_EQ(from_text(text), record);
@@ -221,7 +221,7 @@ std::size_t cold_saves(const Record& record) {
   return count;
 }
 
-TEST(Format, gives_back_a_record_by_its_first_sector_alone_where_the_rest_is_known) {
+TEST(Format, parses_only_the_first_sector_if_the_rest_is_known) {
   Record record = full_record();
   const Record known = record;
   record.saves = 13;
@@ -242,7 +242,7 @@ TEST(Format, gives_back_a_record_by_its_first_sector_alone_where_the_rest_is_kno
   EXPECT_FALSE(from_hot_part(text, stranger));
 }
 
-TEST(Format, has_the_saves_of_as_many_peers_in_its_first_sector_as_fit) {
+TEST(Format, stores_as_many_peer_save_counts_in_the_first_sector_as_fit) {
   EXPECT_EQ(cold_saves(seer(0, 1)), 0U);
   EXPECT_EQ(cold_saves(seer(4, std::numeric_limits<std::uint64_t>::max() - 4)), 0U);
   EXPECT_EQ(cold_saves(seer(30, 1'000'000)), 0U);
@@ -251,7 +251,7 @@ TEST(Format, has_the_saves_of_as_many_peers_in_its_first_sector_as_fit) {
   EXPECT_THAT(to_text(seer(3, 9), "0.1.0"), HasSubstr("\nseen.saves 9 10 11\n"));
 }
 
-TEST(Format, fits_its_first_sector_to_the_byte) {
+TEST(Format, pads_the_hot_part_to_exactly_one_sector) {
   for (std::uint64_t saves = 1; saves < 1'000'000'000'000; saves *= 10) {
     for (const std::size_t peers : {20U, 21U, 22U, 23U, 24U, 40U, 62U}) {
       const Record record = seer(peers, saves);
@@ -262,7 +262,7 @@ TEST(Format, fits_its_first_sector_to_the_byte) {
   }
 }
 
-TEST(Format, refuses_saves_that_do_not_fit_its_peers) {
+TEST(Format, refuses_save_counts_that_are_malformed_or_do_not_match_the_peers) {
   EXPECT_EQ(complaint(with(full_body(), "seen.saves 9", "seen.saves 9 9")),
             "field seen.saves has too many entries");
   EXPECT_THAT(complaint(with(full_body(), "seen.saves 9", "seen.saves none")),
@@ -274,8 +274,8 @@ TEST(Format, refuses_saves_that_do_not_fit_its_peers) {
   }
 }
 
-// If the head is too long, there is no room for the lines that end it.
-TEST(Format, refuses_a_first_part_of_another_length) {
+// If the head is too long, there is no room for the checksum lines.
+TEST(Format, refuses_a_hot_part_that_is_too_long) {
   for (const std::size_t length : {300U, 600U, 1000U}) {
     const std::string head = full_body().substr(0, full_body().find("\n\n") + 1);
     const std::string longer = head + "more " + std::string(length, 'x') + "\n";
@@ -284,15 +284,15 @@ TEST(Format, refuses_a_first_part_of_another_length) {
   }
 }
 
-/// "bytes=B crc64=C" of these bytes.
+/// The "bytes=B crc64=C" text for `bytes`.
 std::string sum_of(const std::string& bytes) {
   const std::string text = sealed("", bytes);
   const auto at = text.find("cold bytes=") + 5;
   return text.substr(at, text.find('\n', at) - at);
 }
 
-// The hot part is not filled up with dots; everything else is right.
-TEST(Format, refuses_a_first_part_that_is_not_filled_up) {
+// The dots that pad the hot part are missing, but everything else is valid.
+TEST(Format, refuses_a_hot_part_without_padding) {
   Record record;
   record.node.id = NodeId{1};
   record.cluster.name.clear();
@@ -318,9 +318,9 @@ TEST(Format, reads_format_1) {
   EXPECT_FALSE(from_text(text + "\n"));
 }
 
-// A text with a right checksum may say anything. Each one gets an answer, and a record that was
-// read is written in the same way again.
-TEST(Format, answers_every_text) {
+// Text with valid checksums can still contain anything. The parser must not crash, and any record
+// that it accepts must round-trip.
+TEST(Format, handles_randomly_mutated_text) {
   std::mt19937 prng(35);
   const std::string whole = full_body();
   const std::string bytes = "\n\n  \"\"\\x=0179afnoys.\x80\xc3\xff";

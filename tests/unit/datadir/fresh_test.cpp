@@ -31,9 +31,9 @@ TEST(Fresh, record_can_be_saved_as_the_first) {
   EXPECT_EQ(directory->load().value(), record);
 }
 
-// An id depends on nothing that two nodes may have in common: not on the name, not on the
-// millisecond, and on no address.
-TEST(Fresh, m37_ids_of_nodes_alike_in_all_else_differ) {
+// An id depends on nothing that two nodes might share, such as the cluster name, the start time or
+// an address.
+TEST(Fresh, m37_otherwise_identical_nodes_get_different_ids) {
   std::set<std::uint64_t> ids;
   int bits = 0;
   for (int node = 0; node < 1000; ++node) {
@@ -49,7 +49,7 @@ TEST(Fresh, m37_ids_of_nodes_alike_in_all_else_differ) {
   EXPECT_NEAR(bits, 32'000, 1'000);  // 8 standard deviations
 }
 
-TEST(Fresh, m37_id_stays_when_the_address_changes) {
+TEST(Fresh, m37_id_does_not_change_with_the_address) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());

@@ -24,7 +24,7 @@ using How = FakeDisk::Fault::How;
 
 constexpr const char* version = "0.3.0";
 
-/// The directory after this process has saved once.
+/// Opens the directory and saves once.
 Directory saved_once(Files& files, const std::string& path, std::uint64_t saves = 1) {
   auto directory = Directory::open(files, path);
   EXPECT_TRUE(directory->load());
@@ -49,15 +49,16 @@ testing::Matcher<std::vector<std::string>> is_whole() {
                      "close", "open record.new", "write", "close");
 }
 
-TEST(HotSave, is_one_write_and_one_sync_and_moves_no_name) {
+TEST(HotSave, needs_one_write_one_sync_and_no_rename) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), is_hot());
   EXPECT_EQ(directory.load().value(), saved_record(2));
 }
 
-// A new node costs a new file. If there is no space for it, the cluster must not end.
-TEST(HotSave, goes_on_after_a_refresh_that_found_no_space) {
+// Saving a new peer's address needs a new file. A lack of space for that file must not bring the
+// cluster down.
+TEST(HotSave, still_works_after_a_refresh_ran_out_of_space) {
   Record learnt = saved_record(1);
   learnt.addresses.emplace_back("localhost:4099");
   for (const int call : {1, 2}) {  // open, write
@@ -73,8 +74,8 @@ TEST(HotSave, goes_on_after_a_refresh_that_found_no_space) {
   }
 }
 
-// The first save of a process is a whole one, so it needs free blocks.
-TEST(Directory, can_be_used_by_the_next_process_although_the_disk_is_full) {
+// A process's first save rewrites the whole file, so it needs free blocks.
+TEST(Directory, can_be_used_by_the_next_process_even_if_the_disk_is_full) {
   FakeDisk disk;
   EXPECT_FALSE(live(disk, 3).error);
   disk.fill();
@@ -85,8 +86,8 @@ TEST(Directory, can_be_used_by_the_next_process_although_the_disk_is_full) {
   }
 }
 
-// A vote must not fail because this node has also learnt something.
-TEST(HotSave, leaves_out_what_was_learnt_if_there_is_no_space) {
+// A vote must not fail just because the node has also learnt a new address.
+TEST(HotSave, omits_new_addresses_if_the_disk_is_full) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record learnt = saved_record(2);
@@ -100,8 +101,8 @@ TEST(HotSave, leaves_out_what_was_learnt_if_there_is_no_space) {
   EXPECT_EQ(directory.load().value(), left);
 }
 
-// Without this the node would accept that copy after its next start.
-TEST(HotSave, forgets_no_old_copy_because_there_is_no_space) {
+// Otherwise the node would accept that copy after its next restart.
+TEST(HotSave, still_remembers_an_old_copy_if_the_disk_is_full) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record met = saved_record(2);
@@ -117,7 +118,7 @@ TEST(HotSave, forgets_no_old_copy_because_there_is_no_space) {
   EXPECT_EQ(directory.load().value()->seen, met.seen);
 }
 
-TEST(HotSave, is_for_what_elections_change_and_for_nothing_else) {
+TEST(HotSave, is_used_only_for_the_fields_that_elections_change) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record record = saved_record(1);
@@ -139,9 +140,9 @@ TEST(HotSave, is_for_what_elections_change_and_for_nothing_else) {
   EXPECT_THAT(save([](Record&) {}), is_hot());
 }
 
-// A refresh saves the cold part at a moment when nothing waits for it. So the next election need
-// not.
-TEST(HotSave, follows_a_refresh_of_all_that_is_cold) {
+// A refresh saves the cold part while nothing is waiting for it, so that the next election does not
+// have to.
+TEST(HotSave, is_possible_after_a_refresh_has_saved_the_cold_part) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record record = saved_record(1);
@@ -158,7 +159,7 @@ TEST(HotSave, follows_a_refresh_of_all_that_is_cold) {
   EXPECT_THAT(calls_of_save(disk, directory, record), is_hot());
 }
 
-TEST(HotSave, can_be_foreseen) {
+TEST(HotSave, is_predicted_by_is_hot) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
@@ -169,9 +170,9 @@ TEST(HotSave, can_be_foreseen) {
   }
 }
 
-// A refresh that fails or is cut off loses nothing that binds the node. It is the last thing that
-// the process does.
-TEST(HotSave, loses_nothing_by_a_refresh_that_fails) {
+// A failed or interrupted refresh loses nothing that safety depends on. After the failure, the
+// process can no longer save.
+TEST(HotSave, loses_nothing_if_a_refresh_fails) {
   Record refreshed = saved_record(1);
   refreshed.addresses = {"[::1]:9"};
   for (const How how : {How::power_off, How::error, How::error_behind}) {
@@ -190,8 +191,8 @@ TEST(HotSave, loses_nothing_by_a_refresh_that_fails) {
   }
 }
 
-// The record of an earlier process may be in the page cache only.
-TEST(HotSave, is_never_the_first_of_a_process) {
+// The record of an earlier process might exist only in the page cache.
+TEST(HotSave, is_never_used_for_the_first_save_of_a_process) {
   FakeDisk disk = disk_after(1);
   auto directory = Directory::open(disk, data_path);
   ASSERT_EQ(directory->load().value(), saved_record(1));
@@ -200,14 +201,14 @@ TEST(HotSave, is_never_the_first_of_a_process) {
   EXPECT_THAT(calls, testing::Not(Contains("pwrite")));
 }
 
-TEST(HotSave, goes_on_when_the_directory_object_moves) {
+TEST(HotSave, still_works_after_the_directory_object_is_moved) {
   FakeDisk disk;
   Directory first = saved_once(disk, data_path);
   Directory second = std::move(first);
   EXPECT_THAT(calls_of_save(disk, second, saved_record(2)), is_hot());
 }
 
-TEST(HotSave, that_writes_only_a_part_makes_the_record_be_replaced) {
+TEST(HotSave, falls_back_to_a_full_save_after_a_short_write) {
   for (const auto how : {FakeDisk::Fault::How::short_write, FakeDisk::Fault::How::no_write}) {
     FakeDisk disk;
     Directory directory = saved_once(disk, data_path);
@@ -219,7 +220,7 @@ TEST(HotSave, that_writes_only_a_part_makes_the_record_be_replaced) {
   }
 }
 
-TEST(HotSave, after_a_reset_changes_nothing_that_was_kept_aside) {
+TEST(HotSave, after_a_reset_does_not_modify_the_backup) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   ASSERT_TRUE(directory.reset());
@@ -229,7 +230,7 @@ TEST(HotSave, after_a_reset_changes_nothing_that_was_kept_aside) {
   EXPECT_EQ(directory.load().value(), saved_record(2));
 }
 
-TEST(HotSave, follows_a_record_of_format_1_that_was_replaced) {
+TEST(HotSave, is_used_only_after_a_format_1_record_has_been_rewritten) {
   FakeDisk disk = disk_after(1);
   disk.text_at(record_path) = text_of_format_1;
   auto directory = Directory::open(disk, data_path);
@@ -238,7 +239,7 @@ TEST(HotSave, follows_a_record_of_format_1_that_was_replaced) {
   EXPECT_THAT(calls_of_save(disk, *directory, saved_record(14)), is_hot());
 }
 
-/// Removes the record just after a save has looked where it is.
+/// Removes the record just after a hot save has checked that it is in place.
 class Meddled final : public FakeDisk {
  public:
   Result<void> sync_data(Handle file) override {
@@ -247,7 +248,7 @@ class Meddled final : public FakeDisk {
   }
 };
 
-TEST(HotSave, into_a_file_that_is_removed_meanwhile_is_made_again) {
+TEST(HotSave, falls_back_to_a_full_save_if_the_file_is_removed_meanwhile) {
   Meddled disk;
   Directory directory = saved_once(disk, data_path);
   const auto calls = calls_of_save(disk, directory, saved_record(2));
@@ -258,7 +259,7 @@ TEST(HotSave, into_a_file_that_is_removed_meanwhile_is_made_again) {
   }
 }
 
-/// For so many reads, a reader sees a hot part that is only half written.
+/// Shows a half-written hot part to the next `looks` reads.
 class Blurred final : public FakeDisk {
  public:
   int looks = 0;
@@ -273,7 +274,7 @@ class Blurred final : public FakeDisk {
   }
 };
 
-TEST(HotSave, is_read_again_while_it_is_under_way_but_not_for_ever) {
+TEST(HotSave, in_progress_makes_a_reader_retry_a_limited_number_of_times) {
   Blurred disk;
   const Directory directory = saved_once(disk, data_path);
   disk.looks = 5;
@@ -283,7 +284,7 @@ TEST(HotSave, is_read_again_while_it_is_under_way_but_not_for_ever) {
   EXPECT_EQ(disk.looks, 1000 - 6);
 }
 
-/// The real files of this machine, in a folder that is removed at the end.
+/// Uses the real file system, in a temporary directory that is removed afterwards.
 class HotSaveOnDisk : public testing::Test {
  public:
   ~HotSaveOnDisk() override { fs::remove_all(data_); }
@@ -309,7 +310,7 @@ class HotSaveOnDisk : public testing::Test {
   std::string record_ = data_ + "/record";
 };
 
-TEST_F(HotSaveOnDisk, stays_in_its_file_until_more_changes) {
+TEST_F(HotSaveOnDisk, reuses_the_file_until_the_cold_part_changes) {
   Directory directory = saved_once(files_, data_);
   struct stat first{};
   ASSERT_EQ(stat(record_.c_str(), &first), 0);
@@ -325,8 +326,9 @@ TEST_F(HotSaveOnDisk, stays_in_its_file_until_more_changes) {
   }
 }
 
-// The record that a save has promised must be found under its name, and no copy of it may change.
-TEST_F(HotSaveOnDisk, finds_that_its_file_was_moved_replaced_linked_or_cut) {
+// After a save, the new record must be at the expected path, and no copy of the old one must have
+// changed.
+TEST_F(HotSaveOnDisk, notices_if_the_file_was_moved_replaced_linked_or_resized) {
   const std::string aside = data_ + "/aside";
   const std::string old = to_text(saved_record(1), version);
   const std::vector<std::pair<std::string, std::function<void()>>> meddlings = {
@@ -360,15 +362,15 @@ TEST_F(HotSaveOnDisk, finds_that_its_file_was_moved_replaced_linked_or_cut) {
   }
 }
 
-// If somebody edits the file in place, the record is damaged or right, but never an old one.
-TEST_F(HotSaveOnDisk, over_a_file_that_was_changed_in_place_never_gives_an_old_record) {
+// If someone edits the file in place, the record is either correct or reported as corrupt.
+TEST_F(HotSaveOnDisk, never_yields_an_old_record_after_the_file_was_edited_in_place) {
   Directory directory = saved_once(files_, data_);
   std::fstream(record_, std::ios::in | std::ios::out).seekp(0) << to_text(saved_record(0), "9.9.9");
   ASSERT_EQ(fs::file_size(record_), to_text(saved_record(1), version).size());
   ASSERT_TRUE(directory.save(saved_record(2)));
   EXPECT_EQ(directory.load().value(), saved_record(2));
   std::fstream(record_, std::ios::in | std::ios::out).seekp(600) << "x";
-  ASSERT_TRUE(directory.save(saved_record(3)));  // whole
+  ASSERT_TRUE(directory.save(saved_record(3)));  // a full save
   std::fstream(record_, std::ios::in | std::ios::out).seekp(600) << "x";
   ASSERT_TRUE(directory.save(saved_record(4)));
   EXPECT_EQ(directory.load().error().kind, ErrorKind::damaged);

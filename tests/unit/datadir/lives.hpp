@@ -15,15 +15,15 @@ namespace duckduckgoose::datadir {
 inline constexpr const char* data_path = "/var/lib/duck";
 inline constexpr const char* record_path = "/var/lib/duck/record";
 
-/// The results of one process, up to its end.
+/// What one process loaded and saved before it exited or failed.
 struct NodeInstance {
   std::optional<Error> error;  ///< The first error.
   std::optional<Record> loaded;
-  std::optional<Record> saved;    ///< The last save that has returned successfully.
-  std::vector<Record> attempted;  ///< The saves that were begun after that one.
+  std::optional<Record> saved;    ///< The last save that returned successfully.
+  std::vector<Record> attempted;  ///< The saves that were started after that one.
 };
 
-/// One process: opens, loads, and saves `saves` times.
+/// Simulates one process, which opens the directory, loads the record and saves `saves` times.
 inline NodeInstance live(FakeDisk& disk, int saves) {
   NodeInstance life;
   auto directory = Directory::open(disk, data_path);
@@ -51,14 +51,14 @@ inline NodeInstance live(FakeDisk& disk, int saves) {
   return life;
 }
 
-/// The answer of load() for this disk.
+/// The result of Directory::load() on this disk.
 inline Expected<std::optional<Record>> load(FakeDisk disk) {
   auto directory = Directory::open(disk, data_path);
   if (!directory) return std::unexpected(directory.error());
   return directory->load();
 }
 
-/// A disk after `saves` saves. The machine was then switched off in order.
+/// A disk after `saves` saves and a clean shutdown.
 inline FakeDisk disk_after(int saves) {
   FakeDisk disk;
   if (saves == 0) return disk;
@@ -71,7 +71,8 @@ inline FakeDisk disk_after(int saves) {
   return disk;
 }
 
-/// True if `found` is the record of the last successful save, or of a save that was begun after it.
+/// True if `found` is the record of the last successful save, or of a save that was started after
+/// it.
 inline bool is_allowed(const std::optional<Record>& found, const NodeInstance& life,
                        const std::optional<Record>& before) {
   if (found == (life.saved ? life.saved : before)) return true;

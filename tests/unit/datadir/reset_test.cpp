@@ -15,7 +15,7 @@ Expected<std::optional<std::string>> reset(FakeDisk& disk) {
   return directory->reset();
 }
 
-TEST(Reset, keeps_the_record_aside_and_says_where) {
+TEST(Reset, keeps_a_backup_of_the_record_and_returns_its_path) {
   FakeDisk disk = disk_after(2);
   const std::string text = disk.text_at(record_path);
   EXPECT_EQ(reset(disk).value(), "/var/lib/duck/record.reset-1");
@@ -23,7 +23,7 @@ TEST(Reset, keeps_the_record_aside_and_says_where) {
   EXPECT_EQ(load(disk).value(), std::nullopt);
 }
 
-TEST(Reset, overwrites_no_earlier_one) {
+TEST(Reset, does_not_overwrite_an_earlier_backup) {
   FakeDisk disk = disk_after(1);
   ASSERT_TRUE(reset(disk));
   ASSERT_FALSE(live(disk, 2).error);
@@ -31,13 +31,13 @@ TEST(Reset, overwrites_no_earlier_one) {
   EXPECT_TRUE(disk.has("/var/lib/duck/record.reset-1"));
 }
 
-TEST(Reset, of_a_directory_without_a_record_keeps_nothing) {
+TEST(Reset, creates_no_backup_if_there_is_no_record) {
   FakeDisk disk = disk_after(0);
   EXPECT_EQ(reset(disk).value(), std::nullopt);
   EXPECT_EQ(load(disk).value(), std::nullopt);
 }
 
-TEST(Reset, is_the_way_out_of_a_damaged_record) {
+TEST(Reset, recovers_from_a_corrupt_record) {
   FakeDisk disk = disk_after(1);
   disk.text_at(record_path) = "nonsense";
   ASSERT_FALSE(load(disk));
@@ -46,7 +46,7 @@ TEST(Reset, is_the_way_out_of_a_damaged_record) {
   EXPECT_EQ(load(disk).value(), std::nullopt);
 }
 
-TEST(Reset, is_the_way_out_of_a_vanished_record) {
+TEST(Reset, recovers_from_a_missing_record) {
   FakeDisk disk = disk_after(1);
   disk.remove_at(record_path);
   ASSERT_FALSE(load(disk));
@@ -54,7 +54,7 @@ TEST(Reset, is_the_way_out_of_a_vanished_record) {
   EXPECT_EQ(load(disk).value(), std::nullopt);
 }
 
-TEST(Reset, leaves_a_directory_that_a_new_node_can_use_at_once) {
+TEST(Reset, leaves_a_directory_that_a_new_node_can_use_immediately) {
   FakeDisk disk = disk_after(1);
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->reset());
@@ -63,7 +63,7 @@ TEST(Reset, leaves_a_directory_that_a_new_node_can_use_at_once) {
   EXPECT_EQ(directory->load().value(), saved_record(1));
 }
 
-TEST(Reset, that_fails_or_is_cut_off_leaves_the_old_record_or_none) {
+TEST(Reset, that_fails_or_is_interrupted_leaves_the_old_record_or_none) {
   const FakeDisk disk = disk_after(1);
   const std::optional<Record> before = load(disk).value();
   for (const How how : {How::power_off, How::error, How::error_behind}) {
@@ -84,7 +84,7 @@ TEST(Reset, that_fails_or_is_cut_off_leaves_the_old_record_or_none) {
   }
 }
 
-TEST(Reset, of_a_directory_with_too_many_kept_records_is_refused) {
+TEST(Reset, is_refused_if_there_are_too_many_backups) {
   FakeDisk disk = disk_after(1);
   for (int number = 1; number <= Directory::resets_max; ++number) {
     ASSERT_TRUE(reset(disk));

@@ -37,8 +37,8 @@ inline Record full_record() {
   return record;
 }
 
-/// The full record after its `saves`-th save. It differs from all others: mostly from the one
-/// before only in the hot part, and each third time in the cold part, too.
+/// A distinct record for each value of `saves`. Consecutive records differ in the hot part, and
+/// every third one also differs in the cold part.
 inline Record saved_record(std::uint64_t saves) {
   Record record = full_record();
   record.saves = saves;
@@ -49,7 +49,7 @@ inline Record saved_record(std::uint64_t saves) {
   return record;
 }
 
-/// A text with right checksums, whatever it says. The lines before the first empty one are the hot
+/// Adds valid checksums to arbitrary text. The lines before the first empty line become the hot
 /// part.
 inline std::string resealed(std::string_view text) {
   const std::size_t gap = text.find("\n\n");
@@ -57,7 +57,7 @@ inline std::string resealed(std::string_view text) {
   return sealed(text.substr(0, gap + 1), text.substr(gap + 2));
 }
 
-/// The full record as resealed() takes it.
+/// The full record in the form that resealed() expects.
 inline std::string full_body() {
   const std::string text = to_text(full_record(), "0.1.0");
   return text.substr(0, text.find("....")) + "\n" + text.substr(hot_bytes);

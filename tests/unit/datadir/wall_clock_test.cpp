@@ -15,8 +15,8 @@ namespace {
 namespace fs = std::filesystem;
 using std::chrono::milliseconds;
 
-// Two nodes that differ only in their `born` do the same, whatever happens to them.
-TEST(WallClock, m36_decides_nothing_in_the_core) {
+// Two nodes that differ only in `born` respond identically to the same events.
+TEST(WallClock, m36_does_not_affect_the_core) {
   const auto node_born = [](std::uint64_t born) {
     Record record = full_record();
     record.node.born = born;
@@ -52,8 +52,8 @@ TEST(WallClock, m36_only_sets_born_in_a_fresh_record) {
   EXPECT_EQ(past, future);
 }
 
-// Which record is the right one depends on the file names alone, and not on the times of the files.
-TEST(WallClock, m36_chooses_no_file) {
+// The choice of state file depends only on file names, never on timestamps.
+TEST(WallClock, m36_does_not_affect_which_file_is_loaded) {
   std::string root = testing::TempDir() + "ddg-clock-XXXXXX";
   ASSERT_NE(mkdtemp(root.data()), nullptr);
   SystemFiles files;
