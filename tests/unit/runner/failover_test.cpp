@@ -8,7 +8,8 @@
 namespace duckduckgoose::runner::testing {
 namespace {
 
-/// Three nodes, each with a runner for a service that has a virtual IP. The goose has the service.
+/// Three nodes, each with a runner for a service that has a virtual IP. The service runs on the
+/// goose's machine.
 struct ServiceOnGoose {
   ServiceOnGoose(std::uint64_t seed, bool is_guarded) : cluster{seed} {
     cluster.on_program = [this](const fake::Program& it) {

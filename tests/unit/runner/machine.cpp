@@ -88,7 +88,7 @@ void Machine::hear(net::LocalConnection& line, std::string_view text) {
   }
 }
 
-/// As a node does it whose goose gives it the name. A token is given only once.
+/// Responds like a node to which the goose has granted the name. Each token starts only one turn.
 names::RunnerResponse Machine::answer_to(const names::RunnerRequest& ask) const {
   const bool wants = ask.is == names::ClaimState::waits && ask.token != told.token;
   const bool has = ask.is == names::ClaimState::runs || ask.is == names::ClaimState::leaves;

@@ -20,32 +20,33 @@ namespace duckduckgoose::runner::testing {
 
 using namespace std::chrono_literals;
 
-/// `duckduckgoose run --name mail -- command` with its keeper on a fake machine. Both are the
-/// code for users. The test plays the node of the machine, and decides how the programs behave.
-/// Time passes only while the test waits, and each run is the same.
+/// Runs `duckduckgoose run --name mail -- command` and its keeper on a fake machine, using the
+/// production code. The test plays the local node and decides how the programs behave. Time
+/// advances only while the test waits, so every run is deterministic.
 class Machine {
  public:
-  /// `adapt` may add hooks, a health check and addresses.
+  /// `adapt` can add hooks, a health check and virtual IPs.
   explicit Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt = {});
 
-  /// The node listens, or ends as kill -9 ends it.
+  /// Start the node, or stop it abruptly as kill -9 would.
   void start_node();
   void end_node();
-  /// The node says this to all its runners. A call tells them to ask again.
+  /// say() sends a line to all of the node's runners. call() wakes them, so that they send a new
+  /// request.
   void say(const std::string& line) const;
   void call() const;
-  /// The name is on this machine, under this token.
+  /// Grants the name to this machine under `token`.
   void give(std::uint64_t token);
-  /// What the node answers while the name is on this machine.
+  /// The node's response while this machine holds the name.
   names::RunnerResponse told{.lasts = 4s, .promise = 2s, .cluster_id = ClusterId{9}};
-  std::optional<std::string> refused;  ///< Why the node gives no name to runners that come.
-  bool answers = true;                 ///< False: the node hears the questions, and says nothing.
+  std::optional<std::string> refused;  ///< If set, the node refuses new runners for this reason.
+  bool answers = true;                 ///< False: the node reads requests but does not respond.
 
-  /// As SIGTERM to the keeper.
+  /// Sends SIGTERM to the keeper.
   void stop() const { runner.keeper->take_signal(SIGTERM); }
 
   void run_for(Duration time) { world.run_until(world.now() + time); }
-  /// Lets time pass until `holds` is true, and returns that time. It may take 100 s.
+  /// Advances time until `holds` returns true, and returns how long that took. Throws after 100 s.
   Duration until(const auto& holds) {
     const Instant began = world.now();
     while (!holds()) {
@@ -54,7 +55,7 @@ class Machine {
     }
     return world.now() - began;
   }
-  /// The same, until the runner has said this: "runs 7".
+  /// Like until(), but waits until the runner's latest request is `words`, such as "runs 7".
   Duration until_said(const std::string& words) {
     return until([&] { return !said.empty() && said.back() == words; });
   }
@@ -62,17 +63,16 @@ class Machine {
     return until([&] { return !programs.empty() && programs.back() == "command starts"; });
   }
 
-  /// The questions of the runner, as "waits" or "runs 7". One that repeats the one before is left
-  /// out.
+  /// The runner's requests, such as "waits" or "runs 7", without consecutive duplicates.
   std::vector<std::string> said;
-  int hellos = 0;                     ///< So many lines have begun.
-  std::string trouble;                ///< The last report.
+  int hellos = 0;                     ///< How often the runner has connected.
+  std::string trouble;                ///< The problem in the runner's last report.
   std::vector<std::string> programs;  ///< "command starts", "on-duck ends"
-  /// The variables DUCK_* of the program that has started last, without this prefix.
+  /// The DUCK_* variables of the most recently started program, without the prefix.
   std::map<std::string, std::string> variables;
   std::string log;
 
-  /// How each program behaves. All but the command end at once, and well.
+  /// How each program behaves. By default, all except the command exit immediately with code 0.
   std::map<std::string, fake::Behaviour> behaviours{{"command", {}}};
   sim::SimCluster cluster{1};
   fake::World& world = cluster.world;

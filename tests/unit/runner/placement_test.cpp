@@ -10,8 +10,8 @@
 namespace duckduckgoose::runner::testing {
 namespace {
 
-/// A cluster of three nodes. The machines 0 and 1 have a runner for a service with a virtual IP and
-/// a health check. The service starts on machine 0, and must never run on both.
+/// A cluster of three nodes. Machines 0 and 1 each have a runner for a service with a virtual IP
+/// and a health check. The service starts on machine 0, and must never run on both.
 struct SpareAndActive {
   using Places = std::vector<std::size_t>;
 
@@ -56,7 +56,7 @@ struct SpareAndActive {
   std::set<std::size_t>& links_down = cluster.world.addresses.links_down;
 };
 
-TEST(Placement, leaves_a_link_that_has_been_down_for_6_s) {
+TEST(Placement, moves_a_service_whose_link_has_been_down_for_6_s) {
   SpareAndActive it;
   it.links_down = {0};
   EXPECT_FALSE(it.runs_on(1, 6s));
@@ -76,7 +76,7 @@ TEST(Placement, ignores_a_rebooting_switch) {
   EXPECT_EQ(it.starts, SpareAndActive::Places{0});
 }
 
-TEST(Placement, returns_early_to_the_last_machine) {
+TEST(Placement, returns_a_service_early_to_a_machine_where_it_failed_if_no_other_is_left) {
   SpareAndActive it;
   it.broken = {0};
   ASSERT_TRUE(it.runs_on(1, 10s));

@@ -2,7 +2,7 @@
 
 #include "machine.hpp"
 
-/// The end of a runner that is told to stop.
+/// How a runner shuts down when it is told to stop.
 namespace duckduckgoose::runner::testing {
 namespace {
 
@@ -11,8 +11,8 @@ Duration until_ended(Machine& it) {
   return it.until([&] { return it.runner.ended.has_value(); });
 }
 
-// The next runner of this name finds by that note what this one has left behind.
-TEST(Stop, removes_the_note_of_the_run_only_if_all_is_done) {
+// The next runner for this name uses the run marker to find what this one left behind.
+TEST(Stop, removes_the_run_marker_only_if_the_cleanup_succeeds) {
   for (const bool fails : {false, true}) {
     Machine it{[](auto& workload) { workload.programs.on_duck = "on-duck"; }};
     it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = fails ? 1 : 0};
@@ -23,8 +23,8 @@ TEST(Stop, removes_the_note_of_the_run_only_if_all_is_done) {
   }
 }
 
-// If the node does not hear the last words, the keeper says them later.
-TEST(Stop, waits_a_moment_for_a_node_that_does_not_answer) {
+// If the node misses the runner's final request, the keeper sends it later.
+TEST(Stop, waits_briefly_for_an_unresponsive_node) {
   Machine it;
   it.give(7);
   it.until_runs();
@@ -35,7 +35,7 @@ TEST(Stop, waits_a_moment_for_a_node_that_does_not_answer) {
   EXPECT_LT(took, NameLeaseSource::response_timeout + 10ms);
 }
 
-TEST(Stop, waits_for_no_node_that_has_answered_or_is_gone) {
+TEST(Stop, does_not_wait_if_the_node_has_responded_or_is_gone) {
   for (const bool is_gone : {false, true}) {
     Machine it;
     it.give(7);
@@ -46,8 +46,8 @@ TEST(Stop, waits_for_no_node_that_has_answered_or_is_gone) {
   }
 }
 
-// Only then may another machine begin.
-TEST(Stop, says_that_the_turn_is_over_when_the_command_is_dead) {
+// No other machine must start the service before then.
+TEST(Stop, reports_the_end_of_the_turn_only_when_the_command_is_dead) {
   Machine it;
   it.behaviours["command"].stops_after = 1s;
   it.give(7);
@@ -56,7 +56,7 @@ TEST(Stop, says_that_the_turn_is_over_when_the_command_is_dead) {
   EXPECT_GE(it.until_said("over 7"), 1s);
 }
 
-TEST(Stop, leaves_a_name_whose_hook_fails_to_the_keeper) {
+TEST(Stop, does_not_release_the_name_if_the_on_duck_hook_has_failed) {
   Machine it{[](auto& workload) { workload.programs.on_duck = "on-duck"; }};
   it.give(7);
   it.until_runs();

@@ -6,7 +6,8 @@
 
 #include "machine.hpp"
 
-/// A turn is the time for which a name is on this machine: when it begins, goes on and ends.
+/// A turn is the period during which this machine holds a name. These tests cover when it starts,
+/// continues and ends.
 namespace duckduckgoose::runner::testing {
 namespace {
 
@@ -15,7 +16,7 @@ constexpr fake::Behaviour badly{.runs_for = 1ms, .exit_code = 1};
 
 void with_hook(supervise::WorkloadSettings& workload) { workload.programs.on_duck = "on-duck"; }
 
-/// Another machine gets the name, and the on-duck hook fails.
+/// Starts a turn and then a handover, during which the on-duck hook fails.
 void leave_work_undone(Machine& it) {
   it.give(7);
   it.until_runs();
@@ -25,8 +26,8 @@ void leave_work_undone(Machine& it) {
   it.until([&] { return it.programs.back() == "on-duck ends"; });
 }
 
-// Otherwise each call of the node would keep the name on a machine where nothing runs.
-TEST(Turn, that_left_something_undone_ends_with_its_time_however_often_the_node_calls) {
+// Otherwise each wakeup from the node would renew the name on a machine where nothing is running.
+TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_wakes_the_runner) {
   Machine it{with_hook};
   leave_work_undone(it);
   Duration lasted{0};
@@ -39,7 +40,7 @@ TEST(Turn, that_left_something_undone_ends_with_its_time_however_often_the_node_
   EXPECT_LT(lasted, 4500ms);
 }
 
-TEST(Turn, after_one_that_left_something_undone_goes_on_as_long_as_the_node_says) {
+TEST(Turn, is_renewed_normally_after_an_earlier_turn_failed_to_clean_up) {
   Machine it{with_hook};
   leave_work_undone(it);
   it.until_said("over 7");
@@ -52,9 +53,9 @@ TEST(Turn, after_one_that_left_something_undone_goes_on_as_long_as_the_node_says
   EXPECT_EQ(it.programs.back(), "command starts");
 }
 
-// If the runner did not say that it keeps the name, the next machine that comes would take it from
-// a command that may be well again.
-TEST(Turn, goes_on_if_no_other_machine_takes_the_name_of_a_command_that_fails) {
+// The runner has to withdraw its offer. Otherwise the next spare to appear would take the name from
+// a command that might have recovered.
+TEST(Turn, continues_if_no_other_machine_takes_over_a_failing_command) {
   Machine it;
   it.behaviours["command"] = badly;
   it.give(7);
@@ -62,7 +63,7 @@ TEST(Turn, goes_on_if_no_other_machine_takes_the_name_of_a_command_that_fails) {
   EXPECT_EQ(std::ranges::count(it.programs, "command starts"), 3);
   EXPECT_EQ(it.until_said("runs 7"), 1s) << "half a promise";
   it.end_node();
-  it.start_node();  // it has to hear of the trouble, too
+  it.start_node();  // the restarted node must also learn of the problem
   it.trouble.clear();
   it.until([&] { return it.trouble == "its command failed repeatedly"; });
   it.behaviours["command"] = {};
@@ -72,7 +73,7 @@ TEST(Turn, goes_on_if_no_other_machine_takes_the_name_of_a_command_that_fails) {
   EXPECT_EQ(it.programs.back(), "command starts");
 }
 
-TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
+TEST(Turn, ends_if_another_machine_takes_over_a_failing_command) {
   Machine it;
   it.behaviours["command"] = badly;
   it.give(7);
@@ -87,7 +88,7 @@ TEST(Turn, ends_if_another_machine_takes_the_name_of_a_command_that_fails) {
   EXPECT_GT(it.until_said("waits 7"), 59s);
 }
 
-TEST(Turn, is_not_wanted_even_as_a_last_resort_while_the_on_duck_hook_fails) {
+TEST(Turn, is_not_requested_even_as_a_last_resort_while_the_on_duck_hook_fails) {
   Machine it{with_hook};
   it.behaviours["command"] = badly;
   it.give(7);
@@ -102,9 +103,9 @@ TEST(Turn, is_not_wanted_even_as_a_last_resort_while_the_on_duck_hook_fails) {
   it.until_said("last resort 7");
 }
 
-// The last machine has fallen silent. If no process was left there to remove the address, its
-// kernel does that, and later if the promise was short.
-TEST(Turn, takes_an_address_when_the_last_machine_cannot_have_it_any_more) {
+// The previous machine has timed out. If it has no process left to remove the virtual IP, its
+// kernel does so, which takes longer after the lease if the promise was short.
+TEST(Turn, adds_a_vip_only_when_the_previous_machine_can_no_longer_have_it) {
   struct Case {
     Duration promise_before, promise;
     bool is_late;
@@ -132,8 +133,8 @@ TEST(Turn, takes_an_address_when_the_last_machine_cannot_have_it_any_more) {
   }
 }
 
-// A restart of the node must not cost the name, also if the promise is very short.
-TEST(Turn, makes_the_runner_look_for_its_node_every_10_ms) {
+// A restart of the node must not cost the name, even if the promise is very short.
+TEST(Turn, makes_the_runner_try_to_reconnect_to_its_node_every_10_ms) {
   enum class Name { never, here, gone };
   for (const Name name : {Name::never, Name::here, Name::gone}) {
     Machine it;
@@ -156,18 +157,18 @@ TEST(Turn, makes_the_runner_look_for_its_node_every_10_ms) {
       EXPECT_GT(found_after, 500ms) << "the pauses grow from 50 ms to 1 s";
     }
     it.run_for(1ms);
-    it.say("quack\n");  // no node says that
+    it.say("quack\n");  // not a valid message
     EXPECT_LE(it.until([&] { return it.hellos == 3; }), 51ms) << "they begin anew";
   }
 }
 
-TEST(Turn, ends_with_its_time_if_the_node_does_not_answer) {
+TEST(Turn, expires_if_the_node_does_not_respond) {
   Machine it;
   it.give(7);
   it.until_runs();
   it.answers = false;
   it.run_for(2s);
-  it.answers = true;  // the runner has asked again meanwhile, and does so now
+  it.answers = true;  // the runner keeps retrying, so it gets a response in time
   it.run_for(20s);
   EXPECT_EQ(it.programs.back(), "command starts");
   it.answers = false;
@@ -176,8 +177,8 @@ TEST(Turn, ends_with_its_time_if_the_node_does_not_answer) {
   EXPECT_LT(went_on, 4s);
 }
 
-// The other machine may be gone again before the command has ended.
-TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
+// The other machine might disappear again before the command has stopped.
+TEST(Turn, of_an_unhealthy_command_ends_even_if_the_handover_is_cancelled) {
   Machine it{[](auto& workload) { workload.programs.health = "health"; }};
   it.behaviours["health"] = badly;
   it.behaviours["command"].stops_after = 3s;
@@ -192,23 +193,24 @@ TEST(Turn, of_an_unhealthy_command_ends_as_soon_as_another_machine_has_waited) {
   EXPECT_EQ(it.said.size(), known + 1) << "it has said that it runs";
 }
 
-TEST(Turn, is_over_at_once_when_a_command_that_leaves_nothing_behind_has_ended_well) {
+TEST(Turn, ends_immediately_when_a_command_that_needs_no_cleanup_exits_successfully) {
   Machine it{[](auto& workload) { workload.on_exit = supervise::OnExit::handover; }};
   it.behaviours["command"] = ok;
   it.give(7);
   EXPECT_LT(it.until_said("waits 7"), 10ms);
-  it.give(8);  // no other machine waits
+  it.give(8);  // no other machine is waiting
   EXPECT_EQ(it.until_runs(), NameLeaseSource::restart_delay);
   it.until_said("waits 8");
   it.give(9);
   it.run_for(100ms);
-  it.told.end = true;  // nothing runs yet
+  it.told.end = true;  // the command has not started yet
   it.call();
   EXPECT_LT(it.until_said("waits 9"), 10ms);
 }
 
-// There is more to undo than the command, and another machine may have the name only after that.
-TEST(Turn, with_more_than_a_command_lasts_until_all_is_undone) {
+// With a hook, health check or virtual IP there is more to clean up than the command, and another
+// machine must not get the name before that is done.
+TEST(Turn, with_more_than_a_command_ends_by_a_handover_when_the_command_exits) {
   using Adapt = std::function<void(supervise::WorkloadSettings&)>;
   for (const Adapt& adapt : std::initializer_list<Adapt>{
            [](auto& workload) { workload.programs.on_goose = "on-goose"; }, with_hook,
@@ -229,7 +231,7 @@ TEST(Turn, with_more_than_a_command_lasts_until_all_is_undone) {
   }
 }
 
-TEST(Turn, tells_the_command_whose_it_is) {
+TEST(Turn, passes_its_name_token_and_cause_to_the_command) {
   for (const bool is_late : {false, true}) {
     Machine it;
     it.told.late = is_late;
@@ -244,7 +246,7 @@ TEST(Turn, tells_the_command_whose_it_is) {
   }
 }
 
-TEST(Turn, tells_its_last_hook_why_it_ends) {
+TEST(Turn, passes_the_cause_of_its_end_to_the_on_duck_hook) {
   struct Case {
     fake::Behaviour command, health;
     std::string cause;
@@ -266,8 +268,8 @@ TEST(Turn, tells_its_last_hook_why_it_ends) {
   }
 }
 
-// When the keeper goes on, this machine wants the name again.
-TEST(Turn, neither_lasts_nor_begins_while_the_keeper_stands_still) {
+// When the keeper resumes, this machine requests the name again.
+TEST(Turn, neither_continues_nor_starts_while_the_keeper_is_frozen) {
   for (const bool has_name : {true, false}) {
     Machine it;
     it.run_for(10ms);
@@ -285,8 +287,8 @@ TEST(Turn, neither_lasts_nor_begins_while_the_keeper_stands_still) {
   }
 }
 
-// An operator may have changed who may have the name.
-TEST(Turn, may_begin_after_a_refusal) {
+// The reason for the refusal can go away, for example after an operator changes the configuration.
+TEST(Turn, can_start_after_the_node_first_refused_the_runner) {
   Machine it;
   it.refused = "this node has too many names";
   it.run_for(1s);
