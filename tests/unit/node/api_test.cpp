@@ -19,7 +19,7 @@ class ThreeNodes : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(ThreeNodes, answer_status) {
+TEST_F(ThreeNodes, report_their_role_and_the_cluster_in_status) {
   const auto goose = cluster.ask("a", "GET", "/status");
   EXPECT_EQ(goose.status, 200U);
   EXPECT_THAT(goose.body, StartsWith(R"({"mode":"goose","peers":["localhost:)"));
@@ -43,7 +43,7 @@ TEST_F(ThreeNodes, answer_status) {
   EXPECT_FALSE(duck->lease_ms.has_value());
 }
 
-TEST_F(ThreeNodes, answer_status_with_figures_if_they_are_asked_for) {
+TEST_F(ThreeNodes, include_figures_in_status_only_on_request) {
   ASSERT_TRUE(cluster.until([&] {
     const auto goose = wire::parse_status(cluster.ask("a", "GET", "/status?figures").body);
     return goose && goose->figures && goose->figures->round_trips.size() == 2;
@@ -54,20 +54,20 @@ TEST_F(ThreeNodes, answer_status_with_figures_if_they_are_asked_for) {
   EXPECT_FALSE(wire::parse_status(cluster.ask("b", "GET", "/status").body)->figures);
 }
 
-TEST_F(ThreeNodes, confirm_by_a_majority_on_goose_and_duck) {
+TEST_F(ThreeNodes, confirm_status_with_a_quorum_on_goose_and_duck) {
   for (const char* name : {"a", "b"}) {
     const auto answer = cluster.ask(name, "GET", "/status?confirm=quorum");
     EXPECT_EQ(answer.status, 200U) << answer.body;
     EXPECT_THAT(answer.body, ::testing::EndsWith(R"("confirmed":true})"));
   }
   EXPECT_EQ(cluster.ask("a", "GET", "/status?confirm=maybe").status, 400U);
-  // Every caller may send OPTIONS, so it must not make the goose ask the voters.
+  // Any caller can send OPTIONS, so it must not make the goose contact the voters.
   const auto options = cluster.ask("a", "OPTIONS", "/status?confirm=quorum");
   EXPECT_THAT(options.body, ::testing::Not(HasSubstr("confirmed")));
 }
 
-// I7: without a majority nothing is confirmed.
-TEST_F(ThreeNodes, confirm_nothing_without_a_majority) {
+// Invariant I7: nothing is confirmed without a quorum.
+TEST_F(ThreeNodes, respond_503_to_confirm_without_a_quorum) {
   cluster.kill("b");
   cluster.kill("c");
   const auto answer = cluster.ask("a", "GET", "/status?confirm=quorum");
@@ -76,8 +76,9 @@ TEST_F(ThreeNodes, confirm_nothing_without_a_majority) {
   EXPECT_EQ(cluster.ask("a", "HEAD", "/status?confirm=quorum").status, 503U);
 }
 
-// The node does not know yet that the goose is dead, so it asks the goose, which may have done it.
-TEST_F(ThreeNodes, say_why_no_goose_took_a_change) {
+// The node has not yet noticed that the goose is dead, so it forwards the first request and cannot
+// know whether it was applied.
+TEST_F(ThreeNodes, explain_why_an_admin_request_reached_no_goose) {
   cluster.kill("a");
   cluster.kill("b");
   const auto first = cluster.ask("c", "POST", "/handover", "{}");
@@ -89,7 +90,7 @@ TEST_F(ThreeNodes, say_why_no_goose_took_a_change) {
   EXPECT_THAT(answer.body, HasSubstr("(connection refused)"));
 }
 
-TEST_F(ThreeNodes, hold_no_longer_than_the_lease_lasts) {
+TEST_F(ThreeNodes, never_grant_a_hold_that_outlasts_the_lease) {
   const auto held = [this](const std::string& name, const std::string& wanted) {
     const auto answer = cluster.ask(name, "GET", "/status?hold=" + wanted);
     EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -104,7 +105,7 @@ TEST_F(ThreeNodes, hold_no_longer_than_the_lease_lasts) {
   EXPECT_THAT(posted.body, ::testing::EndsWith(R"("held_for_ms":100})"));
 }
 
-TEST_F(ThreeNodes, refuse_a_hold_that_is_asked_for_wrongly) {
+TEST_F(ThreeNodes, reject_a_malformed_hold_request) {
   for (const char* wanted : {"", "-1", "1.5", "1s", "18446744073709551616"}) {
     const auto answer = cluster.ask("a", "GET", "/status?hold=" + std::string{wanted});
     EXPECT_EQ(answer.status, 400U) << wanted;
@@ -132,8 +133,8 @@ TEST_F(ThreeNodes, tell_load_balancers_which_node_is_the_goose) {
   EXPECT_EQ(cluster.ask("a", "GET", "/readyz").status, 200U);
 }
 
-// The dead voter had another address than the new node, which may have come in its place.
-TEST_F(ThreeNodes, let_nobody_stop_the_next_one_while_a_voter_is_dead) {
+// The new node's address differs from the dead voter's, but it might be that voter's replacement.
+TEST_F(ThreeNodes, report_a_new_node_as_not_ready_while_a_voter_is_down) {
   cluster.kill("c");
   cluster.start("d", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("d").goose.has_value(); }));
@@ -145,7 +146,7 @@ TEST_F(ThreeNodes, let_nobody_stop_the_next_one_while_a_voter_is_dead) {
   EXPECT_EQ(cluster.status("a").voters_connected, 3U);
 }
 
-TEST_F(ThreeNodes, list_members_by_pages) {
+TEST_F(ThreeNodes, paginate_the_member_list) {
   cluster.start("d", {"b"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
   const auto first = wire::parse_members(cluster.ask("a", "GET", "/members?limit=3").body);
@@ -164,7 +165,7 @@ TEST_F(ThreeNodes, list_members_by_pages) {
   EXPECT_EQ(cluster.ask("a", "GET", "/members?after=7").status, 400U);
 }
 
-TEST_F(ThreeNodes, tell_of_each_goose_and_write_it_down) {
+TEST_F(ThreeNodes, report_and_persist_the_history_of_tenures) {
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   const std::string goose = cluster.goose();
@@ -181,8 +182,8 @@ TEST_F(ThreeNodes, tell_of_each_goose_and_write_it_down) {
   }
 }
 
-// The last one is how a goose answers that knows no types for this.
-TEST(Result, tells_that_the_goose_does_not_know_the_request) {
+// The last case is the response of an older goose that lacks the `unknown_request` problem type.
+TEST(Result, recognises_a_request_that_the_goose_does_not_support) {
   const auto is_unknown = [](const std::string& type, const std::string& detail) {
     const wire::Problem problem{.type = type, .status = 404, .detail = detail};
     return is_unknown_request(
@@ -204,7 +205,7 @@ TEST(Api, answers_probes_before_it_has_joined) {
   EXPECT_EQ(cluster.ask("a", "GET", "/status").status, 200U);
 }
 
-TEST(Api, refuses_wrong_paths_and_methods) {
+TEST(Api, rejects_unknown_paths_wrong_methods_and_malformed_requests) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   EXPECT_EQ(cluster.ask("a", "GET", "/nothing").status, 404U);
@@ -216,7 +217,7 @@ TEST(Api, refuses_wrong_paths_and_methods) {
   EXPECT_EQ(cluster.ask("a", "GET", "/joincluster/nowhere").status, 400U);
 }
 
-TEST(Api, never_shows_a_lease_longer_than_it_is) {
+TEST(Api, never_overstates_the_remaining_lease) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   for (int i = 0; i < 20; ++i) {

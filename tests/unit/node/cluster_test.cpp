@@ -22,9 +22,9 @@ TEST(Cluster, node_started_without_options_is_the_goose) {
   EXPECT_TRUE(status.peers.empty());
 }
 
-// Of two voters none may fail, so a cluster never keeps two. The second node stays an observer, and
-// the third one makes three voters.
-TEST(Cluster, three_nodes_make_three_voters) {
+// Two voters tolerate no failure, so a cluster never stays at two. The second node remains an
+// observer until a third one joins.
+TEST(Cluster, grows_from_one_voter_to_three_when_the_third_node_joins) {
   TestCluster cluster;
   cluster.start("a");
   cluster.start("b", {"a"});
@@ -38,7 +38,7 @@ TEST(Cluster, three_nodes_make_three_voters) {
   EXPECT_EQ(cluster.status("b").role, NodeRole::follower);
 }
 
-// Nodes join through any node, not only through the goose, and the goose stays.
+// A node can join through any member, and joining does not trigger an election.
 TEST(Cluster, nodes_join_through_a_duck) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -75,8 +75,8 @@ TEST(Cluster, killed_goose_returns_as_a_duck) {
   EXPECT_EQ(cluster.status("a").starts, 2U);
 }
 
-// A node with a record resumes its cluster, also if the settings name no node to join.
-TEST(Cluster, restarted_nodes_resume_their_cluster_without_join) {
+// A node with a state file rejoins its cluster even if it is started without --join.
+TEST(Cluster, restarted_nodes_rejoin_without_the_join_option) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto token = cluster.status("a").token;
@@ -88,7 +88,7 @@ TEST(Cluster, restarted_nodes_resume_their_cluster_without_join) {
   EXPECT_GT(status.token->value, token->value);
 }
 
-TEST(Cluster, goose_without_a_majority_becomes_a_duck_and_says_why) {
+TEST(Cluster, goose_that_loses_quorum_steps_down_and_reports_why) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("b");
@@ -106,7 +106,7 @@ TEST(Cluster, goose_without_a_majority_becomes_a_duck_and_says_why) {
 TEST(Cluster, stopped_goose_hands_over_and_stays_a_member) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
-  // If the goose did not hand over, the others would have to wait for this long promise.
+  // Without a handover, the other nodes would have to wait out this long election timeout.
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"promise_ms":60000})").status, 200U);
   const std::string address = cluster["a"].address();
   cluster.stop("a");
@@ -120,8 +120,8 @@ TEST(Cluster, stopped_goose_hands_over_and_stays_a_member) {
   ASSERT_TRUE(cluster.until([&] { return cluster.names().size() == 3 && cluster.agree(); }));
 }
 
-// The goose also stays a duck when its links are back, because there is another goose then.
-TEST(Cluster, cut_off_goose_becomes_a_duck) {
+// The old goose remains a duck after the partition heals, because another node has taken over.
+TEST(Cluster, partitioned_goose_steps_down) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.cut_off("a", true);
@@ -135,9 +135,9 @@ TEST(Cluster, cut_off_goose_becomes_a_duck) {
   EXPECT_EQ(cluster.status(second).term, term);
 }
 
-// All voters that this node knows are dead or replaced by then. It must find the others by the
-// addresses that it has saved.
-TEST(Cluster, cut_off_node_finds_its_cluster_after_all_voters_were_replaced) {
+// By the time the partition heals, every voter that "c" knows is dead or has been replaced. It must
+// find the cluster through the other addresses that it has saved.
+TEST(Cluster, partitioned_node_rejoins_after_all_voters_were_replaced) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::string limits = R"({"voters":3,"replace_after_ms":1000})";
@@ -166,8 +166,8 @@ TEST(Cluster, cut_off_node_finds_its_cluster_after_all_voters_were_replaced) {
   EXPECT_TRUE(cluster.until([&] { return cluster.agree(); }));
 }
 
-// A duck that was cut off must not cause an election when it comes back (thesis 9.6).
-TEST(Cluster, cut_off_duck_returns_without_an_election) {
+// A duck that returns from a partition must not disrupt the goose (Ongaro's thesis, section 9.6).
+TEST(Cluster, partitioned_duck_rejoins_without_an_election) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto term = cluster.status("a").term;
@@ -179,8 +179,8 @@ TEST(Cluster, cut_off_duck_returns_without_an_election) {
   EXPECT_EQ(cluster.status("c").term, term);
 }
 
-// The nodes may dial each other at the same time. They must agree on one link, and keep it.
-TEST(Cluster, nodes_that_return_together_keep_one_link_each) {
+// Two nodes might dial each other simultaneously. They must agree on one link and keep it.
+TEST(Cluster, nodes_that_reconnect_simultaneously_settle_on_one_link) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   for (int round = 0; round < 5; ++round) {
@@ -193,7 +193,7 @@ TEST(Cluster, nodes_that_return_together_keep_one_link_each) {
       return cluster.agree();
     };
     ASSERT_TRUE(cluster.until(linked));
-    cluster.run_for(5s);  // for lines that were held back, because they came again so soon
+    cluster.run_for(5s);  // lets throttled log lines appear
     const std::string log = cluster.log("b");
     cluster.run_for(5s);
     EXPECT_EQ(cluster.log("b"), log);

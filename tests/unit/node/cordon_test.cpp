@@ -16,14 +16,14 @@ using wire::NodeRole;
 
 std::string naming(const std::string& node) { return R"({"node":")" + node + R"("})"; }
 
-/// What `by` shows of `whom`.
+/// True if the status of node `by` shows node `whom` as cordoned.
 bool is_shown_cordoned(TestCluster& cluster, const std::string& by, const std::string& whom) {
   const auto status = cluster.status(by);
   const auto it = std::ranges::find(status.members, cluster[whom].id(), &wire::MemberStatus::id);
   return it != status.members.end() && it->cordoned.value_or(false);
 }
 
-TEST(Cordon, of_a_duck_keeps_its_vote_and_makes_it_no_goose) {
+TEST(Cordon, cordoned_duck_still_votes_but_never_leads) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto answer = cluster.ask("c", "POST", "/cordon", naming(cluster["b"].address()));
@@ -41,7 +41,7 @@ TEST(Cordon, of_a_duck_keeps_its_vote_and_makes_it_no_goose) {
   EXPECT_EQ(cluster.goose(), "c") << "b voted for it";
 }
 
-TEST(Cordon, of_the_goose_hands_over_first) {
+TEST(Cordon, cordoned_goose_hands_over) {
   for (const std::string asked : {"a", "b"}) {
     TestCluster cluster;
     cluster.found({"a", "b", "c"}, 3);
@@ -54,7 +54,7 @@ TEST(Cordon, of_the_goose_hands_over_first) {
   }
 }
 
-TEST(Cordon, without_a_name_is_that_of_the_asked_node_and_outlives_restarts) {
+TEST(Cordon, defaults_to_the_receiving_node_and_survives_restarts) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   EXPECT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -71,7 +71,7 @@ TEST(Cordon, without_a_name_is_that_of_the_asked_node_and_outlives_restarts) {
   EXPECT_THAT(again.body, HasSubstr("is already cordoned"));
 }
 
-TEST(Cordon, ends_only_when_an_operator_says_so) {
+TEST(Cordon, uncordon_lets_the_node_lead_again_but_moves_nothing) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -80,7 +80,7 @@ TEST(Cordon, ends_only_when_an_operator_says_so) {
   EXPECT_THAT(answer.body, HasSubstr("duckduckgoose handover"));
   EXPECT_EQ(cluster.goose(), "a") << "nothing moves by itself";
   ASSERT_TRUE(cluster.until([&] { return !is_shown_cordoned(cluster, "b", "b"); }));
-  cluster.run_for(2s);  // a node that has just heard of a change may lag behind
+  cluster.run_for(2s);  // the node might still be catching up with the change
   const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");
   EXPECT_EQ(to_b.status, 200U) << to_b.body;
   const auto again = cluster.ask("a", "POST", "/uncordon", naming(cluster.id("b")));
@@ -88,7 +88,7 @@ TEST(Cordon, ends_only_when_an_operator_says_so) {
   EXPECT_THAT(again.body, HasSubstr("is not cordoned"));
 }
 
-TEST(Cordon, of_a_node_that_is_off_is_shown_and_can_end) {
+TEST(Cordon, is_shown_and_can_be_lifted_while_the_node_is_down) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -104,7 +104,7 @@ TEST(Cordon, of_a_node_that_is_off_is_shown_and_can_end) {
   EXPECT_FALSE(shows_cordon());
 }
 
-TEST(Cordon, is_refused_for_the_last_node_that_may_lead) {
+TEST(Cordon, is_refused_for_the_last_node_that_can_lead) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -117,7 +117,7 @@ TEST(Cordon, is_refused_for_the_last_node_that_may_lead) {
   EXPECT_EQ(cluster.goose(), "a");
 }
 
-TEST(Cordon, of_the_goose_is_refused_if_nobody_can_take_over) {
+TEST(Cordon, is_refused_for_the_goose_if_no_node_can_take_over) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.cut_off("b", true);
@@ -130,7 +130,7 @@ TEST(Cordon, of_the_goose_is_refused_if_nobody_can_take_over) {
   EXPECT_FALSE(is_shown_cordoned(cluster, "a", "a"));
 }
 
-TEST(Cordon, of_a_witness_never_ends) {
+TEST(Cordon, witness_cannot_be_uncordoned) {
   TestCluster cluster;
   cluster.found({"a", "b"}, 1);
   Settings settings = cluster.settings("w", {"a"});
@@ -143,14 +143,14 @@ TEST(Cordon, of_a_witness_never_ends) {
   const auto cordon = cluster.ask("a", "POST", "/cordon", naming(cluster.id("w")));
   EXPECT_EQ(cordon.status, 200U) << cordon.body;
   EXPECT_THAT(cordon.body, HasSubstr("is a witness"));
-  // While it is away, nobody can tell a witness from a cordoned node.
+  // While a witness is down, it is indistinguishable from a cordoned node.
   const std::string id = cluster.id("w");
   cluster.kill("w");
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").voters_connected == 2U; }));
   EXPECT_EQ(cluster.ask("a", "POST", "/uncordon", naming(id)).status, 409U);
 }
 
-TEST(Cordon, of_an_observer_is_noted_by_itself_and_shown_by_the_goose) {
+TEST(Cordon, observer_persists_its_cordon_and_the_goose_shows_it) {
   TestCluster cluster;
   cluster.found({"a", "b", "c", "d"}, 3);
   std::string observer;
@@ -168,7 +168,7 @@ TEST(Cordon, of_an_observer_is_noted_by_itself_and_shown_by_the_goose) {
   ASSERT_TRUE(cluster.until([&] { return !is_shown_cordoned(cluster, "a", observer); }));
 }
 
-TEST(Cordon, outlives_the_id_of_a_node_that_upkeep_has_replaced) {
+TEST(Cordon, survives_when_a_dropped_node_rejoins_with_a_new_id) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -191,9 +191,9 @@ TEST(Cordon, outlives_the_id_of_a_node_that_upkeep_has_replaced) {
   EXPECT_TRUE(is_shown_cordoned(cluster, "b", "b"));
 }
 
-TEST(Cordon, of_an_unknown_node_or_without_sense_is_refused) {
+TEST(Cordon, rejects_an_unknown_or_ambiguous_node_and_malformed_requests) {
   TestCluster cluster;
-  cluster.start("x");  // It takes the usual port, which a name without a port would mean.
+  cluster.start("x");  // Uses up the default port, so that "localhost" is ambiguous below.
   cluster.kill("x");
   cluster.found({"a", "b", "c"}, 3);
   EXPECT_EQ(cluster.ask("b", "POST", "/cordon", naming("localhost:1")).status, 404U);

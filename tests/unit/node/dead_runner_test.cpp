@@ -7,7 +7,7 @@
 #include "node/names/runner_server.hpp"
 #include "test_cluster.hpp"
 
-/// What becomes of a name whose runner has died, and owes an on-duck hook.
+/// What happens to a name when its runner dies before running its on-duck hook.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -29,10 +29,10 @@ class DeadRunner : public ::testing::Test {
   std::unique_ptr<NameRunner> other;
 };
 
-TEST_F(DeadRunner, keeps_its_name_until_the_next_one_has_run_the_hook) {
+TEST_F(DeadRunner, keeps_its_name_until_the_restarted_runner_has_run_the_hook) {
   cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   NameRunner next{cluster, "a", "web", mark(2)};
-  next.end();  // it does not want the name before its hook has ended
+  next.end();  // it does not request the name until its hook has finished
   cluster.run_for(20s);
   EXPECT_FALSE(other->has_name());
   next.wait();
@@ -44,8 +44,8 @@ class DeadRunnerWithoutAddress : public DeadRunner {
   void SetUp() override { die({.run = {1}, .hook = true, .has_vip = false}); }
 };
 
-// The last lease of the dead runner ends 1.65 to 2 s after its death.
-TEST_F(DeadRunnerWithoutAddress, loses_its_name_when_the_hook_has_run_and_its_lease_is_over) {
+// The dead runner's last lease expires 1.65 to 2 s after its death.
+TEST_F(DeadRunnerWithoutAddress, loses_its_name_once_the_hook_has_run_and_the_lease_expired) {
   cluster.run_for(1300ms);
   const NameRunner next{cluster, "a", "web", mark(2)};
   cluster.run_for(300ms);
@@ -54,8 +54,8 @@ TEST_F(DeadRunnerWithoutAddress, loses_its_name_when_the_hook_has_run_and_its_le
   EXPECT_TRUE(other->has_name());
 }
 
-// An address without a guard may outlast the lease.
-TEST_F(DeadRunner, keeps_its_name_for_a_whole_grant_if_it_may_have_an_address) {
+// An unguarded virtual IP might outlast the lease.
+TEST_F(DeadRunner, keeps_its_name_for_a_full_grant_if_it_might_have_a_vip) {
   cluster.run_for(1300ms);
   const NameRunner next{cluster, "a", "web", mark(2)};
   cluster.run_for(1700ms);
@@ -70,7 +70,7 @@ TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
 }
 
-TEST_F(DeadRunner, loses_its_name_if_no_next_one_comes) {
+TEST_F(DeadRunner, loses_its_name_if_it_is_not_restarted_in_time) {
   cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   EXPECT_FALSE(other->has_name());
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));

@@ -26,7 +26,7 @@ Message asking_for_a_vote(const Release& release) {
   return message;
 }
 
-/// True if a node believes this release when another node reports it.
+/// True if a node accepts this release when another node relays it.
 bool is_believed(const Release& release) {
   Message alone;
   alone.body = release;
@@ -37,11 +37,11 @@ bool is_believed(const Release& release) {
   return is_carried;
 }
 
-TEST(Death, proof_has_the_nonce_as_its_hash) {
+TEST(Death, nonce_is_the_hash_of_the_proof) {
   EXPECT_EQ(wire::hex_text(nonce_of(proof)), "630dcd2966c4336691125448bbb25b4f");
 }
 
-TEST(Death, reported_by_another_node_needs_the_right_proof) {
+TEST(Death, relayed_notice_needs_a_valid_proof) {
   const Release death = death_of(NodeId{7});
   EXPECT_TRUE(is_believed(death));
 

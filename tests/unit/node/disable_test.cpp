@@ -11,7 +11,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-/// The goose is a.
+/// Node "a" is the goose.
 class DisabledService : public ::testing::Test {
  protected:
   void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
@@ -28,7 +28,7 @@ class DisabledService : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(DisabledService, has_not_stopped_under_a_new_goose_until_its_delay_is_over) {
+TEST_F(DisabledService, new_goose_reports_it_as_stopped_only_after_the_takeover_delay) {
   NameRunner holder{cluster, "a", "db", {.delay = 20s}};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   holder.clings(true);
@@ -86,7 +86,7 @@ TEST_F(DisabledService, request_is_not_sent_to_the_next_goose) {
   EXPECT_THAT(response->body, HasSubstr("Contact with the goose was lost"));
 }
 
-TEST_F(DisabledService, says_where_it_will_start) {
+TEST_F(DisabledService, enable_reports_where_the_service_will_start) {
   NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   const NameRunner spare{cluster, "c", "db", {.priority = 200}};

@@ -17,8 +17,7 @@
 namespace duckduckgoose::node::testing {
 namespace {
 
-/// Reads events only when the test asks for it. Its socket has little room for events that it has
-/// not read.
+/// A client with a tiny receive buffer that reads events only when the test tells it to.
 class SlowReader {
  public:
   explicit SlowReader(std::uint16_t port) : socket_{::socket(AF_INET, SOCK_STREAM, 0)} {
@@ -36,7 +35,7 @@ class SlowReader {
     EXPECT_GT(::send(socket_.get(), request.data(), request.size(), 0), 0);
   }
 
-  /// Reads until the text ends with `end`, or nothing comes for a minute.
+  /// Reads until the text ends with `end`, or nothing arrives for a minute.
   std::string read_until(std::string_view end) {
     std::string text;
     std::array<char, 65536> part{};
@@ -52,7 +51,7 @@ class SlowReader {
   Descriptor socket_;
 };
 
-TEST(EventStream, that_a_slow_reader_missed_are_replaced_by_one_state) {
+TEST(EventStream, replaces_the_events_that_a_slow_reader_missed_with_one_state_event) {
   net::Loop loop;
   Log log{{.sink = [](std::string_view) {}}};
   const Folder directory;
@@ -76,7 +75,7 @@ TEST(EventStream, that_a_slow_reader_missed_are_replaced_by_one_state) {
   SlowReader never{server->port()};
   loop.run();
 
-  constexpr std::uint64_t changes = 200;  // 20 MB, more than the kernel keeps
+  constexpr std::uint64_t changes = 200;  // 20 MB, more than the kernel buffers
   for (status.sequence = 1; status.sequence <= changes; ++status.sequence) {
     status.token = Token{status.sequence};
     events.publish_changes();

@@ -7,12 +7,12 @@
 #include "test_cluster.hpp"
 #include "wire/frame.hpp"
 
-/// What other nodes and clients hear from a node after a save has failed and before the node ends.
+/// What peers and clients see between a node's failed save and its exit.
 namespace duckduckgoose::node::testing {
 namespace {
 
-/// An operator asks "a" for a change, and the save of that change fails. The save closes the old
-/// file, opens a new one, writes it, and waits for the disk in its fourth call.
+/// Sends "a" a settings change and makes the resulting save fail. A save closes the old file, opens
+/// a new one, writes it and syncs it. The fault hits the sync, which is the fourth call.
 void fail_a_save(TestCluster& cluster) {
   datadir::FakeDisk& disk = cluster.disk();
   disk.plan({.call = static_cast<int>(disk.calls().size()) + 4,
@@ -30,7 +30,7 @@ class Caller {
   Caller(net::Loop& loop, const std::string& address)
       : dial_{loop, address, net::DialOptions{},
               [this](std::expected<net::Link, net::DialError> done) {
-                if (!done) return;  // the node has ended
+                if (!done) return;  // the node has exited
                 link_ = std::move(*done);
                 link_.start([this](std::string_view text) { hear(text); },
                             [](net::LinkEnd, std::string_view) {});
@@ -50,8 +50,9 @@ class Caller {
   net::Dial dial_;
 };
 
-// The next start shows one save more than the disk has. If others had heard of the save that
-// failed, they would refuse that start for good, as an old copy of the data.
+// After a restart, the node's save count is one higher than the count on disk. If peers had seen
+// the failed save counted, they would permanently reject the restarted node as an old copy of the
+// data.
 TEST(FailedSave, is_not_counted_in_a_hello) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
@@ -61,8 +62,8 @@ TEST(FailedSave, is_not_counted_in_a_hello) {
   ASSERT_TRUE(cluster.until([&] { return callers.front().saves() > 0; }));
   const std::uint64_t saves = callers.front().saves();
 
-  // While the save waits for the disk, there is one more caller in each microsecond. The node
-  // greets them between the failure and its end.
+  // Connect once per microsecond while the save waits for the disk. The node greets these callers
+  // between the failure and its exit.
   fail_a_save(cluster);
   while (!cluster.ended("a")) {
     callers.emplace_back(cluster.loop(), address);
@@ -72,7 +73,7 @@ TEST(FailedSave, is_not_counted_in_a_hello) {
   for (const Caller& it : callers) EXPECT_LE(it.saves(), saves);
 }
 
-TEST(FailedSave, is_the_cause_in_status_until_the_node_ends) {
+TEST(FailedSave, is_reported_in_status_until_the_node_exits) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   fail_a_save(cluster);

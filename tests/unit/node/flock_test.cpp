@@ -12,7 +12,7 @@
 #include "wire/frame.hpp"
 #include "wire/ids.hpp"
 
-/// Clusters with many ducks that do not vote.
+/// Clusters with many observers.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -22,7 +22,7 @@ using ::testing::Not;
 constexpr std::size_t flock_size = 70;
 static_assert(flock_size > Engine::few_links_max, "else they count as few");
 
-/// Three voters, and many observers that are whole nodes. The cluster may not have more voters.
+/// Three voters, which is the configured maximum, and many observers that are full nodes.
 class Flock : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -34,8 +34,8 @@ class Flock : public ::testing::Test {
     ASSERT_TRUE(cluster.until([this] { return is_whole(); }));
   }
 
-  /// True if all nodes know the same goose, each voter is linked to all nodes, and only these three
-  /// vote.
+  /// True if all nodes agree on the goose, "a", "b" and "c" are the only voters, and each of them
+  /// is connected to every node.
   [[nodiscard]] bool is_whole() {
     const std::size_t ducks = cluster.names().size() - 3;
     for (const char* voter : {"a", "b", "c"}) {
@@ -65,19 +65,19 @@ TEST_F(Flock, learns_the_next_goose_after_a_stop_and_after_a_kill) {
   }
 }
 
-TEST_F(Flock, provides_voters_when_the_cluster_may_have_more) {
+TEST_F(Flock, supplies_new_voters_when_the_voter_limit_is_raised) {
   ASSERT_LE(cluster.ask("b", "POST", "/settings", R"({"voters":5})").status, 202U);
   EXPECT_TRUE(
       cluster.until([this] { return cluster.agree() && cluster.status("b").voters == 5U; }));
 }
 
-TEST_F(Flock, is_no_longer_counted_when_it_has_died) {
+TEST_F(Flock, dead_observers_are_no_longer_counted) {
   for (std::size_t i = 0; i < flock_size; i += 2) cluster.kill("duck" + std::to_string(i));
   ASSERT_TRUE(cluster.until([this] { return is_whole(); }));
   EXPECT_EQ(cluster.status("b").observers, flock_size / 2);
 }
 
-/// Ducks that are only a link to one node. They cost the test much less than whole nodes, and that
+/// Fake observers, each just a link to one node. They are much cheaper than full nodes, and that
 /// node cannot tell the difference.
 class WatchingDucks {
  public:
@@ -91,7 +91,7 @@ class WatchingDucks {
     return std::ranges::count_if(ducks_, no_goose ? &Duck::knows_no_goose : &Duck::knows_goose);
   }
 
-  /// All ducks ask the goose to remove them. They must be linked to the goose.
+  /// Makes every duck ask to be removed. The ducks must be connected to the goose.
   void leave() {
     for (Duck& duck : ducks_) {
       const wire::Call call{.id = 1, .method = "DELETE", .target = "/members/" + duck.id};
@@ -127,7 +127,7 @@ class WatchingDucks {
     }
     const auto* const theirs = frame ? std::get_if<wire::Hello>(&*frame) : nullptr;
     if (theirs == nullptr) return;
-    static std::uint64_t last_id = 1000;  // never used twice, because a removed id stays removed
+    static std::uint64_t last_id = 1000;  // never reused, because removal of an ID is permanent
     wire::Hello hello = *theirs;
     hello.incarnation = {.id = NodeId{++last_id}, .starts = 1, .nonce = {5}};
     hello.saves = 1;
@@ -151,9 +151,9 @@ class ManyDucks : public ::testing::Test {
   TestCluster cluster;
 };
 
-// Without this first message they would not know the goose until the next notice, which comes once
-// a promise.
-TEST(WatchingDucks, learn_the_goose_as_soon_as_they_are_linked) {
+// Without a notice on connecting, they would have to wait for the periodic one, which is sent once
+// per election timeout.
+TEST(WatchingDucks, learn_the_goose_as_soon_as_they_connect) {
   TestCluster cluster;
   Settings patient = cluster.settings("a");
   patient.promise = 60s;
@@ -163,9 +163,9 @@ TEST(WatchingDucks, learn_the_goose_as_soon_as_they_are_linked) {
   EXPECT_TRUE(cluster.until([&] { return ducks.told() == 2 * Raft::observers_in_rounds_max; }));
 }
 
-// A goose that has handed over waits a moment before it says that there is no goose, because mostly
-// there is another one within milliseconds.
-TEST(WatchingDucks, are_not_told_of_a_short_time_without_a_goose) {
+// After a handover, the old goose waits briefly before announcing that there is no goose, because a
+// successor is usually elected within milliseconds.
+TEST(WatchingDucks, are_not_notified_of_the_brief_gap_during_a_handover) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const WatchingDucks ducks{cluster, "a", 20};
@@ -175,7 +175,7 @@ TEST(WatchingDucks, are_not_told_of_a_short_time_without_a_goose) {
   EXPECT_EQ(ducks.told(true), 0);
 }
 
-TEST(WatchingDucks, are_told_if_no_other_node_becomes_the_goose) {
+TEST(WatchingDucks, are_notified_if_no_successor_is_elected) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const WatchingDucks ducks{cluster, "a", 20};
@@ -183,13 +183,13 @@ TEST(WatchingDucks, are_told_if_no_other_node_becomes_the_goose) {
   cluster.cut_off("b", true);
   cluster.cut_off("c", true);
   cluster.begin_to_stop("a");
-  // The first observers get heartbeats. They hear the Release of the goose instead of this notice.
+  // The first few observers receive heartbeats, so they get the goose's Release, not this notice.
   EXPECT_TRUE(cluster.until(
       [&] { return ducks.told(true) >= 20 - static_cast<int>(Raft::observers_in_rounds_max); }));
 }
 
-// A group of machines is made smaller, so many nodes leave at once. The goose removes only some at
-// a time. It refuses the others at first, and they ask again.
+// Many nodes leave simultaneously when a group of machines is scaled down. The goose queues only a
+// limited number of removals and rejects the rest, so those nodes must retry.
 TEST(WatchingDucks, are_all_removed_if_many_leave_at_once) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -213,7 +213,7 @@ TEST(WatchingDucks, are_all_removed_if_many_leave_at_once) {
   }
 }
 
-TEST_F(ManyDucks, are_listed_page_by_page_each_once) {
+TEST_F(ManyDucks, appear_exactly_once_in_the_paginated_member_list) {
   const WatchingDucks ducks{cluster, "a", 100};
   await_ducks(100);
   std::vector<std::string> ids;
@@ -239,7 +239,7 @@ TEST_F(ManyDucks, are_listed_page_by_page_each_once) {
   EXPECT_FALSE(last->next);
 }
 
-TEST_F(ManyDucks, do_not_make_status_longer) {
+TEST_F(ManyDucks, do_not_grow_the_status_response_beyond_a_limit) {
   const WatchingDucks some{cluster, "a", wire::Status::observers_shown_max};
   await_ducks(wire::Status::observers_shown_max);
   const std::size_t before = cluster.ask("a", "GET", "/status").body.size();
@@ -249,13 +249,13 @@ TEST_F(ManyDucks, do_not_make_status_longer) {
   ASSERT_TRUE(status);
   EXPECT_EQ(status->members.size(), 1 + wire::Status::observers_shown_max);
   EXPECT_EQ(status->peers.size(), wire::Status::observers_shown_max);
-  // The ages in the answer may have more digits than before. If the 200 ducks were listed too, it
-  // would be four times as long.
+  // The ages in the response might have gained digits. Listing the 200 extra ducks would make it
+  // four times as long.
   EXPECT_LT(cluster.ask("a", "GET", "/status").body.size(), 2 * before);
 }
 
-// A node keeps only the addresses of nodes that have left, up to AddressBook::nodes_max.
-TEST_F(ManyDucks, that_come_and_go_use_up_little_memory) {
+// Once a peer has left, a node keeps only its address, for up to AddressBook::nodes_max peers.
+TEST_F(ManyDucks, leave_little_memory_allocated_after_they_disconnect) {
   const auto come_and_go = [this] {
     const WatchingDucks ducks{cluster, "a", 100};
     await_ducks(100);

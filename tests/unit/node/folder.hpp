@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::node::testing {
 
-/// A directory of this machine that is removed with this object.
+/// A temporary directory on the real file system, removed by the destructor.
 class Folder {
  public:
   Folder() {

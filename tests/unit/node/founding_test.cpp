@@ -7,14 +7,14 @@
 #include "test_cluster.hpp"
 #include "wire/ids.hpp"
 
-/// Nodes that found a cluster together, and clusters that can never have a goose again.
+/// Bootstrapping a cluster from several nodes, and clusters that can never elect a goose again.
 namespace duckduckgoose::node::testing {
 namespace {
 
 using ::testing::HasSubstr;
 
 struct Founding : ::testing::Test {
-  /// The settings of three nodes that are to found a cluster together, by name. No node runs yet.
+  /// The settings, by name, of three nodes that will bootstrap a cluster together. Starts no node.
   std::map<std::string, Settings> three() {
     std::map<std::string, Settings> all;
     std::vector<std::string> join;
@@ -29,7 +29,7 @@ struct Founding : ::testing::Test {
     return all;
   }
 
-  /// Writes a record for the node `id`, in a cluster with these voters.
+  /// Writes a state file for node `id` in a cluster with these voters.
   static Record write(const Settings& settings, NodeId id, ConfigVersion stamp,
                       const std::vector<Member>& voters, Duration promise_max = {}) {
     datadir::SystemFiles files;
@@ -51,7 +51,7 @@ struct Founding : ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(Founding, makes_one_cluster_of_three) {
+TEST_F(Founding, three_nodes_bootstrap_a_single_cluster) {
   for (const auto& [name, settings] : three()) cluster.start_as(name, settings);
   ASSERT_TRUE(
       cluster.until([this] { return cluster.agree() && cluster.status("a").voters == 3U; }));
@@ -59,9 +59,9 @@ TEST_F(Founding, makes_one_cluster_of_three) {
   EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("c").cluster_id);
 }
 
-// "a", "b" and "c" had founded a cluster. Then "a" and "c" lost their disks, before there was a
-// first goose.
-TEST_F(Founding, is_repeated_if_the_majority_is_lost_before_the_first_goose) {
+// "a", "b" and "c" bootstrapped a cluster. Then "a" and "c" lost their disks before the first
+// election.
+TEST_F(Founding, is_repeated_if_quorum_is_lost_before_the_first_election) {
   const auto all = three();
   const auto& join = all.at("a").join;
   write(all.at("b"), NodeId{2}, {Term{0}, 1},
@@ -75,8 +75,8 @@ TEST_F(Founding, is_repeated_if_the_majority_is_lost_before_the_first_goose) {
   EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }
 
-// If there ever was a goose, "b" keeps its cluster. "a" and "c" have lost their disks and join it
-// again, although it has no majority.
+// Once a goose has been elected, "b" keeps its cluster. "a" and "c" have lost their disks, and
+// rejoin that cluster even though it has no quorum.
 TEST_F(Founding, is_not_repeated_if_the_cluster_had_a_goose) {
   const auto all = three();
   const auto& join = all.at("a").join;
@@ -92,8 +92,8 @@ TEST_F(Founding, is_not_repeated_if_the_cluster_had_a_goose) {
   EXPECT_EQ(cluster.goose(), "");
 }
 
-// An observer leaves its cluster when other nodes answer at the addresses of all voters.
-TEST_F(Founding, is_joined_by_an_observer_of_a_cluster_that_is_gone) {
+// An observer abandons its cluster once different nodes respond at all of its voters' addresses.
+TEST_F(Founding, observer_of_a_lost_cluster_joins_the_new_one) {
   auto all = three();
   const auto& join = all.at("a").join;
   Settings observer = cluster.settings("d", join);

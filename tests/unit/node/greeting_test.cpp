@@ -17,18 +17,18 @@ wire::Hello hello(std::uint64_t id, std::optional<std::uint64_t> cluster = 7) {
 
 const RefusePeer& refusal(const Greeting& greeting) { return std::get<RefusePeer>(greeting); }
 
-TEST(Greeting, binds_nodes_of_one_cluster) {
+TEST(Greeting, links_nodes_of_the_same_cluster) {
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), hello(2))));
 }
 
-TEST(Greeting, welcomes_a_fresh_node_and_is_welcomed_as_one) {
+TEST(Greeting, member_welcomes_a_fresh_node_and_a_fresh_node_awaits_the_welcome) {
   EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(hello(1), hello(2, std::nullopt))));
   EXPECT_TRUE(std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2))));
   EXPECT_TRUE(
       std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2, std::nullopt))));
 }
 
-TEST(Greeting, tells_itself_from_a_clone) {
+TEST(Greeting, distinguishes_a_self_dial_from_a_clone) {
   EXPECT_TRUE(std::holds_alternative<SelfDial>(greet(hello(1), hello(1))));
   wire::Hello clone = hello(1);
   clone.incarnation.nonce = {5};
@@ -36,7 +36,7 @@ TEST(Greeting, tells_itself_from_a_clone) {
   EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
 }
 
-TEST(Greeting, refuses_another_cluster_and_marks_one_of_the_same_name) {
+TEST(Greeting, rejects_another_cluster_and_flags_one_with_the_same_name) {
   const Greeting same_name = greet(hello(1), hello(2, 8));
   EXPECT_TRUE(refusal(same_name).is_foreign);
   EXPECT_THAT(refusal(same_name).here, HasSubstr("default (0000000000000008)"));
@@ -45,7 +45,7 @@ TEST(Greeting, refuses_another_cluster_and_marks_one_of_the_same_name) {
   EXPECT_FALSE(refusal(greet(hello(1), other)).is_foreign);
 }
 
-TEST(Greeting, refuses_a_node_that_looks_for_another_one) {
+TEST(Greeting, rejects_a_peer_that_expects_a_different_node_id) {
   wire::Hello lost = hello(2);
   lost.to = NodeId{9};
   EXPECT_THAT(refusal(greet(hello(1), lost)).to_peer,
@@ -57,9 +57,9 @@ TEST(Greeting, refuses_a_node_that_looks_for_another_one) {
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), lost)));
 }
 
-// The address localhost:4001 leads each machine to itself. If n2 joined n1 under this address, no
+// On every machine, localhost:4001 refers to that machine. If n2 joined n1 with this address, no
 // other machine could reach n2.
-TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
+TEST(Greeting, rejects_a_join_across_machines_if_either_advertises_loopback) {
   const auto at = [](const char* address, wire::Hello it) {
     it.address = address;
     return it;
@@ -84,7 +84,6 @@ TEST(Greeting, refuses_to_join_two_machines_under_a_loopback_address) {
   }
 }
 
-// No version in common: one sentence names both ranges, and the node that must be upgraded first.
 TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_node) {
   const wire::Hello older{.protocol = {.min = 1, .max = 1}};
   Message message{.config = Configuration{}, .body = Heartbeat{}};
@@ -95,7 +94,8 @@ TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_no
   EXPECT_FALSE(reduced_for(older, message)->config);
 }
 
-TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
+// The message names both version ranges, and the node that must be upgraded first.
+TEST(Greeting, rejects_a_peer_with_no_common_protocol_version) {
   wire::Hello old = hello(1);
   old.version = "0.3.1";
   wire::Hello newer = hello(2);
@@ -120,8 +120,8 @@ TEST(Greeting, refuses_a_protocol_that_it_does_not_speak) {
             "this node to speak both 1 and 2");
 }
 
-// A close frame has room for a reason of 123 bytes (RFC 6455 5.5.1). The rest would be cut off.
-TEST(Greeting, gives_a_reason_that_fits_into_a_close_frame) {
+// A close frame's reason is limited to 123 bytes (RFC 6455 5.5.1). The rest would be truncated.
+TEST(Greeting, rejection_reason_fits_in_a_close_frame) {
   wire::Hello old = hello(1);
   old.protocol = {.min = 12, .max = 13};
   wire::Hello newer = hello(2);
@@ -130,8 +130,8 @@ TEST(Greeting, gives_a_reason_that_fits_into_a_close_frame) {
   EXPECT_LE(refusal(greet(newer, old)).to_peer.size(), 123U);
 }
 
-// n2 has lost its link to n1 and dials again. n1 has not noticed the loss, but must answer on the
-// new link.
+// n2 has lost its link to n1 and redials. n1 has not noticed the loss, but must respond on the new
+// link.
 TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
   for (const bool first_dialled : {true, false}) {
     for (const bool next_dialled : {true, false}) {
@@ -145,7 +145,7 @@ TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
   }
 }
 
-TEST(PreferredLink, is_the_one_that_the_lower_id_dialled_if_both_began_together) {
+TEST(PreferredLink, is_the_one_dialled_by_the_lower_id_after_a_simultaneous_dial) {
   const LinkOrigin mine{.mine = 3, .theirs = 9, .dialled = true};
   const LinkOrigin theirs{.mine = 4, .theirs = 8, .dialled = false};
   EXPECT_TRUE(is_preferred(mine, theirs, true));

@@ -27,12 +27,12 @@ wire::PastTenure tenure(std::uint64_t term) {
           .cause_code = "handover"};
 }
 
-/// The histories of several runs of one node.
+/// One node's history across several runs.
 class SavedHistory : public ::testing::Test {
  protected:
   void SetUp() override { std::filesystem::create_directory(path); }
 
-  /// Begins a run of the node, calls `what`, and ends the run.
+  /// Simulates one run of the node: loads the history, calls `what`, and shuts down.
   template <class Do>
   void run(Do what) {
     said.clear();
@@ -51,7 +51,7 @@ class SavedHistory : public ::testing::Test {
   std::string said;
 };
 
-TEST_F(SavedHistory, comes_back_in_the_next_run) {
+TEST_F(SavedHistory, is_restored_after_a_restart) {
   wire::PastTenure first;
   run([&first](History& it) {
     EXPECT_TRUE(it.began(cluster, tenure(1), true));
@@ -75,7 +75,7 @@ TEST_F(SavedHistory, comes_back_in_the_next_run) {
   EXPECT_FALSE(std::filesystem::exists(path + "/history.new"));
 }
 
-TEST_F(SavedHistory, shows_when_the_node_last_saw_a_goose_that_ended_later) {
+TEST_F(SavedHistory, estimates_the_end_of_a_tenure_that_was_open_at_shutdown) {
   run([](History& it) { it.began(cluster, tenure(1), true); });
   const auto before = wall_now();
   run([&](History& it) {
@@ -89,8 +89,8 @@ TEST_F(SavedHistory, shows_when_the_node_last_saw_a_goose_that_ended_later) {
   });
 }
 
-// n1 was cut off. It hears of the next goose long after that one was elected.
-TEST_F(SavedHistory, marks_what_a_node_guesses_that_was_not_there) {
+// n1 was partitioned, and learns of the next goose long after its election.
+TEST_F(SavedHistory, marks_times_that_the_node_did_not_witness_as_estimates) {
   run([](History& it) { it.began(cluster, tenure(1), true); });
   run([](History& it) {
     it.began(cluster, tenure(1), false);
@@ -115,7 +115,7 @@ TEST_F(SavedHistory, marks_what_a_node_guesses_that_was_not_there) {
   });
 }
 
-TEST_F(SavedHistory, knows_the_end_of_a_silent_goose_if_it_has_voted_for_the_next_one) {
+TEST_F(SavedHistory, has_exact_times_for_a_failover_in_which_the_node_voted) {
   run([](History& it) {
     it.began(cluster, tenure(1), true);
     it.ended(net::Loop::now(), false);
@@ -124,7 +124,7 @@ TEST_F(SavedHistory, knows_the_end_of_a_silent_goose_if_it_has_voted_for_the_nex
   });
 }
 
-TEST_F(SavedHistory, goes_on_if_the_next_cluster_continues_the_lost_one) {
+TEST_F(SavedHistory, carries_over_into_a_recovered_cluster) {
   run([](History& it) { it.began(cluster, tenure(1), true); });
   run([](History& it) {
     it.continue_in_next_cluster();
@@ -134,7 +134,7 @@ TEST_F(SavedHistory, goes_on_if_the_next_cluster_continues_the_lost_one) {
   run([](History& it) { EXPECT_EQ(it.of(recovered, 100).tenures.size(), 2U); });
 }
 
-TEST_F(SavedHistory, has_a_hundred_tenures_at_most) {
+TEST_F(SavedHistory, keeps_at_most_100_tenures) {
   run([](History& it) {
     for (std::uint64_t term = 1; term <= 150; ++term) it.began(cluster, tenure(term), true);
     const auto tenures = it.of(cluster, 1000).tenures;
@@ -143,7 +143,7 @@ TEST_F(SavedHistory, has_a_hundred_tenures_at_most) {
   });
 }
 
-TEST_F(SavedHistory, begins_anew_if_the_file_cannot_be_read) {
+TEST_F(SavedHistory, starts_empty_if_the_file_is_unreadable) {
   for (const char* text : {"", "{\"cluster_id\":\"00", "ELF\x7f"}) {
     write(text);
     run([](History& it) { EXPECT_TRUE(it.of(cluster, 100).tenures.empty()); });
@@ -155,7 +155,7 @@ TEST_F(SavedHistory, begins_anew_if_the_file_cannot_be_read) {
   EXPECT_THAT(said, HasSubstr("Is a directory"));
 }
 
-TEST_F(SavedHistory, begins_anew_in_another_cluster) {
+TEST_F(SavedHistory, starts_empty_in_a_different_cluster) {
   run([](History& it) { it.began(ClusterId{8}, tenure(1), true); });
   run([](History& it) {
     EXPECT_TRUE(it.of(cluster, 100).tenures.empty());

@@ -7,8 +7,8 @@
 #include "node/history/history.hpp"
 #include "test_cluster.hpp"
 
-/// The saves in an election delay the next goose. So each of them must be hot: it writes over one
-/// sector of the record (docs/state-file.md), and the file stays the same one.
+/// Saves during an election delay the next goose, so each of them must be a hot save, which
+/// overwrites one sector of the state file in place (docs/state-file.md).
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -19,15 +19,15 @@ class HotSaves : public ::testing::Test {
     return datadir::read_record(files, "/" + name).value().record.value();
   }
 
-  /// The number of the record's file. Each save that is not hot makes a new file with another
-  /// number.
+  /// The state file's inode number. Every save that is not hot creates a new file, which changes
+  /// it.
   std::uint64_t file_of(const std::string& name) {
     datadir::SystemFiles files;
     const datadir::OpenFile directory{files, files.open_directory("/" + name).value()};
     return files.status(directory.handle(), "record")->inode;
   }
 
-  /// True if the record of `name` has the present incarnation of `other`.
+  /// True if the state file of `name` lists the current incarnation of `other`.
   bool knows(const std::string& name, const std::string& other) {
     for (const Seen& seen : record_of(name).seen) {
       if (seen.who.id == cluster[other].id() && seen.who.starts == cluster.status(other).starts) {
@@ -53,7 +53,7 @@ TEST_F(HotSaves, are_enough_to_elect_the_next_goose) {
   cluster.found({"a", "b", "c"}, 3);
   for (int round = 1; round <= 2; ++round) {
     ASSERT_TRUE(cluster.until([&] { return cluster.agree() && all_know_each_other(); }));
-    cluster.run_for(4 * promise_default);  // by then each node has prepared its record
+    cluster.run_for(4 * promise_default);  // lets each node prepare its state file for hot saves
     const std::string goose = cluster.goose();
     std::map<std::string, std::uint64_t> files;
     std::map<std::string, Record> before;
@@ -75,7 +75,7 @@ TEST_F(HotSaves, are_enough_to_elect_the_next_goose) {
   }
 }
 
-TEST_F(HotSaves, are_prepared_again_after_a_node_has_restarted) {
+TEST_F(HotSaves, are_prepared_again_after_a_peer_restarts) {
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   const Record before = record_of("a");
@@ -87,7 +87,7 @@ TEST_F(HotSaves, are_prepared_again_after_a_node_has_restarted) {
   EXPECT_EQ(vitals_of(after), vitals_of(before));
 }
 
-TEST_F(HotSaves, cost_no_writing_while_nothing_changes) {
+TEST_F(HotSaves, cause_no_writes_while_the_cluster_is_idle) {
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   cluster.run_for(History::save_delay + 4 * promise_default);

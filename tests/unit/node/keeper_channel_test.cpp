@@ -11,7 +11,7 @@
 #include "supervise/keeper_core/messages.hpp"
 #include "test_cluster.hpp"
 
-/// The messages of a node to its keeper, and its behaviour when the keeper is gone.
+/// What a node sends to its keeper, and how it behaves when the keeper is gone.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -39,7 +39,7 @@ class NodeWithKeeper : public ::testing::Test {
     ASSERT_TRUE(message);
     messages.push_back(*message);
   }
-  /// The keeper says again and again that it lives.
+  /// Simulates the keeper's periodic liveness tick.
   void live() {
     if (lives) ++liveness->keeper_ticks;
     cluster.world().call_at(cluster.world().now() + 20ms, 0, [this] { live(); });
@@ -56,15 +56,15 @@ class NodeWithKeeper : public ::testing::Test {
     return nullptr;
   }
 
-  static constexpr int keeper = 3;  ///< The descriptor that leads to it.
+  static constexpr int keeper = 3;  ///< The file descriptor of the channel to the keeper.
   std::vector<keeper::FromNode> messages;
   os::SharedLiveness liveness = std::make_shared<os::Liveness>();
   bool lives = true;
   TestCluster cluster;
 };
 
-// A message would wake the keeper, and cost more than all else that an idle goose does.
-TEST_F(NodeWithKeeper, tells_the_keeper_without_a_message_until_when_its_lease_lasts) {
+// A message would wake the keeper, which costs more than everything else that an idle goose does.
+TEST_F(NodeWithKeeper, publishes_its_lease_expiry_without_sending_a_message) {
   EXPECT_TRUE(cluster.status("a").guarded);
   cluster.run_for(1s);
   messages.clear();
@@ -77,7 +77,7 @@ TEST_F(NodeWithKeeper, tells_the_keeper_without_a_message_until_when_its_lease_l
   EXPECT_THAT(messages, IsEmpty());
 }
 
-TEST_F(NodeWithKeeper, tells_the_keeper_before_and_after_each_save) {
+TEST_F(NodeWithKeeper, notifies_the_keeper_before_and_after_each_save) {
   const auto is_saving = [](const keeper::FromNode& it) {
     return std::holds_alternative<keeper::Saving>(it);
   };
@@ -92,7 +92,7 @@ TEST_F(NodeWithKeeper, tells_the_keeper_before_and_after_each_save) {
 
 // The keeper must know of a hold before the client does. If the node died in between, the keeper
 // would release the promises too early.
-TEST_F(NodeWithKeeper, tells_the_keeper_of_a_hold_before_it_answers) {
+TEST_F(NodeWithKeeper, notifies_the_keeper_of_a_hold_before_responding) {
   const Instant before = net::Loop::now();
   const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":100)"));
@@ -100,7 +100,7 @@ TEST_F(NodeWithKeeper, tells_the_keeper_of_a_hold_before_it_answers) {
   EXPECT_GT(last<keeper::Held>()->until, before + 100ms);
 }
 
-TEST_F(NodeWithKeeper, gives_no_hold_if_the_keeper_cannot_be_told) {
+TEST_F(NodeWithKeeper, grants_no_hold_if_the_keeper_is_unreachable) {
   cluster.world().lines.erase(keeper);
   const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
@@ -118,7 +118,7 @@ TEST_F(NodeWithKeeper, reports_no_hold_if_its_lease_expires_before_it_responds) 
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
 }
 
-// Voters believe this proof even while the node is alive. So only the keeper may ever see it.
+// Voters accept this proof even while the node is alive, so only the keeper is allowed to see it.
 TEST_F(NodeWithKeeper, gives_the_keeper_the_proof_of_its_death) {
   cluster.start("b", {"a"});
   cluster.start("c", {"a"});
@@ -133,7 +133,7 @@ TEST_F(NodeWithKeeper, gives_the_keeper_the_proof_of_its_death) {
   EXPECT_TRUE(cluster.until([this] { return cluster.status("b").cause_code == "proof_of_death"; }));
 }
 
-TEST_F(NodeWithKeeper, is_not_guarded_by_a_keeper_that_is_silent) {
+TEST_F(NodeWithKeeper, reports_itself_as_unguarded_while_the_keeper_is_unresponsive) {
   lives = false;
   const Instant since = net::Loop::now();
   ASSERT_TRUE(cluster.until([this] { return !cluster.status("a").guarded; }));
@@ -143,22 +143,22 @@ TEST_F(NodeWithKeeper, is_not_guarded_by_a_keeper_that_is_silent) {
   EXPECT_TRUE(cluster.until([this] { return cluster.status("a").guarded; }));
 }
 
-TEST_F(NodeWithKeeper, stops_and_owes_nothing_when_its_keeper_asks_for_it) {
+TEST_F(NodeWithKeeper, exits_cleanly_when_the_keeper_requests_a_stop) {
   say(keeper::StopRequested{});
   ASSERT_TRUE(cluster.until([this] { return cluster.ended("a").has_value(); }));
   EXPECT_EQ(cluster.ended("a")->exit_code, exit_code::success);
   EXPECT_TRUE(cluster.until([this] { return last<keeper::CleanExit>() != nullptr; }));
 }
 
-TEST_F(NodeWithKeeper, stops_when_its_keeper_is_dead) {
+TEST_F(NodeWithKeeper, exits_when_the_keeper_dies) {
   cluster.world().lines.at(keeper).end();
   ASSERT_TRUE(cluster.until([this] { return cluster.ended("a").has_value(); }));
   EXPECT_EQ(cluster.ended("a")->exit_code, exit_code::try_again);
   EXPECT_THAT(cluster.log("a"), HasSubstr("the keeper (watchdog process) died"));
 }
 
-// The keeper stops the command shortly before the end of the lease that it knows, so a renewal that
-// comes just in time must not wait for the next sign of life.
+// The keeper stops the command shortly before the last lease expiry that it was told about, so a
+// last-moment renewal must not wait for the next periodic beat.
 TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
   constexpr int keeper = 3;
   world.lines[keeper] = {.on_packet = [](std::string_view) {}, .to_node = {}, .end = {}};
@@ -180,9 +180,9 @@ TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
   EXPECT_EQ(os::Liveness::get(liveness->lease_end), lease_end);
 }
 
-// A thousand links end at once on a busy machine. The timer of the next word comes after all of
-// them, and the keeper would kill a goose that is silent for so long.
-TEST_F(OneMachine, goose_with_very_much_to_do_says_in_between_that_it_lives) {
+// When a thousand links close simultaneously on a busy machine, the beat timer fires only after all
+// of them have been handled. The keeper would kill a goose that stayed silent for that long.
+TEST_F(OneMachine, busy_goose_signals_liveness_between_callbacks) {
   constexpr int keeper = 3;
   world.lines[keeper] = {.on_packet = [](std::string_view) {}, .to_node = {}, .end = {}};
   const auto liveness = std::make_shared<os::Liveness>();

@@ -37,24 +37,24 @@ TEST(Log, writes_the_fields_of_logfmt_in_a_fixed_order) {
                            "msg=\"a is the goose\" token=12\n"));
 }
 
-TEST(Log, gives_the_journal_priorities_and_no_time) {
+TEST(Log, systemd_format_has_a_priority_prefix_and_no_timestamp) {
   EXPECT_THAT(line_of(LogFormat::systemd, LogLevel::warn, "hm"), StartsWith("<4>level=warn node="));
   EXPECT_THAT(line_of(LogFormat::systemd, LogLevel::error, "oh"), StartsWith("<3>level=error "));
 }
 
-TEST(Log, writes_a_short_form_to_a_terminal) {
+TEST(Log, terminal_format_is_abbreviated) {
   EXPECT_THAT(line_of(LogFormat::terminal, LogLevel::warn, "hm"),
               EndsWith(" localhost:4001  warning: hm\n"));
 }
 
-TEST(Log, writes_one_json_object_a_line) {
+TEST(Log, json_format_has_one_object_per_line) {
   const std::string line = line_of(LogFormat::json, LogLevel::info, R"(say "hi"\)");
   EXPECT_THAT(line, StartsWith(R"({"ts":")"));
   EXPECT_THAT(line, HasSubstr(R"("msg":"say \"hi\"\\")"));
   EXPECT_THAT(line, EndsWith("}\n"));
 }
 
-// Text from a peer can neither begin a new line of the log nor move the cursor of a terminal.
+// Text from a peer must not be able to forge a log line or move a terminal's cursor.
 TEST(Log, escapes_control_characters_that_a_peer_sent) {
   const std::string evil = "x\nts=1 level=info\x1b[2J";
   for (const auto format :
@@ -65,7 +65,7 @@ TEST(Log, escapes_control_characters_that_a_peer_sent) {
   }
 }
 
-TEST(Log, shows_nothing_below_its_level) {
+TEST(Log, omits_lines_below_the_configured_level) {
   int lines = 0;
   LogSettings settings;
   settings.sink = [&lines](std::string_view) { ++lines; };
@@ -75,9 +75,7 @@ TEST(Log, shows_nothing_below_its_level) {
   EXPECT_EQ(lines, 1);
 }
 
-// Standard error may be a full pipe, or a terminal after Ctrl-S. The node goes on, and the log says
-// where lines are missing.
-/// Reads one line from a pipe. `text` keeps what comes after it.
+/// Reads one line from a pipe. `text` buffers whatever follows that line.
 std::string next_line(int pipe, std::string& text) {
   std::array<char, 4096> part{};
   while (!text.contains('\n')) {
@@ -91,7 +89,9 @@ std::string next_line(int pipe, std::string& text) {
   return line;
 }
 
-TEST(Log, counts_the_lines_that_were_not_read_in_time) {
+// Standard error might be a full pipe, or a terminal after Ctrl-S. The node must keep running, and
+// the log must show where lines are missing.
+TEST(Log, drops_and_counts_lines_while_stderr_is_blocked) {
   std::array<int, 2> ends{};
   ASSERT_EQ(pipe2(ends.data(), O_CLOEXEC), 0);
   const Descriptor out{ends[0]};

@@ -13,14 +13,14 @@ using ::testing::ElementsAre;
 
 constexpr Instant start{};
 
-/// If `message` is written now: how many lines were left out before it. Else none.
+/// The number of lines suppressed before `message`, or nullopt if `message` is suppressed too.
 std::optional<std::uint64_t> written(LogThrottle& repeats, const std::string& message,
                                      Instant now) {
   const auto due = repeats.due("topic", {.message = message}, now);
   return due ? std::optional{due->suppressed} : std::nullopt;
 }
 
-TEST(LogThrottle, of_one_line_come_after_growing_pauses) {
+TEST(LogThrottle, backs_off_exponentially_for_a_repeated_line) {
   LogThrottle repeats;
   std::vector<int> seconds;
   for (int second = 0; second <= 2400; ++second) {
@@ -30,9 +30,9 @@ TEST(LogThrottle, of_one_line_come_after_growing_pauses) {
   EXPECT_EQ(written(repeats, "the same", start + 2823s), 177U) << "counts what was left out";
 }
 
-// Without the pauses a link that comes and goes ten times a second would write a line each second,
-// for ever.
-TEST(LogThrottle, of_two_alternating_lines_come_after_growing_pauses) {
+// Without the backoff, a link that flaps ten times a second would log a line every second
+// indefinitely.
+TEST(LogThrottle, backs_off_for_two_alternating_lines) {
   LogThrottle repeats;
   int lines = 0;
   for (int i = 0; i < 600; ++i) {
@@ -42,7 +42,7 @@ TEST(LogThrottle, of_two_alternating_lines_come_after_growing_pauses) {
   EXPECT_LE(lines, 7) << "in a minute";
 }
 
-TEST(LogThrottle, do_not_hold_up_a_new_sentence) {
+TEST(LogThrottle, does_not_delay_a_new_message) {
   LogThrottle repeats;
   for (int second = 0; second <= 100; ++second) {
     static_cast<void>(written(repeats, "refused", start + second * 1s));
@@ -50,8 +50,8 @@ TEST(LogThrottle, do_not_hold_up_a_new_sentence) {
   EXPECT_TRUE(written(repeats, "an old copy of the data", start + 101s));
 }
 
-// Each sentence has another number, so each is a new one.
-TEST(LogThrottle, are_few_although_every_line_differs) {
+// Each message contains a different number, so each one counts as new.
+TEST(LogThrottle, limits_the_rate_even_if_every_line_differs) {
   LogThrottle repeats;
   int lines = 0;
   for (int second = 0; second < 600; ++second) {
@@ -61,7 +61,7 @@ TEST(LogThrottle, are_few_although_every_line_differs) {
 }
 
 // The log must not end with "no link" if the link has come back.
-TEST(LogThrottle, write_a_left_out_line_later_if_it_was_the_last_one) {
+TEST(LogThrottle, writes_the_last_suppressed_line_after_a_delay) {
   LogThrottle repeats;
   EXPECT_EQ(written(repeats, "linked", start), 0U);
   EXPECT_EQ(written(repeats, "no link", start), 0U);
@@ -78,7 +78,7 @@ TEST(LogThrottle, write_a_left_out_line_later_if_it_was_the_last_one) {
   EXPECT_EQ(repeats.wake_at(), std::nullopt);
 }
 
-TEST(LogThrottle, begin_anew_after_a_calm_time) {
+TEST(LogThrottle, resets_the_backoff_after_a_quiet_period) {
   LogThrottle repeats;
   for (int second = 0; second <= 20; ++second) {
     static_cast<void>(written(repeats, "no link", start + second * 1s));

@@ -5,7 +5,7 @@
 #include "wire/history.hpp"
 #include "wire/ids.hpp"
 
-/// What the history of a name says if no goose has seen it leave its machine.
+/// What a name's history shows if no goose saw the name leave its machine.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -18,7 +18,7 @@ class LostNames : public ::testing::Test {
     std::erase(others, goose);
   }
 
-  /// The turns of mail, as the present goose knows them.
+  /// The turns of "mail" according to the current goose.
   std::vector<wire::PastTenure> turns() {
     const auto answer = cluster.ask(cluster.goose(), "GET", "/names/mail/history");
     return wire::parse_history(answer.body).value_or(wire::History{}).tenures;
@@ -36,8 +36,8 @@ class LostNames : public ::testing::Test {
   std::vector<std::string> others;
 };
 
-// The next goose has never seen mail on a machine. But the last one has told it where mail was.
-TEST_F(LostNames, were_on_the_machine_that_has_died_as_the_goose) {
+// The new goose never saw "mail" running, but the previous goose told it which machine held it.
+TEST_F(LostNames, history_names_the_holder_that_died_while_it_was_the_goose) {
   auto holder = run(goose);
   ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
   const auto first = run(others[0]);
@@ -60,8 +60,8 @@ TEST_F(LostNames, were_on_the_machine_that_has_died_as_the_goose) {
   EXPECT_EQ(all[1].goose.address, machine);
 }
 
-// The machine of mail dies first, and then the goose stops before it gives mail away.
-TEST_F(LostNames, were_on_the_machine_that_has_died_before_the_goose) {
+// The machine that holds "mail" dies, and the goose hands over before it can reassign the name.
+TEST_F(LostNames, history_names_the_holder_that_died_before_a_handover) {
   const std::string machine = cluster[others[0]].address();
   auto holder = run(others[0]);
   ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
@@ -80,9 +80,9 @@ TEST_F(LostNames, were_on_the_machine_that_has_died_before_the_goose) {
   EXPECT_GT(*all[0].gap_ms, 3000U);
 }
 
-// There was no goose for longer than the command could go on. Its machine lives, and gets mail
-// again.
-TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
+// There was no goose for longer than the command was allowed to keep running. Its machine stayed
+// up, and is granted "mail" again.
+TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
   NameHistory turns;
   const wire::WallTime began{1h};
   turns.learn(
@@ -101,8 +101,9 @@ TEST(NameHistory, know_that_a_command_had_to_end_without_a_goose) {
   EXPECT_TRUE(turn.is_estimate("gap_ms")) << "the longest time that is possible";
 }
 
-// The goose says that a turn began before it. The last one has said when.
-TEST(NameHistory, keep_what_another_node_knows_better) {
+// The current goose can only estimate when the turn began, but its predecessor reported the exact
+// time.
+TEST(NameHistory, does_not_replace_an_exact_time_with_an_estimate) {
   NameHistory turns;
   wire::PastTenure turn{.goose = {.id = NodeId{1}}, .token = Token{7}, .from = wire::WallTime{1h}};
   turns.learn({{.name = "mail", .tenures = {turn}}});
@@ -113,8 +114,9 @@ TEST(NameHistory, keep_what_another_node_knows_better) {
   EXPECT_EQ(turns.of("mail").front().from, wire::WallTime{1h});
 }
 
-// After a power cut each node has its own guess. All of them are true, so the shortest is the best.
-TEST(Gap, is_the_shortest_that_a_node_can_prove) {
+// After a power outage, each node has its own estimate. All are upper bounds, so the shortest is
+// the best.
+TEST(Gap, is_the_shortest_estimate_of_any_node) {
   TestCluster cluster;
   Log log{{.sink = [](std::string_view) {}}};
   History history{cluster.loop(), log, "/data"};

@@ -11,8 +11,8 @@
 #include "fake/http.hpp"
 #include "wire/ids.hpp"
 
-/// Nodes on machines that are not alike: some do the work, others only watch, and some fail
-/// together.
+/// Clusters of dissimilar machines: some run the workload, others only observe, and some share a
+/// failure domain.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -30,7 +30,7 @@ class Machines : public ::testing::Test {
     if (HasFailure()) std::fprintf(stderr, "%s", log.c_str());
   }
 
-  /// Starts a node on the next machine. The first one founds the cluster.
+  /// Starts a node on the next machine. The first node bootstraps the cluster.
   std::size_t start(Settings settings = {}) {
     settings.listen = "0.0.0.0";
     settings.insecure = true;
@@ -54,7 +54,7 @@ class Machines : public ::testing::Test {
     return settings;
   }
 
-  /// Ends a node, and starts it again with other settings.
+  /// Kills a node and restarts it with changed settings.
   void restart(std::size_t place, const std::function<void(Settings&)>& change) {
     cluster.kill_both(place);
     change(cluster[place].settings);
@@ -78,7 +78,7 @@ class Machines : public ::testing::Test {
                                [&](const auto& it) { return it.id == id && it.voter; });
   }
 
-  /// What the node says to a POST with {KEY: the id of `whom`}.
+  /// Sends the first node a POST with the body {KEY: the ID of `whom`}, and returns the response.
   net::Response post(const std::string& path, const std::string& key, std::size_t whom) {
     const fake::MachineIndex machine = cluster[0].machine;
     const std::string id = wire::to_text(cluster.status(whom).id);
@@ -108,7 +108,7 @@ TEST_F(Machines, goose_without_the_command_hands_over_to_a_node_that_has_it) {
   EXPECT_EQ(cluster.goose(), able);
 }
 
-TEST_F(Machines, status_says_that_nobody_does_the_work_until_a_worker_is_back) {
+TEST_F(Machines, status_reports_the_workload_as_down_until_a_capable_node_returns) {
   const std::size_t able = start(worker());
   start();
   start();
@@ -137,7 +137,7 @@ TEST_F(Machines, handover_to_a_node_without_the_command_is_refused) {
   EXPECT_EQ(post("/handover", "to", able).status, 200U);
 }
 
-TEST_F(Machines, cordon_of_the_last_node_with_the_command_warns_of_that) {
+TEST_F(Machines, cordon_warns_when_it_leaves_one_or_no_node_to_run_the_workload) {
   start(worker());
   const std::size_t able = start(worker());
   start();
@@ -154,7 +154,7 @@ TEST_F(Machines, cordon_of_the_last_node_with_the_command_warns_of_that) {
           "the workload is not running: this node is the goose but was started without a command"));
 }
 
-TEST_F(Machines, goose_is_followed_by_the_highest_priority_and_stays_when_that_one_returns) {
+TEST_F(Machines, highest_priority_node_takes_over_but_never_preempts_a_goose) {
   Settings preferred;
   preferred.priority = 200;
   start();
@@ -175,7 +175,7 @@ TEST_F(Machines, goose_is_followed_by_the_highest_priority_and_stays_when_that_o
   EXPECT_EQ(cluster.goose(), next);
 }
 
-TEST_F(Machines, observer_never_gets_a_vote_and_nobody_calls_it_slow) {
+TEST_F(Machines, dedicated_observer_is_never_promoted_or_reported_as_slow) {
   Settings watcher;
   watcher.observer = true;
   start();
@@ -190,7 +190,7 @@ TEST_F(Machines, observer_never_gets_a_vote_and_nobody_calls_it_slow) {
   EXPECT_THAT(log, Not(HasSubstr("responds too slowly to be a voter")));
 }
 
-TEST_F(Machines, voter_that_only_watches_now_gives_its_vote_to_another_node) {
+TEST_F(Machines, voter_restarted_as_an_observer_is_replaced_by_another_node) {
   start();
   start();
   start();
@@ -203,7 +203,7 @@ TEST_F(Machines, voter_that_only_watches_now_gives_its_vote_to_another_node) {
   EXPECT_NE(cluster.goose(), 0U);
 }
 
-TEST_F(Machines, lone_voter_that_only_watches_now_leads_until_another_node_can) {
+TEST_F(Machines, sole_voter_restarted_as_an_observer_leads_until_another_node_can) {
   start();
   restart(0, [](Settings& it) { it.observer = true; });
   EXPECT_TRUE(becomes_goose(0));
@@ -211,7 +211,7 @@ TEST_F(Machines, lone_voter_that_only_watches_now_leads_until_another_node_can) 
   EXPECT_TRUE(becomes_goose(1));
 }
 
-TEST_F(Machines, three_nodes_on_one_host_do_not_get_a_majority_of_five) {
+TEST_F(Machines, three_nodes_in_one_failure_domain_do_not_become_a_majority) {
   Settings together;
   together.host = "rack1";
   start();
@@ -224,7 +224,7 @@ TEST_F(Machines, three_nodes_on_one_host_do_not_get_a_majority_of_five) {
   EXPECT_EQ(leading().fatal_host, std::nullopt);
 }
 
-TEST_F(Machines, status_names_the_host_that_has_too_many_votes) {
+TEST_F(Machines, status_names_a_failure_domain_that_holds_a_majority_of_votes) {
   Settings together;
   together.host = "rack1";
   start();
@@ -236,7 +236,7 @@ TEST_F(Machines, status_names_the_host_that_has_too_many_votes) {
 }
 
 // As after `kubectl scale --replicas 3`.
-TEST_F(Machines, status_says_when_two_silent_voters_of_five_are_dropped) {
+TEST_F(Machines, status_announces_that_unreachable_voters_will_be_dropped) {
   for (int i = 0; i < 5; ++i) start();
   ASSERT_TRUE(has_voters(5));
   cluster.kill_both(3);
@@ -248,8 +248,8 @@ TEST_F(Machines, status_says_when_two_silent_voters_of_five_are_dropped) {
   EXPECT_THAT(leading().cause, Not(HasSubstr(soon)));
 }
 
-// The name server keeps "no such name" for a while, so the first question must come late enough.
-TEST_F(Machines, fresh_pods_ask_for_each_other_when_their_names_are_published) {
+// DNS servers cache NXDOMAIN for a while, so the first lookup must not come too early.
+TEST_F(Machines, new_pods_delay_their_first_lookup_until_dns_is_published) {
   for (std::size_t i = 0; i < 3; ++i) {
     Settings settings;
     settings.listen = "0.0.0.0";

@@ -13,7 +13,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using wire::NodeRole;
 
-TEST(Members, duck_is_removed_through_any_node_and_says_so) {
+TEST(Members, duck_can_be_removed_through_any_node_and_reports_its_removal) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::string gone = cluster.id("c");
@@ -24,7 +24,7 @@ TEST(Members, duck_is_removed_through_any_node_and_says_so) {
   EXPECT_THAT(cluster.status("c").cause, HasSubstr("duckduckgoose reset"));
   EXPECT_EQ(cluster.status("a").voters, 1U) << "a cluster never keeps two voters";
   EXPECT_EQ(cluster.goose(), "a");
-  // Removing a removed id is 200.
+  // Removal is idempotent.
   EXPECT_EQ(cluster.ask("a", "DELETE", "/members/" + gone).status, 200U);
 }
 
@@ -59,7 +59,7 @@ TEST(Members, goose_hands_over_before_it_is_removed_through_a_duck) {
   EXPECT_THAT(cluster.status(next).cause, HasSubstr("handed over"));
 }
 
-TEST(Members, goose_is_removed_through_itself) {
+TEST(Members, goose_can_leave_the_cluster) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto answer = cluster.ask("a", "POST", "/leave", "{}");
@@ -90,7 +90,7 @@ TEST(Members, removal_of_the_last_voter_or_an_unknown_node_is_refused) {
   EXPECT_EQ(cluster.ask("a", "DELETE", "/members/nobody").status, 404U);
 }
 
-TEST(Members, removal_that_would_cost_the_majority_is_refused) {
+TEST(Members, removal_that_would_lose_quorum_is_refused) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::string silent = cluster["c"].address();
@@ -112,7 +112,7 @@ TEST(Members, change_without_a_goose_is_refused) {
   EXPECT_THAT(answer.body, HasSubstr("no_goose"));
 }
 
-TEST(Handover, goes_to_the_node_that_was_named) {
+TEST(Handover, goes_to_the_requested_node) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto term = cluster.status("a").term;
@@ -129,7 +129,7 @@ TEST(Handover, goes_to_the_node_that_was_named) {
   EXPECT_EQ(cluster.goose(), "c");
 }
 
-TEST(Handover, goes_to_any_voter_if_none_was_named) {
+TEST(Handover, goes_to_any_voter_if_no_node_is_specified) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto term = cluster.status("a").term;
@@ -153,7 +153,7 @@ TEST(Handover, is_refused_if_no_other_node_can_become_the_goose) {
   EXPECT_EQ(cluster.goose(), "a");
 }
 
-// A fresh node waits in vain for its targets. An operator tells the cluster to invite it.
+// A fresh node cannot reach its --join targets, so an operator tells the cluster to invite it.
 TEST(Invitation, reaches_a_fresh_node_through_a_duck) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -187,9 +187,9 @@ TEST(Invitation, is_refused_for_nodes_that_cannot_join) {
   EXPECT_THAT(removed.body, HasSubstr("`duckduckgoose reset` on that machine"));
 }
 
-// Upkeep drops a voter that is silent for long. The node takes a new id by itself when it comes
-// back.
-TEST(Members, node_that_upkeep_dropped_returns_under_a_new_id) {
+// The goose drops a voter that has been unreachable for a long time. When that node returns, it
+// automatically takes a new ID.
+TEST(Members, automatically_dropped_node_rejoins_with_a_new_id) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const NodeId old = cluster["c"].id();

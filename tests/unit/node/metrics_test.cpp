@@ -26,11 +26,11 @@ TEST(LeastInHour, forgets_values_after_an_hour) {
   EXPECT_EQ(least.get(start + 5h), std::nullopt);
 }
 
-TEST(LeastInHour, is_empty_in_the_first_minute_of_a_machine) {
+TEST(LeastInHour, is_empty_in_the_first_minute_after_boot) {
   EXPECT_EQ(HourlyMinimum{}.get(Instant{}), std::nullopt);
 }
 
-/// The core of a node that is alone in its cluster, and so its goose.
+/// The Raft core of a single-node cluster, after it has elected itself.
 class LoneGoose : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -44,7 +44,7 @@ class LoneGoose : public ::testing::Test {
     wake_at = effects.wake_at.value_or(now);
   }
 
-  /// Wakes the core when it has asked for it, or later.
+  /// Ticks the core at its requested wake-up time plus `late`.
   void go_on(Duration late = {}) {
     now = wake_at + late;
     step(Tick{});
@@ -62,7 +62,7 @@ class LoneGoose : public ::testing::Test {
   Metrics metrics{start};
 };
 
-TEST_F(LoneGoose, shows_how_near_it_came_to_losing_its_lease) {
+TEST_F(LoneGoose, reports_the_minimum_lease_slack) {
   const Duration lease = minus_clock_drift(promise_default);
   const Duration heartbeat = promise_default / Raft::heartbeats_per_promise;
   go_on();
@@ -74,7 +74,7 @@ TEST_F(LoneGoose, shows_how_near_it_came_to_losing_its_lease) {
   EXPECT_EQ(metrics.lease_slack.sum(), 3 * (lease - heartbeat) - 500ms);
 }
 
-TEST_F(LoneGoose, compares_no_leases_of_different_promises) {
+TEST_F(LoneGoose, resets_the_minimum_slack_when_the_promise_changes) {
   constexpr Duration longer = 10s;
   go_on();
   step(ChangeRequest{.edit = ChangeSettings{.promise = longer}});
@@ -84,7 +84,7 @@ TEST_F(LoneGoose, compares_no_leases_of_different_promises) {
   EXPECT_GT(metrics.min_slack.get(now), longer / 2);
 }
 
-TEST_F(LoneGoose, has_nothing_left_of_a_lease_that_ended) {
+TEST_F(LoneGoose, records_zero_slack_and_a_gap_when_its_lease_expires) {
   go_on(promise_default);
   EXPECT_EQ(core.leader(), nullptr);
   EXPECT_EQ(metrics.min_slack.get(now), 0ms);
@@ -96,7 +96,7 @@ TEST_F(LoneGoose, has_nothing_left_of_a_lease_that_ended) {
   EXPECT_EQ(metrics.time_without_goose(now + 1h), now - lost) << "it founded its cluster at once";
 }
 
-/// A duck that hears of one goose after the other.
+/// A duck that observes a series of leader changes.
 class Duck : public ::testing::Test {
  protected:
   void hear(std::optional<NodeId> goose, Term term, Duration when) {
@@ -110,7 +110,7 @@ class Duck : public ::testing::Test {
   Metrics metrics{start};
 };
 
-TEST_F(Duck, counts_a_change_when_another_goose_comes) {
+TEST_F(Duck, counts_a_goose_change_only_when_a_different_goose_takes_over) {
   hear(NodeId{2}, Term{7}, 1s);
   EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U) << "it was there before this node";
   hear(std::nullopt, Term{7}, 5s);

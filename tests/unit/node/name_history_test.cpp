@@ -5,8 +5,9 @@
 namespace duckduckgoose::node::testing {
 namespace {
 
-// One version of the configuration has 999 tokens. The second renewal needs the end of the first.
-TEST(Name, gets_a_machine_however_often_it_has_moved) {
+// Each configuration version provides 999 tokens, so 2100 turns need two renewals. The second one
+// can start only if the first has completed.
+TEST(Name, is_still_granted_after_thousands_of_turns) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   for (int turn = 0; turn < 2100; ++turn) {

@@ -15,8 +15,8 @@
 
 namespace duckduckgoose::node::testing {
 
-/// Plays one `duckduckgoose run --name NAME` on the machine of a node, by the lines of
-/// docs/protocol.md, section 12. Its command ends as soon as it is asked to.
+/// Simulates `duckduckgoose run --name NAME` on a node's machine, using the runner protocol
+/// (docs/protocol.md, section 12). Its command exits as soon as it is told to stop.
 class NameRunner {
  public:
   NameRunner(TestCluster& cluster, const std::string& node, const std::string& name,
@@ -41,17 +41,17 @@ class NameRunner {
     line_->send(wire::encode_line(names::Report{trouble}));
   }
   void send(const names::Report& report) { line_->send(wire::encode_line(report)); }
-  /// The command has ended, and its work is done.
+  /// Reports that the command has exited and the runner no longer wants the name.
   void end() {
     runner_.set_state(names::ClaimState::over);
     request();
   }
-  /// Nothing of an earlier run is left, so it wants the name.
+  /// Reports that nothing is left of an earlier run, and requests the name.
   void wait() {
     runner_.set_state(names::ClaimState::waits);
     request();
   }
-  /// The command does not end, although it is asked to.
+  /// While `is_clinging` is true, the command ignores requests to stop.
   void clings(bool is_clinging) {
     clings_ = is_clinging;
     obey();

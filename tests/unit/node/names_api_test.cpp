@@ -37,7 +37,7 @@ class SharedNames : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(SharedNames, are_an_empty_list_in_a_cluster_without_names) {
+TEST_F(SharedNames, list_is_empty_in_a_cluster_without_names) {
   for (const char* node : {"a", "b"}) {
     EXPECT_EQ(cluster.ask(node, "GET", "/names").body, R"({"names":[]})");
     const auto answer = cluster.ask(node, "GET", "/names/mail/status");
@@ -49,7 +49,7 @@ TEST_F(SharedNames, are_an_empty_list_in_a_cluster_without_names) {
   EXPECT_THAT(cluster.ask("a", "GET", "/").body, ::testing::Not(HasSubstr("/names")));
 }
 
-TEST_F(SharedNames, have_no_state_if_their_runner_tells_none) {
+TEST_F(SharedNames, state_is_unknown_if_an_old_runner_reports_none) {
   const NameRunner old{cluster, "b", "mail"};
   const NameRunner library{cluster, "b", "web", {.version = "library"}};
   ASSERT_TRUE(cluster.until([&] { return old.has_name() && library.has_name(); }));
@@ -76,8 +76,8 @@ TEST_F(SharedNames, keep_their_states_after_a_connection_to_the_goose_drops) {
   EXPECT_EQ(names(goose).names.at(0).state, names::ServiceState::running);
 }
 
-// So many reports need several calls, and several pages.
-TEST_F(SharedNames, bring_all_states_to_the_goose_and_then_send_nothing_more) {
+// This many reports need several calls and several pages.
+TEST_F(SharedNames, all_states_reach_the_goose_and_are_not_resent) {
   const std::string duck = cluster.goose() == "b" ? "c" : "b";
   std::deque<NameRunner> runners;
   for (std::size_t i = 0; i < names::names_max; ++i) {
@@ -99,7 +99,7 @@ TEST_F(SharedNames, bring_all_states_to_the_goose_and_then_send_nothing_more) {
             names::names_max);
 }
 
-TEST_F(SharedNames, are_on_one_machine_for_all_nodes) {
+TEST_F(SharedNames, all_nodes_report_the_same_holder) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -133,8 +133,8 @@ TEST_F(SharedNames, are_on_one_machine_for_all_nodes) {
   EXPECT_THAT(cluster.ask("b", "GET", "/").body, HasSubstr("/names/NAME/"));
 }
 
-// The machine of a name needs no goose to say that it has it.
-TEST_F(SharedNames, are_told_by_their_machine_while_there_is_no_goose) {
+// The holder can report that it holds a name without asking the goose.
+TEST_F(SharedNames, holder_reports_its_name_without_a_goose_until_the_lease_expires) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   cluster.kill("a");
@@ -148,7 +148,7 @@ TEST_F(SharedNames, are_told_by_their_machine_while_there_is_no_goose) {
   EXPECT_EQ(code("b", "GET", "/names/mail/goose"), 503U);
 }
 
-TEST_F(SharedNames, whose_work_may_not_be_done_say_so_on_that_machine) {
+TEST_F(SharedNames, holder_reports_a_failing_service_as_unhealthy) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   EXPECT_EQ(status("b", "mail").healthy, true);
@@ -167,8 +167,8 @@ TEST_F(SharedNames, whose_work_may_not_be_done_say_so_on_that_machine) {
   ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == true; }));
 }
 
-// The goose hears of no runner for such a name.
-TEST_F(SharedNames, that_no_machine_takes_are_shown_with_the_reason_where_they_have_a_runner) {
+// The goose is not told about any runner for such a name.
+TEST_F(SharedNames, node_of_the_runner_explains_why_a_name_is_unassigned) {
   NameRunner runner{cluster, "b", "mail"};
   runner.report("its on-duck hook fails");
   runner.end();
@@ -182,7 +182,7 @@ TEST_F(SharedNames, that_no_machine_takes_are_shown_with_the_reason_where_they_h
   EXPECT_FALSE(status("b", "mail").goose);
 }
 
-TEST_F(SharedNames, move_where_an_operator_wants_them) {
+TEST_F(SharedNames, handover_moves_a_name_to_the_requested_spare) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   const auto alone = cluster.ask("c", "POST", "/names/mail/handover", "{}");
@@ -207,7 +207,7 @@ TEST_F(SharedNames, move_where_an_operator_wants_them) {
   EXPECT_TRUE(first.has_name());
 }
 
-TEST_F(SharedNames, move_only_when_their_command_has_ended) {
+TEST_F(SharedNames, handover_waits_for_the_command_to_exit) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -222,7 +222,7 @@ TEST_F(SharedNames, move_only_when_their_command_has_ended) {
   EXPECT_TRUE(cluster.until([&] { return second.has_name(); }));
 }
 
-TEST_F(SharedNames, stay_on_their_machine_during_a_hold) {
+TEST_F(SharedNames, handover_waits_for_a_hold_to_expire) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -237,7 +237,7 @@ TEST_F(SharedNames, stay_on_their_machine_during_a_hold) {
   EXPECT_EQ(code("a", "POST", "/names/mail/handover", "{}"), 200U);
   EXPECT_GE(net::Loop::now() - began, 900ms);
   EXPECT_TRUE(second.has_name());
-  // Strangers may send these two.
+  // Unauthenticated clients can send these two methods, so they must not create a hold.
   for (const char* method : {"OPTIONS", "HEAD"}) {
     const auto answer = cluster.ask("c", method, "/names/mail/status?hold=900");
     EXPECT_EQ(answer.status, 200U);
@@ -248,7 +248,7 @@ TEST_F(SharedNames, stay_on_their_machine_during_a_hold) {
   EXPECT_EQ(code("c", "GET", "/names/mail/status?confirm=quorum"), 400U);
 }
 
-TEST_F(SharedNames, say_so_while_their_machine_is_silent) {
+TEST_F(SharedNames, status_reports_an_unresponsive_holder_until_a_spare_takes_over) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -266,8 +266,8 @@ TEST_F(SharedNames, say_so_while_their_machine_is_silent) {
   EXPECT_EQ(status("a", "mail").goose->id, cluster["c"].id());
 }
 
-// An older goose takes a longer promise in spite of names.
-TEST_F(SharedNames, need_a_short_promise_and_say_so) {
+// An older goose accepts a longer promise even if the cluster has names.
+TEST_F(SharedNames, are_not_granted_if_the_promise_is_too_long_and_status_says_why) {
   ASSERT_EQ(code("a", "POST", "/settings", R"({"promise_ms":6000})"), 200U);
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return !names("a").names.empty(); }));
@@ -276,8 +276,8 @@ TEST_F(SharedNames, need_a_short_promise_and_say_so) {
   EXPECT_FALSE(runner.has_name());
 }
 
-// The promise gets shorter in steps. The goose hands over after the first one.
-TEST_F(SharedNames, get_a_much_shorter_promise_although_the_goose_changes) {
+// The promise is shortened in steps, and the goose hands over after the first step.
+TEST_F(SharedNames, shortening_the_promise_completes_across_a_handover) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   std::optional<unsigned> answered;
@@ -289,7 +289,7 @@ TEST_F(SharedNames, get_a_much_shorter_promise_although_the_goose_changes) {
              .body = R"({"promise_ms":100})"},
             10s, [&](const std::optional<net::Response>& it) { answered = it->status; });
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").promise_ms < 1000U; }));
-  // Until the hold is over, the old goose is about to go, and changes no more settings.
+  // Until the hold expires, the old goose is stepping down and changes no more settings.
   ASSERT_EQ(code("a", "GET", "/status?hold=400"), 200U);
   ASSERT_EQ(code("a", "POST", "/handover", "{}"), 200U);
   ASSERT_TRUE(cluster.until([&] { return answered.has_value(); }));
@@ -297,7 +297,7 @@ TEST_F(SharedNames, get_a_much_shorter_promise_although_the_goose_changes) {
   EXPECT_EQ(cluster.status("c").promise_ms, 100U);
 }
 
-TEST_F(SharedNames, have_a_history) {
+TEST_F(SharedNames, history_records_each_turn_and_survives_a_restart) {
   auto first = std::make_unique<NameRunner>(cluster, "b", "mail");
   ASSERT_TRUE(cluster.until([&] { return first->has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -324,7 +324,7 @@ TEST_F(SharedNames, have_a_history) {
   EXPECT_THAT(cluster.ask("c", "GET", "/metrics").body,
               HasSubstr(R"(duckduckgoose_name_is_goose{name="mail"} 1)"));
   EXPECT_THAT(cluster.ask("a", "GET", "/history").body, ::testing::Not(HasSubstr("mail")));
-  // The file outlives the process, and the next goose goes on.
+  // The history file survives a restart, and the next goose continues the history.
   cluster.run_for(3s);
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
@@ -334,8 +334,8 @@ TEST_F(SharedNames, have_a_history) {
   ASSERT_FALSE(turns(cluster.goose()).empty());
 }
 
-// Many a job with `--once` ends at once.
-TEST_F(SharedNames, remember_turns_of_some_milliseconds) {
+// Jobs started with `--once` often exit immediately.
+TEST_F(SharedNames, history_records_a_turn_that_lasts_only_milliseconds) {
   NameRunner job{cluster, "b", "report"};
   ASSERT_TRUE(cluster.until([&] { return job.has_name(); }));
   job.end();
@@ -347,8 +347,8 @@ TEST_F(SharedNames, remember_turns_of_some_milliseconds) {
   EXPECT_LT(history.tenures[0].lasted_ms, 50U);
 }
 
-// The next goose learns from the nodes which names they have. Before that it says nothing.
-TEST_F(SharedNames, are_all_there_after_a_change_of_the_goose) {
+// A new goose learns from the nodes which names they hold, and does not respond until it has.
+TEST_F(SharedNames, are_all_listed_right_after_a_goose_change) {
   NameRunner runner{cluster, "b", "mail"};
   NameRunner other{cluster, "c", "web"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name() && other.has_name(); }));
@@ -360,7 +360,7 @@ TEST_F(SharedNames, are_all_there_after_a_change_of_the_goose) {
   EXPECT_EQ(page.names[1].goose->id, cluster["c"].id());
 }
 
-TEST_F(SharedNames, are_read_in_pages_by_a_duck) {
+TEST_F(SharedNames, duck_fetches_a_long_list_from_the_goose_in_pages) {
   std::vector<std::unique_ptr<NameRunner>> runners;
   for (int i = 0; i < 400; ++i) {
     const std::string name = std::string(60, 'n') + std::to_string(1000 + i);
@@ -375,8 +375,8 @@ TEST_F(SharedNames, are_read_in_pages_by_a_duck) {
   EXPECT_FALSE(page.next);
 }
 
-// Everybody may ask, and each question costs the goose a look at all names.
-TEST_F(SharedNames, are_asked_for_once_for_many_callers) {
+// Anyone can send this request, and each query makes the goose scan all names.
+TEST_F(SharedNames, concurrent_requests_share_one_query_to_the_goose) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   const auto calls = [&] {
@@ -401,7 +401,7 @@ TEST_F(SharedNames, are_asked_for_once_for_many_callers) {
   EXPECT_LE(calls() - before, 3);
 }
 
-TEST(NameHistory, keep_the_newest_of_many_names) {
+TEST(NameHistory, evicts_the_oldest_names_beyond_its_limit) {
   NameHistory turns;
   const auto look = [&](int day) {
     return turns.update({{.name = "job-" + std::to_string(1000 + day),
@@ -417,7 +417,7 @@ TEST(NameHistory, keep_the_newest_of_many_names) {
   EXPECT_TRUE(turns.of("job-1001").empty());
 }
 
-TEST_F(SharedNames, have_no_other_paths) {
+TEST_F(SharedNames, api_rejects_unknown_paths_wrong_methods_and_malformed_requests) {
   for (const char* path : {"/names/", "/names/mail", "/names/mail/", "/names/mail/members",
                            "/names/a%20b/status", "/names/-a/status"}) {
     EXPECT_EQ(code("a", "GET", path), 404U) << path;

@@ -2,7 +2,7 @@
 
 #include "name_runner.hpp"
 
-/// An operator changes the promise of a cluster that may have names.
+/// Changing the promise (the election timeout) of a cluster that might have names.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -21,9 +21,9 @@ class PromiseOfNames : public ::testing::Test {
   TestCluster cluster;
 };
 
-// The node of c is dead, and its command goes on. So no later goose has heard of the name, and none
-// may give it away before the command has ended.
-TEST_F(PromiseOfNames, gets_shorter_only_when_no_command_can_outlive_it) {
+// Node "c" is dead but its command is still running. Later geese have never heard of the name, yet
+// they must not grant it until that command has stopped.
+TEST_F(PromiseOfNames, is_shortened_only_after_earlier_grants_have_expired) {
   NameRunner first{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   cluster.run_for(100ms);
@@ -38,11 +38,11 @@ TEST_F(PromiseOfNames, gets_shorter_only_when_no_command_can_outlive_it) {
   EXPECT_FALSE(first.has_name());
 }
 
-TEST_F(PromiseOfNames, is_set_in_steps_that_leave_the_limits_alone) {
+TEST_F(PromiseOfNames, stepwise_change_does_not_overwrite_a_later_voter_limit) {
   NameRunner runner{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"promise_ms":5000})").status, 200U);
-  cluster.run_for(1s);  // there are longer grants now
+  cluster.run_for(1s);  // lets the goose issue longer grants
   const auto slow = cluster.ask("a", "POST", "/settings", R"({"promise_ms":50,"voters":5})");
   EXPECT_EQ(slow.status, 202U) << slow.body;
   EXPECT_EQ(cluster.ask("a", "POST", "/settings", R"({"voters":3})").status, 200U);
@@ -52,13 +52,13 @@ TEST_F(PromiseOfNames, is_set_in_steps_that_leave_the_limits_alone) {
   EXPECT_TRUE(runner.has_name());
 }
 
-// The first one is refused then, so it may not change anything any more. It does that in steps.
-TEST_F(PromiseOfNames, stays_as_the_second_of_two_operators_has_set_it) {
+// The second request supersedes the first, which must not apply any of its remaining steps.
+TEST_F(PromiseOfNames, later_request_cancels_a_stepwise_change) {
   NameRunner runner{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   const auto first_begins = [&] {
     ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"promise_ms":800})").status, 200U);
-    cluster.run_for(1s);  // there are grants for that time now
+    cluster.run_for(1s);  // lets the goose issue grants for this promise
     cluster.send("a", "POST", "/settings", R"({"promise_ms":100})", [](const auto& /*answer*/) {});
   };
   first_begins();

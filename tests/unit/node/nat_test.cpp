@@ -56,7 +56,7 @@ struct NatCluster {
     return becomes_whole();
   }
 
-  /// Waits until each node has its name from --join, follows the goose and sees three voters.
+  /// Waits until every node uses its name from --join, follows the goose and sees three voters.
   [[nodiscard]] bool becomes_whole(Duration limit = 20s) {
     const auto is_complete = [this](std::size_t place) {
       const wire::Status status = nodes.status(place);

@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::node::testing {
 
-/// Listens on a free port of loopback, for links alone. None: the test has failed.
+/// Accepts links on a free loopback port. On error, fails the test and returns nullopt.
 inline std::optional<net::Server> serve_links(net::Loop& loop,
                                               std::function<void(net::Link)> on_link) {
   net::ServerOptions options;
@@ -24,12 +24,12 @@ inline std::optional<net::Server> serve_links(net::Loop& loop,
   return std::move(*listening);
 }
 
-/// One process on a fake machine, for tests of links that need no whole node.
+/// One process on a fake machine, for link tests that do not need a full node.
 class OneMachine : public ::testing::Test {
  protected:
   OneMachine() { world.add_machine("10.0.0.1"); }
 
-  /// Lets time pass until `holds` is true. False if that has not happened within 50 s.
+  /// Advances time until `holds` is true. Returns false if that takes more than 50 s.
   bool until(const auto& holds) {
     const Instant end = world.now() + std::chrono::seconds{50};
     while (!holds()) {

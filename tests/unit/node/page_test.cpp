@@ -20,7 +20,7 @@ std::string policy_of(const net::Response& answer) {
   return {};
 }
 
-TEST(Page, has_at_most_60_kB_and_nothing_from_elsewhere) {
+TEST(Page, is_self_contained_and_at_most_60_kB) {
   const net::Response page =
       page_for({.id = NodeId{1}, .members = {{.id = NodeId{1}, .address = "a:4001"}}});
   EXPECT_LE(page.body.size(), 60'000U);
@@ -30,9 +30,9 @@ TEST(Page, has_at_most_60_kB_and_nothing_from_elsewhere) {
   EXPECT_THAT(policy_of(page), HasSubstr("connect-src 'self';"));
 }
 
-TEST(Page, may_only_ask_the_first_of_the_other_nodes) {
+TEST(Page, content_security_policy_allows_a_limited_number_of_other_nodes) {
   wire::Status status{.id = NodeId{1000}};
-  status.members.push_back({.address = "[::1]:4001"});  // A policy cannot name it.
+  status.members.push_back({.address = "[::1]:4001"});  // CSP cannot express an IPv6 address.
   for (std::size_t i = 1; i <= fallback_nodes_max; ++i) {
     status.members.push_back({.address = std::to_string(i) + ".net:1"});
   }
@@ -41,7 +41,7 @@ TEST(Page, may_only_ask_the_first_of_the_other_nodes) {
   EXPECT_THAT(policy, HasSubstr(" 31.net:1;"));
 }
 
-TEST(Page, is_a_list_of_paths_for_programs) {
+TEST(Page, lists_valid_endpoints_for_clients_other_than_browsers) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   std::istringstream lines{cluster.ask("a", "GET", "/").body};

@@ -4,7 +4,7 @@
 #include "test_cluster.hpp"
 #include "wire/history.hpp"
 
-/// What nodes remember of their geese when clocks are set, and when nobody was there.
+/// The history of tenures when the wall clock is stepped, or when a node missed an election.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -22,7 +22,7 @@ class Past : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(Past, tenure_is_as_long_as_before_if_the_wall_clock_is_set) {
+TEST_F(Past, tenure_duration_is_unaffected_by_a_wall_clock_step) {
   cluster.found({"a", "b", "c"}, 3);
   const auto before = seen_by("a").front();
   cluster.world().machine(0).set_ahead = 3h;
@@ -37,8 +37,8 @@ TEST_F(Past, tenure_is_as_long_as_before_if_the_wall_clock_is_set) {
   EXPECT_EQ(tenure.until, tenure.from + std::chrono::milliseconds{*tenure.lasted_ms});
 }
 
-// a has just started when b dies. Only c, which never leads, has seen b before.
-TEST_F(Past, goose_that_has_just_started_hears_why_the_last_one_is_gone) {
+// "a" has only just restarted when "b" dies. Only the witness "c" saw "b" as the goose.
+TEST_F(Past, newly_started_goose_learns_what_happened_to_its_predecessor) {
   cluster.start("a");
   cluster.start("b", {"a"});
   auto witness = cluster.settings("c", {"a"});
@@ -77,7 +77,7 @@ TEST_F(Past, goose_that_has_just_started_hears_why_the_last_one_is_gone) {
   EXPECT_EQ(cluster.status("c").cause, cause) << "it is the same goose";
 }
 
-TEST_F(Past, goose_that_was_cut_off_learns_when_the_next_one_came) {
+TEST_F(Past, partitioned_goose_learns_when_its_successor_was_elected) {
   cluster.found({"a", "b", "c"}, 3);
   cluster.cut_off("a", true);
   ASSERT_TRUE(cluster.until([&] {

@@ -32,7 +32,7 @@ wire::Hello hello_of(NodeId id, std::uint64_t starts = 1, std::uint64_t link = 0
   return hello;
 }
 
-/// A node that accepts every other node, and notes what it is told.
+/// A node that accepts every peer and records the callbacks that it receives.
 class AcceptingOwner final : public ThisNode, public PeersOwner {
  public:
   [[nodiscard]] NodeId id() const override { return me.id; }
@@ -74,7 +74,7 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
   std::vector<std::string> found;
 };
 
-/// The links of one node, and other nodes that dial it.
+/// One node's `Peers`, and fake nodes that dial it.
 class OneNode : public OneMachine {
  protected:
   struct Other {
@@ -90,7 +90,7 @@ class OneNode : public OneMachine {
     ASSERT_TRUE(server);
   }
 
-  /// Another node dials, and says hello if it has an id.
+  /// Dials in as another node, and sends a hello if `id` is set.
   Other& join(std::optional<NodeId> id, std::uint64_t starts = 1, std::uint64_t link = 0) {
     Other& other = others.emplace_back();
     other.dial = net::Dial{
@@ -146,7 +146,7 @@ TEST_F(OneNode, encodes_a_message_to_many_peers_once) {
   EXPECT_EQ(peers.counts().encoded_messages, 1U) << "there was no other peer to tell";
 }
 
-TEST_F(OneNode, refuses_links_beyond_its_limit_but_not_to_voters) {
+TEST_F(OneNode, rejects_links_beyond_its_limit_except_from_voters) {
   for (std::size_t i = 0; i < links_borne; ++i) join(NodeId{100 + i});
   ASSERT_TRUE(until([&] { return peers.size() == links_borne; }));
   const Other& one_more = join(NodeId{1000});
@@ -160,7 +160,7 @@ TEST_F(OneNode, refuses_links_beyond_its_limit_but_not_to_voters) {
   EXPECT_FALSE(peers.has(NodeId{1000}));
 }
 
-TEST_F(OneNode, cuts_the_oldest_of_too_many_strangers) {
+TEST_F(OneNode, drops_the_oldest_link_when_too_many_have_sent_no_hello) {
   const Other& oldest = join(std::nullopt);
   ASSERT_TRUE(until([&] { return !oldest.heard.empty(); }));
   for (std::size_t i = 0; i < Peers::unbound_max; ++i) join(std::nullopt);
@@ -171,8 +171,8 @@ TEST_F(OneNode, cuts_the_oldest_of_too_many_strangers) {
   EXPECT_TRUE(until([&] { return peers.size() == 1; })) << "silent links keep no node out";
 }
 
-// Otherwise the other node would wait for 20 s before it dials again.
-TEST_F(OneNode, ends_the_links_on_which_it_was_fresh_when_it_joins) {
+// Otherwise the peer would wait 20 s before redialling.
+TEST_F(OneNode, closes_its_earlier_links_when_it_joins_a_cluster) {
   owner.fresh = true;
   const Other& other = join(NodeId{100});
   ASSERT_TRUE(until([&] { return !other.heard.empty(); }));
@@ -182,7 +182,7 @@ TEST_F(OneNode, ends_the_links_on_which_it_was_fresh_when_it_joins) {
   EXPECT_EQ(other.end, "the peer has just joined a cluster and needs a new connection");
 }
 
-TEST_F(OneNode, ends_its_calls_to_a_peer_that_has_restarted) {
+TEST_F(OneNode, fails_pending_calls_when_the_peer_restarts) {
   join(NodeId{100});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{100}); }));
   std::optional<bool> was_answered;
@@ -195,8 +195,8 @@ TEST_F(OneNode, ends_its_calls_to_a_peer_that_has_restarted) {
   EXPECT_EQ(owner.met.size(), 2U) << "the address is noted for each incarnation";
 }
 
-// The packets of the older link are lost, so nobody answers there.
-TEST_F(OneNode, ends_its_calls_on_a_dead_link_although_there_is_a_newer_one) {
+// The older link's packets are being dropped, so no reply arrives on it.
+TEST_F(OneNode, fails_pending_calls_on_a_dead_link_even_if_a_newer_link_exists) {
   Other& older = join(NodeId{100}, 1, 1);
   ASSERT_TRUE(until([&] { return peers.has(NodeId{100}); }));
   std::optional<bool> was_answered;
@@ -212,7 +212,7 @@ TEST_F(OneNode, ends_its_calls_on_a_dead_link_although_there_is_a_newer_one) {
   EXPECT_TRUE(peers.has(NodeId{100}));
 }
 
-/// Another node, which can be dialled.
+/// A fake peer that accepts a link and sends a hello.
 struct DialledNode {
   DialledNode(net::Loop& loop, NodeId id, std::uint64_t links = 0)
       : server{serve_links(loop, [this, id, links](net::Link taken) {
@@ -230,7 +230,7 @@ struct DialledNode {
   std::optional<net::Server> server;
 };
 
-TEST_F(OneNode, notes_where_a_dialled_peer_listens) {
+TEST_F(OneNode, records_the_address_at_which_a_dialled_peer_listens) {
   const DialledNode two{loop, NodeId{2}};
   join(NodeId{2});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
@@ -239,9 +239,9 @@ TEST_F(OneNode, notes_where_a_dialled_peer_listens) {
   EXPECT_THAT(owner.met.back().second, ::testing::ElementsAre("127.0.0.1"));
 }
 
-// n2 has lost the link that this node, n1, has dialled. So n2 dials in turn. n1 may not notice the
-// loss for a long time, but must answer on the new link.
-TEST_F(OneNode, answers_on_the_link_that_is_newer_for_both) {
+// n2 has lost the link that this node, n1, dialled, so n2 dials back. n1 might not notice the loss
+// for a long time, but must send on the new link.
+TEST_F(OneNode, sends_on_the_link_that_both_sides_consider_newer) {
   const DialledNode two{loop, NodeId{2}, 5};
   peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
@@ -252,7 +252,7 @@ TEST_F(OneNode, answers_on_the_link_that_is_newer_for_both) {
   EXPECT_EQ(two.frames, 1U);
 }
 
-TEST_F(OneNode, answers_on_the_link_that_the_lower_id_dialled_if_both_dialled) {
+TEST_F(OneNode, sends_on_the_link_dialled_by_the_lower_id_after_a_simultaneous_dial) {
   const DialledNode two{loop, NodeId{2}, 6};
   peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
@@ -263,9 +263,9 @@ TEST_F(OneNode, answers_on_the_link_that_the_lower_id_dialled_if_both_dialled) {
   EXPECT_TRUE(owner.anew.empty());
 }
 
-// n2 has dialled this node, n1, when both were voters. Now n1 only observes, and n2 never dials it
-// again.
-TEST_F(OneNode, renews_a_link_that_a_voter_has_dialled_if_it_observes) {
+// n2 dialled this node, n1, while both were voters. n1 is now an observer, so n2 will never redial
+// it.
+TEST_F(OneNode, observer_renews_an_inbound_link_from_a_voter_after_secret_rotation) {
   const DialledNode two{loop, NodeId{2}};
   join(NodeId{2});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
@@ -278,8 +278,8 @@ TEST_F(OneNode, renews_a_link_that_a_voter_has_dialled_if_it_observes) {
   EXPECT_TRUE(until([&] { return two.frames == 1; }));
 }
 
-// A node says hello only once on each link.
-TEST_F(OneNode, dials_each_voter_anew_that_has_heard_an_older_hello) {
+// A node sends its hello only once per link.
+TEST_F(OneNode, redials_a_voter_that_received_an_outdated_hello) {
   const DialledNode two{loop, NodeId{2}};
   peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   ASSERT_TRUE(until([&] { return two.frames == 1; }));
@@ -290,17 +290,18 @@ TEST_F(OneNode, dials_each_voter_anew_that_has_heard_an_older_hello) {
   EXPECT_EQ(two.frames, 2U) << "it has heard the present one";
 }
 
-// localhost:4001 leads each machine to itself, so it proves nothing.
-TEST_F(OneNode, reports_that_it_has_met_itself_but_not_at_a_loopback_address) {
+// A loopback address refers to the local machine everywhere, so reaching oneself there proves
+// nothing.
+TEST_F(OneNode, reports_a_self_dial_except_on_loopback) {
   const std::string port = ":" + std::to_string(server->port());
   peers.set_targets({{"10.0.0.1" + port, NodeId{2}}, {"127.0.0.1" + port, NodeId{3}}}, {});
   world.run_until(world.now() + 10ms);
   EXPECT_EQ(owner.found, std::vector{"10.0.0.1" + port});
 }
 
-// n2 closes the older of two links because it believes in the newer one. If that one has ended too,
-// the reason for its end is the real one.
-TEST_F(OneNode, reports_why_the_newer_of_two_links_ended) {
+// n2 closes the older of two links in favour of the newer one. If the newer link has also closed,
+// its reason is the real one.
+TEST_F(OneNode, reports_why_the_newer_of_two_links_closed) {
   for (const bool has_ended : {true, false}) {
     const std::size_t anew = owner.anew.size();
     const std::size_t lost = owner.losses.size();
@@ -320,7 +321,7 @@ TEST_F(OneNode, reports_why_the_newer_of_two_links_ended) {
   }
 }
 
-TEST_F(OneNode, knows_whether_a_peer_answers) {
+TEST_F(OneNode, detects_an_unresponsive_peer_by_pinging_it) {
   const DialledNode two{loop, NodeId{2}};
   peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
@@ -337,9 +338,9 @@ TEST_F(OneNode, knows_whether_a_peer_answers) {
   EXPECT_FALSE(peers.find(NodeId{2})->pinged_at);
 }
 
-// An observer that searches for its goose also dials other observers. If it kept those links, each
-// search would leave more of them.
-TEST_F(OneNode, closes_the_links_of_a_search_that_is_over_if_it_observes) {
+// An observer that is searching for the goose also dials other observers. If it kept those links,
+// they would accumulate with every search.
+TEST_F(OneNode, observer_closes_extra_links_once_it_has_found_the_goose) {
   const DialledNode two{loop, NodeId{2}};
   const DialledNode three{loop, NodeId{3}};
   peers.set_targets({{two.address(), std::nullopt}, {three.address(), std::nullopt}},

@@ -23,7 +23,7 @@ class OneRoute : public OneMachine {
     routes.bound(target, NodeId{2});
   }
 
-  /// Sets the targets, and waits until one more of them has been reached.
+  /// Sets the targets, and waits for one more dial to succeed.
   void reach(const DialPolicy& policy = {}, const std::vector<DialTarget>& more = {}) {
     const std::size_t before = dialled.size();
     std::vector<DialTarget> targets{target};
@@ -32,7 +32,7 @@ class OneRoute : public OneMachine {
     ASSERT_TRUE(until([&] { return dialled.size() == before + 1; }));
   }
 
-  /// From now on this node is an observer with this patience. The target is linked.
+  /// Makes this node an observer with this redial timeout, and treats the target as connected.
   void be_patient(Duration timeout) {
     routes.set({target}, [](NodeId) { return true; }, {.timeout = timeout});
   }
@@ -40,7 +40,7 @@ class OneRoute : public OneMachine {
   std::optional<net::Server> server;
   std::vector<net::Link> accepted;
   std::vector<net::Link> dialled;
-  DialTarget reached;  ///< The last one.
+  DialTarget reached;  ///< The target of the last successful dial.
   Keyring keyring;
   Redialer routes{loop, keyring, 1, [this](net::Link link, const DialTarget& to) {
                     dialled.push_back(std::move(link));
@@ -49,7 +49,7 @@ class OneRoute : public OneMachine {
   DialTarget target;
 };
 
-TEST_F(OneRoute, of_an_observer_is_dialled_again_after_a_wait) {
+TEST_F(OneRoute, observer_waits_before_redialling) {
   const Instant lost_at = net::Loop::now();
   be_patient(400ms);
   routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
@@ -57,35 +57,34 @@ TEST_F(OneRoute, of_an_observer_is_dialled_again_after_a_wait) {
   EXPECT_GE(net::Loop::now() - lost_at, 200ms);
 }
 
-// If there were no wait, a thousand observers that search for a lost goose would all dial in the
-// same moment.
-TEST_F(OneRoute, of_an_observer_to_a_new_address_is_dialled_after_a_wait) {
+// Without the delay, a thousand observers searching for a lost goose would all dial simultaneously.
+TEST_F(OneRoute, observer_waits_before_dialling_a_new_address) {
   target.id.reset();
   const Instant new_at = net::Loop::now();
   reach({.timeout = 400ms});
   EXPECT_GE(net::Loop::now() - new_at, 200ms);
 }
 
-// The old link may be dead, and an observer would not notice it soon.
-TEST_F(OneRoute, of_an_observer_is_replaced_when_the_voter_has_moved) {
+// The old link might be dead, and an observer would be slow to notice.
+TEST_F(OneRoute, observer_redials_when_the_voter_changes_its_address) {
   be_patient(400ms);
   target.address = "127.0.0.1:" + std::to_string(server->port());
   be_patient(400ms);
-  be_patient(400ms);  // the links of this node may change meanwhile
+  be_patient(400ms);  // set() might be called again before the dial starts
   ASSERT_TRUE(until([&] { return dialled.size() == 2; }));
   EXPECT_EQ(reached.address, target.address);
 }
 
-TEST_F(OneRoute, that_ends_soon_is_dialled_again_after_growing_waits) {
+TEST_F(OneRoute, backs_off_after_a_short_lived_link) {
   const Instant lost_at = net::Loop::now();
   routes.lost(NodeId{2}, Redialer::settled_after / 2, {.why = "lost"});
   reach();
   EXPECT_GE(net::Loop::now() - lost_at, net::DialBackoff::wait_min / 2);
 }
 
-// When a voter refuses this node, the address is a target again as soon as the link has ended. Its
-// waits must go on growing.
-TEST_F(OneRoute, to_an_address_without_an_id_keeps_its_growing_waits) {
+// When a voter rejects this node, its address becomes a target again as soon as the link closes.
+// That must not reset the backoff.
+TEST_F(OneRoute, keeps_backing_off_for_an_address_without_an_id) {
   target.id.reset();
   reach();
   routes.bound(target, NodeId{2});
@@ -93,16 +92,16 @@ TEST_F(OneRoute, to_an_address_without_an_id_keeps_its_growing_waits) {
   for (int i = 0; i < 4; ++i) {
     routes.set({}, [](NodeId) { return true; }, {.is_urgent = true});
     routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
-    target.had_voter = !target.had_voter;  // it still is the same address
+    target.had_voter = !target.had_voter;  // the address is still the same
     reach({.is_urgent = true});
     routes.bound(target, NodeId{2});
   }
   EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::wait_min / 2);
 }
 
-// A voter is dialled by its name, and also at the numeric address where it was met. A voter that
-// refuses this node would refuse it twice as often.
-TEST_F(OneRoute, to_a_voter_that_refuses_uses_its_name_while_that_works) {
+// A voter is dialled both by its host name and at the IP address where it was last seen. Using both
+// would double the load on a voter that rejects this node.
+TEST_F(OneRoute, redials_a_rejecting_voter_only_by_name_while_the_name_works) {
   const DialTarget place{"127.0.0.1:" + std::to_string(server->port()), std::nullopt, true};
   const DialPolicy policy{.is_urgent = true};
   const auto refuse = [&] {
@@ -111,7 +110,7 @@ TEST_F(OneRoute, to_a_voter_that_refuses_uses_its_name_while_that_works) {
   };
   routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   reach(policy, {place});
-  while (reached.id) {  // the place is new, so it is dialled once
+  while (reached.id) {  // the IP address is a new target, so it is dialled once
     refuse();
     reach(policy, {place});
   }
@@ -126,7 +125,7 @@ TEST_F(OneRoute, to_a_voter_that_refuses_uses_its_name_while_that_works) {
   EXPECT_EQ(reached.id, std::nullopt);
 }
 
-TEST_F(OneRoute, of_a_lone_voter_is_dialled_after_long_waits) {
+TEST_F(OneRoute, sole_voter_waits_for_the_minimum_backoff) {
   const Instant lost_at = net::Loop::now();
   routes.set({target}, [](NodeId) { return true; }, {.backoff_min = 300ms});
   routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
@@ -134,15 +133,15 @@ TEST_F(OneRoute, of_a_lone_voter_is_dialled_after_long_waits) {
   EXPECT_GE(net::Loop::now() - lost_at, 300ms);
 }
 
-TEST_F(OneRoute, to_a_voter_is_dialled_at_once_when_the_goose_is_lost) {
+TEST_F(OneRoute, redials_a_voter_immediately_when_the_goose_is_lost) {
   be_patient(1h);
   routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach({.is_urgent = true});  // within 50 s, not half an hour
 }
 
-// A network that comes and goes ends each link soon. But the growing waits are only for nodes that
-// refuse this one.
-TEST_F(OneRoute, to_a_voter_is_dialled_soon_each_time_the_network_fails) {
+// On a flapping network every link is short-lived, but the backoff is meant only for peers that
+// reject this node.
+TEST_F(OneRoute, urgent_redial_does_not_back_off_after_network_failures) {
   constexpr int times = 20;
   const Instant begin = net::Loop::now();
   for (int i = 0; i < times; ++i) {
@@ -153,7 +152,7 @@ TEST_F(OneRoute, to_a_voter_is_dialled_soon_each_time_the_network_fails) {
   EXPECT_LT(net::Loop::now() - begin, 15s) << "growing waits are as long together, at least";
 }
 
-TEST_F(OneRoute, of_a_voter_is_dialled_again_as_soon_as_there_can_be_a_goose) {
+TEST_F(OneRoute, voter_redials_after_the_election_delay) {
   const Instant lost_at = net::Loop::now();
   routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach();

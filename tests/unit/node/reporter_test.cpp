@@ -26,7 +26,7 @@ std::vector<std::string> lines_with(const std::string& log, const std::vector<st
   return lines;
 }
 
-TEST(Reporter, warns_of_a_voter_that_is_missing) {
+TEST(Reporter, warns_about_an_unreachable_voter) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::string lost = cluster.status("c").address;
@@ -37,7 +37,7 @@ TEST(Reporter, warns_of_a_voter_that_is_missing) {
   }));
 }
 
-TEST(Reporter, warns_as_long_as_there_is_no_goose_after_growing_pauses) {
+TEST(Reporter, repeats_the_no_goose_warning_at_growing_intervals) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("b");
@@ -58,9 +58,9 @@ TEST(Reporter, warns_as_long_as_there_is_no_goose_after_growing_pauses) {
   EXPECT_GT(second_pause, 1.5 * first_pause);
 }
 
-// If only one voter were silent for so long, the cluster would have dropped it. But it cannot drop
+// The cluster would have dropped a single voter that was unreachable for this long. It cannot drop
 // a majority, so the operator has to act.
-TEST(Reporter, names_recover_if_a_majority_is_silent_for_long) {
+TEST(Reporter, suggests_recover_after_a_long_loss_of_quorum) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"shrink_after_ms":1000})").status, 200U);
@@ -72,7 +72,7 @@ TEST(Reporter, names_recover_if_a_majority_is_silent_for_long) {
       [&] { return !lines_with(cluster.log("a"), {"event=no_goose", way_out}).empty(); }));
 }
 
-TEST(Reporter, says_nothing_of_a_missing_goose_while_there_is_one) {
+TEST(Reporter, logs_no_warning_about_a_missing_goose_while_there_is_one) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::size_t before = cluster.log("a").size();
@@ -80,9 +80,9 @@ TEST(Reporter, says_nothing_of_a_missing_goose_while_there_is_one) {
   EXPECT_EQ(cluster.log("a").substr(before).find("event=no_goose"), std::string::npos);
 }
 
-// The other nodes have seen more starts of this node than its old data have. So they refuse it, and
-// end each link at once.
-TEST(Reporter, explains_in_few_lines_that_the_data_are_old) {
+// The peers have seen more starts of this node than its restored data directory records, so they
+// reject it and close every link immediately.
+TEST(Reporter, reports_an_old_data_directory_without_flooding_the_log) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.stop("c");
@@ -97,12 +97,12 @@ TEST(Reporter, explains_in_few_lines_that_the_data_are_old) {
   const std::string why = "the rejected node's data directory is an old copy";
   ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   cluster.run_for(4s);
-  // For each of two other nodes two sentences at once, and then one after 1, 2 and 4 s.
+  // For each of the two peers: two lines immediately, then one each after 1, 2 and 4 s.
   EXPECT_LE(lines_with(cluster.log("old"), {"event=link"}).size(), 10U);
   EXPECT_LE(lines_with(cluster.log("a").substr(before), {"event=link"}).size(), 5U);
 }
 
-TEST(Reporter, status_says_when_a_lost_voter_was_heard_last) {
+TEST(Reporter, status_shows_when_an_unreachable_voter_was_last_heard_from) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const NodeId lost = cluster["a"].id();

@@ -11,13 +11,13 @@
 #include "test_cluster.hpp"
 #include "wire/runner_protocol.hpp"
 
-/// What a node does with the lines of runners that say nothing, too much, or something wrong.
+/// How a node treats runner connections that send nothing, too much, or invalid messages.
 namespace duckduckgoose::node::testing {
 namespace {
 
 using ::testing::HasSubstr;
 
-/// Another process of the machine, which says what the test wants.
+/// A local process that connects to the runner socket and sends whatever the test tells it to.
 struct Caller {
   explicit Caller(TestCluster& cluster) : port{cluster["a"].port()} {
     line = net::LocalConnection::connect(
@@ -25,7 +25,7 @@ struct Caller {
         {.on_line = [this](std::string_view text) { heard += std::string{text} + "\n"; },
          .on_end = [this] { has_ended = true; }});
   }
-  /// A runner for this name.
+  /// Sends the hello of a runner for this name.
   void greet(const std::string& name, names::RunnerProtocolRange versions = {}) const {
     line->send(wire::encode_line(names::RunnerHello{.versions = versions, .name = name}));
   }
@@ -43,7 +43,7 @@ class RunnerServer : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(RunnerServer, end_if_no_hello_comes_in_time) {
+TEST_F(RunnerServer, closes_a_connection_that_sends_no_hello_in_time) {
   Caller silent{cluster};
   Caller runner{cluster};
   runner.greet("mail");
@@ -55,7 +55,7 @@ TEST_F(RunnerServer, end_if_no_hello_comes_in_time) {
   EXPECT_THAT(runner.heard, HasSubstr(R"("cluster":"default","id":")" + cluster.id("a")));
 }
 
-TEST_F(RunnerServer, end_if_they_say_something_wrong) {
+TEST_F(RunnerServer, closes_a_connection_that_sends_an_invalid_message) {
   const std::string ask = wire::encode_line(names::RunnerRequest{.number = 1});
   for (const std::string& wrong : {std::string{"quack\n"}, ask}) {
     Caller caller{cluster};
@@ -104,15 +104,15 @@ TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
   EXPECT_EQ(send(first.clock).verdict, jobs::JobVerdict::unconfirmed);
 }
 
-TEST_F(RunnerServer, end_after_the_hello_if_there_is_no_common_version) {
+TEST_F(RunnerServer, closes_after_its_hello_if_there_is_no_common_version) {
   Caller newer{cluster};
   newer.greet("mail", {.min = 2, .max = 3});
   ASSERT_TRUE(cluster.until([&] { return newer.has_ended; }));
   EXPECT_THAT(newer.heard, HasSubstr(R"("protocol":[1,1])"));
 }
 
-// Nobody can keep the runners away by connecting again and again.
-TEST_F(RunnerServer, of_strangers_are_few) {
+// Flooding the socket with idle connections must not lock out the runners.
+TEST_F(RunnerServer, drops_the_oldest_connection_when_too_many_have_sent_no_hello) {
   std::deque<Caller> strangers;
   for (std::size_t i = 0; i <= node::RunnerServer::awaiting_hello_max; ++i)
     strangers.emplace_back(cluster);
@@ -121,7 +121,7 @@ TEST_F(RunnerServer, of_strangers_are_few) {
   EXPECT_FALSE(strangers.back().has_ended);
 }
 
-TEST_F(RunnerServer, are_for_a_limited_number_of_names) {
+TEST_F(RunnerServer, limits_the_number_of_names) {
   std::deque<Caller> runners;
   for (std::size_t i = 0; i <= names::names_max; ++i) {
     runners.emplace_back(cluster).greet("name" + std::to_string(i));
@@ -132,8 +132,8 @@ TEST_F(RunnerServer, are_for_a_limited_number_of_names) {
   EXPECT_FALSE(runners.front().has_ended);
 }
 
-// A service that fails and restarts each second must not use up the places.
-TEST_F(RunnerServer, are_for_a_limited_number_of_runners_at_the_same_time) {
+// A service that fails and restarts every second must not exhaust the runner slots.
+TEST_F(RunnerServer, limits_the_number_of_concurrent_runners) {
   std::deque<Caller> runners;
   const auto is_refused = [&] {
     runners.emplace_back(cluster).greet("mail");

@@ -5,7 +5,7 @@
 namespace duckduckgoose::node::testing {
 namespace {
 
-TEST(StatusSequence, grows_with_each_change_except_of_times) {
+TEST(StatusSequence, increments_on_every_change_except_elapsed_times) {
   StatusSequence sequence;
   wire::Status status{.members = {{.connected = true, .heard_ms = 3}}, .since_ms = 10};
   const auto first = sequence.number_of(status);

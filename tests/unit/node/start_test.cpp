@@ -11,7 +11,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-TEST(Start, with_a_port_in_use_touches_no_data) {
+TEST(Start, fails_without_touching_the_data_directory_if_the_port_is_in_use) {
   TestCluster cluster;
   cluster.start("a");
   Settings settings = cluster.settings("b");
@@ -23,7 +23,7 @@ TEST(Start, with_a_port_in_use_touches_no_data) {
   EXPECT_FALSE(cluster.disk().has("/b"));
 }
 
-TEST(Start, of_a_second_process_in_one_data_directory_is_refused) {
+TEST(Start, fails_if_the_data_directory_is_in_use) {
   TestCluster cluster;
   cluster.start("a");
   const ProcessExit failure = cluster.why_not(cluster.settings("a"));
@@ -31,7 +31,7 @@ TEST(Start, of_a_second_process_in_one_data_directory_is_refused) {
   EXPECT_THAT(failure.message, HasSubstr("/a"));
 }
 
-TEST(Start, beyond_loopback_needs_a_secret_or_insecure) {
+TEST(Start, requires_a_secret_or_insecure_to_listen_beyond_loopback) {
   TestCluster cluster;
   Settings settings = cluster.settings("a");
   settings.listen = "0.0.0.0";
@@ -47,7 +47,7 @@ TEST(Start, beyond_loopback_needs_a_secret_or_insecure) {
   EXPECT_THAT(how.message, HasSubstr("duckduckgoose init"));
 }
 
-TEST(Start, init_founds_a_cluster_once) {
+TEST(Start, init_bootstraps_a_cluster_only_once) {
   TestCluster cluster;
   Settings settings = cluster.settings("a");
   settings.listen = "0.0.0.0";
@@ -70,8 +70,8 @@ TEST(Start, init_founds_a_cluster_once) {
   EXPECT_TRUE(cluster.status("a").insecure);
 }
 
-// No other node has told this one yet at which of its addresses it can be reached.
-TEST(Start, on_all_addresses_is_shown_as_localhost) {
+// No peer has told this node yet which of its addresses is reachable.
+TEST(Start, wildcard_address_is_shown_as_localhost) {
   TestCluster cluster;
   Settings settings = cluster.settings("a");
   const std::string port = ":" + std::to_string(settings.port);
@@ -87,7 +87,7 @@ TEST(Start, on_all_addresses_is_shown_as_localhost) {
   EXPECT_EQ(status.cause, status.address + " created the cluster");
 }
 
-TEST(Start, under_another_cluster_name_is_refused) {
+TEST(Start, fails_if_the_cluster_name_differs_from_the_state_file) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   cluster.kill("a");
@@ -98,7 +98,7 @@ TEST(Start, under_another_cluster_name_is_refused) {
   EXPECT_THAT(failure.message, AllOf(HasSubstr("prod"), HasSubstr("default")));
 }
 
-TEST(Start, from_a_damaged_record_is_refused) {
+TEST(Start, fails_if_the_state_file_is_damaged) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   cluster.kill("a");
@@ -127,9 +127,9 @@ TEST(Start, logs_the_data_directory_the_settings_and_the_cluster) {
   EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset"))) << "an operator might type it in a hurry";
 }
 
-// "a" has waited for a cluster that was lost meanwhile, and then founds another one. Resources know
-// the tokens of the lost cluster.
-TEST(Start, founds_a_cluster_with_tokens_of_the_present_time) {
+// "a" was waiting to join a cluster that has since been lost, and now bootstraps a new one. Fenced
+// resources have seen the lost cluster's tokens, so the new tokens must be higher.
+TEST(Start, bases_the_tokens_of_a_new_cluster_on_the_current_time) {
   TestCluster cluster;
   cluster.start("a", {"localhost:1"});
   cluster.kill("a");
@@ -142,7 +142,7 @@ TEST(Start, founds_a_cluster_with_tokens_of_the_present_time) {
   EXPECT_GE(cluster.status("a").token->value, now);
 }
 
-TEST(Joiner, waits_for_ever_and_names_the_silent_targets) {
+TEST(Joiner, keeps_waiting_and_reports_the_unreachable_targets) {
   TestCluster cluster;
   cluster.start("b", {"localhost:1"});
   ASSERT_TRUE(cluster.until(
@@ -153,9 +153,9 @@ TEST(Joiner, waits_for_ever_and_names_the_silent_targets) {
   EXPECT_FALSE(cluster.ended("b"));
 }
 
-// A node with --join founds no cluster of its own. It also joins a cluster that has lost its
-// majority.
-TEST(Joiner, works_in_a_cluster_without_a_majority) {
+// A node with --join never bootstraps its own cluster. It joins even if the cluster has lost
+// quorum.
+TEST(Joiner, joins_a_cluster_that_has_no_quorum) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("b");
@@ -167,7 +167,7 @@ TEST(Joiner, works_in_a_cluster_without_a_majority) {
   EXPECT_THAT(cluster.log("d"), HasSubstr("currently sees no goose"));
 }
 
-TEST(Joiner, ends_if_the_cluster_has_another_name) {
+TEST(Joiner, exits_if_the_cluster_has_a_different_name) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Settings settings = cluster.settings("b", {"a"});
@@ -178,7 +178,7 @@ TEST(Joiner, ends_if_the_cluster_has_another_name) {
   EXPECT_THAT(cluster.ended("b")->message, AllOf(HasSubstr("cluster default"), HasSubstr("prod")));
 }
 
-// All nodes may have the same --join, and then one of its addresses is that of the node itself.
+// All nodes might share the same --join list, which then includes each node's own address.
 TEST(Joiner, ignores_its_own_address_among_the_targets) {
   TestCluster cluster;
   cluster.found({"a"}, 1);

@@ -14,7 +14,7 @@
 #include "wire/limits.hpp"
 #include "wire/request.hpp"
 
-/// Other nodes that send wrong frames, or are not what they say.
+/// Peers that send invalid frames or misrepresent themselves.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -36,7 +36,7 @@ class Stranger {
   }
 
   void say(std::string frame) { link_.send(std::move(frame)); }
-  /// Why the node ended the link.
+  /// Waits until the node closes the link, and returns the reason.
   [[nodiscard]] std::string end() {
     EXPECT_TRUE(cluster_.until([this] { return end_.has_value(); })) << "the link lives on";
     return end_.value_or("");
@@ -69,7 +69,7 @@ wire::Hello member_of(const wire::Hello& theirs) {
   return hello;
 }
 
-TEST(Strangers, that_send_a_malformed_frame_lose_only_their_link) {
+TEST(Strangers, malformed_frame_closes_only_the_senders_link) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const auto token = cluster.status("a").token;
@@ -95,7 +95,7 @@ TEST(Strangers, that_send_a_malformed_frame_lose_only_their_link) {
 }
 
 // Unknown frame types are counted and answered (docs/protocol.md, section 7).
-TEST(Strangers, that_send_an_unknown_frame_keep_their_link) {
+TEST(Strangers, unknown_frame_type_does_not_close_the_link) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger stranger{cluster, "a"};
@@ -105,9 +105,9 @@ TEST(Strangers, that_send_an_unknown_frame_keep_their_link) {
   EXPECT_TRUE(stranger.is_linked());
 }
 
-// A node that restarts numbers its calls from 1 again. An answer to an old call would look like
-// that to a new one.
-TEST(Strangers, get_no_answers_to_calls_from_before_their_restart) {
+// A restarted node numbers its calls from 1 again, so it would mistake the reply to an old call for
+// the reply to a new one.
+TEST(Strangers, get_no_replies_to_calls_made_before_their_restart) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("c");
@@ -126,9 +126,9 @@ TEST(Strangers, get_no_answers_to_calls_from_before_their_restart) {
   EXPECT_FALSE(second.has_heard(R"("type":"reply","id":1)"));
 }
 
-// A fresh node of a newer release may send a frame that this node does not know. It is told so, and
-// the link goes on.
-TEST(Strangers, that_do_not_know_a_frame_may_say_so_on_any_link) {
+// A fresh node from a newer release might send a frame type that this node does not know. This node
+// replies `unsupported` and keeps the link open.
+TEST(Strangers, unsupported_frame_is_allowed_before_the_peer_has_joined) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger stranger{cluster, "a"};
@@ -142,7 +142,7 @@ TEST(Strangers, that_do_not_know_a_frame_may_say_so_on_any_link) {
   EXPECT_TRUE(stranger.is_linked());
 }
 
-TEST(Strangers, must_say_hello_first_and_once) {
+TEST(Strangers, must_send_exactly_one_hello_as_their_first_frame) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger silent{cluster, "a"};
@@ -154,9 +154,9 @@ TEST(Strangers, must_say_hello_first_and_once) {
   EXPECT_THAT(twice.end(), HasSubstr("second hello"));
 }
 
-// "b" was fresh when it said hello on this link. The stranger only knows that hello, so it would
-// not use the link for messages of the cluster.
-TEST(Strangers, that_were_greeted_before_it_joined_are_not_linked) {
+// "b" had not joined a cluster when it sent its hello on this link. The peer has seen only that
+// hello, so it would not use the link for cluster messages.
+TEST(Strangers, link_opened_before_the_node_joined_is_closed) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const std::string address = cluster["a"].address();
@@ -171,7 +171,7 @@ TEST(Strangers, that_were_greeted_before_it_joined_are_not_linked) {
   EXPECT_THAT(early.end(), HasSubstr("the peer has just joined a cluster"));
 }
 
-TEST(Strangers, of_another_cluster_are_refused_with_a_reason) {
+TEST(Strangers, from_another_cluster_are_rejected_with_a_reason) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger stranger{cluster, "a"};
@@ -192,7 +192,7 @@ TEST(Strangers, without_a_common_protocol_are_told_both_ranges) {
   EXPECT_THAT(stranger.end(), HasSubstr("9"));
 }
 
-/// The frames that the node `who` sends if it claims a death.
+/// The frames in which the node `who` can claim that another node has died.
 std::vector<std::string> claims(const wire::Hello& who, NodeId to, const Release& death) {
   Message message{.cluster = *who.cluster_id,
                   .from = who.incarnation,
@@ -212,8 +212,8 @@ std::vector<std::string> claims(const wire::Hello& who, NodeId to, const Release
   return frames;
 }
 
-// Only the goose's keeper knows the bytes that prove the death of the goose. A claim of any other
-// node must change nothing.
+// Only the goose's keeper holds the proof of the goose's death. A claim from any other node must
+// have no effect.
 TEST(Strangers, cannot_claim_the_death_of_the_goose) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -251,7 +251,7 @@ Message message_as(const wire::Hello& hello, TestCluster& cluster, const std::st
           .body = Heartbeat{.round = Round{1'000'000}, .promise = promise_default}};
 }
 
-/// Asks for a vote, and returns whether that vote says when the earlier grants end.
+/// Requests a vote, and returns true if the vote reports when the earlier grants expire.
 bool gets_report_with_vote(Stranger& candidate, Message message) {
   message.body = VoteRequest{.asked = message.term, .round = Round{1}, .promise = promise_default};
   candidate.say(wire::encode(message));
@@ -259,7 +259,7 @@ bool gets_report_with_vote(Stranger& candidate, Message message) {
   return candidate.has_heard("grants_left_us");
 }
 
-/// The hello with which a stranger can take the place of this node.
+/// A hello with which a stranger can impersonate the node `name`.
 wire::Hello hello_to_replace(TestCluster& cluster, const std::string& name) {
   wire::Hello hello = Stranger{cluster, name}.theirs();
   hello.to.reset();
@@ -267,7 +267,8 @@ wire::Hello hello_to_replace(TestCluster& cluster, const std::string& name) {
   return hello;
 }
 
-/// Takes the place of a goose that has died, and sends a duck one more heartbeat before the vote.
+/// Impersonates a dead goose and sends a duck one more heartbeat before requesting its vote.
+/// Returns true if the vote reports when the earlier grants expire.
 bool vote_reports_grants(bool is_heartbeat_outdated, std::uint32_t version = 2) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -289,17 +290,18 @@ bool vote_reports_grants(bool is_heartbeat_outdated, std::uint32_t version = 2) 
 }
 
 // docs/protocol.md, rule N15.
-TEST(Strangers, get_no_report_on_grants_after_an_outdated_heartbeat) {
+TEST(Strangers, vote_omits_grant_expiry_after_an_outdated_heartbeat) {
   EXPECT_TRUE(vote_reports_grants(false));
   EXPECT_FALSE(vote_reports_grants(true));
 }
 
-// A goose of version 1 does not limit its grants, and cannot say so.
-TEST(Strangers, get_no_report_on_grants_after_a_heartbeat_of_an_older_goose) {
+// A version 1 goose does not limit its grants, and has no way to signal that.
+TEST(Strangers, vote_omits_grant_expiry_after_a_heartbeat_from_a_version_1_goose) {
   EXPECT_FALSE(vote_reports_grants(false, 1));
 }
 
-/// The goose a loses its voters, and then votes for b. True: its vote says when its grants end.
+/// The goose "a" loses its voters and then votes for "b". Returns true if its vote reports when its
+/// grants expire.
 bool former_goose_reports_grants(bool has_unguarded_vip) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -314,14 +316,14 @@ bool former_goose_reports_grants(bool has_unguarded_vip) {
   return gets_report_with_vote(candidate, message_as(hello, cluster, "a", Term{1'000}));
 }
 
-TEST(Strangers, get_no_report_on_grants_from_a_former_goose_that_was_cautious) {
+TEST(Strangers, vote_of_a_cautious_former_goose_omits_grant_expiry) {
   EXPECT_TRUE(former_goose_reports_grants(false));
   EXPECT_FALSE(former_goose_reports_grants(true));
 }
 
-// There is a highest term. If a node could raise the term by as much as it wants, there would soon
-// be no term left for an election.
-TEST(Strangers, cannot_use_up_the_terms) {
+// Terms are finite. If a peer could raise the term arbitrarily, it could leave no term for the next
+// election.
+TEST(Strangers, cannot_exhaust_the_terms_with_a_huge_jump) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const auto term = cluster.status("a").term;
@@ -341,9 +343,9 @@ TEST(Strangers, cannot_use_up_the_terms) {
   EXPECT_EQ(cluster.status("a").term, term);
 }
 
-// Rule 9: two clusters with the same name do not merge, and their nodes name the other cluster as
+// Rule 9: two clusters with the same name do not merge, and their nodes report the other cluster as
 // the cause.
-TEST(Strangers, of_another_cluster_at_a_voters_address_are_the_cause_in_status) {
+TEST(Strangers, foreign_cluster_at_a_voters_address_is_reported_in_status) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   Settings place = cluster.settings("other");
@@ -356,9 +358,9 @@ TEST(Strangers, of_another_cluster_at_a_voters_address_are_the_cause_in_status) 
   EXPECT_EQ(cluster.status("other").mode, wire::Mode::goose);
 }
 
-// For example "a" was recovered while the others went on. A lone voter needs no other node, but
-// still looks for the others, to notice a second cluster.
-TEST(Strangers, of_another_cluster_with_the_same_name_are_noticed_by_a_lone_voter) {
+// This can happen if "a" was recovered while the other nodes kept running. A sole voter needs no
+// peers, but still dials them in order to detect a second cluster.
+TEST(Strangers, sole_voter_detects_another_cluster_with_the_same_name) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   cluster.kill("a");
@@ -374,8 +376,8 @@ TEST(Strangers, of_another_cluster_with_the_same_name_are_noticed_by_a_lone_vote
   EXPECT_NE(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }
 
-// The others look for the old id at that address, with growing waits, until the voter is replaced.
-TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) {
+// The other nodes keep dialling that address for the old ID until the voter is replaced.
+TEST(Strangers, new_node_at_a_lost_voters_address_is_dialled_with_backoff) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   Settings place = cluster.settings("new", {"a"});
@@ -385,7 +387,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   ASSERT_TRUE(
       cluster.until([&] { return cluster.status("new").role == wire::NodeRole::follower; }));
   cluster.run_for(1500ms);
-  // Each line says how many lines were left out before it.
+  // Each log line includes the number of lines that were suppressed before it.
   const std::string& log = cluster.log("new");
   int refused = 0;
   const std::string refusal = "to reach the node that previously had this node's address";
@@ -400,7 +402,7 @@ TEST(Strangers, at_the_address_of_a_lost_voter_are_dialled_after_growing_waits) 
   EXPECT_LT(refused, 40);
 }
 
-/// Copies the data of one of three nodes, and starts that node again.
+/// Copies the data directory of one of three nodes, and restarts that node.
 void copy(TestCluster& cluster, const std::string& of, const std::string& to) {
   cluster.kill(of);
   cluster.disk().copy_directory("/" + of, "/" + to);
@@ -409,9 +411,9 @@ void copy(TestCluster& cluster, const std::string& of, const std::string& to) {
       cluster.until([&] { return cluster.agree() && cluster.status(of).voters_connected == 3U; }));
 }
 
-// Rule 9: two processes run on copies of one data directory. Both nodes say so, and the clone names
-// the command that helps.
-TEST(Strangers, that_are_clones_are_refused_and_both_nodes_say_so) {
+// Rule 9: two processes are running on copies of one data directory. Both report it, and the clone
+// names the command that fixes it.
+TEST(Strangers, clone_is_rejected_and_both_sides_report_it) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   copy(cluster, "c", "clone");
@@ -422,12 +424,12 @@ TEST(Strangers, that_are_clones_are_refused_and_both_nodes_say_so) {
   ASSERT_TRUE(cluster.until([&] { return cluster.log("a").contains(text); }));
   EXPECT_EQ(cluster.goose(), "a");
   EXPECT_NE(cluster.status("clone").mode, wire::Mode::goose);
-  // A refused node does not count as connected. So no other voter may fail now.
+  // A rejected node does not count as connected, so the cluster now tolerates no further failure.
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").voters_connected == 2U; }));
   ASSERT_TRUE(cluster.until([&] { return cluster.status("c").cause.contains(text); }));
 }
 
-TEST(Strangers, that_are_clones_of_the_goose_do_not_change_its_address) {
+TEST(Strangers, clone_of_the_goose_does_not_change_the_gooses_address) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   copy(cluster, "a", "clone");
@@ -439,9 +441,9 @@ TEST(Strangers, that_are_clones_of_the_goose_do_not_change_its_address) {
   EXPECT_EQ(cluster.status("b").goose->address, cluster["a"].address());
 }
 
-// Rule 9: the other nodes notice that a data directory was restored from an old copy, because they
-// have seen newer data.
-TEST(Strangers, with_an_old_copy_of_the_data_are_refused) {
+// Rule 9: the peers detect a data directory that was restored from an old copy, because they have
+// seen newer state from that node.
+TEST(Strangers, node_restored_from_an_old_copy_is_rejected) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.stop("c");
@@ -449,7 +451,7 @@ TEST(Strangers, with_an_old_copy_of_the_data_are_refused) {
   cluster.restart("c");
   ASSERT_TRUE(
       cluster.until([&] { return cluster.agree() && cluster.status("a").voters_connected == 3U; }));
-  for (int i = 0; i < 4; ++i) {  // each makes a new term, which "c" saves
+  for (int i = 0; i < 4; ++i) {  // each handover starts a new term, which "c" saves
     ASSERT_EQ(cluster.ask("b", "POST", "/handover", "{}").status, 200U);
   }
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));

@@ -92,8 +92,8 @@ void TestCluster::found(const std::vector<std::string>& names, std::size_t voter
     }
     return agree();
   };
-  // If a change is not in force yet, the first fault would undo it. So this waits until a round has
-  // confirmed it.
+  // A fault could undo a configuration change that is not yet committed, so wait until a heartbeat
+  // round has confirmed it.
   const bool is_founded =
       until(is_there) && ask(names.front(), "GET", "/status?confirm=quorum").status == 200;
   if (!is_founded) throw std::runtime_error{"the cluster did not come about"};

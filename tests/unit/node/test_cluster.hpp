@@ -16,8 +16,8 @@ namespace duckduckgoose::node::testing {
 
 using namespace std::chrono_literals;
 
-/// Several nodes on one fake machine. Each has its own port and data, and a name that the test
-/// gives it. Time passes only while the test waits, and each run is the same.
+/// Several nodes on one fake machine. Each has its own port, data directory and test-assigned name.
+/// Time advances only while the test waits, and every run is deterministic.
 class TestCluster {
  public:
   TestCluster();
@@ -29,24 +29,24 @@ class TestCluster {
   [[nodiscard]] Settings settings(const std::string& name,
                                   const std::vector<std::string>& join = {});
 
-  /// Starts a node. It must start.
+  /// Starts a node. Throws if it fails to start.
   void start(const std::string& name, const std::vector<std::string>& join = {});
   void start_as(const std::string& name, Settings settings);
-  /// Starts a node again with its old port and data, and without --join.
+  /// Restarts a node with its previous port and data directory, and without --join.
   void restart(const std::string& name);
-  /// Why no node starts with these settings.
+  /// Tries to start a node that is expected to fail, and returns its exit code and message.
   [[nodiscard]] ProcessExit why_not(Settings settings);
 
-  /// Ends a node as kill -9 does.
+  /// Kills a node, like kill -9.
   void kill(const std::string& name) { nodes_.kill(places_.at(name)); }
-  /// Stops a node as SIGTERM does, and waits until it has ended.
+  /// Stops a node, like SIGTERM, and waits until it has exited.
   void stop(const std::string& name);
   void begin_to_stop(const std::string& name) { nodes_.stop(places_.at(name)); }
-  /// Cuts all links of a node until this is called with false. HTTP goes on.
+  /// Partitions a node from its peers until this is called with false. HTTP keeps working.
   void cut_off(const std::string& name, bool is_cut);
 
-  /// The first node founds a cluster, and the others join it. Returns when all agree on the goose,
-  /// and there are `voters` voters.
+  /// The first node bootstraps a cluster, and the others join it. Returns once all of them agree on
+  /// the goose and there are `voters` voters.
   void found(const std::vector<std::string>& names, std::size_t voters);
 
   [[nodiscard]] Node& operator[](const std::string& name) { return *duck(name).node; }
@@ -58,32 +58,32 @@ class TestCluster {
     return duck(name).ended;
   }
   [[nodiscard]] std::string id(const std::string& name);
-  [[nodiscard]] std::vector<std::string> names();  ///< Of the nodes that run.
+  [[nodiscard]] std::vector<std::string> names();  ///< The names of the running nodes.
 
-  /// The running node that says that it is the goose. Empty if there is none, "two: ..." if there
+  /// The running node that claims to be the goose. Empty if there is none, and "two: ..." if there
   /// is more than one.
   [[nodiscard]] std::string goose();
-  /// True if all running nodes know the same goose, and this node says so too.
+  /// True if all running nodes see the same goose, and that node also claims to be the goose.
   [[nodiscard]] bool agree() { return nodes_.agree(); }
 
-  /// Lets the nodes run until `holds` is true. False if that has not happened within `limit`.
+  /// Runs the nodes until `holds` is true. Returns false if that takes longer than `limit`.
   [[nodiscard]] bool until(const auto& holds, Duration limit = 100s) {
     return nodes_.run_until(holds, limit);
   }
   /// Lets the nodes run for this time, to show that something does not happen.
   void run_for(Duration time) { nodes_.run_for(time); }
 
-  /// Sends one HTTP request to a node, as another process of the machine would.
+  /// Sends an HTTP request to a node from the same machine, and waits for the response.
   net::Response ask(const std::string& name, const std::string& method, const std::string& target,
                     const std::string& body = {});
-  /// The same, without waiting for the answer.
+  /// Like ask(), but does not wait for the response.
   void send(const std::string& name, const std::string& method, const std::string& target,
             const std::string& body, std::function<void(std::optional<net::Response>)> on_answer);
 
-  /// The disk of all nodes. The data of "a" are in "/a".
+  /// The disk that all nodes share. The data directory of "a" is "/a".
   [[nodiscard]] datadir::FakeDisk& disk() { return world().machine(machine).disk; }
   [[nodiscard]] fake::World& world() { return nodes_.world; }
-  /// Of another process on the same machine.
+  /// The event loop of a separate process on the same machine.
   [[nodiscard]] net::Loop& loop() { return loop_; }
 
  private:

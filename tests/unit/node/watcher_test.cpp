@@ -6,7 +6,7 @@
 #include "name_runner.hpp"
 #include "test_cluster.hpp"
 
-/// Nodes that are never the goose: those that only watch, and witnesses.
+/// Nodes that never become the goose: dedicated observers and witnesses.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -23,7 +23,7 @@ class Watcher : public ::testing::Test {
     cluster.start_as(name, settings);
     ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
   }
-  /// What `by` shows of `whom`.
+  /// The entry for node `whom` in the status of node `by`.
   wire::MemberStatus shown(const std::string& by, const std::string& whom) {
     const auto members = cluster.status(by).members;
     const auto it = std::ranges::find(members, cluster[whom].id(), &wire::MemberStatus::id);
@@ -33,8 +33,8 @@ class Watcher : public ::testing::Test {
   TestCluster cluster;
 };
 
-// It answers no heartbeats, and that is no silence.
-TEST_F(Watcher, and_the_goose_show_each_other_as_connected) {
+// A dedicated observer acknowledges no heartbeats, which must not count as being unreachable.
+TEST_F(Watcher, observer_and_goose_show_each_other_as_connected) {
   start("w", false);
   cluster.run_for(10s);
   EXPECT_TRUE(shown("a", "w").connected);
@@ -43,7 +43,7 @@ TEST_F(Watcher, and_the_goose_show_each_other_as_connected) {
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
 }
 
-TEST_F(Watcher, gives_its_names_up_and_gets_none_while_it_is_cordoned) {
+TEST_F(Watcher, releases_its_names_and_gets_none_while_cordoned) {
   for (const bool is_witness : {false, true}) {
     const std::string name = is_witness ? "witness" : "watcher";
     start(name, is_witness);

@@ -9,8 +9,8 @@
 
 #include "cluster/sim_cluster.hpp"
 
-/// The command, the hooks and the checks of the goose on fake machines: when they start, for
-/// how long, and when another machine tries.
+/// The goose's command, hooks and health checks on fake machines: when they start, how long they
+/// can take, and when the workload fails over.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -34,7 +34,7 @@ class WorkOfGoose : public ::testing::Test {
     if (HasFailure()) std::fprintf(stderr, "%s", log.c_str());
   }
 
-  /// Starts this many nodes with the workload. All of them vote when this returns.
+  /// Starts `count` more nodes with the workload, and waits until the voters have been promoted.
   void start(std::size_t count, const os::Workload& workload, Duration stop_timeout = 8s) {
     const std::size_t voters = cluster.ducks().size() + count;
     while (cluster.ducks().size() < voters) {
@@ -73,7 +73,7 @@ class WorkOfGoose : public ::testing::Test {
       ++starts[name];
     }
   }
-  /// How long the program has been running on this machine. 0 if it does not run.
+  /// How long the program has been running on this machine, or 0 if it is not running.
   Duration age(std::size_t machine, const std::string& name) {
     const auto found = runs.find({machine, name});
     return found == runs.end() ? Duration{0} : cluster.world.now() - found->second;
@@ -91,10 +91,10 @@ class WorkOfGoose : public ::testing::Test {
   sim::SimCluster cluster{1};
 };
 
-/// The command is ready, and its check succeeds, only after this time.
+/// The parameter is how long the command takes to start passing its health check.
 struct SlowCommand : WorkOfGoose, ::testing::WithParamInterface<Duration> {};
 
-TEST_P(SlowCommand, starts_in_the_end) {
+TEST_P(SlowCommand, eventually_starts_and_keeps_running) {
   behaviour["check"] = [this](const Program& it) {
     return ends(age(it.machine, "command") >= GetParam());
   };
@@ -110,7 +110,7 @@ TEST_P(SlowCommand, starts_in_the_end) {
 }
 INSTANTIATE_TEST_SUITE_P(All, SlowCommand, ::testing::Values(6s, 25s));
 
-TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
+TEST_F(WorkOfGoose, fails_over_if_no_check_passes_within_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(3, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
@@ -119,7 +119,7 @@ TEST_F(WorkOfGoose, moves_from_a_broken_machine_after_ten_seconds) {
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
 }
 
-TEST_F(WorkOfGoose, moves_soon_when_checks_fail_that_have_succeeded) {
+TEST_F(WorkOfGoose, fails_over_quickly_when_passing_checks_start_to_fail) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
   start(3, workload({"command"}, "", "", "check"));
@@ -133,15 +133,16 @@ TEST_F(WorkOfGoose, moves_soon_when_checks_fail_that_have_succeeded) {
   EXPECT_TRUE(cluster.status(0).healthy) << "it may be the goose again, and runs no checks";
 }
 
-TEST_F(WorkOfGoose, stays_if_checks_succeed_in_between) {
+TEST_F(WorkOfGoose, does_not_fail_over_on_intermittent_check_failures) {
   behaviour["check"] = [this](const Program&) { return ends(starts["check"] % 3 == 0); };
   start(3, workload({"command"}, "", "", "check"));
   cluster.run_for(1min);
   EXPECT_EQ(cluster.goose(), 0U);
 }
 
-/// Such a check is about a cable or an address. Nothing has to start before it can succeed.
-TEST_F(WorkOfGoose, moves_soon_if_there_are_only_checks) {
+/// A check without a command tests something like a cable or an address, so it needs no startup
+/// time.
+TEST_F(WorkOfGoose, fails_over_quickly_if_there_is_a_check_but_no_command) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
   start(3, workload({}, "", "", "check"));
@@ -151,7 +152,7 @@ TEST_F(WorkOfGoose, moves_soon_if_there_are_only_checks) {
   EXPECT_GT(starts["check"], before);
 }
 
-TEST_F(WorkOfGoose, moves_when_others_come_after_it_was_alone_with_failing_checks) {
+TEST_F(WorkOfGoose, fails_over_from_an_unhealthy_single_node_once_others_join) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(1, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until(
@@ -161,7 +162,7 @@ TEST_F(WorkOfGoose, moves_when_others_come_after_it_was_alone_with_failing_check
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 20s));
 }
 
-TEST_F(WorkOfGoose, moves_when_a_command_that_once_ran_for_long_fails_again_and_again) {
+TEST_F(WorkOfGoose, fails_over_when_a_previously_stable_command_keeps_failing) {
   behaviour["command"] = [this](const Program& it) {
     return it.machine == 0 ? ends(false, starts["command"] == 0 ? 12s : 1s) : stays();
   };
@@ -169,7 +170,7 @@ TEST_F(WorkOfGoose, moves_when_a_command_that_once_ran_for_long_fails_again_and_
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 40s));
 }
 
-TEST_F(WorkOfGoose, waits_for_a_slow_on_goose_hook_in_the_end) {
+TEST_F(WorkOfGoose, eventually_allows_a_slow_on_goose_hook_to_finish) {
   behaviour["up"] = [](const Program&) { return ends(true, 30s); };
   start(3, workload({}, "up", "", ""));
   const auto has_succeeded = [this] { return log.contains("the on-goose hook succeeded"); };
@@ -177,12 +178,12 @@ TEST_F(WorkOfGoose, waits_for_a_slow_on_goose_hook_in_the_end) {
   EXPECT_THAT(log, HasSubstr("has run for longer than 10 s; increase --start-timeout"));
 }
 
-/// `systemctl stop` is such a hook: the service still stops when the hook is killed.
+/// `systemctl stop` is one such hook: the unit is still stopping after the hook has been killed.
 const std::string killed_hook =
     "timed out and was killed after 8 s, so whatever it was stopping might still be running; "
     "increase DUCK_STOP_TIMEOUT";
 
-TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
+TEST_F(WorkOfGoose, warns_that_work_might_still_run_after_an_on_duck_hook_timeout) {
   bool is_over = false;
   behaviour["check"] = [&](const Program& it) { return ends(!is_over || it.machine != 0); };
   behaviour["down"] = [&](const Program&) { return ends(true, is_over ? 20s : 1ms); };
@@ -193,7 +194,7 @@ TEST_F(WorkOfGoose, says_what_may_still_run_if_an_on_duck_hook_was_killed) {
   EXPECT_THAT(log, HasSubstr(killed_hook));
 }
 
-TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
+TEST_F(WorkOfGoose, warns_of_an_on_duck_hook_timeout_even_if_the_node_is_dead) {
   behaviour["down"] = [this](const Program&) { return ends(true, starts["up"] > 0 ? 20s : 1ms); };
   start(3, workload({}, "up", "down", ""));
   cluster.kill(0);
@@ -204,7 +205,7 @@ TEST_F(WorkOfGoose, says_so_also_if_the_node_is_dead) {
   EXPECT_TRUE(cluster.run_until(says_it, 30s));
 }
 
-TEST_F(WorkOfGoose, begins_elsewhere_only_when_a_slow_on_duck_hook_has_ended) {
+TEST_F(WorkOfGoose, starts_elsewhere_only_after_a_slow_on_duck_hook_has_finished) {
   bool is_slow = false;
   behaviour["down"] = [&](const Program&) { return ends(true, is_slow ? 82s : 1ms); };
   start(3, workload({}, "up", "down", ""), 100s);
