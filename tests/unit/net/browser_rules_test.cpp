@@ -118,7 +118,7 @@ const Case cases[] = {
     {"fetch_same_site", posted_at("same-site"), cross_site},
     {"fetch_cross_site", posted_at("cross-site"), cross_site},
     {"fetch_of_an_unknown_kind", posted_at("anything"), cross_site},
-    // An <img> sends no Origin, but this field.
+    // An <img> request has no Origin header, but does have Sec-Fetch-Site.
     {"joincluster_as_an_image",
      {.method = Method::get,
       .target = "/joincluster/h:1",
@@ -154,7 +154,7 @@ const Case cases[] = {
 
 class BrowserRules : public testing::TestWithParam<Case> {};
 
-TEST_P(BrowserRules, judge) {
+TEST_P(BrowserRules, give_the_expected_verdict) {
   const Case& c = GetParam();
   EXPECT_EQ(net::check_cross_site(c.head, c.on_loopback, {"other.lan", "node1.lan"}), c.verdict);
 }

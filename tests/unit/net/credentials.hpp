@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::net::test {
 
-/// A new secret for each call.
+/// Generates a new secret on every call.
 inline trust::Secrets any_secrets() {
   return *trust::Secrets::parse(trust::Secret::generate().text());
 }
@@ -18,16 +18,16 @@ inline const trust::Secrets& secrets() {
   return ours;
 }
 
-/// Each thread has its own: two threads that use one certificate for the first time may free a part
-/// of it twice (OpenSSL 3.0). The program uses them in one thread.
+/// Thread-local because OpenSSL 3.0 can double-free part of a certificate that two threads use for
+/// the first time concurrently. Production code uses its credentials from only one thread.
 inline const trust::Credentials& node_credentials() {
   thread_local const trust::Credentials ours =
       trust::Credentials::for_node(secrets(), NodeId{1}, {"localhost"});
   return ours;
 }
 
-/// The credentials of both sides, unless a test gives others. CMakeLists.txt runs many tests twice:
-/// without TLS, and with TLS_IN_TESTS inside TLS.
+/// The default credentials of both sides. CMakeLists.txt runs many tests twice: in plaintext, and
+/// over TLS with TLS_IN_TESTS set.
 inline std::optional<trust::Credentials> usual_credentials() {
   if (std::getenv("TLS_IN_TESTS") == nullptr) return std::nullopt;
   return node_credentials();

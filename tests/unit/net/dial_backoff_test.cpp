@@ -8,7 +8,7 @@
 namespace duckduckgoose::net {
 namespace {
 
-TEST(DialBackoff, waits_at_least_half_of_a_doubling_time) {
+TEST(DialBackoff, waits_between_half_and_all_of_a_doubling_bound) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     DialBackoff redial{seed};
     Duration bound = DialBackoff::wait_min;
@@ -21,7 +21,7 @@ TEST(DialBackoff, waits_at_least_half_of_a_doubling_time) {
   }
 }
 
-TEST(DialBackoff, begins_with_a_short_wait_after_an_answer) {
+TEST(DialBackoff, reset_restores_the_initial_wait) {
   DialBackoff redial{7};
   for (int attempt = 0; attempt < 12; ++attempt) static_cast<void>(redial.next());
   redial.reset();
@@ -30,7 +30,7 @@ TEST(DialBackoff, begins_with_a_short_wait_after_an_answer) {
   EXPECT_GE(redial.next(), 4 * DialBackoff::wait_min);
 }
 
-TEST(DialBackoff, waits_differently_for_each_seed) {
+TEST(DialBackoff, jitter_depends_on_the_seed) {
   std::set<Duration> waits;
   for (std::uint64_t seed = 0; seed < 100; ++seed) waits.insert(DialBackoff{seed}.next());
   EXPECT_GT(waits.size(), 90U);

@@ -23,8 +23,8 @@ ServerOptions on(std::string host) {
 /// A port of 127.0.0.1 that is bound but not listened on: dials to it are refused.
 class DeafPort {
  public:
-  /// `backlog`: the socket listens but accepts no connection. With 0 the second dial gets no
-  /// answer.
+  /// With a `backlog`, the socket listens but never accepts. With a backlog of 0, the second dial
+  /// gets no response.
   explicit DeafPort(std::optional<int> backlog = {}) : socket_{socket(AF_INET, SOCK_STREAM, 0)} {
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -41,7 +41,7 @@ class DeafPort {
   DeafPort& operator=(const DeafPort&) = delete;
   [[nodiscard]] std::string port() const { return std::to_string(port_); }
 
-  /// Frees a place in the backlog, so that the next dial is answered.
+  /// Frees a slot in the backlog, so that the next dial connects.
   void take_one() const { ::close(accept(socket_, nullptr, nullptr)); }
 
  private:
@@ -49,7 +49,7 @@ class DeafPort {
   std::uint16_t port_ = 0;
 };
 
-TEST(Dial, reaches_localhost_by_ipv6_and_ipv4) {
+TEST(Dial, reaches_localhost_over_ipv6_and_ipv4) {
   for (const std::string host : {"localhost", "::1", "127.0.0.1"}) {
     TestNetwork network{on(host)};
     const auto link = network.dial(network.address());
@@ -64,7 +64,7 @@ TEST(Dial, reaches_a_numeric_address) {
   EXPECT_TRUE(six.dial("[::1]:" + std::to_string(six.server().port())));
 }
 
-TEST(Dial, says_that_the_port_is_refused) {
+TEST(Dial, reports_a_refused_connection) {
   TestNetwork network;
   const DeafPort port;
   const auto link = network.dial("localhost:" + port.port());
@@ -74,7 +74,7 @@ TEST(Dial, says_that_the_port_is_refused) {
                                      " refused the connection: nothing is listening on that port");
 }
 
-TEST(Dial, says_what_is_wrong_with_an_address) {
+TEST(Dial, reports_a_malformed_address) {
   TestNetwork network;
   for (const std::string text : {"", "localhost", "localhost:", "localhost:0", "local host:1"}) {
     const auto link = network.dial(text);
@@ -83,7 +83,7 @@ TEST(Dial, says_what_is_wrong_with_an_address) {
   }
 }
 
-TEST(Dial, says_that_the_name_does_not_exist) {
+TEST(Dial, reports_an_unresolvable_host_name) {
   TestNetwork network;
   const auto link = network.dial("no-such-name.invalid:4001");
   ASSERT_FALSE(link);
@@ -93,7 +93,7 @@ TEST(Dial, says_that_the_name_does_not_exist) {
       << link.error().text();
 }
 
-TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
+TEST(Dial, times_out_if_the_upgrade_gets_no_response) {
   TestNetwork network;
   const DeafPort port{5};
   DialOptions limits;
@@ -105,7 +105,7 @@ TEST(Dial, gives_up_if_the_upgrade_is_not_answered) {
       << link.error().text();
 }
 
-TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
+TEST(Dial, times_out_if_the_connection_is_not_accepted) {
   TestNetwork network;
   const DeafPort port{0};
   DialOptions limits;
@@ -120,8 +120,8 @@ TEST(Dial, gives_up_if_the_connection_is_not_accepted) {
   EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " did not respond within 50 ms");
 }
 
-// The kernel repeats a lost packet only after a second, but a network may be back earlier.
-TEST(Dial, repeats_its_attempts_if_told_to) {
+// The kernel retransmits a lost SYN only after a second, but the network might recover sooner.
+TEST(Dial, retries_the_connection_at_the_configured_interval) {
   TestNetwork network;
   DialOptions limits;
   limits.connect_timeout = 900ms;
@@ -142,9 +142,9 @@ TEST(Dial, repeats_its_attempts_if_told_to) {
   EXPECT_TRUE(was_answered);
 }
 
-TEST(Dial, says_how_the_upgrade_was_refused) {
+TEST(Dial, reports_the_http_status_of_a_rejected_upgrade) {
   ServerOptions options;
-  options.limits.target_bytes_max = 4;  // "/peer" has five
+  options.limits.target_bytes_max = 4;  // "/peer" has five bytes
   TestNetwork network{options};
   const auto link = network.dial(network.address());
   ASSERT_FALSE(link);
@@ -153,7 +153,7 @@ TEST(Dial, says_how_the_upgrade_was_refused) {
             network.address() + " rejected the WebSocket upgrade with HTTP status 414");
 }
 
-TEST(Dial, may_be_given_up) {
+TEST(Dial, is_cancelled_when_destroyed_or_replaced) {
   TestNetwork network;
   {
     const Dial dial{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
@@ -167,7 +167,7 @@ TEST(Dial, may_be_given_up) {
   EXPECT_TRUE(network.until([&] { return links == 1; }));
 }
 
-TEST(Dial, may_be_destroyed_from_inside_its_callback) {
+TEST(Dial, can_be_destroyed_from_inside_its_callback) {
   TestNetwork network;
   const DeafPort port;
   int calls = 0;

@@ -23,7 +23,7 @@ std::string at(const RunningServer& server, const std::string& host = "localhost
   return host + ":" + std::to_string(server.port());
 }
 
-TEST(Exchange, gets_the_answer_with_any_status) {
+TEST(Exchange, returns_the_response_even_with_an_error_status) {
   const RunningServer server{[](const Request& request, Responder responder) {
     responder.answer({.status = 503, .body = request.target});
   }};
@@ -44,14 +44,14 @@ TEST(Exchange, sends_a_body_as_json) {
   EXPECT_EQ(request(at(server), "POST", "/leave", "", 10s)->status, 200U);
 }
 
-TEST(Exchange, takes_a_large_answer) {
+TEST(Exchange, accepts_a_large_response) {
   const std::string large(3'000'000, 'x');
   const RunningServer server{
       [&](const Request&, Responder responder) { responder.answer({.body = large}); }};
   EXPECT_TRUE(request(at(server), "GET", "/members", "", 10s)->body == large);
 }
 
-TEST(Exchange, refuses_an_answer_that_is_too_long) {
+TEST(Exchange, rejects_an_oversized_response) {
   const std::string large(5'000'000, 'x');
   const RunningServer server{
       [&](const Request&, Responder responder) { responder.answer({.body = large}); }};
@@ -60,7 +60,7 @@ TEST(Exchange, refuses_an_answer_that_is_too_long) {
   EXPECT_EQ(answer.error().kind, DialError::Kind::not_a_peer);
 }
 
-TEST(Exchange, says_that_no_process_listens) {
+TEST(Exchange, reports_a_refused_connection) {
   std::uint16_t port = 0;
   {
     const RunningServer gone{test::echo};
@@ -74,7 +74,7 @@ TEST(Exchange, says_that_no_process_listens) {
                 " refused the connection: nothing is listening on that port");
 }
 
-TEST(Exchange, waits_only_so_long) {
+TEST(Exchange, times_out_if_there_is_no_response) {
   std::vector<Responder> waiting;
   const RunningServer server{
       [&](const Request&, Responder responder) { waiting.push_back(std::move(responder)); }};
@@ -84,14 +84,14 @@ TEST(Exchange, waits_only_so_long) {
   EXPECT_EQ(answer.error().text(), at(server) + " did not send a complete response within 50 ms");
 }
 
-TEST(Exchange, says_what_is_wrong_with_an_address) {
+TEST(Exchange, reports_a_malformed_address) {
   const auto answer = request("localhost", "GET", "/status", "", 10s);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().kind, DialError::Kind::bad_address);
   EXPECT_TRUE(answer.error().text().contains("localhost:4001")) << answer.error().text();
 }
 
-TEST(Exchange, says_that_a_name_does_not_exist) {
+TEST(Exchange, reports_an_unresolvable_host_name) {
   const auto answer = request("no-such-name.invalid:4001", "GET", "/status", "", 10s);
   ASSERT_FALSE(answer);
   const DialError::Kind kind = answer.error().kind;

@@ -43,8 +43,8 @@ TEST(FairScheduler, requests_do_not_wait_for_all_handshakes) {
   EXPECT_LT(before, 3);
 }
 
-// Thousands of steps may wait while the goose has to renew its lease.
-TEST(FairScheduler, steps_leave_time_for_everything_else) {
+// Thousands of steps might be queued when the goose needs to renew its lease.
+TEST(FairScheduler, steps_do_not_starve_timers) {
   Loop loop;
   constexpr int steps = 20;
   int left = steps;

@@ -10,7 +10,7 @@ constexpr RequestBounds bounds{
 
 constexpr std::string_view get = "GET /status?x HTTP/1.1\r\nHost: localhost:4001\r\n\r\n";
 
-TEST(RequestParser, reads_the_fields_that_a_node_needs) {
+TEST(RequestParser, parses_the_headers_that_a_node_needs) {
   RequestParser parser{bounds};
   constexpr std::string_view bytes =
       "POST /leave HTTP/1.1\r\nHost: localhost\r\nORIGIN: http://a\r\nsec-fetch-site: none\r\n"
@@ -32,7 +32,7 @@ TEST(RequestParser, reads_the_fields_that_a_node_needs) {
   EXPECT_EQ(parser.body(), "{}");
 }
 
-TEST(RequestParser, finds_openmetrics_in_any_accept_field) {
+TEST(RequestParser, detects_openmetrics_in_any_accept_header) {
   const auto accepts_openmetrics = [](std::string_view fields) {
     RequestParser parser{bounds};
     const std::string request =
@@ -47,7 +47,7 @@ TEST(RequestParser, finds_openmetrics_in_any_accept_field) {
   EXPECT_FALSE(accepts_openmetrics(""));
 }
 
-TEST(RequestParser, knows_a_browser_that_wants_a_page) {
+TEST(RequestParser, detects_that_the_client_accepts_html) {
   const auto accepts_html = [](std::string_view accepted) {
     RequestParser parser{bounds};
     const std::string request =
@@ -59,7 +59,7 @@ TEST(RequestParser, knows_a_browser_that_wants_a_page) {
   EXPECT_FALSE(accepts_html("*/*"));
 }
 
-TEST(RequestParser, waits_for_more_after_every_incomplete_request) {
+TEST(RequestParser, parses_a_request_split_at_any_byte) {
   for (std::size_t cut = 0; cut < get.size(); ++cut) {
     RequestParser parser{bounds};
     const std::size_t taken = parser.feed(get.substr(0, cut)).value();
@@ -70,7 +70,7 @@ TEST(RequestParser, waits_for_more_after_every_incomplete_request) {
   }
 }
 
-TEST(RequestParser, leaves_the_next_request_alone) {
+TEST(RequestParser, does_not_consume_a_pipelined_request) {
   RequestParser parser{bounds};
   const std::string both = std::string{get} + "GET /next HTTP/1.1\r\n\r\n";
   EXPECT_EQ(parser.feed(both).value(), get.size());
@@ -82,7 +82,7 @@ TEST(RequestParser, leaves_the_next_request_alone) {
   EXPECT_EQ(parser.head().host, std::nullopt);
 }
 
-TEST(RequestParser, knows_if_the_connection_stays_open) {
+TEST(RequestParser, derives_keep_alive_from_the_version_and_connection_header) {
   const auto keeps = [](std::string_view bytes) {
     RequestParser parser{bounds};
     EXPECT_TRUE(parser.feed(bytes).has_value());
@@ -94,7 +94,7 @@ TEST(RequestParser, knows_if_the_connection_stays_open) {
   EXPECT_TRUE(keeps("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"));
 }
 
-TEST(RequestParser, names_the_limit_that_was_passed) {
+TEST(RequestParser, names_the_limit_that_was_exceeded) {
   RequestParser parser{bounds};
   const auto taken = parser.feed("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
   ASSERT_FALSE(taken);
@@ -103,15 +103,15 @@ TEST(RequestParser, names_the_limit_that_was_passed) {
             "The total size of the request headers must not exceed 1024 bytes.");
 }
 
-TEST(RequestParser, refuses_an_announced_body_before_it_comes) {
+TEST(RequestParser, rejects_an_oversized_content_length_before_the_body_arrives) {
   RequestParser parser{bounds};
   const auto taken = parser.feed("POST / HTTP/1.1\r\nContent-Length: 257\r\n\r\n");
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().status, 413U);
 }
 
-// A server may ask for the length (RFC 9112 6.3).
-TEST(RequestParser, asks_for_the_length_of_a_chunked_body) {
+// A server is allowed to require Content-Length (RFC 9112 6.3).
+TEST(RequestParser, rejects_a_chunked_body_with_411) {
   RequestParser parser{bounds};
   const auto taken = parser.feed("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: y");
   ASSERT_FALSE(taken);
@@ -121,7 +121,7 @@ TEST(RequestParser, asks_for_the_length_of_a_chunked_body) {
       "Transfer-Encoding 'chunked' is not supported. Send the body with a Content-Length header.");
 }
 
-TEST(ResponseParser, takes_a_response_of_known_length) {
+TEST(ResponseParser, parses_a_response_with_content_length) {
   ResponseParser parser{64};
   EXPECT_TRUE(
       parser.feed("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 2\r\n\r\n{").has_value());
@@ -132,7 +132,7 @@ TEST(ResponseParser, takes_a_response_of_known_length) {
   EXPECT_EQ(parser.body(), "{}");
 }
 
-TEST(ResponseParser, takes_a_response_that_ends_with_the_connection) {
+TEST(ResponseParser, parses_a_response_delimited_by_connection_close) {
   ResponseParser parser{64};
   EXPECT_TRUE(parser.feed("HTTP/1.1 200 OK\r\n\r\nabc").has_value());
   EXPECT_FALSE(parser.done());
@@ -141,7 +141,7 @@ TEST(ResponseParser, takes_a_response_that_ends_with_the_connection) {
   EXPECT_EQ(parser.body(), "abc");
 }
 
-TEST(ResponseParser, refuses_half_a_response) {
+TEST(ResponseParser, rejects_a_truncated_response) {
   ResponseParser half{64};
   EXPECT_TRUE(half.feed("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab").has_value());
   EXPECT_FALSE(half.feed_eof().has_value());
@@ -151,7 +151,7 @@ TEST(ResponseParser, refuses_half_a_response) {
 
 constexpr std::string_view head_of_chunks = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
 
-TEST(ResponseParser, takes_chunks_that_come_byte_by_byte) {
+TEST(ResponseParser, parses_chunks_that_arrive_byte_by_byte) {
   for (const auto& [chunks, body] :
        {std::pair{"0\r\n\r\n", ""}, {"2\r\nab\r\n1\r\nc\r\n0\r\nX: y\r\n\r\n", "abc"}}) {
     ResponseParser parser{64};
@@ -166,12 +166,12 @@ TEST(ResponseParser, takes_chunks_that_come_byte_by_byte) {
   }
 }
 
-TEST(ResponseParser, refuses_an_endless_line_before_a_chunk) {
+TEST(ResponseParser, rejects_an_overlong_chunk_size_line) {
   ResponseParser parser{64};
   EXPECT_FALSE(parser.feed(std::string{head_of_chunks} + std::string(9000, '0')).has_value());
 }
 
-TEST(ResponseParser, refuses_more_than_its_bound) {
+TEST(ResponseParser, rejects_a_body_over_its_limit) {
   ResponseParser known{4};
   EXPECT_FALSE(known.feed("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nabcde").has_value());
   ResponseParser unknown{4};

@@ -22,7 +22,7 @@ constexpr std::uint8_t close_frame = 0x88;
 constexpr std::uint8_t ping_frame = 0x89;
 constexpr std::uint8_t pong_frame = 0x8a;
 
-/// A server whose links send each frame back. It remembers how each link ended.
+/// A server whose links echo every frame. It records why a link closed.
 class EchoServer {
  public:
   explicit EchoServer(ServerOptions options = {})
@@ -72,8 +72,8 @@ TEST(Frames, are_echoed) {
   EXPECT_EQ(client.bytes(7), frame(text_frame, "hello", false));
 }
 
-// A message may come in fragments (RFC 6455 5.4). To this program it is one frame.
-TEST(Frames, may_come_in_fragments_with_a_ping_between) {
+// A WebSocket message can be fragmented (RFC 6455 5.4). `Link` delivers it as a single frame.
+TEST(Frames, are_reassembled_from_fragments_with_a_ping_in_between) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(text_begins, "a"));
@@ -83,7 +83,7 @@ TEST(Frames, may_come_in_fragments_with_a_ping_between) {
   EXPECT_EQ(client.bytes(8), frame(pong_frame, "p", false) + frame(text_frame, "abc", false));
 }
 
-TEST(Frames, may_be_sent_before_the_upgrade_is_answered) {
+TEST(Frames, can_be_sent_before_the_upgrade_response) {
   EchoServer server;
   RawClient client{server.port()};
   client.send(upgrade_request() + frame(text_frame, "early") + frame(text_frame, "bird"));
@@ -91,7 +91,7 @@ TEST(Frames, may_be_sent_before_the_upgrade_is_answered) {
   EXPECT_EQ(client.bytes(13), frame(text_frame, "early", false) + frame(text_frame, "bird", false));
 }
 
-TEST(Frames, sent_early_in_great_number_are_refused) {
+TEST(Frames, too_much_data_before_the_upgrade_response_is_rejected) {
   EchoServer server;
   RawClient client{server.port()};
   std::string request = upgrade_request();
@@ -100,7 +100,7 @@ TEST(Frames, sent_early_in_great_number_are_refused) {
   EXPECT_EQ(client.answer()->status, 400U);
 }
 
-TEST(Frames, in_fragments_are_bounded_as_a_whole) {
+TEST(Frames, size_limit_applies_to_the_reassembled_message) {
   ServerOptions options;
   options.link_limits.frame_bytes_max = 1000;
   EchoServer server{options};
@@ -111,7 +111,7 @@ TEST(Frames, in_fragments_are_bounded_as_a_whole) {
   EXPECT_EQ(server.end(), LinkEnd::frame_too_large);
 }
 
-TEST(Frames, unmasked_are_refused) {
+TEST(Frames, unmasked_frame_is_rejected) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(text_frame, "hello", false));
@@ -119,7 +119,7 @@ TEST(Frames, unmasked_are_refused) {
   EXPECT_EQ(server.end(), LinkEnd::protocol_error);
 }
 
-TEST(Frames, that_continue_no_message_are_refused) {
+TEST(Frames, continuation_without_a_first_fragment_is_rejected) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(text_ends, "c"));
@@ -127,7 +127,7 @@ TEST(Frames, that_continue_no_message_are_refused) {
   EXPECT_EQ(server.end(), LinkEnd::protocol_error);
 }
 
-TEST(Frames, of_an_unknown_kind_are_refused) {
+TEST(Frames, unknown_opcode_is_rejected) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(0x83, "x"));
@@ -135,7 +135,7 @@ TEST(Frames, of_an_unknown_kind_are_refused) {
   EXPECT_EQ(server.end(), LinkEnd::protocol_error);
 }
 
-TEST(Frames, that_are_not_utf_8_are_refused) {
+TEST(Frames, invalid_utf_8_is_rejected) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(text_frame, "\xff\xfe"));
@@ -143,7 +143,7 @@ TEST(Frames, that_are_not_utf_8_are_refused) {
   EXPECT_EQ(server.end(), LinkEnd::protocol_error);
 }
 
-TEST(Frames, of_binary_data_are_refused) {
+TEST(Frames, binary_frame_is_rejected) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(binary_frame, "hello"));
@@ -151,7 +151,7 @@ TEST(Frames, of_binary_data_are_refused) {
   EXPECT_EQ(server.end(), LinkEnd::not_text);
 }
 
-TEST(Frames, cut_in_the_middle_end_the_link) {
+TEST(Frames, disconnect_in_mid_frame_is_reported_as_a_lost_link) {
   EchoServer server;
   {
     RawClient client = upgraded(server.port());
@@ -160,7 +160,7 @@ TEST(Frames, cut_in_the_middle_end_the_link) {
   EXPECT_EQ(server.end(), LinkEnd::lost);
 }
 
-TEST(Frames, that_close_the_link_are_answered) {
+TEST(Frames, close_frame_is_echoed) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(close_frame, std::string_view{"\x03\xe9", 2}));

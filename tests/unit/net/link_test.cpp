@@ -28,7 +28,7 @@ TEST(Link, carries_frames_both_ways_in_order) {
   EXPECT_EQ(ours->frames, std::vector<std::string>{"three"});
 }
 
-TEST(Link, knows_both_its_ends) {
+TEST(Link, reports_its_direction_and_remote_address) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   EXPECT_TRUE(ours->link.dialled());
@@ -38,7 +38,7 @@ TEST(Link, knows_both_its_ends) {
   EXPECT_EQ(network.server().connections(), 0U) << "a link is no HTTP session any more";
 }
 
-TEST(Link, carries_one_encoding_to_many) {
+TEST(Link, sends_one_shared_buffer_to_many_peers) {
   TestNetwork network;
   const Text text = std::make_shared<const std::string>("for all");
   for (int i = 0; i < 3; ++i) network.link();
@@ -50,7 +50,7 @@ TEST(Link, carries_one_encoding_to_many) {
   for (const LinkSide& side : network.dialled) EXPECT_EQ(side.frames.front(), "for all");
 }
 
-TEST(Link, carries_frames_up_to_its_limit_and_ends_beyond) {
+TEST(Link, accepts_frames_up_to_the_size_limit_and_closes_beyond_it) {
   ServerOptions options;
   options.link_limits.frame_bytes_max = 70'000;
   TestNetwork network{options};
@@ -65,7 +65,7 @@ TEST(Link, carries_frames_up_to_its_limit_and_ends_beyond) {
   EXPECT_TRUE(ours->why.contains("1009")) << ours->why;
 }
 
-TEST(Link, ends_when_the_peer_does_not_read) {
+TEST(Link, closes_when_the_send_queue_overflows) {
   TestNetwork network;
   network.starts_accepted = false;
   DialOptions limits;
@@ -113,7 +113,7 @@ TEST(Link, closes_with_a_reason_after_the_queued_frames) {
   EXPECT_EQ(ours->end, LinkEnd::closed_here);
 }
 
-TEST(Link, may_be_closed_by_both_sides_at_once) {
+TEST(Link, can_be_closed_by_both_sides_simultaneously) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   ours->link.close(1000, "a");
@@ -123,18 +123,18 @@ TEST(Link, may_be_closed_by_both_sides_at_once) {
   EXPECT_EQ(theirs->end, LinkEnd::closed_here);
 }
 
-TEST(Link, waits_only_so_long_for_the_answer_to_its_close_frame) {
+TEST(Link, times_out_waiting_for_the_reply_to_its_close_frame) {
   TestNetwork network;
   network.starts_accepted = false;
   DialOptions limits;
-  limits.link.handshake_timeout = 1s;  // also the time for the upgrade, which must succeed
+  limits.link.handshake_timeout = 1s;  // also applies to the upgrade, which must succeed
   const auto [ours, theirs] = network.link(limits);
   ours->link.close(1000, "bye");
   ASSERT_TRUE(network.until([&] { return ours->end.has_value(); }));
   EXPECT_EQ(ours->end, LinkEnd::closed_here);
 }
 
-TEST(Link, cuts_a_long_reason) {
+TEST(Link, truncates_a_long_close_reason) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   ours->link.close(1008, std::string(500, 'r'));
@@ -151,7 +151,7 @@ TEST(Link, reports_a_destroyed_link_to_the_other_side_only) {
   EXPECT_FALSE(ours->end);
 }
 
-TEST(Link, may_be_destroyed_from_inside_its_own_callbacks) {
+TEST(Link, can_be_destroyed_from_inside_its_own_callbacks) {
   TestNetwork network;
   network.starts_accepted = false;
   const auto [ours, theirs] = network.link();
@@ -179,7 +179,7 @@ TEST(Link, may_be_destroyed_from_inside_its_own_callbacks) {
   EXPECT_TRUE(network.until([&] { return ended; }));
 }
 
-TEST(Link, answers_pings_and_so_stays_open_without_frames) {
+TEST(Link, pings_keep_an_idle_link_open) {
   TestNetwork network;
   DialOptions limits;
   limits.link.idle_timeout = 40ms;
@@ -199,12 +199,12 @@ TEST(Link, answers_pings_and_so_stays_open_without_frames) {
   EXPECT_TRUE(has_stayed);
 }
 
-TEST(Link, counts_a_pong_as_hearing_the_peer) {
+TEST(Link, pong_updates_the_last_heard_time) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   const Instant before = ours->link.last_heard();
   ours->link.ping();
-  ours->link.ping();  // one at a time
+  ours->link.ping();  // only one ping is outstanding at a time
   ASSERT_TRUE(network.until([&] {
     network.loop.wake_at(Loop::now() + 1ms, [&] { network.changed(); });
     return ours->link.last_heard() > before;
@@ -212,7 +212,7 @@ TEST(Link, counts_a_pong_as_hearing_the_peer) {
   EXPECT_TRUE(ours->frames.empty());
 }
 
-TEST(Link, ends_when_the_peer_is_silent) {
+TEST(Link, closes_after_the_idle_timeout_if_the_peer_is_unresponsive) {
   TestNetwork network;
   network.starts_accepted = false;  // the peer reads nothing, so it answers no ping
   DialOptions limits;
@@ -222,9 +222,9 @@ TEST(Link, ends_when_the_peer_is_silent) {
   EXPECT_EQ(ours->end, LinkEnd::idle);
 }
 
-// When a process dies, its kernel closes the connections at once. So the peer waits for no time
-// limit.
-TEST(Link, notices_at_once_that_the_peer_was_killed) {
+// The kernel closes a dead process's connections immediately, so the peer does not have to wait for
+// a timeout.
+TEST(Link, detects_a_killed_peer_immediately) {
   TestNetwork network;
   int ready[2];
   ASSERT_EQ(pipe(ready), 0);

@@ -16,7 +16,7 @@ LocalConnection::Listener deaf() {
   return {.on_line = [](std::string_view) {}, .on_end = [] {}};
 }
 
-/// A folder of its own for each test.
+/// Gives each test its own temporary directory.
 class Local : public testing::Test {
  protected:
   Local() {
@@ -25,7 +25,7 @@ class Local : public testing::Test {
   }
   ~Local() override { std::filesystem::remove_all(directory_); }
 
-  /// Accepts lines, and keeps the last one in `accepted_`.
+  /// Accepts connections, and keeps the latest one in `accepted_`.
   [[nodiscard]] std::unique_ptr<LocalServer> serve(const LocalConnection::Listener& listener) {
     auto server = LocalServer::listen(loop_, path(), [this, listener](auto line) {
       accepted_ = std::move(line);
@@ -41,14 +41,14 @@ class Local : public testing::Test {
   std::unique_ptr<LocalConnection> accepted_;
 };
 
-TEST_F(Local, lines_come_whole_and_in_order_and_then_the_end) {
+TEST_F(Local, delivers_complete_lines_in_order_before_eof) {
   std::vector<std::string> heard;
   const auto server = serve({.on_line = [&](std::string_view line) { heard.emplace_back(line); },
                              .on_end = [this] { loop_.stop(); }});
   {
     const auto line = LocalConnection::connect(loop_, path(), deaf());
     ASSERT_NE(line, nullptr);
-    constexpr uid_t nobody = 65534;  // The kernel gives this id to users that are not mapped.
+    constexpr uid_t nobody = 65534;  // The kernel reports unmapped users with this ID.
     if (getuid() != nobody) {
       EXPECT_EQ(line->user(), getuid());
       EXPECT_EQ(owner_of(path()), getuid());
@@ -64,7 +64,7 @@ TEST_F(Local, lines_come_whole_and_in_order_and_then_the_end) {
                                              std::string(LocalConnection::line_bytes_max, 'x')}));
 }
 
-TEST_F(Local, a_line_that_is_too_long_ends_the_connection) {
+TEST_F(Local, overlong_line_closes_the_connection) {
   int lines = 0;
   const auto server = serve({.on_line = [&](std::string_view) { ++lines; }, .on_end = [] {}});
   const auto line = LocalConnection::connect(
@@ -77,7 +77,7 @@ TEST_F(Local, a_line_that_is_too_long_ends_the_connection) {
 }
 
 // A stopped process must not block the other one.
-TEST_F(Local, a_side_that_does_not_read_loses_the_connection) {
+TEST_F(Local, closes_the_connection_if_the_peer_does_not_read) {
   bool has_ended = false;
   const auto server = serve(deaf());
   const auto line = LocalConnection::connect(loop_, path(),
@@ -98,7 +98,7 @@ TEST_F(Local, a_side_that_does_not_read_loses_the_connection) {
   EXPECT_TRUE(has_ended);
 }
 
-TEST_F(Local, a_listener_may_destroy_its_line) {
+TEST_F(Local, connection_can_be_destroyed_from_inside_its_callback) {
   const auto server = serve({.on_line = [this](std::string_view) { accepted_.reset(); },
                              .on_end = [] { FAIL() << "nobody listens any more"; }});
   const auto line = LocalConnection::connect(
@@ -109,7 +109,7 @@ TEST_F(Local, a_listener_may_destroy_its_line) {
   EXPECT_EQ(accepted_, nullptr);
 }
 
-TEST_F(Local, a_server_takes_over_the_socket_of_a_dead_one) {
+TEST_F(Local, server_replaces_a_stale_socket_but_not_a_live_one) {
   const std::string kept = directory_ + "/kept";
   {
     const auto server = serve(deaf());
@@ -126,8 +126,8 @@ TEST_F(Local, a_server_takes_over_the_socket_of_a_dead_one) {
   EXPECT_NE(LocalConnection::connect(loop_, path(), deaf()), nullptr);
 }
 
-// The folder was cleaned up, so the next process has made its own socket there.
-TEST_F(Local, a_server_leaves_the_socket_of_the_next_one_alone) {
+// The directory was cleaned up, and another process has since created its own socket there.
+TEST_F(Local, server_does_not_unlink_the_socket_of_its_successor) {
   auto server = serve(deaf());
   std::filesystem::remove(path());
   const auto next = serve(deaf());
@@ -135,7 +135,7 @@ TEST_F(Local, a_server_leaves_the_socket_of_the_next_one_alone) {
   EXPECT_NE(LocalConnection::connect(loop_, path(), deaf()), nullptr);
 }
 
-TEST_F(Local, a_server_says_why_it_cannot_listen) {
+TEST_F(Local, server_reports_why_it_cannot_listen) {
   const auto listen = [this](const std::string& path) {
     return LocalServer::listen(loop_, path, [](auto) {}).error();
   };
@@ -148,7 +148,7 @@ TEST_F(Local, a_server_says_why_it_cannot_listen) {
   EXPECT_EQ(listen(long_path), "cannot listen on " + long_path + ": File name too long");
 }
 
-TEST_F(Local, the_paths_of_a_node_fit_into_a_socket) {
+TEST_F(Local, lists_only_socket_paths_that_fit_in_a_socket_address) {
   setenv("XDG_RUNTIME_DIR", "/run/user/1000", 1);  // NOLINT(concurrency-mt-unsafe)
   EXPECT_EQ(
       local_paths(4001, "/data"),

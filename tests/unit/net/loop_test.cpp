@@ -23,8 +23,9 @@ Instant read(clockid_t clock) {
                  std::chrono::floor<Duration>(std::chrono::nanoseconds{time.tv_nsec})};
 }
 
-// A program that corrects the wall clock changes the speed of CLOCK_BOOTTIME, but not of this.
-TEST(Loop, tells_the_time_of_the_hardware_with_all_suspensions) {
+// An NTP daemon that slews the wall clock changes the rate of CLOCK_BOOTTIME, but not of this
+// clock.
+TEST(Loop, now_is_the_raw_monotonic_clock_plus_time_suspended) {
   Duration suspended = Duration::min();
   for (int i = 0; i < 10; ++i) {
     const Instant boot = read(CLOCK_BOOTTIME);
@@ -36,12 +37,12 @@ TEST(Loop, tells_the_time_of_the_hardware_with_all_suspensions) {
   EXPECT_LE(now - read(CLOCK_MONOTONIC_RAW), suspended + 2ms);
 }
 
-TEST(Loop, tells_the_wall_clock_in_milliseconds) {
+TEST(Loop, unix_ms_is_the_wall_clock_in_milliseconds) {
   EXPECT_NEAR(static_cast<double>(Loop::unix_ms()), static_cast<double>(std::time(nullptr)) * 1e3,
               2e3);
 }
 
-TEST(Loop, wakes_in_the_order_of_time_and_never_early) {
+TEST(Loop, fires_timers_in_deadline_order_and_never_early) {
   Loop loop;
   std::string order;
   const Instant begin = Loop::now();
@@ -59,7 +60,7 @@ TEST(Loop, wakes_in_the_order_of_time_and_never_early) {
   EXPECT_EQ(order, "abc");
 }
 
-TEST(Loop, wakes_soon_for_a_time_that_is_past) {
+TEST(Loop, fires_an_overdue_timer_asynchronously) {
   Loop loop;
   bool inside = true;
   loop.wake_at(Instant::min(), [&] {
@@ -70,7 +71,7 @@ TEST(Loop, wakes_soon_for_a_time_that_is_past) {
   loop.run();
 }
 
-TEST(Loop, wakes_two_timers_of_one_instant_in_order) {
+TEST(Loop, fires_timers_with_the_same_deadline_in_creation_order) {
   Loop loop;
   std::string order;
   const Instant at = Loop::now() + 5ms;
@@ -96,7 +97,7 @@ TEST(Loop, does_not_run_cancelled_timers) {
   loop.cancel(first);
 }
 
-TEST(Loop, runs_a_callback_that_sets_its_timer_again) {
+TEST(Loop, callback_can_rearm_its_timer) {
   Loop loop;
   int times = 0;
   std::function<void()> again = [&] {
@@ -109,7 +110,7 @@ TEST(Loop, runs_a_callback_that_sets_its_timer_again) {
 }
 
 // A callback that always sets a new timer for now must not delay posted functions.
-TEST(Loop, gives_others_a_turn_between_wake_ups) {
+TEST(Loop, timers_do_not_starve_posted_functions) {
   Loop loop;
   std::function<void()> again = [&] { loop.wake_at(Loop::now(), again); };
   again();
@@ -117,7 +118,7 @@ TEST(Loop, gives_others_a_turn_between_wake_ups) {
   loop.run();
 }
 
-TEST(Loop, runs_what_other_threads_post) {
+TEST(Loop, runs_functions_posted_from_other_threads) {
   Loop loop;
   int sum = 0;
   std::vector<std::jthread> threads;
@@ -147,7 +148,7 @@ TEST(Loop, runs_again_after_a_stop) {
   EXPECT_TRUE(again);
 }
 
-TEST(Loop, knows_how_late_it_was) {
+TEST(Loop, measures_how_late_timers_fire) {
   Loop loop;
   const Instant begin = Loop::now();
   loop.wake_at(begin + 10ms, [&] { loop.stop(); });
@@ -160,7 +161,7 @@ TEST(Loop, knows_how_late_it_was) {
   EXPECT_LT(loop.delays().sum(), before + 1h) << "it could not come earlier than it was asked";
 }
 
-TEST(Loop, tells_of_each_signal) {
+TEST(Loop, delivers_each_signal_to_the_handler) {
   Loop loop;
   std::vector<int> signals;
   loop.on_signal([&](int signal) {

@@ -16,7 +16,7 @@ struct Pair {
   std::array<int, 2> ends{};
 };
 
-TEST(Packets, come_whole_and_in_order_and_then_the_end) {
+TEST(Packets, arrive_intact_and_in_order_before_eof) {
   Loop loop;
   const Pair pair;
   std::vector<std::string> heard;
@@ -35,7 +35,7 @@ TEST(Packets, come_whole_and_in_order_and_then_the_end) {
 }
 
 // A stopped process must not block the other one.
-TEST(Packets, are_not_sent_if_the_other_end_does_not_read) {
+TEST(Packets, send_fails_instead_of_blocking_if_the_peer_does_not_read) {
   Loop loop;
   const Pair pair;
   const Packets here{loop, pair.ends[0], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};

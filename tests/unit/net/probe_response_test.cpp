@@ -7,7 +7,8 @@
 namespace duckduckgoose::net {
 namespace {
 
-/// "200 done", "200 waiting", "waiting" or "invalid", however the bytes are split.
+/// Returns "200 done", "200 waiting", "waiting" or "invalid", and checks that the result does not
+/// depend on how the bytes are split.
 std::string probe_state_after(std::string_view bytes) {
   const auto in_pieces_of = [bytes](std::size_t size) -> std::string {
     ProbeResponse response;

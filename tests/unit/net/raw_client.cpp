@@ -97,7 +97,7 @@ void RawClient::send(std::string_view bytes) {
       sent = static_cast<std::size_t>(
           std::max<ssize_t>(0, ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL)));
     }
-    if (sent == 0) return;  // refused half way: the test looks at the answer
+    if (sent == 0) return;  // the server closed early; the test checks its response
     bytes.remove_prefix(sent);
   }
 }
@@ -107,7 +107,7 @@ void RawClient::end() {
   check(shutdown(socket_, SHUT_WR) == 0, "shutdown");
 }
 
-/// Returns 0 if the connection has ended.
+/// Returns 0 if the connection has closed.
 std::size_t RawClient::receive(std::span<char> into) {
   bool is_late = false;
   std::size_t got = 0;

@@ -12,19 +12,19 @@
 
 namespace duckduckgoose::net::test {
 
-/// An HTTP answer, with field names in lower case.
+/// An HTTP response, with header names in lower case.
 struct RawAnswer {
   unsigned status = 0;
   std::map<std::string, std::string> fields;
   std::string body;
 };
 
-/// A connection that sends exactly the bytes of the test. Its calls block for a minute at most.
+/// A client that sends exactly the bytes that the test gives it. Reads time out after a minute.
 class RawClient {
  public:
   enum class Family : std::uint8_t { v4, v6 };
 
-  /// Connects to a loopback address. With credentials everything is inside TLS.
+  /// Connects to a loopback address, over TLS if there are credentials.
   explicit RawClient(std::uint16_t port, Family family = Family::v4,
                      const std::optional<trust::Credentials>& credentials = usual_credentials());
   ~RawClient();
@@ -36,14 +36,14 @@ class RawClient {
   /// Closes the sending side. Receiving still works.
   void end();
 
-  /// Reads one answer with its body. None: the connection ended before. `bodiless`: the request was
-  /// a HEAD.
+  /// Reads one response, or returns nullopt if the connection closes first. Set `bodiless` for the
+  /// response to a HEAD request.
   std::optional<RawAnswer> answer(bool bodiless = false);
-  /// Sends a GET of this target and takes the answer.
+  /// Sends a GET request and returns the response.
   RawAnswer get(std::string_view target);
-  /// Reads `count` bytes, or fewer if the connection ends.
+  /// Reads `count` bytes, or fewer if the connection closes.
   std::string bytes(std::size_t count);
-  /// True if the connection ends without another byte.
+  /// True if the connection closes without delivering another byte.
   bool ends();
 
  private:
@@ -58,7 +58,7 @@ class RawClient {
 /// A frame of RFC 6455 5.2 with a payload below 64 KiB. `first`: FIN and opcode, such as 0x81.
 [[nodiscard]] std::string frame(std::uint8_t first, std::string_view payload, bool masked = true);
 
-/// The upgrade to a WebSocket at /peer.
+/// The request that upgrades a connection to a WebSocket at /peer.
 [[nodiscard]] std::string upgrade_request();
 
 }  // namespace duckduckgoose::net::test

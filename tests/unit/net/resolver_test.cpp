@@ -21,7 +21,7 @@ Lookup ask_the_dead(const std::string&) {
   return std::unexpected{LookupError{"too late"}};
 }
 
-/// Lets all hanging lookups end, and waits until their threads no longer use the latch.
+/// On destruction, unblocks all hanging lookups and waits until their threads stop using the latch.
 class DeadNameServer {
  public:
   DeadNameServer() { over = &latch_; }
@@ -40,14 +40,14 @@ class DeadNameServer {
   std::latch latch_{1};
 };
 
-TEST(Resolver, asks_the_system) {
+TEST(Resolver, uses_the_system_resolver) {
   const Lookup found = blocking_lookup("localhost", 10s);
   ASSERT_TRUE(found) << found.error().clause;
   for (const auto& address : *found) EXPECT_TRUE(address.is_loopback());
   EXPECT_FALSE(blocking_lookup("no-such-name.invalid", 10s));
 }
 
-TEST(Resolver, answers_from_the_loop) {
+TEST(Resolver, delivers_the_result_asynchronously_on_the_loop) {
   Loop loop;
   std::optional<Lookup> found;
   const PendingLookup lookup{loop, "127.0.0.1", 10s, [&](Lookup result) {
@@ -60,7 +60,7 @@ TEST(Resolver, answers_from_the_loop) {
   EXPECT_EQ((*found)->front().to_string(), "127.0.0.1");
 }
 
-TEST(Resolver, gives_up_on_a_dead_name_server_without_delaying_other_names) {
+TEST(Resolver, times_out_on_a_dead_name_server_without_delaying_other_names) {
   const DeadNameServer dead;  // does not answer before the end of the test
   Loop loop;
   std::optional<Lookup> given_up;
@@ -85,7 +85,7 @@ TEST(Resolver, gives_up_on_a_dead_name_server_without_delaying_other_names) {
             "DNS lookup timed out after 1 ms");
 }
 
-TEST(Resolver, may_be_given_up) {
+TEST(Resolver, destroying_a_lookup_cancels_its_callback) {
   const DeadNameServer dead;
   Loop loop;
   {
@@ -96,7 +96,7 @@ TEST(Resolver, may_be_given_up) {
   loop.run();
 }
 
-TEST(Resolver, starts_a_limited_number_of_threads) {
+TEST(Resolver, limits_the_number_of_concurrent_lookups) {
   const DeadNameServer dead;
   Loop loop;
   std::vector<std::unique_ptr<PendingLookup>> hanging;
@@ -114,9 +114,9 @@ TEST(Resolver, starts_a_limited_number_of_threads) {
   EXPECT_EQ(refused->error().clause, "too many DNS lookups are already pending");
 }
 
-// Otherwise repeated questions for one name with a dead server would take the threads from all
-// other names.
-TEST(Resolver, asks_once_for_a_name_and_answers_all_callers) {
+// Otherwise repeated lookups of one name with a dead DNS server would use up the threads that other
+// names need.
+TEST(Resolver, coalesces_concurrent_lookups_of_the_same_name) {
   std::optional<DeadNameServer> dead{std::in_place};
   Loop loop;
   std::vector<std::string> order;
@@ -141,8 +141,8 @@ Lookup ask_the_slow(const std::string& host) {
 }
 Lookup ask_the_silent(const std::string&) { return std::unexpected{LookupError{"nothing kept"}}; }
 
-// Otherwise a name with a slow server could never be found.
-TEST(Resolver, keeps_a_late_answer_for_the_next_caller) {
+// Otherwise a name with a slow DNS server could never be resolved.
+TEST(Resolver, caches_a_late_result_for_the_next_caller) {
   {
     const DeadNameServer slow;
     EXPECT_TRUE(blocking_lookup("::1", 1ms, ask_the_slow).error().is_timeout);
@@ -152,15 +152,15 @@ TEST(Resolver, keeps_a_late_answer_for_the_next_caller) {
                                    ask_the_slow};
     }
   }
-  // The latch is gone, so another question to this name server would crash.
+  // The latch has been destroyed, so another query to this name server would crash.
   const auto kept = blocking_lookup("127.0.0.1", 10s, ask_the_slow);
   ASSERT_TRUE(kept);
   EXPECT_EQ(kept->front().to_string(), "127.0.0.1");
   EXPECT_EQ(blocking_lookup("127.0.0.1", 10s, ask_the_silent).error().clause, "nothing kept");
 }
 
-// A node founds a cluster only after two rounds in which it has found all names.
-TEST(Resolver, gives_a_slow_answer_to_later_callers_too) {
+// A node bootstraps a cluster only after two rounds in which it has resolved all names.
+TEST(Resolver, caches_a_slow_result_for_later_callers) {
   static int asked = 0;
   const LookupFn ask_slowly = [](const std::string&) -> Lookup {
     ++asked;

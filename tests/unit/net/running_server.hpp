@@ -10,7 +10,7 @@
 
 namespace duckduckgoose::net::test {
 
-/// A server on a free loopback port. It runs in a thread of its own until the test ends.
+/// A server on a free loopback port. It runs in its own thread until it is destroyed.
 class RunningServer {
  public:
   explicit RunningServer(
@@ -58,7 +58,7 @@ class RunningServer {
   std::thread thread_;
 };
 
-/// Answers each request at once with its target.
+/// Responds to each request immediately, with the request target as the body.
 inline void echo(const Request& request, Responder responder) {
   responder.answer({.body = request.target});
 }

@@ -16,7 +16,7 @@ namespace {
 
 using std::chrono_literals::operator""s;
 
-/// Raises the limit of open files as far as possible, until the test ends.
+/// Raises the limit on open files to the hard limit for the duration of the test.
 class ManyFiles {
  public:
   ManyFiles() {
@@ -55,14 +55,14 @@ TEST(Server, keeps_ten_thousand_idle_connections) {
   ServerOptions options;
   options.limits.connections_max = count + 100;
   options.limits.idle_timeout =
-      600s;  // the first connection must still be there when the last is made
+      600s;  // the first connection must still be open when the last is made
   RunningServer server{echo, options};
   const auto idle = connect_many(server.port(), count);
   EXPECT_EQ(RawClient{server.port()}.get("/x").status, 200U);
   EXPECT_GE(server.in_loop([](Server& inside) { return inside.connections(); }), count);
 }
 
-TEST(Server, ends_the_longest_idle_connection_when_it_is_full) {
+TEST(Server, evicts_the_longest_idle_connection_when_full) {
   ServerOptions options;
   options.limits.connections_max = 20;
   RunningServer server{echo, options};
@@ -76,8 +76,8 @@ TEST(Server, ends_the_longest_idle_connection_when_it_is_full) {
   EXPECT_EQ(idle[2].get("/x").status, 200U);
 }
 
-// Otherwise incomplete requests could take all places for ever.
-TEST(Server, ends_the_oldest_incomplete_request_when_it_is_full) {
+// Otherwise incomplete requests could occupy all connection slots indefinitely.
+TEST(Server, evicts_the_oldest_incomplete_request_when_full) {
   ServerOptions options;
   options.limits.connections_max = 20;
   options.limits.header_timeout = 600s;
@@ -91,7 +91,7 @@ TEST(Server, ends_the_oldest_incomplete_request_when_it_is_full) {
   EXPECT_EQ(newcomer.get("/x").status, 200U) << "it has waited for less long than the others";
 }
 
-TEST(Server, answers_503_when_all_connections_are_busy) {
+TEST(Server, responds_503_when_all_connections_are_busy) {
   ServerOptions options;
   options.limits.connections_max = 20;
   std::promise<void> all_busy;
@@ -114,8 +114,8 @@ TEST(Server, answers_503_when_all_connections_are_busy) {
   EXPECT_EQ(RawClient{server.port()}.get("/x").status, 200U);
 }
 
-// The record, the log and the links need files, too.
-TEST(Server, leaves_files_free_for_the_rest_of_the_node) {
+// The state file, the log and the links also need file descriptors.
+TEST(Server, reserves_file_descriptors_for_the_rest_of_the_node) {
   const ManyFiles files;
   rlimit few{.rlim_cur = files_reserved + 20, .rlim_max = files.count()};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
@@ -127,8 +127,8 @@ TEST(Server, leaves_files_free_for_the_rest_of_the_node) {
   EXPECT_LE(server.in_loop([](Server& inside) { return inside.connections(); }), 20U);
 }
 
-// Links are not counted as sessions, and may be thousands.
-TEST(Server, leaves_some_files_free_of_links_too) {
+// Links do not count as HTTP sessions, and there can be thousands of them.
+TEST(Server, rejects_links_before_they_exhaust_the_file_descriptors) {
   const ManyFiles files;
   const rlimit few{.rlim_cur = 200, .rlim_max = files.count()};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
@@ -139,7 +139,7 @@ TEST(Server, leaves_some_files_free_of_links_too) {
                        }};
   const rlimit all{.rlim_cur = files.count(), .rlim_max = files.count()};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &all),
-            0);  // for the other ends, because they are in this process
+            0);  // for the client ends, which are also in this process
   std::vector<RawClient> peers;
   const auto dial = [&] {
     peers.emplace_back(server.port()).send(upgrade_request());
@@ -155,13 +155,13 @@ TEST(Server, leaves_some_files_free_of_links_too) {
   server.in_loop([&](Server&) { links.resize(before / 2); });
   peers.clear();
   EXPECT_EQ(dial(), 101U);
-  server.in_loop([&](Server&) {  // the client may get its answer before the server has the link
+  server.in_loop([&](Server&) {  // the client might get its response before on_link runs
     keeps = false;
     links.clear();
   });
 }
 
-TEST(Server, accepts_again_when_files_are_free) {
+TEST(Server, resumes_accepting_after_running_out_of_file_descriptors) {
   RunningServer server{echo};
   RawClient early{server.port()};
   EXPECT_EQ(early.get("/x").status, 200U);
@@ -173,7 +173,7 @@ TEST(Server, accepts_again_when_files_are_free) {
   ASSERT_FALSE(taken.empty());
   ::close(taken.back());
   taken.pop_back();
-  RawClient late{server.port()};  // takes the last file; the server has none to accept it with
+  RawClient late{server.port()};  // takes the last descriptor, so the server cannot accept it
   late.send("GET /late HTTP/1.1\r\nHost: localhost\r\n\r\n");
   EXPECT_TRUE(early.ends()) << "an idle connection is given up for the new one";
   for (const int fd : taken) ::close(fd);

@@ -14,7 +14,7 @@ ServerOptions at(std::string host, std::uint16_t port) {
   return options;
 }
 
-TEST(Listen, takes_one_port_for_all_addresses_of_localhost) {
+TEST(Listen, binds_the_same_port_on_all_addresses_of_localhost) {
   Loop loop;
   const auto server = Server::listen(loop, at("localhost", 0));
   ASSERT_TRUE(server) << server.error().text;
@@ -22,14 +22,14 @@ TEST(Listen, takes_one_port_for_all_addresses_of_localhost) {
   EXPECT_EQ(server->addresses(), (std::vector<std::string>{"[::1]:" + port, "127.0.0.1:" + port}));
 }
 
-TEST(Listen, takes_a_numeric_address) {
+TEST(Listen, binds_a_numeric_address) {
   Loop loop;
   const auto server = Server::listen(loop, at("127.0.0.5", 0));
   ASSERT_TRUE(server) << server.error().text;
   EXPECT_EQ(server->addresses(), std::vector{"127.0.0.5:" + std::to_string(server->port())});
 }
 
-TEST(Listen, refuses_a_port_in_use_on_any_of_the_addresses) {
+TEST(Listen, fails_if_the_port_is_in_use_on_any_address) {
   Loop loop;
   for (const std::string host : {"::1", "127.0.0.1", "localhost"}) {
     const auto first = Server::listen(loop, at(host, 0));
@@ -43,7 +43,7 @@ TEST(Listen, refuses_a_port_in_use_on_any_of_the_addresses) {
   }
 }
 
-TEST(Listen, leaves_nothing_open_after_a_refusal) {
+TEST(Listen, leaves_no_socket_open_after_a_failure) {
   Loop loop;
   auto second_address = Server::listen(loop, at("127.0.0.1", 0));
   ASSERT_TRUE(second_address);
@@ -52,7 +52,7 @@ TEST(Listen, leaves_nothing_open_after_a_refusal) {
   EXPECT_TRUE(Server::listen(loop, at("::1", port)));
 }
 
-TEST(Listen, frees_the_port_at_its_end) {
+TEST(Listen, releases_the_port_on_destruction) {
   Loop loop;
   std::uint16_t port = 0;
   {
@@ -63,7 +63,7 @@ TEST(Listen, frees_the_port_at_its_end) {
   EXPECT_TRUE(Server::listen(loop, at("localhost", port)));
 }
 
-TEST(Listen, says_that_this_machine_does_not_have_the_address) {
+TEST(Listen, reports_an_address_that_is_not_assigned_to_this_machine) {
   Loop loop;
   const auto server = Server::listen(loop, at("192.0.2.1", 0));
   ASSERT_FALSE(server);

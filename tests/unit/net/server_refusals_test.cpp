@@ -83,7 +83,7 @@ const Refusal refusals[] = {
 
 class Refused : public testing::TestWithParam<Refusal> {};
 
-TEST_P(Refused, with_the_status_and_a_problem) {
+TEST_P(Refused, request_gets_the_expected_status_and_problem_document) {
   std::atomic<int> handled = 0;
   RunningServer server{[&](const Request& request, Responder responder) {
                          ++handled;
@@ -114,7 +114,7 @@ TEST_P(Refused, with_the_status_and_a_problem) {
 INSTANTIATE_TEST_SUITE_P(Server, Refused, testing::ValuesIn(refusals),
                          [](const auto& one) { return std::string{one.param.name}; });
 
-TEST(Server, names_the_method_that_peer_takes) {
+TEST(Server, responds_405_with_an_allow_header_at_the_peer_endpoint) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send("DELETE /peer HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -123,7 +123,7 @@ TEST(Server, names_the_method_that_peer_takes) {
   EXPECT_EQ(answer->fields.at("allow"), "GET");
 }
 
-TEST(Server, names_the_protocol_to_upgrade_to) {
+TEST(Server, names_websocket_as_the_required_upgrade_at_the_peer_endpoint) {
   RunningServer server{echo};
   const RawAnswer answer = RawClient{server.port()}.get("/peer");
   EXPECT_EQ(answer.fields.at("upgrade"), "websocket");

@@ -20,12 +20,12 @@ using std::chrono_literals::operator""s;
 constexpr std::string_view get_first = "GET /first HTTP/1.1\r\nHost: localhost\r\n\r\n";
 constexpr std::string_view get_second = "GET /second HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
-TEST(Query, may_have_encoded_values) {
+TEST(Query, decodes_percent_escapes_and_keeps_invalid_ones) {
   EXPECT_EQ(decoded("n1%3A4001"), "n1:4001");
   EXPECT_EQ(decoded("50%25 of %zz%4z%3"), "50% of %zz%4z%3");
 }
 
-TEST(Server, answers_on_every_loopback_address) {
+TEST(Server, responds_on_every_loopback_address) {
   RunningServer server{echo};
   EXPECT_EQ(RawClient(server.port(), RawClient::Family::v4).get("/x").body, "/x");
   EXPECT_EQ(RawClient(server.port(), RawClient::Family::v6).get("/x").body, "/x");
@@ -51,7 +51,7 @@ TEST(Server, gives_the_handler_the_request_and_its_sender) {
 }
 
 // Clients choose the path, so they could otherwise create any number of counters.
-TEST(Server, counts_answers_by_the_paths_that_its_handler_names) {
+TEST(Server, counts_responses_only_under_paths_that_the_handler_names) {
   RunningServer server{[](const Request& request, Responder responder) {
     if (request.path() == "/first") responder.count_as("/first");
     responder.answer({.status = 202});
@@ -73,7 +73,7 @@ TEST(Server, forbids_caching_and_never_allows_other_origins) {
   EXPECT_FALSE(answer.fields.contains("access-control-allow-origin"));
 }
 
-TEST(Server, answers_head_like_get_without_the_body) {
+TEST(Server, responds_to_head_like_get_but_without_the_body) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send("HEAD /four HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -95,7 +95,7 @@ TEST(Server, sends_no_body_and_no_length_with_204) {
   EXPECT_EQ(client.get("/x").status, 204U);
 }
 
-TEST(Server, continues_an_answer_until_one_side_ends_it) {
+TEST(Server, streams_a_response_until_either_side_closes) {
   std::optional<Feed> feed;
   RunningServer server{[&](const Request&, Responder responder) {
     feed.emplace(responder.begin({.body = "one "}));
@@ -126,7 +126,7 @@ TEST(Server, continues_an_answer_until_one_side_ends_it) {
   while (send({}) != Feed::Sent::never) std::this_thread::yield();
 }
 
-TEST(Server, does_not_wait_for_a_client_that_reads_nothing) {
+TEST(Server, does_not_block_when_a_streaming_client_stops_reading) {
   std::optional<Feed> feed;
   RunningServer server{
       [&](const Request&, Responder responder) { feed.emplace(responder.begin({})); }};
@@ -141,8 +141,8 @@ TEST(Server, does_not_wait_for_a_client_that_reads_nothing) {
   while (send() == Feed::Sent::not_now) std::this_thread::yield();
 }
 
-// Otherwise one client could take all the loop's time.
-TEST(Server, gives_others_a_turn_between_requests_that_came_together) {
+// Otherwise one client could monopolise the loop.
+TEST(Server, yields_to_the_loop_between_pipelined_requests) {
   std::optional<RunningServer> server;
   int requests = 0;
   int turns = 0;
@@ -166,7 +166,7 @@ TEST(Server, answers_pipelined_requests_in_order) {
   EXPECT_EQ(client.answer()->body, "/second");
 }
 
-TEST(Server, keeps_the_order_when_an_answer_comes_later) {
+TEST(Server, keeps_pipelined_responses_in_order_if_one_is_deferred) {
   std::promise<std::shared_ptr<Responder>> waiting;
   RunningServer server{[&](const Request& request, Responder responder) {
     if (request.target != "/first") return echo(request, std::move(responder));
@@ -180,7 +180,7 @@ TEST(Server, keeps_the_order_when_an_answer_comes_later) {
   EXPECT_EQ(client.answer()->body, "/second");
 }
 
-TEST(Server, takes_a_request_in_single_bytes) {
+TEST(Server, accepts_a_request_that_arrives_byte_by_byte) {
   RunningServer server{echo};
   RawClient client{server.port()};
   for (const char byte : get_first) client.send({&byte, 1});
@@ -200,7 +200,7 @@ TEST(Server, sends_100_continue_to_a_client_that_waits_for_it) {
   EXPECT_EQ(client.answer()->body, "{}");
 }
 
-TEST(Server, closes_when_asked_to_and_after_http_1_0) {
+TEST(Server, closes_after_connection_close_or_an_http_1_0_request) {
   RunningServer server{echo};
   RawClient closing{server.port()};
   closing.send("GET /x HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
@@ -212,7 +212,7 @@ TEST(Server, closes_when_asked_to_and_after_http_1_0) {
   EXPECT_TRUE(old.ends());
 }
 
-TEST(Server, keeps_http_1_0_open_when_asked_to) {
+TEST(Server, honours_keep_alive_in_http_1_0) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send("GET /x HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
@@ -220,7 +220,7 @@ TEST(Server, keeps_http_1_0_open_when_asked_to) {
   EXPECT_EQ(client.get("/y").body, "/y");
 }
 
-TEST(Server, answers_a_client_that_has_closed_its_sending_side) {
+TEST(Server, responds_to_a_client_that_has_half_closed) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send(get_first);
@@ -229,14 +229,14 @@ TEST(Server, answers_a_client_that_has_closed_its_sending_side) {
   EXPECT_TRUE(client.ends());
 }
 
-TEST(Server, takes_the_absolute_form_of_a_target) {
+TEST(Server, accepts_an_absolute_form_request_target) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send("GET http://localhost:4001/x?y HTTP/1.1\r\nHost: elsewhere\r\n\r\n");
   EXPECT_EQ(client.answer()->body, "/x?y");
 }
 
-TEST(Server, delivers_a_large_answer_to_a_slow_reader) {
+TEST(Server, delivers_a_large_response_to_a_slow_reader) {
   const std::string large(8U * 1024U * 1024U, 'x');
   RunningServer server{
       [&](const Request&, Responder responder) { responder.answer({.body = large}); }};
@@ -246,14 +246,14 @@ TEST(Server, delivers_a_large_answer_to_a_slow_reader) {
   EXPECT_TRUE(client.answer()->body == large);
 }
 
-TEST(Server, answers_503_if_the_responder_is_destroyed_unused) {
+TEST(Server, responds_503_if_the_responder_is_destroyed_unused) {
   RunningServer server{[](const Request&, const Responder&) {}};
   RawClient client{server.port()};
   EXPECT_EQ(client.get("/x").status, 503U);
   EXPECT_EQ(client.get("/x").fields.at("content-type"), "application/problem+json");
 }
 
-TEST(Server, takes_only_the_first_answer) {
+TEST(Server, sends_only_the_first_response_to_a_request) {
   RunningServer server{[](const Request&, Responder responder) {
     responder.answer({.body = "first"});
     responder.answer({.body = "second"});
@@ -263,8 +263,8 @@ TEST(Server, takes_only_the_first_answer) {
   EXPECT_EQ(client.get("/x").body, "first");
 }
 
-// An answer "mode":"goose" is checked against the clock again just before it is written.
-TEST(Server, asks_for_a_new_answer_if_the_old_one_is_no_longer_valid) {
+// A response with "mode":"goose" is checked against the clock again just before it is written.
+TEST(Server, refreshes_an_expired_response_before_sending_it) {
   RunningServer server{[](const Request& request, Responder responder) {
     const bool holds = request.target == "/holds";
     responder.answer({.body = "goose",
@@ -276,7 +276,7 @@ TEST(Server, asks_for_a_new_answer_if_the_old_one_is_no_longer_valid) {
   EXPECT_EQ(client.get("/lapsed").body, "duck");
 }
 
-TEST(Server, answers_503_if_no_answer_stays_valid_long_enough) {
+TEST(Server, responds_503_if_the_response_keeps_expiring) {
   int refreshes = 0;
   const auto always_late = [&](auto&& self) -> Response {
     return {.body = "goose", .valid_until = Loop::now(), .refresh = [&, self] {

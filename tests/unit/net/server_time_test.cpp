@@ -15,7 +15,7 @@ namespace {
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 
-/// All time limits are long, except the one that the test sets.
+/// Makes all timeouts long, so that only the one that the test shortens can expire.
 ServerOptions patient() {
   ServerOptions options;
   options.limits.header_timeout = 60s;
@@ -26,7 +26,7 @@ ServerOptions patient() {
   return options;
 }
 
-TEST(Server, gives_a_slow_header_408) {
+TEST(Server, responds_408_to_slow_headers) {
   ServerOptions options = patient();
   options.limits.header_timeout = 50ms;
   RunningServer server{echo, options};
@@ -38,8 +38,8 @@ TEST(Server, gives_a_slow_header_408) {
   EXPECT_TRUE(client.ends());
 }
 
-// Single bytes must not extend the time.
-TEST(Server, gives_a_header_in_single_slow_bytes_408) {
+// Trickling bytes must not extend the deadline.
+TEST(Server, responds_408_to_headers_that_trickle_in) {
   ServerOptions options = patient();
   options.limits.header_timeout = 50ms;
   options.limits.header_bytes_max = 64U * 1024U * 1024U;
@@ -55,7 +55,7 @@ TEST(Server, gives_a_header_in_single_slow_bytes_408) {
   dripping.join();
 }
 
-TEST(Server, gives_a_slow_body_408) {
+TEST(Server, responds_408_to_a_slow_body) {
   ServerOptions options = patient();
   options.limits.body_timeout = 50ms;
   RunningServer server{echo, options};
@@ -65,7 +65,7 @@ TEST(Server, gives_a_slow_body_408) {
   EXPECT_TRUE(client.ends());
 }
 
-TEST(Server, closes_an_idle_connection_without_an_answer) {
+TEST(Server, closes_an_idle_connection_without_a_response) {
   ServerOptions options = patient();
   options.limits.idle_timeout = 50ms;
   RunningServer server{echo, options};
@@ -83,7 +83,7 @@ TEST(Server, closes_an_idle_connection_without_an_answer) {
   EXPECT_EQ(answer->status, 200U);
 }
 
-TEST(Server, answers_503_if_the_handler_takes_too_long) {
+TEST(Server, responds_503_if_the_handler_takes_too_long) {
   ServerOptions options = patient();
   options.limits.response_timeout = 50ms;
   std::promise<std::shared_ptr<Responder>> waiting;
@@ -98,7 +98,7 @@ TEST(Server, answers_503_if_the_handler_takes_too_long) {
   EXPECT_TRUE(client.ends());
 }
 
-TEST(Server, cuts_a_client_that_does_not_read_its_answer) {
+TEST(Server, disconnects_a_client_that_does_not_read_its_response) {
   ServerOptions options = patient();
   options.limits.write_timeout = 50ms;
   const std::string large(16U * 1024U * 1024U, 'x');
@@ -118,7 +118,7 @@ TEST(Server, cuts_a_client_that_does_not_read_its_answer) {
   EXPECT_LT(client.bytes(large.size() + 1024).size(), large.size());
 }
 
-TEST(Server, sleeps_while_nobody_is_connected) {
+TEST(Server, has_no_connections_left_after_the_idle_timeout) {
   ServerOptions options = patient();
   options.limits.idle_timeout = 20ms;
   RunningServer server{echo, options};
@@ -128,7 +128,7 @@ TEST(Server, sleeps_while_nobody_is_connected) {
 
 // Shutting down.
 
-TEST(Server, finishes_answers_under_way_before_it_stops) {
+TEST(Server, shutdown_finishes_in_flight_requests) {
   std::promise<std::shared_ptr<Responder>> waiting;
   std::promise<void> stopped;
   RunningServer server{[&](const Request&, Responder responder) {
@@ -153,7 +153,7 @@ TEST(Server, finishes_answers_under_way_before_it_stops) {
   stopped.get_future().get();
 }
 
-TEST(Server, stops_after_the_limit_even_if_clients_wait) {
+TEST(Server, shutdown_times_out_even_if_requests_are_pending) {
   std::promise<std::shared_ptr<Responder>> waiting;
   std::promise<void> stopped;
   RunningServer server{[&](const Request&, Responder responder) {
@@ -168,7 +168,7 @@ TEST(Server, stops_after_the_limit_even_if_clients_wait) {
   EXPECT_TRUE(busy.ends());
 }
 
-TEST(Server, stops_at_once_when_nobody_is_connected) {
+TEST(Server, shutdown_completes_immediately_without_connections) {
   RunningServer server{echo};
   std::promise<void> stopped;
   server.in_loop([&](Server& inside) { inside.shutdown(60s, [&] { stopped.set_value(); }); });

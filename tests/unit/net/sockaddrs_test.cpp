@@ -10,7 +10,7 @@
 namespace duckduckgoose::net::test {
 namespace {
 
-TEST(Sockaddrs, exist_for_every_address_that_needs_no_lookup) {
+TEST(Sockaddrs, are_built_for_ip_literals_and_localhost_but_not_other_names) {
   const auto v4 = sockaddrs_of({"127.0.0.1", 4001});
   ASSERT_EQ(v4.size(), 1U);
   sockaddr_in four{};

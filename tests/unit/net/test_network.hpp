@@ -38,8 +38,8 @@ class TestNetwork {
                   });
   }
 
-  /// Runs the loop until `holds()` is true. Checks it after each event. False: it was not true
-  /// within a minute.
+  /// Runs the loop until `holds()` is true, checking it after each event. Returns false if that
+  /// takes more than a minute.
   bool until(std::function<bool()> holds) {
     if (holds()) return true;
     bool too_late = false;

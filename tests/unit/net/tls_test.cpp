@@ -30,7 +30,7 @@ using trust::Role;
 constexpr auto v4 = RawClient::Family::v4;
 constexpr std::string_view request = "GET /x HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
-/// Both ends have credentials.
+/// Dial options that use these credentials.
 DialOptions with(const Credentials& credentials) {
   DialOptions options;
   options.credentials = credentials;
@@ -45,7 +45,7 @@ class TlsServer : public RunningServer {
   }
 };
 
-/// A TLS client whose bytes the test sees and passes on.
+/// A TLS client whose output the test records and relays.
 class Recorded {
  public:
   Recorded() = default;
@@ -55,14 +55,14 @@ class Recorded {
   Recorded(const Recorded&) = delete;
   Recorded& operator=(const Recorded&) = delete;
 
-  /// Its first message.
+  /// Returns the ClientHello.
   std::string hello() {
     EXPECT_TRUE(tls_.do_handshake());
     return said();
   }
 
-  /// All bytes that it sends in a connection with one request. `on_answer` is called when the
-  /// server has begun the handshake.
+  /// Makes one request and returns every byte that the client sent. `on_answer` is called when the
+  /// server's first handshake byte arrives.
   std::string whole_connection(RawClient server, std::function<void()> on_answer = {}) {
     std::string all;
     const auto pass_on = [&] {
@@ -103,7 +103,7 @@ class Recorded {
   trust::Tls tls_{node_credentials(), ends_[0], trust::Tls::Side::client};
 };
 
-TEST(TlsServer, answers_plainly_on_the_same_port) {
+TEST(TlsServer, serves_plaintext_and_tls_on_the_same_port) {
   TlsServer server;
   EXPECT_EQ(RawClient(server.port(), v4, std::nullopt).get("/x").body, "/x");
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
@@ -122,14 +122,14 @@ TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
   EXPECT_EQ(role_of(node_credentials()), Role::node);
 }
 
-TEST(TlsServer, without_credentials_ends_a_handshake_with_an_alert) {
+TEST(TlsServer, aborts_a_handshake_with_an_alert_if_it_has_no_credentials) {
   RunningServer server{echo};
   RawClient client{server.port(), v4, std::nullopt};
   client.send(Recorded{}.hello());
   EXPECT_EQ(client.bytes(100), std::string("\x15\x03\x03\x00\x02\x02\x28", 7));
 }
 
-TEST(TlsServer, ends_a_slow_handshake) {
+TEST(TlsServer, times_out_a_slow_handshake) {
   ServerOptions options;
   options.limits.handshake_timeout = 50ms;
   TlsServer server{echo, options};
@@ -141,7 +141,7 @@ TEST(TlsServer, ends_a_slow_handshake) {
   EXPECT_LT(half_done.bytes(1'000'000).size(), 10'000U) << "its answer, and then the end";
 }
 
-TEST(TlsServer, ends_a_connection_with_garbage_in_it) {
+TEST(TlsServer, closes_a_connection_that_sends_garbage) {
   TlsServer server;
   const std::string hello = Recorded{}.hello();
   for (const std::string& garbage :
@@ -180,8 +180,8 @@ TEST(TlsServer, limits_the_number_of_handshakes) {
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
 }
 
-// A voter may have a slow network while thousands of other clients connect.
-TEST(TlsServer, ends_connections_of_voters_last_when_it_is_full) {
+// A voter might be on a slow network while thousands of other clients connect.
+TEST(TlsServer, evicts_connections_from_voters_last_when_full) {
   ServerOptions options;
   options.limits.connections_max = 20;
   options.limits.handshakes_max = 10;
@@ -201,7 +201,7 @@ TEST(TlsServer, ends_connections_of_voters_last_when_it_is_full) {
   EXPECT_NE(Recorded{}.whole_connection(std::move(voter), flood), "");
 }
 
-TEST(TlsLink, knows_the_certificate_of_the_other_side) {
+TEST(TlsLink, exposes_the_identity_in_the_peers_certificate) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
   const auto [ours, theirs] = network.link(with(node_credentials()));
@@ -213,7 +213,7 @@ TEST(TlsLink, knows_the_certificate_of_the_other_side) {
   EXPECT_EQ(accepted->link.caller(), trust::Caller{});
 }
 
-TEST(TlsLink, goes_on_when_the_credentials_change) {
+TEST(TlsLink, stays_open_when_the_credentials_change) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
   const auto [ours, theirs] = network.link(with(node_credentials()));
@@ -225,7 +225,7 @@ TEST(TlsLink, goes_on_when_the_credentials_change) {
   EXPECT_TRUE(network.until([side = theirs] { return !side->frames.empty(); }));
 }
 
-TEST(TlsLink, may_be_refused_by_its_certificate) {
+TEST(TlsLink, can_be_rejected_because_of_its_certificate_role) {
   Loop loop;
   ServerOptions options;
   options.port = 0;
@@ -249,7 +249,7 @@ TEST(TlsLink, may_be_refused_by_its_certificate) {
   EXPECT_EQ(why, address + " only accepts connections from nodes that have the same shared secret");
 }
 
-TEST(TlsDial, says_that_the_other_side_has_another_secret) {
+TEST(TlsDial, reports_that_the_peer_has_a_different_secret) {
   TestNetwork network;
   network.server().set_credentials(Credentials::for_node(any_secrets(), NodeId{2}, {}));
   const auto link = network.dial(network.address(), with(node_credentials()));
@@ -260,7 +260,7 @@ TEST(TlsDial, says_that_the_other_side_has_another_secret) {
 }
 
 // In TLS 1.3 the client learns this only after its handshake.
-TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
+TEST(TlsDial, reports_that_the_peer_does_not_trust_the_new_secret) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
   const auto both = trust::Secrets::parse(trust::Secret::generate().text() + "\n" +
@@ -273,7 +273,7 @@ TEST(TlsDial, says_that_the_other_side_does_not_trust_the_new_secret) {
   EXPECT_TRUE(link.error().has_other_secret);
 }
 
-TEST(TlsDial, says_that_the_other_side_has_no_secret) {
+TEST(TlsDial, reports_that_the_peer_has_no_secret) {
   TestNetwork network;
   const auto link = network.dial(network.address(), with(node_credentials()));
   ASSERT_FALSE(link);
@@ -281,8 +281,8 @@ TEST(TlsDial, says_that_the_other_side_has_no_secret) {
   EXPECT_FALSE(link.error().has_other_secret);
 }
 
-// The nodes of a test cluster may get their secret one after the other.
-TEST(TlsDial, may_go_on_without_tls_if_that_is_refused) {
+// The nodes of a test cluster might be given their secret one at a time.
+TEST(TlsDial, falls_back_to_plaintext_if_that_is_allowed) {
   TestNetwork network;
   DialOptions options = with(node_credentials());
   options.allow_plaintext = true;
@@ -291,7 +291,7 @@ TEST(TlsDial, may_go_on_without_tls_if_that_is_refused) {
   EXPECT_EQ(network.link(options).first->link.caller().role, Role::node);
 }
 
-TEST(TlsExchange, works_like_a_plain_one) {
+TEST(TlsExchange, succeeds_only_with_the_same_secret) {
   TlsServer server;
   const std::string address = "localhost:" + std::to_string(server.port());
   const auto reply =
@@ -306,7 +306,7 @@ TEST(TlsExchange, works_like_a_plain_one) {
   EXPECT_TRUE(refused.error().has_other_secret);
 }
 
-TEST(TlsExchange, is_cut_off_if_the_server_dies_before_it_answers) {
+TEST(TlsExchange, reports_a_lost_connection_if_the_server_dies_before_responding) {
   std::promise<void> asked;
   std::optional<TlsServer> server;
   server.emplace([&asked, unanswered = std::make_shared<std::optional<Responder>>()](
@@ -325,8 +325,8 @@ TEST(TlsExchange, is_cut_off_if_the_server_dies_before_it_answers) {
   EXPECT_EQ(lost.error().kind, DialError::Kind::cut_off) << lost.error().text();
 }
 
-// In TLS 1.3 the client learns this only when it reads the answer.
-TEST(TlsExchange, says_that_the_other_side_does_not_trust_the_new_secret) {
+// In TLS 1.3 the client learns this only when it reads the response.
+TEST(TlsExchange, reports_that_the_peer_does_not_trust_the_new_secret) {
   TlsServer server;
   const std::string address = "localhost:" + std::to_string(server.port());
   const auto both = trust::Secrets::parse(trust::Secret::generate().text() + "\n" +
