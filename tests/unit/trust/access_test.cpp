@@ -39,7 +39,7 @@ std::vector<std::vector<std::string>> table_in_docs() {
   return rows;
 }
 
-TEST(Access, is_the_table_in_the_docs) {
+TEST(Access, matches_the_table_in_the_security_docs) {
   struct Caller {
     std::string name;
     Role role;

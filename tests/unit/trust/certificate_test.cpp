@@ -33,7 +33,7 @@ TEST(Authority, has_the_same_key_in_every_release) {
             "b09aaa0cace6610cfd3ae044dabefc4ba183839d12e03e83d4ae28c3475d7ead");
 }
 
-TEST(Certificate, of_a_node_has_its_names_and_addresses) {
+TEST(Certificate, contains_the_host_names_and_ip_addresses_of_the_node) {
   const Identity authority = make_authority(Secret::generate(), Role::node);
   const Identity node = issue(authority, Role::node, "9f3c", {"n1.example", "10.0.0.1", "fd00::1"});
   X509* it = node.certificate.get();
@@ -50,7 +50,7 @@ TEST(Certificate, keeps_a_name_with_a_comma_as_one_name) {
   EXPECT_EQ(X509_check_host(node.certificate.get(), "bank.example", 0, 0, nullptr), 0);
 }
 
-TEST(Certificate, is_valid_while_clocks_are_wrong) {
+TEST(Certificate, is_valid_however_wrong_the_clock_is) {
   const Identity authority = make_authority(Secret::generate(), Role::node);
   for (std::time_t now : {std::time_t{1}, std::time_t{253'402'300'000}}) {  // 1970, 9999
     EXPECT_LT(X509_cmp_time(X509_get0_notBefore(authority.certificate.get()), &now), 0);

@@ -8,7 +8,7 @@ namespace duckduckgoose::trust {
 namespace {
 
 // The first example of FIPS 180-4 for SHA-256.
-TEST(Digest, is_that_of_the_standard) {
+TEST(Digest, matches_the_sha256_test_vector) {
   constexpr std::array<std::uint8_t, 3> abc{'a', 'b', 'c'};
   constexpr Digest expected{0xba, 0x78, 0x16, 0xbf, 0x8f, 0x01, 0xcf, 0xea, 0x41, 0x41, 0x40,
                             0xde, 0x5d, 0xae, 0x22, 0x23, 0xb0, 0x03, 0x61, 0xa3, 0x96, 0x17,

@@ -17,7 +17,7 @@ namespace {
 
 using testing::HasSubstr;
 
-/// Each test has a folder of its own.
+/// Gives each test its own temporary directory.
 class SecretFileTest : public testing::Test {
  protected:
   SecretFileTest() {
@@ -37,7 +37,7 @@ class SecretFileTest : public testing::Test {
   std::string directory_;
 };
 
-TEST_F(SecretFileTest, is_created_with_its_folder_for_its_owner_only) {
+TEST_F(SecretFileTest, is_created_with_mode_0600_along_with_its_directories) {
   const std::string deep = directory_ + "/etc/duckduckgoose/secret";
   const auto made = make_secret_file(deep);
   ASSERT_TRUE(made) << made.error();
@@ -60,13 +60,13 @@ TEST_F(SecretFileTest, is_never_overwritten) {
   EXPECT_EQ(read_secret_file(path())->secrets.first(), *made);
 }
 
-TEST_F(SecretFileTest, that_others_can_read_is_accepted) {
+TEST_F(SecretFileTest, world_readable_file_is_accepted_but_flagged) {
   const auto read = read_secret_file(put(Secret::generate().text(), 0444));
   ASSERT_TRUE(read) << read.error();
   EXPECT_TRUE(read->is_widely_readable);
 }
 
-TEST_F(SecretFileTest, is_read_if_it_belongs_to_another_user) {
+TEST_F(SecretFileTest, file_owned_by_another_user_is_accepted_but_flagged) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can give a file away";
   constexpr uid_t nobody = 65534;
   const std::string path = put(Secret::generate().text());
@@ -76,14 +76,14 @@ TEST_F(SecretFileTest, is_read_if_it_belongs_to_another_user) {
   EXPECT_TRUE(read->is_widely_readable);
 }
 
-// Kubernetes gives the file to root, and lets the group of the pod read it.
-TEST_F(SecretFileTest, that_this_user_reads_as_a_member_of_its_group_is_worth_no_warning) {
+// Kubernetes makes root the file's owner and lets the pod's group read it.
+TEST_F(SecretFileTest, is_not_flagged_if_this_user_reads_it_through_its_group) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can become another user";
   constexpr uid_t nobody = 65534;
   const auto is_risky = [&](mode_t mode) {
     const std::string file = put(Secret::generate().text(), mode);
     EXPECT_EQ(chmod(directory_.c_str(), 0755), 0);
-    EXPECT_EQ(seteuid(nobody), 0);  // the group is still that of root
+    EXPECT_EQ(seteuid(nobody), 0);  // the effective group is still root's
     const auto read = read_secret_file(file);
     EXPECT_EQ(seteuid(0), 0);
     return read ? read->is_widely_readable : throw std::runtime_error{read.error()};
@@ -94,7 +94,7 @@ TEST_F(SecretFileTest, that_this_user_reads_as_a_member_of_its_group_is_worth_no
       << "to root";
 }
 
-TEST_F(SecretFileTest, that_others_can_write_is_refused) {
+TEST_F(SecretFileTest, is_rejected_if_others_can_write_to_it) {
   for (const mode_t mode : {0620U, 0602U}) {
     const auto read = read_secret_file(put(Secret::generate().text(), mode));
     ASSERT_FALSE(read);
@@ -102,7 +102,7 @@ TEST_F(SecretFileTest, that_others_can_write_is_refused) {
   }
 }
 
-TEST_F(SecretFileTest, that_is_missing_empty_or_no_file_is_named_in_the_error) {
+TEST_F(SecretFileTest, error_explains_a_missing_empty_oversized_or_irregular_file) {
   EXPECT_EQ(read_secret_file(path()).error(),
             "cannot read the secret file " + path() +
                 ": No such file or directory; copy the file from another machine in the cluster, "

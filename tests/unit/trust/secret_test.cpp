@@ -12,7 +12,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-TEST(Secret, is_read_again_from_its_text) {
+TEST(Secret, round_trips_through_its_text) {
   const Secret secret = Secret::generate();
   EXPECT_EQ(secret.text().size(), 70U);
   EXPECT_EQ(Secret::parse(secret.text()), secret);
@@ -29,7 +29,7 @@ TEST(Secret, has_the_same_text_and_name_in_every_release) {
   EXPECT_EQ(zeros->name().value, 0x9811d77c8ab6b4bfU);
 }
 
-TEST(Secret, with_one_wrong_letter_is_refused) {
+TEST(Secret, with_one_wrong_character_fails_the_checksum) {
   const std::string right = Secret::generate().text();
   for (std::size_t at = right.find('_') + 1; at < right.size(); ++at) {
     std::string wrong = right;
@@ -50,7 +50,7 @@ TEST(Secret, is_never_shown_in_an_error) {
   }
 }
 
-TEST(Secret, derives_other_bytes_for_another_purpose) {
+TEST(Secret, derives_different_bytes_for_different_purposes) {
   const Secret secret = Secret::generate();
   std::array<std::uint8_t, 32> one{};
   std::array<std::uint8_t, 32> same{};
@@ -62,7 +62,7 @@ TEST(Secret, derives_other_bytes_for_another_purpose) {
   EXPECT_NE(one, other);
 }
 
-TEST(Secrets, are_the_lines_without_comments) {
+TEST(Secrets, are_parsed_one_per_line_ignoring_comments_and_whitespace) {
   const Secret first = Secret::generate();
   const Secret second = Secret::generate();
   const auto secrets = Secrets::parse("# since May\n\n  " + first.text() + "\r\n" + second.text());
@@ -73,8 +73,8 @@ TEST(Secrets, are_the_lines_without_comments) {
   EXPECT_EQ(secrets->standing(Secret::generate().name()), Secrets::Standing::none);
 }
 
-// docs/security.md says `cat new >>secret`, and many tools write no line end.
-TEST(Secrets, are_read_if_two_stand_on_one_line) {
+// docs/security.md says `cat new >>secret`, and many tools write no trailing newline.
+TEST(Secrets, are_parsed_even_if_two_share_a_line) {
   const Secret first = Secret::generate();
   const Secret second = Secret::generate();
   const Secret third = Secret::generate();
@@ -98,14 +98,14 @@ TEST(Secrets, are_read_from_files_that_were_saved_on_windows) {
   }
 }
 
-TEST(Secrets, with_a_common_mistake_are_refused_with_its_name) {
+TEST(Secrets, error_identifies_common_mistakes) {
   const std::string text = Secret::generate().text();
   EXPECT_THAT(Secrets::parse(text + " # since May").error(), HasSubstr("its own line"));
   EXPECT_THAT(Secrets::parse("ZHVja2R1Y2tnb29zZV9hYWFh").error(), HasSubstr("base64-encoded"));
   EXPECT_THAT(Secrets::parse("<secret>").error(), HasSubstr("placeholder"));
 }
 
-TEST(Secrets, of_a_text_that_is_empty_or_half_written_are_refused) {
+TEST(Secrets, empty_or_truncated_text_is_rejected) {
   const std::string line = Secret::generate().text() + "\n";
   EXPECT_EQ(Secrets::parse("").error(), "does not contain a secret");
   EXPECT_EQ(Secrets::parse("# nothing\n").error(), "does not contain a secret");

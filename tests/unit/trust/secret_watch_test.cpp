@@ -13,7 +13,7 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST(SecretChanges, report_nothing_about_a_file_that_is_half_written) {
+TEST(SecretChanges, ignore_a_partially_written_file) {
   const auto of = [](const std::string& text) { return *Secrets::parse(text); };
   const std::string old = Secret::generate().text() + "\n";
   const std::string both = Secret::generate().text() + "\n" + old;
@@ -41,7 +41,7 @@ class SecretWatchTest : public testing::Test {
   }
 
   static std::expected<Secrets, std::string> next(SecretWatch& watch) {
-    for (;;) {  // the time limit of the test ends this
+    for (;;) {  // bounded by the test's timeout
       if (auto news = watch.take()) return *std::move(news);
       std::this_thread::sleep_for(std::chrono::milliseconds{10});
     }

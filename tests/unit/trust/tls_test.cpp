@@ -20,7 +20,7 @@ using testing::HasSubstr;
 
 constexpr NodeId n1{0x1111};
 
-/// Two connected sockets that never block.
+/// A connected pair of non-blocking sockets.
 struct Sockets {
   Sockets() {
     std::array<int, 2> ends{};
@@ -46,7 +46,7 @@ std::string error_of(const std::expected<Tls::Progress, std::string>& result) {
   return result ? "" : result.error();
 }
 
-/// A connection between `client` and `server` after the handshake of both sides.
+/// A connection between `client` and `server` after both sides have run the handshake.
 struct Meeting {
   Meeting(const Credentials& client_has, const Credentials& server_has)
       : client{client_has, sockets.client.get(), Tls::Side::client},
@@ -55,7 +55,7 @@ struct Meeting {
       if (client_error.empty()) client_error = error_of(client.do_handshake());
       if (server_error.empty()) server_error = error_of(server.do_handshake());
     }
-    // The client's handshake ends before the server has checked its certificate.
+    // The client finishes its handshake before the server has verified the client's certificate.
     std::array<char, 1> none{};
     if (client_error.empty()) client_error = error_of(client.read(none));
   }
@@ -67,7 +67,7 @@ struct Meeting {
   std::string server_error;
 };
 
-TEST(Tls, nodes_with_one_secret_trust_each_other) {
+TEST(Tls, nodes_with_the_same_secret_trust_each_other) {
   const Secret secret = Secret::generate();
   const Meeting meeting{node({secret}), node({secret})};
   EXPECT_EQ(meeting.client_error, "");
@@ -77,7 +77,7 @@ TEST(Tls, nodes_with_one_secret_trust_each_other) {
   EXPECT_EQ(meeting.server.caller(), expected);
 }
 
-/// A socket at 127.0.0.`last`.
+/// A socket bound to 127.0.0.`last`.
 Descriptor socket_at(std::uint8_t last) {
   sockaddr_in place{};
   place.sin_family = AF_INET;
@@ -87,7 +87,7 @@ Descriptor socket_at(std::uint8_t last) {
   return made;
 }
 
-TEST(Tls, certificate_gets_the_address_at_which_a_client_has_reached_the_server) {
+TEST(Tls, server_adds_the_address_that_a_client_dialled_to_its_certificate) {
   const Credentials server = node({Secret::generate()});
   const auto names = [&server](const std::string& host) {
     return X509_check_ip_asc(SSL_CTX_get0_certificate(server.share()->context.get()), host.c_str(),
@@ -104,7 +104,7 @@ TEST(Tls, certificate_gets_the_address_at_which_a_client_has_reached_the_server)
   EXPECT_FALSE(names("127.0.0.250")) << "nobody has dialled it there";
 }
 
-TEST(Tls, carries_more_bytes_than_the_sockets_hold) {
+TEST(Tls, transfers_more_data_than_the_socket_buffers_hold) {
   const Secret secret = Secret::generate();
   Meeting meeting{node({secret}), node({secret})};
   const std::string sent(3'000'000, 'x');
@@ -133,13 +133,13 @@ TEST(Tls, operator_is_accepted_as_client_but_not_as_server) {
   EXPECT_EQ(pretending.client_error, "presented a certificate that is not a node certificate");
 }
 
-TEST(Tls, node_of_another_secret_is_refused) {
+TEST(Tls, node_with_a_different_secret_is_rejected) {
   const Meeting meeting{node({Secret::generate()}), node({Secret::generate()})};
   EXPECT_EQ(meeting.client_error, "shows a certificate of another secret");
   EXPECT_EQ(meeting.server_error, "does not trust the first line of our secret file");
 }
 
-TEST(Tls, secret_can_be_replaced_without_refused_connections) {
+TEST(Tls, secret_can_be_rotated_without_rejected_connections) {
   const Secret old = Secret::generate();
   const Secret fresh = Secret::generate();
   const std::array files{std::vector{old}, std::vector{old, fresh}, std::vector{fresh, old},
@@ -160,7 +160,7 @@ TEST(Tls, client_learns_that_the_server_lacks_its_secret) {
   EXPECT_EQ(meeting.client_error, "does not trust the first line of our secret file");
 }
 
-/// A client or server of another program, without a certificate of the cluster.
+/// A third-party client or server that has no certificate from the cluster.
 class ForeignPeer {
  public:
   ForeignPeer(const SSL_METHOD* method, int socket) : context_{SSL_CTX_new(method)} {
@@ -175,7 +175,7 @@ class ForeignPeer {
   std::unique_ptr<SSL, Deleter<SSL_free>> ssl_;
 };
 
-/// A client of another program that connects to a server of the cluster.
+/// A third-party client that connects to one of the cluster's servers.
 struct Handshake {
   explicit Handshake(const Secret& secret = Secret::generate())
       : server{node({secret}), sockets.server.get(), Tls::Side::server},
@@ -213,7 +213,7 @@ void take_new_keys(const ForeignPeer& client, int times) {
   }
 }
 
-TEST(Tls, too_many_new_keys_end_the_connection) {
+TEST(Tls, too_many_key_updates_close_the_connection) {
   Handshake handshake;
   ASSERT_EQ(handshake.do_handshake(), "");
   take_new_keys(handshake.client, 100);
@@ -282,7 +282,7 @@ TEST(Tls, certificate_signed_by_a_stranger_is_refused) {
   EXPECT_EQ(handshake.do_handshake(), "shows a certificate of another secret");
 }
 
-// Otherwise everybody with a certificate could make more of them, as if they had the secret.
+// Otherwise anyone with a certificate could issue more of them, as if they had the secret.
 TEST(Tls, certificate_signed_by_a_nodes_certificate_is_refused) {
   const Secret secret = Secret::generate();
   Handshake handshake{secret};
@@ -295,7 +295,7 @@ TEST(Tls, certificate_signed_by_a_nodes_certificate_is_refused) {
               HasSubstr("presented a certificate that failed verification: "));
 }
 
-TEST(Tls, error_says_that_the_other_side_speaks_no_tls) {
+TEST(Tls, reports_that_the_peer_does_not_speak_tls) {
   const Sockets sockets;
   Tls client{node({Secret::generate()}), sockets.client.get(), Tls::Side::client};
   EXPECT_EQ(client.do_handshake()->need, Tls::Need::read);
@@ -304,7 +304,7 @@ TEST(Tls, error_says_that_the_other_side_speaks_no_tls) {
   EXPECT_EQ(error_of(client.do_handshake()), "does not speak TLS");
 }
 
-TEST(Tls, closed_connection_differs_from_a_lost_one) {
+TEST(Tls, distinguishes_a_clean_close_from_a_lost_connection) {
   const Secret secret = Secret::generate();
   std::array<char, 10> into{};
   Meeting finished{node({secret}), node({secret})};
@@ -323,7 +323,7 @@ TEST(Tls, closed_connection_differs_from_a_lost_one) {
   std::exit(meeting.server.caller().role == Role::node ? 0 : 1);
 }
 
-TEST(TlsDeathTest, ignores_the_configuration_of_the_system) {
+TEST(TlsDeathTest, ignores_the_system_openssl_configuration) {
   GTEST_FLAG_SET(death_test_style,
                  "threadsafe");  // in a new process, which has not used OpenSSL yet
   const std::string path = testing::TempDir() + "tls-test-openssl.cnf";
