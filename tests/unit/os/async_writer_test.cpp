@@ -56,14 +56,14 @@ TEST(AsyncWriter, writes_all_lines_in_order) {
   EXPECT_EQ(pipe.read_until("\n9999\n"), expected);
 }
 
-TEST(AsyncWriter, never_waits_and_reports_lost_lines_in_their_place) {
+TEST(AsyncWriter, never_blocks_and_reports_dropped_lines) {
   Pipe pipe;
   AsyncWriter writer{pipe.in.get()};
   const std::string line(1000, 'x');
-  const std::size_t lines = 3 * AsyncWriter::bytes_max / line.size();  // more than it can hold
+  const std::size_t lines = 3 * AsyncWriter::bytes_max / line.size();  // more than it can buffer
   for (std::size_t i = 0; i < lines; ++i) writer.write(line + "\n", loss_of);
 
-  // The writer may write in between. Then two lines report lost ones.
+  // The writer thread might drain part of its buffer meanwhile, so there can be two loss reports.
   std::size_t kept = 0;
   std::size_t lost = 0;
   while (kept + lost < lines) {
@@ -76,7 +76,7 @@ TEST(AsyncWriter, never_waits_and_reports_lost_lines_in_their_place) {
   EXPECT_EQ(pipe.read_until("on\n"), "it goes on\n");
 }
 
-TEST(AsyncWriter, writes_the_last_lines_before_it_ends) {
+TEST(AsyncWriter, flushes_pending_lines_on_destruction) {
   Pipe pipe;
   {
     AsyncWriter{pipe.in.get()}.write("last words\n", loss_of);
@@ -85,14 +85,14 @@ TEST(AsyncWriter, writes_the_last_lines_before_it_ends) {
   EXPECT_EQ(pipe.read_until("last words\n"), "last words\n");
 }
 
-TEST(AsyncWriter, does_not_wait_for_ever_to_write_the_last_lines) {
+TEST(AsyncWriter, stops_flushing_after_the_drain_timeout) {
   Pipe pipe;
   const Instant began = now();
   {
     AsyncWriter{pipe.in.get()}.write(std::string(10'000, 'x') + "\n", loss_of);
   }
   EXPECT_GE(now() - began, AsyncWriter::drain_timeout);
-  pipe.read_until("x\n");  // lets the thread end
+  pipe.read_until("x\n");  // lets the thread exit
 }
 
 }  // namespace

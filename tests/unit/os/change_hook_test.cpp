@@ -20,13 +20,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A hook that writes to a file of the test.
+/// Runs an on-change hook that writes to files in a temporary directory.
 class Changes : public testing::Test {
  protected:
   void SetUp() override { ASSERT_NE(mkdtemp(directory.data()), nullptr); }
   void TearDown() override { std::filesystem::remove_all(directory); }
 
-  /// In the command `$F` is the folder.
+  /// In `command`, `$F` is the temporary directory.
   void start(const std::string& command, Duration limit = 30s, bool queues_all = false) {
     const std::string said = directory + "/said";
     const auto on_error = [said](const std::string& message) {
@@ -56,7 +56,7 @@ class Changes : public testing::Test {
     EXPECT_EQ(text_of(name), text);
   }
 
-  /// A part of a command that starts a process in the background.
+  /// A shell fragment that starts a background process.
   const std::string daemon = "setsid sleep 1000 & echo $! >$F/new; mv $F/new $F/daemon; ";
   [[nodiscard]] pid_t daemon_id() const {
     while (text_of("daemon").empty()) std::this_thread::sleep_for(1ms);
@@ -74,7 +74,7 @@ class Changes : public testing::Test {
   Descriptor line;
 };
 
-TEST_F(Changes, run_the_hook_one_by_one_and_skip_outdated_ones) {
+TEST_F(Changes, hook_calls_run_one_at_a_time_and_skip_outdated_changes) {
   start("echo $CHANGE$EMPTY >>$F/told; while [ ! -e $F/go ]; do sleep 0.01; done");
   tell("1");
   until("told", "1\n");
@@ -86,7 +86,7 @@ TEST_F(Changes, run_the_hook_one_by_one_and_skip_outdated_ones) {
   EXPECT_EQ(text_of("said"), "");
 }
 
-TEST_F(Changes, of_a_service_stay_in_order_and_only_the_oldest_are_dropped) {
+TEST_F(Changes, full_queue_keeps_its_order_and_drops_the_oldest_change) {
   start("echo $CHANGE >>$F/told; while [ ! -e $F/go ]; do sleep 0.01; done", 30s, true);
   tell("first");
   std::string all = "first\n";
@@ -102,7 +102,7 @@ TEST_F(Changes, of_a_service_stay_in_order_and_only_the_oldest_are_dropped) {
   EXPECT_EQ(text_of("told"), all);
 }
 
-TEST_F(Changes, go_on_after_a_hook_that_fails) {
+TEST_F(Changes, are_still_delivered_after_the_hook_fails) {
   start("[ $CHANGE = 1 ] && exit 3; echo $CHANGE >$F/told");
   tell("1");
   until("said", "the on-change hook failed: exit code 3\n");
@@ -110,13 +110,13 @@ TEST_F(Changes, go_on_after_a_hook_that_fails) {
   until("told", "2\n");
 }
 
-TEST_F(Changes, kill_a_hook_that_hangs) {
+TEST_F(Changes, hanging_hook_is_killed) {
   start("sleep 1000", 200ms);
   tell("1");
   until("said", "the on-change hook took too long and was killed\n");
 }
 
-TEST_F(Changes, end_the_hook_when_the_line_is_closed) {
+TEST_F(Changes, hook_is_killed_when_the_channel_closes) {
   start(daemon + "sleep 1000");
   tell("1");
   const pid_t left = daemon_id();
@@ -126,7 +126,7 @@ TEST_F(Changes, end_the_hook_when_the_line_is_closed) {
   until("said", killed_at_exit);
 }
 
-TEST_F(Changes, let_a_background_process_finish_without_delaying_the_next_call) {
+TEST_F(Changes, background_process_can_finish_without_delaying_the_next_call) {
   start(
       "[ $CHANGE = 2 ] && { echo >$F/go; exit; }; "
       "setsid sh -c \"until [ -e $F/go ]; do sleep 0.01; done; echo mail >$F/inbox\" &",
@@ -138,7 +138,7 @@ TEST_F(Changes, let_a_background_process_finish_without_delaying_the_next_call) 
   EXPECT_EQ(text_of("said"), "");
 }
 
-TEST_F(Changes, kill_a_background_process_at_its_own_limit_even_if_calls_continue) {
+TEST_F(Changes, background_process_is_killed_at_its_own_deadline_despite_new_calls) {
   start("[ $CHANGE = 2 ] && exit; " + daemon, 2s);
   tell("1");
   const pid_t left = daemon_id();
@@ -150,7 +150,7 @@ TEST_F(Changes, kill_a_background_process_at_its_own_limit_even_if_calls_continu
   until("said", "killing a background process of the on-change hook, because it took too long\n");
 }
 
-TEST_F(Changes, kill_a_background_process_that_outlasts_the_exit) {
+TEST_F(Changes, remaining_background_process_is_killed_at_exit) {
   start(daemon, 1000s, true);
   tell("1");
   const pid_t left = daemon_id();
@@ -161,7 +161,7 @@ TEST_F(Changes, kill_a_background_process_that_outlasts_the_exit) {
 
 using OtherHelpers = Changes;
 
-TEST_F(OtherHelpers, kill_what_a_program_leaves_behind_before_they_report) {
+TEST_F(OtherHelpers, kill_leftover_processes_before_reporting) {
   const auto program = [this](const std::vector<std::string>& /*request*/) {
     return Program{.argv = shell_argv("F=" + directory + "; " + daemon),
                    .environment = environment_with({})};

@@ -73,7 +73,7 @@ class Contained : public testing::TestWithParam<Level> {
   std::optional<Containment> containment_;
 };
 
-TEST_P(Contained, gives_the_exit_code_of_its_program) {
+TEST_P(Contained, passes_on_the_exit_code_of_its_program) {
   for (const auto& [text, code] :
        {std::pair{"exit 0", 0}, {"exit 7", 7}, {"kill -TERM $$", exit_code::signalled + SIGTERM}}) {
     const auto program = containment_->start({{"sh", "-c", text}, environment_with({})});
@@ -82,8 +82,8 @@ TEST_P(Contained, gives_the_exit_code_of_its_program) {
   }
 }
 
-// The process that kills in place of a stopped one cannot know which program that one was about to
-// start.
+// A process that kills on behalf of a stopped process cannot know which program the stopped process
+// was about to start.
 TEST_P(Contained, starts_no_program_for_a_forbidden_process) {
   const Program program{{"sh", "-c", "exit 7"}, environment_with({})};
   containment_->forbid(getpid());
@@ -92,13 +92,13 @@ TEST_P(Contained, starts_no_program_for_a_forbidden_process) {
   EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), 7);
 }
 
-TEST_P(Contained, gives_the_exit_code_of_a_shell_for_a_missing_program) {
+TEST_P(Contained, missing_program_exits_with_127_as_in_a_shell) {
   const auto program = containment_->start({{"no-such-program"}, environment_with({})});
   ASSERT_TRUE(program);
   EXPECT_EQ(exit_code_of_child(*program), exit_code::not_found);
 }
 
-TEST_P(Contained, is_dead_with_its_daemons_when_it_is_killed) {
+TEST_P(Contained, kill_all_kills_the_program_and_its_daemons) {
   const Ready ready;
   ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
   ready.wait();
@@ -106,7 +106,7 @@ TEST_P(Contained, is_dead_with_its_daemons_when_it_is_killed) {
   EXPECT_TRUE(children_of(getpid()).empty());
 }
 
-TEST_P(Contained, is_dead_with_its_daemons_if_it_ended_before_them) {
+TEST_P(Contained, kill_all_kills_daemons_that_outlive_the_program) {
   const Ready ready;
   const auto program = containment_->start(with_daemon(ready.tell(), "exit 0"));
   ASSERT_TRUE(program);
@@ -116,7 +116,7 @@ TEST_P(Contained, is_dead_with_its_daemons_if_it_ended_before_them) {
   EXPECT_TRUE(children_of(getpid()).empty());
 }
 
-TEST_P(Contained, spares_the_process_in_except) {
+TEST_P(Contained, kill_all_spares_the_excluded_process) {
   const pid_t spared = fork();
   if (spared == 0) {
     pause();
@@ -129,8 +129,8 @@ TEST_P(Contained, spares_the_process_in_except) {
   waitpid(spared, nullptr, 0);
 }
 
-// An entry point may start something in the background before it becomes the keeper.
-TEST_P(Contained, spares_earlier_children_of_its_chooser) {
+// An entrypoint script might start a background process before it execs the keeper.
+TEST_P(Contained, kill_all_spares_children_that_predate_the_containment) {
   const pid_t before = fork();
   if (before == 0) {
     pause();
@@ -147,7 +147,7 @@ TEST_P(Contained, spares_earlier_children_of_its_chooser) {
   waitpid(before, nullptr, 0);
 }
 
-TEST_P(Contained, has_nothing_to_kill_if_its_control_group_was_removed) {
+TEST_P(Contained, kill_all_succeeds_after_the_cgroup_was_removed) {
   containment_->end();
   EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
 }
@@ -161,8 +161,8 @@ TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
   EXPECT_TRUE(std::ranges::all_of(children_of(getpid()), has_ended));
 }
 
-// nginx and others write their title for ps(1) over their environment.
-TEST_P(Contained, is_found_without_its_environment) {
+// nginx and other programs overwrite their environment with a process title for ps(1).
+TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
   if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
   const auto program = containment_->start(
       {.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
@@ -172,8 +172,9 @@ TEST_P(Contained, is_found_without_its_environment) {
   EXPECT_TRUE(find_process(*program)->has_ended);
 }
 
-// The kernel kills them when the keeper dies. That may take a while, and the node must see it.
-TEST(Containment, sees_processes_of_a_namespace_without_their_environment) {
+// The kernel kills these processes when the keeper dies. That can take a while, and the node must
+// be able to tell that they are still alive.
+TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) {
   auto chosen = Containment::choose(Level::pidns, run_id());
   if (!chosen) GTEST_SKIP() << chosen.error();
   const auto first =
@@ -190,7 +191,7 @@ TEST(Containment, sees_processes_of_a_namespace_without_their_environment) {
 }
 
 // A process that ps(1) shows as a zombie may still have running threads.
-TEST_P(Contained, is_found_when_its_first_thread_has_ended) {
+TEST_P(Contained, kill_all_finds_a_process_whose_main_thread_has_exited) {
   if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
   const Ready ready;
   const std::string text =
@@ -211,7 +212,7 @@ TEST_P(Contained, is_found_when_its_first_thread_has_ended) {
   EXPECT_TRUE(find_process(*program)->has_ended);
 }
 
-TEST_P(Contained, gets_sigterm_in_all_its_processes) {
+TEST_P(Contained, sigterm_to_the_process_group_terminates_the_program) {
   const Ready ready;
   const auto program = containment_->start(with_daemon(ready.tell(), "sleep 1000; exit 3"));
   ASSERT_TRUE(program);
@@ -223,8 +224,9 @@ TEST_P(Contained, gets_sigterm_in_all_its_processes) {
 INSTANTIATE_TEST_SUITE_P(All, Contained, testing::Values(Level::sweep, Level::cgroup, Level::pidns),
                          [](const auto& it) { return std::string{to_text(it.param)}; });
 
-// If it took its new parent for the chooser, it would kill all children of init.
-TEST(Containment, knows_that_its_chooser_has_died) {
+// If the child mistook its new parent for the chooser (the process that called choose()), it would
+// kill all children of init.
+TEST(Containment, detects_that_the_process_that_created_it_has_died) {
   adopt_orphans();
   const pid_t chooser = fork();
   if (chooser == 0) {
@@ -240,9 +242,9 @@ TEST(Containment, knows_that_its_chooser_has_died) {
   EXPECT_EQ(exit_code_of_child(-1), 0);
 }
 
-// A process that is ending is still the parent of its child for a while, but adopts no more
-// orphans. With much memory it takes longer to end.
-TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
+// An exiting process remains its child's parent for a while, but no longer adopts orphans. A large
+// mapping makes the exit take longer.
+TEST(Containment, kills_everything_even_while_its_creator_is_exiting) {
   adopt_orphans();
   const Ready are_dead;
   const pid_t chooser = fork();
@@ -275,15 +277,15 @@ TEST(Containment, is_dead_when_it_is_killed_while_its_chooser_ends) {
   }
 }
 
-TEST(Containment, has_a_word_for_each_level) {
+TEST(Containment, level_names_round_trip) {
   for (const Level it : {Level::sweep, Level::pid1, Level::cgroup, Level::pidns}) {
     EXPECT_EQ(parse_level(to_text(it)), it);
   }
   EXPECT_FALSE(parse_level("none"));
 }
 
-// Pidns is only used on request.
-TEST(Containment, is_the_best_of_cgroup_pid1_and_sweep_by_default) {
+// pidns is used only on request.
+TEST(Containment, defaults_to_the_first_available_of_cgroup_pid1_and_sweep) {
   for (const Level it : {Level::cgroup, Level::pid1, Level::sweep}) {
     auto wished = Containment::choose(it, run_id());
     if (!wished) continue;
@@ -296,8 +298,8 @@ TEST(Containment, is_the_best_of_cgroup_pid1_and_sweep_by_default) {
   FAIL() << "a sweep can always be had";
 }
 
-// systemd may go on with a start when the service is on another machine already.
-TEST(Containment, lets_no_process_into_the_group_of_a_service_that_it_has_ended) {
+// systemd might continue starting a unit after the service has already moved to another machine.
+TEST(Containment, process_that_enters_a_killed_services_cgroup_never_runs) {
   auto made = Cgroup::make(run_id());
   if (!made) GTEST_SKIP() << made.error();
   auto chosen = *Containment::choose(Level::sweep, run_id());
@@ -315,7 +317,7 @@ TEST(Containment, lets_no_process_into_the_group_of_a_service_that_it_has_ended)
   made->remove();
 }
 
-TEST(Containment, ends_the_groups_of_all_its_services) {
+TEST(Containment, kill_freezes_the_cgroups_of_all_services) {
   const auto first = Cgroup::make(run_id() + "a");
   const auto second = Cgroup::make(run_id() + "b");
   if (!first || !second) GTEST_SKIP() << "no control group can be made";
@@ -328,7 +330,7 @@ TEST(Containment, ends_the_groups_of_all_its_services) {
   }
 }
 
-TEST(Containment, refuses_a_level_that_is_not_possible) {
+TEST(Containment, rejects_an_unavailable_level) {
   const auto chosen = Containment::choose(Level::pid1, run_id());
   ASSERT_FALSE(chosen);
   EXPECT_NE(chosen.error().find(std::to_string(getpid())), std::string::npos);

@@ -14,7 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 using State = ProcessSample::State;
 
-/// A child that does one thing until the test ends.
+/// A child process that calls `work` in a loop until it is killed.
 class Child {
  public:
   explicit Child(void (*work)()) : id_{fork()} {
@@ -44,7 +44,7 @@ void run_on() {
   }
 }
 
-/// Looks again and again until the process is in this state.
+/// Polls until the process is in this state.
 void wait_for(ProcessInspector& inspector, State state) {
   while (inspector.sample().value().state != state) usleep(1000);
 }
@@ -59,7 +59,7 @@ TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
   EXPECT_THAT(inspector.describe(), ::testing::StartsWith("it was stopped (state T"));
 }
 
-TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
+TEST(ProcessInspector, measures_the_cpu_time_of_a_running_process) {
   const Child child{run_on};
   ProcessInspector inspector{child.id()};
   wait_for(inspector, State::ready);
@@ -71,7 +71,7 @@ TEST(ProcessInspector, sees_for_how_long_a_process_has_had_a_core) {
   EXPECT_THAT(inspector.describe(), ::testing::Not(::testing::HasSubstr("used 0 ms of CPU time")));
 }
 
-TEST(ProcessInspector, sees_nothing_of_a_process_that_is_gone) {
+TEST(ProcessInspector, returns_no_sample_once_the_process_is_gone) {
   Child child{sleep_on};
   ProcessInspector inspector{child.id()};
   EXPECT_TRUE(inspector.sample());

@@ -29,7 +29,7 @@ bool until(const Condition& is_true) {
   return is_true();
 }
 
-TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) {
+TEST(MemoryHolder, closes_inherited_files_blocks_signals_and_exits_after_its_parent) {
   std::array<int, 2> ready{};
   ASSERT_EQ(pipe(ready.data()), 0);
   const pid_t process = fork();
@@ -46,7 +46,7 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
   const std::string directory = "/proc/" + std::to_string(holder) + "/";
   EXPECT_TRUE(until([&] {
     const std::filesystem::directory_iterator files{directory + "fd"};
-    return std::distance(begin(files), end(files)) == 1;  // by this one it hears of the death
+    return std::distance(begin(files), end(files)) == 1;  // the one that signals the parent's death
   }));
   kill(holder, SIGTERM);
   EXPECT_TRUE(read_pseudo_file(directory + "status").contains("ShdPnd:\t0000000000004000"));
@@ -63,8 +63,8 @@ TEST(MemoryHolder, has_no_files_of_its_process_takes_no_signals_and_ends_later) 
   close(ready[1]);
 }
 
-// If the keeper does not answer, the node kills all its own children but this one.
-TEST(MemoryHolder, is_not_killed_with_the_processes_of_the_goose) {
+// If the keeper is unresponsive, the node kills all of its own children except the memory holder.
+TEST(MemoryHolder, is_spared_when_the_workload_is_killed) {
   const pid_t process = fork();
   if (process == 0) {
     start_memory_holder();

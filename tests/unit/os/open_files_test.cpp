@@ -6,7 +6,7 @@
 namespace duckduckgoose::os {
 namespace {
 
-TEST(OpenFiles, are_allowed_as_far_as_the_user_may_and_never_fewer_than_before) {
+TEST(OpenFiles, limit_is_raised_up_to_the_hard_limit_and_never_lowered) {
   rlimit before{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
   const rlimit few{.rlim_cur = 64, .rlim_max = before.rlim_max};

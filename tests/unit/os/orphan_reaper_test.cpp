@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 std::string own_run_id() { return "earlier-run-test-" + std::to_string(getpid()); }
 
-/// A child that has ended, so its id is free.
+/// A child that has exited and been reaped, so its PID is free.
 Process dead_process() {
   const pid_t id = fork();
   if (id == 0) _exit(0);
@@ -29,8 +29,7 @@ Process dead_process() {
   return {.id = id, .parent = getpid(), .started = 1, .has_ended = true};
 }
 
-/// Starts a child that sleeps with `run_id` in its environment, and waits until it has become that
-/// program.
+/// Starts a child that sleeps with `run_id` in its environment, and waits until it has called exec.
 pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
   const pid_t id = fork();
   if (id == 0) {
@@ -44,7 +43,7 @@ pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
   return id;
 }
 
-/// The note of a run whose node and keeper are dead.
+/// The marker of a run whose node and keeper are dead.
 RunMarker note_of(const std::string& run_id) {
   RunMarker note = current_run_marker(*Containment::choose(Level::sweep, run_id));
   note.node = dead_process();
@@ -65,7 +64,7 @@ int signal_that_ended(pid_t child) {
   return WIFSIGNALED(status) ? WTERMSIG(status) : 0;
 }
 
-/// Takes the right to kill the processes of other users from this thread.
+/// Drops CAP_KILL from this thread, so that it cannot kill other users' processes.
 void may_not_kill_others() {
   __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
   std::array<__user_cap_data_struct, 2> rights{};
@@ -74,7 +73,7 @@ void may_not_kill_others() {
   EXPECT_EQ(syscall(SYS_capset, &header, rights.data()), 0);
 }
 
-TEST(EarlierRun, is_killed_without_other_runs) {
+TEST(EarlierRun, is_killed_without_affecting_other_runs) {
   const pid_t ours = left_behind(own_run_id());
   const pid_t other = left_behind(own_run_id() + "0");
   const auto note = parse_earlier_marker(to_text(note_of(own_run_id())));
@@ -87,8 +86,9 @@ TEST(EarlierRun, is_killed_without_other_runs) {
   EXPECT_EQ(signal_that_ended(other), SIGTERM);
 }
 
-// People read these names. A process that may not be killed may start others for days.
-TEST(EarlierRun, names_only_some_of_many_processes) {
+// The list is meant for people to read, and an unkillable process might keep spawning others for
+// days.
+TEST(EarlierRun, lists_only_a_limited_number_of_killed_processes) {
   std::vector<pid_t> many;
   for (int i = 0; i < 40; ++i) many.push_back(left_behind(own_run_id()));
   const OrphanReaper end{note_of(own_run_id())};
@@ -98,19 +98,19 @@ TEST(EarlierRun, names_only_some_of_many_processes) {
   EXPECT_EQ(killed.back(), "others");
 }
 
-// The next command may start only when the last process is dead, however long that takes.
-TEST(EarlierRun, is_over_when_a_process_that_survives_sigkill_for_a_while_is_dead) {
+// The next command must not start until the last process is dead, however long that takes.
+TEST(EarlierRun, is_not_over_while_an_unkillable_process_is_alive) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can start a process that it may not kill then";
   constexpr uid_t nobody = 65534;
   const pid_t ours = left_behind(own_run_id(), nobody);
   const RunMarker note = note_of(own_run_id());
   std::optional<OrphanReaper> end;
   std::thread{[&] {
-    may_not_kill_others();  // this thread, and those that it starts
+    may_not_kill_others();  // affects this thread and the threads that it starts
     end.emplace(note);
   }}.join();
   while (end->found().empty()) std::this_thread::sleep_for(1ms);
-  // For something that must not happen: meanwhile it looks more often than it looks in vain.
+  // Give the reaper time for more scans than it needs to conclude that nothing is left.
   for (int look = 0; look < 10; ++look) {
     for (const pid_t id : all_processes()) static_cast<void>(belongs_to_run(id, "another"));
     std::this_thread::sleep_for(10ms);
@@ -121,8 +121,8 @@ TEST(EarlierRun, is_over_when_a_process_that_survives_sigkill_for_a_while_is_dea
   EXPECT_EQ(killed_by(*end).size(), 1U);
 }
 
-// The note in a copied data directory is that of a running node.
-TEST(EarlierRun, of_a_node_that_runs_is_left_alone) {
+// The marker in a copied data directory belongs to a node that is still running.
+TEST(EarlierRun, is_ignored_if_its_node_is_still_running) {
   RunMarker note = note_of(own_run_id());
   EXPECT_TRUE(parse_earlier_marker(to_text(note)));
   note.node = *find_process(getpid());
@@ -131,21 +131,21 @@ TEST(EarlierRun, of_a_node_that_runs_is_left_alone) {
   EXPECT_TRUE(parse_earlier_marker(to_text(note))) << "another process has got its id";
 }
 
-TEST(EarlierRun, of_another_boot_or_container_left_nothing) {
+TEST(EarlierRun, is_ignored_if_it_belongs_to_another_boot_or_container) {
   RunMarker note = note_of(own_run_id());
   note.world = "another";
   EXPECT_FALSE(parse_earlier_marker(to_text(note)));
 }
 
-TEST(EarlierRun, is_unknown_if_its_note_is_incomplete) {
+TEST(EarlierRun, is_ignored_if_its_marker_is_incomplete) {
   EXPECT_FALSE(parse_earlier_marker(""));
   EXPECT_FALSE(parse_earlier_marker("run_id 12\nworld"));
   EXPECT_FALSE(parse_earlier_marker("node 1 x\nkeeper\n\n\n"));
 }
 
-// The kernel gives an orphan another parent, perhaps the first process of a login session. That is
-// no keeper, and must not be killed as one.
-TEST(EarlierRun, has_no_keeper_if_that_was_dead_when_the_note_was_written) {
+// The kernel reparents an orphan, perhaps to the first process of a login session. That process
+// must not be mistaken for the keeper and killed.
+TEST(EarlierRun, marker_names_no_keeper_if_the_keeper_had_already_died) {
   adopt_orphans();
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
@@ -167,21 +167,22 @@ TEST(EarlierRun, has_no_keeper_if_that_was_dead_when_the_note_was_written) {
   }
 }
 
-// The old keeper may still run the last hook. That must end before the first hook of the next run.
-TEST(EarlierRun, is_over_when_its_keeper_has_ended) {
+// The old keeper might still be running its last hook, which must finish before the next run's
+// first hook starts.
+TEST(EarlierRun, is_not_over_until_its_keeper_has_exited) {
   const pid_t keeper = left_behind("some-keeper");
   RunMarker note = note_of(own_run_id());
   note.keeper = *find_process(keeper);
   const OrphanReaper end{note};
-  std::this_thread::sleep_for(20ms);  // for something that must not happen
+  std::this_thread::sleep_for(20ms);  // gives the reaper time to finish prematurely
   EXPECT_FALSE(end.killed());
   kill(keeper, SIGTERM);
   EXPECT_TRUE(killed_by(end).empty());
   EXPECT_EQ(signal_that_ended(keeper), SIGTERM);
 }
 
-// It could wake later, and disturb the work of the next run.
-TEST(EarlierRun, is_over_when_its_keeper_hangs_and_is_killed) {
+// A hung keeper could wake up later and interfere with the next run's workload.
+TEST(EarlierRun, hung_keeper_is_killed_after_a_timeout) {
   const pid_t keeper = left_behind("some-keeper");
   kill(keeper, SIGSTOP);
   RunMarker note = note_of(own_run_id());

@@ -16,7 +16,7 @@ bool has(const std::vector<std::string>& entries, const std::string& entry) {
   return std::ranges::find(entries, entry) != entries.end();
 }
 
-TEST(Program, is_looked_up_as_a_shell_does) {
+TEST(Program, is_looked_up_like_in_a_shell) {
   EXPECT_TRUE(check_program("sh"));
   EXPECT_TRUE(check_program("/bin/sh"));
   EXPECT_EQ(check_program("no-such-program").error().exit_code, exit_code::not_found);
@@ -24,14 +24,14 @@ TEST(Program, is_looked_up_as_a_shell_does) {
   EXPECT_EQ(check_program("").error().exit_code, exit_code::not_found);
 }
 
-TEST(Program, that_only_a_shell_would_find_is_named_with_what_to_write) {
+TEST(Program, error_suggests_a_fix_for_shell_syntax) {
   const auto said = [](const char* word) { return check_program(word).error().message; };
   EXPECT_TRUE(said("sleep 1").ends_with("or use sh -c 'sleep 1'")) << said("sleep 1");
   EXPECT_TRUE(said("A=b").ends_with("use env A=b CMD")) << said("A=b");
   EXPECT_TRUE(said("cd").ends_with("use sh -c 'cd ...'")) << said("cd");
 }
 
-TEST(Program, that_is_not_executable_differs_from_a_missing_one) {
+TEST(Program, non_executable_file_is_distinguished_from_a_missing_one) {
   const std::string path = testing::TempDir() + "ddg-not-executable-" + std::to_string(getpid());
   std::ofstream{path} << "text";
   EXPECT_EQ(check_program(path).error().exit_code, exit_code::not_executable);
@@ -41,7 +41,7 @@ TEST(Program, that_is_not_executable_differs_from_a_missing_one) {
   unlink(path.c_str());
 }
 
-TEST(Program, that_is_a_directory_differs_from_a_missing_one) {
+TEST(Program, directory_is_distinguished_from_a_missing_file) {
   EXPECT_EQ(check_program("/tmp").error().exit_code, exit_code::not_executable);
   EXPECT_EQ(check_program("/tmp").error().message, "\"/tmp\" is a directory");
   // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread
@@ -52,7 +52,7 @@ TEST(Program, that_is_a_directory_differs_from_a_missing_one) {
   // NOLINTEND(concurrency-mt-unsafe)
 }
 
-TEST(Program, that_is_a_script_needs_its_interpreter) {
+TEST(Program, script_needs_a_valid_interpreter) {
   const std::string path = testing::TempDir() + "ddg-script-" + std::to_string(getpid());
   const auto flaw_of = [&path](const std::string& text) {
     std::ofstream{path} << text;
@@ -73,7 +73,7 @@ TEST(Program, that_is_a_script_needs_its_interpreter) {
   unlink(path.c_str());
 }
 
-TEST(Environment, of_a_program_has_no_secrets_of_this_one) {
+TEST(Environment, omits_the_secret_file_and_notify_socket_and_applies_overrides) {
   // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread
   setenv("DUCK_SECRET_FILE", "x", 1);
   setenv("NOTIFY_SOCKET", "x", 1);

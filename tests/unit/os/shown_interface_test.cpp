@@ -8,8 +8,8 @@
 namespace duckduckgoose::os {
 namespace {
 
-// People copy the name of the interface from `ip address`.
-TEST(VirtualAddress, is_on_the_interface_that_ip_shows_before_the_one_below) {
+// Users copy the interface name from the output of `ip address`, which appends the parent device.
+TEST(VirtualAddress, ignores_the_parent_suffix_of_an_interface_name) {
   for (const auto& [text, interface] :
        {std::pair{"10.0.0.5@eth7@if5", "eth7"}, std::pair{"10.0.0.5/24@eth7.100@eth7", "eth7.100"},
         std::pair{"fd00::5@eth7@if5", "eth7"}}) {

@@ -7,8 +7,8 @@
 #include "os/process/command_line.hpp"
 #include "os/process/shell_advice.hpp"
 
-/// Which commands need no shell. Their words are those that the shell of this machine makes of the
-/// same text.
+/// Which commands can run without a shell. They must be split into the same words as the local
+/// shell would produce.
 namespace duckduckgoose::os {
 namespace {
 
@@ -21,7 +21,7 @@ std::string printed_by_shell(const std::string& arguments) {
   return text;
 }
 
-TEST(Shell, stays_the_first_process_unless_one_program_replaces_it) {
+TEST(Shell, remains_the_main_process_unless_a_single_program_replaces_it) {
   for (const char* const text : {"worker -q mail", "cd /srv && exec worker $QUEUE 2>&1"}) {
     EXPECT_FALSE(stays_in_shell(shell_argv(text))) << text;
   }
@@ -30,7 +30,7 @@ TEST(Shell, stays_the_first_process_unless_one_program_replaces_it) {
   }
 }
 
-TEST(SimpleCommand, has_the_words_that_a_shell_makes_of_it) {
+TEST(SimpleCommand, is_split_into_the_same_words_as_in_a_shell) {
   for (const std::string text :
        {"worker", " worker\t--queue  mail ", "worker 'a b'\"c d\"e f'g'", "worker '' \"\" ''x",
         "/opt/my.app/run a=b %u,x:y@z +1", R"('my worker' '$HOME; \n' "#1 * ~ ' |")",
@@ -43,7 +43,7 @@ TEST(SimpleCommand, has_the_words_that_a_shell_makes_of_it) {
   }
 }
 
-TEST(SimpleCommand, is_none_if_a_shell_does_more_with_it) {
+TEST(SimpleCommand, is_rejected_if_it_needs_shell_features) {
   for (const char* const text :
        {"",      " ",         "a; b",  "a && b", "a | b",  "a >b",    "a <b",    "a $B",
         "a `b`", "a \"$B\"",  "a *.b", "a [b]",  "a ?",    "~/a",     "a ~",     "B=c a",

@@ -12,7 +12,7 @@
 namespace duckduckgoose::os {
 namespace {
 
-TEST(TextFile, has_only_the_whole_lines_within_its_limit) {
+TEST(TextFile, is_truncated_to_whole_lines_at_the_size_limit) {
   const node::testing::Folder directory;
   const std::string path = directory.path("file");
   std::ofstream{path} << "one\ntwo\nthree";
@@ -24,7 +24,7 @@ TEST(TextFile, has_only_the_whole_lines_within_its_limit) {
   EXPECT_EQ(text_of_file(path, settings_bytes_max), "one\ntwo\n");
 }
 
-TEST(TextFile, is_no_pipe_and_no_device) {
+TEST(TextFile, rejects_pipes_and_devices) {
   const node::testing::Folder directory;
   const std::string path = directory.path("pipe");
   EXPECT_EQ(read_text_file(path, 10).error(), ENOENT);

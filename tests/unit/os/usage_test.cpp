@@ -27,7 +27,7 @@ TEST(Usage, counts_memory_once_it_is_written_to) {
   EXPECT_GE(after.virtual_bytes, after.resident_bytes);
 }
 
-TEST(Usage, counts_processor_time) {
+TEST(Usage, counts_cpu_time) {
   const Duration before = usage().cpu_time;
   while (usage().cpu_time < before + std::chrono::milliseconds{10}) continue;
 }

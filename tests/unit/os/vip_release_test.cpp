@@ -20,7 +20,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Takes the only interface of this network down, or up again.
+/// Brings this network namespace's only interface up or down.
 void set_interface_up(bool is_up) {
   const Descriptor any{socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   ifreq wanted{};
@@ -54,7 +54,7 @@ void leave_while_the_interface_is_down_for_a_moment() {
   EXPECT_FALSE(receives_for(address)) << "another machine may have it already";
 }
 
-TEST(VipRelease, keeps_an_address_away_although_the_interface_comes_up_again) {
+TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
   bool is_possible = false;
   std::thread{[&is_possible] {
     is_possible = unshare(CLONE_NEWNET) == 0;  // only for this thread

@@ -12,7 +12,7 @@
 namespace duckduckgoose::os {
 namespace {
 
-TEST(VirtualAddress, has_the_prefix_that_was_written) {
+TEST(VirtualAddress, parses_an_optional_prefix_length) {
   const auto alone = parse_virtual_address("10.0.0.5@eth0");
   ASSERT_TRUE(alone) << alone.error();
   EXPECT_EQ(alone->prefix, std::nullopt);
@@ -27,7 +27,7 @@ TEST(VirtualAddress, has_the_prefix_that_was_written) {
   EXPECT_EQ(of_ipv6->prefix, 64);
 }
 
-TEST(VirtualAddress, has_no_prefix_that_its_family_does_not_know) {
+TEST(VirtualAddress, rejects_an_invalid_prefix_length) {
   for (const char* const text : {"10.0.0.5/0@eth0", "10.0.0.5/33@eth0", "10.0.0.5/@eth0",
                                  "10.0.0.5/24x@eth0", "10.0.0.5/-1@eth0", "fd00::5/129@eth0"}) {
     const auto address = parse_virtual_address(text);
@@ -36,8 +36,8 @@ TEST(VirtualAddress, has_no_prefix_that_its_family_does_not_know) {
   }
 }
 
-// Such a question may be asked without any right, and its header must be empty.
-TEST(Netlink, tells_the_reason_in_the_words_of_the_kernel) {
+// This request needs no privileges. The kernel rejects it because its header is not empty.
+TEST(Netlink, reports_the_kernels_error_message) {
   const KernelResponse answer =
       change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,
                                            ndmsg{.ndm_family = AF_INET,

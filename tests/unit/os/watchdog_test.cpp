@@ -23,14 +23,14 @@ Containment contained(const std::string& name) {
   return Containment::choose(Level::sweep, "backstop-" + name + std::to_string(getpid())).value();
 }
 
-/// Waits for the end of a child, and returns its exit code as a shell gives it.
+/// Waits for a child to exit, and returns its exit code as a shell would report it.
 int ended(pid_t child) {
   int status = 0;
   EXPECT_EQ(waitpid(child, &status, 0), child);
   return exit_code_of(status);
 }
 
-TEST(WatchdogThread, kills_when_the_time_is_up) {
+TEST(WatchdogThread, kills_at_the_deadline) {
   const Containment containment = contained("time");
   WatchdogThread watchdog{containment};
   const pid_t child = containment.start(sleeper()).value();
@@ -41,7 +41,7 @@ TEST(WatchdogThread, kills_when_the_time_is_up) {
   EXPECT_TRUE(watchdog.has_killed());
 }
 
-TEST(WatchdogThread, can_be_put_off_and_disarmed) {
+TEST(WatchdogThread, can_be_postponed_and_disarmed) {
   const Containment first = contained("first");
   const Containment second = contained("second");
   WatchdogThread idle{first};
@@ -61,8 +61,8 @@ TEST(WatchdogThread, can_be_put_off_and_disarmed) {
   EXPECT_TRUE(first.kill_all(getpid(), 0, 10s));
 }
 
-// The caller can do other things while they are killed.
-TEST(WatchdogThread, kills_at_once_and_reports_when_all_are_dead) {
+// kill() does not block, so the caller can do other work while the processes are being killed.
+TEST(WatchdogThread, kills_on_request_and_reports_when_all_processes_are_dead) {
   const Containment containment = contained("at-once");
   WatchdogThread watchdog{containment};
   const pid_t child = containment.start(sleeper()).value();
@@ -118,7 +118,7 @@ struct Blocked {
   pid_t pids[2] = {0, 0};  ///< The ids of the node and the daemon.
 };
 
-// A node that waits for its disk does not notice that its keeper has died.
+// A node that is blocked on disk I/O does not notice that its keeper has died.
 TEST(WatchdogThread, kills_when_its_parent_has_died) {
   adopt_orphans();
   const Blocked blocked;
