@@ -91,7 +91,7 @@ TEST(Server, evicts_the_oldest_incomplete_request_when_full) {
   EXPECT_EQ(newcomer.get("/x").status, 200U) << "it has waited for less long than the others";
 }
 
-TEST(Server, responds_503_when_all_connections_are_busy) {
+TEST(Server, answers_503_when_all_connections_are_busy) {
   ServerOptions options;
   options.limits.connections_max = 20;
   std::promise<void> all_busy;
@@ -115,7 +115,7 @@ TEST(Server, responds_503_when_all_connections_are_busy) {
 }
 
 // The state file, the log and the links also need file descriptors.
-TEST(Server, reserves_file_descriptors_for_the_rest_of_the_node) {
+TEST(Server, reserves_open_files_for_the_rest_of_the_node) {
   const ManyFiles files;
   rlimit few{.rlim_cur = files_reserved + 20, .rlim_max = files.count()};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
@@ -128,7 +128,7 @@ TEST(Server, reserves_file_descriptors_for_the_rest_of_the_node) {
 }
 
 // Links do not count as HTTP sessions, and there can be thousands of them.
-TEST(Server, rejects_links_before_they_exhaust_the_file_descriptors) {
+TEST(Server, rejects_links_before_they_reach_the_open_files_limit) {
   const ManyFiles files;
   const rlimit few{.rlim_cur = 200, .rlim_max = files.count()};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &few), 0);
@@ -161,7 +161,7 @@ TEST(Server, rejects_links_before_they_exhaust_the_file_descriptors) {
   });
 }
 
-TEST(Server, resumes_accepting_after_running_out_of_file_descriptors) {
+TEST(Server, resumes_accepting_after_hitting_the_open_files_limit) {
   RunningServer server{echo};
   RawClient early{server.port()};
   EXPECT_EQ(early.get("/x").status, 200U);

@@ -39,7 +39,7 @@ TEST(Server, responds_408_to_slow_headers) {
 }
 
 // Trickling bytes must not extend the deadline.
-TEST(Server, responds_408_to_headers_that_trickle_in) {
+TEST(Server, responds_408_even_if_single_slow_bytes_keep_arriving) {
   ServerOptions options = patient();
   options.limits.header_timeout = 50ms;
   options.limits.header_bytes_max = 64U * 1024U * 1024U;
