@@ -5,7 +5,7 @@
 #include "core/names.hpp"
 #include "core/world.hpp"
 
-/// Each test lets something happen that the checker must report. The mutants test the checker, too.
+/// Each test provokes a violation that the checker must report. The mutants also test the checker.
 namespace duckduckgoose::sim {
 namespace {
 
@@ -41,15 +41,15 @@ Message message_of(const World& world, PlaceIndex from, NodeId to, Body body) {
           .body = std::move(body)};
 }
 
-TEST(Checker, finds_nothing_without_faults) { EXPECT_EQ(violated(cluster()), "nothing"); }
+TEST(Checker, reports_nothing_without_faults) { EXPECT_EQ(violated(cluster()), "nothing"); }
 
-TEST(Checker, sees_two_leases_at_once) {
+TEST(Checker, detects_overlapping_leases) {
   World world = cluster();
   world.pause_guest(*world.goose(), promise * 5);
   EXPECT_EQ(violated(world), "I3");
 }
 
-TEST(Checker, sees_a_vote_that_is_not_on_the_disk) {
+TEST(Checker, detects_a_vote_that_was_not_persisted) {
   World world = cluster();
   const Term term = world.places()[0].disk->term;
   world.checker().sends(
@@ -61,7 +61,7 @@ TEST(Checker, sees_a_vote_that_is_not_on_the_disk) {
   EXPECT_EQ(violated(world), "I2");
 }
 
-TEST(Checker, sees_a_term_that_is_not_on_the_disk) {
+TEST(Checker, detects_a_term_that_was_not_persisted) {
   World world = cluster();
   Message message = message_of(world, 0, world.id(1), Rejected{});
   ++message.term.value;
@@ -69,7 +69,7 @@ TEST(Checker, sees_a_term_that_is_not_on_the_disk) {
   EXPECT_EQ(violated(world), "I2");
 }
 
-TEST(Checker, sees_a_term_go_back_on_the_disk) {
+TEST(Checker, detects_a_persisted_term_that_decreases) {
   World world = cluster();
   Record record = *world.places()[0].disk;
   ++record.saves;
@@ -78,13 +78,13 @@ TEST(Checker, sees_a_term_go_back_on_the_disk) {
   EXPECT_EQ(violated(world), "I5");
 }
 
-TEST(Checker, sees_saves_that_do_not_grow) {
+TEST(Checker, detects_a_save_counter_that_does_not_increase) {
   World world = cluster();
   world.checker().saved(0, *world.places()[0].disk, world.now());
   EXPECT_EQ(violated(world), "I5");
 }
 
-TEST(Checker, sees_a_round_id_that_is_used_again) {
+TEST(Checker, detects_a_round_id_that_decreases) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   const auto heartbeat = [&](std::uint64_t round) {
@@ -98,7 +98,7 @@ TEST(Checker, sees_a_round_id_that_is_used_again) {
   EXPECT_EQ(violated(world), "I5");
 }
 
-TEST(Checker, sees_heartbeats_of_a_node_that_does_not_lead) {
+TEST(Checker, detects_a_heartbeat_from_a_non_leader) {
   World world = cluster();
   const PlaceIndex duck = *world.goose() == 0 ? 1 : 0;
   const Heartbeat heartbeat{Round{std::uint64_t{1} << 50U}, promise, {}};
@@ -106,7 +106,7 @@ TEST(Checker, sees_heartbeats_of_a_node_that_does_not_lead) {
   EXPECT_EQ(violated(world), "heartbeat");
 }
 
-TEST(Checker, sees_a_release_that_leaves_before_the_withdrawal) {
+TEST(Checker, detects_a_release_sent_before_the_leader_has_withdrawn) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   const Release release{world.places()[goose].process->self(), world.places()[goose].disk->term,
@@ -115,7 +115,7 @@ TEST(Checker, sees_a_release_that_leaves_before_the_withdrawal) {
   EXPECT_EQ(violated(world), "release");
 }
 
-TEST(Checker, sees_a_release_of_another_nodes_lease) {
+TEST(Checker, detects_a_release_of_another_nodes_lease) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   const PlaceIndex other = goose == 0 ? 1 : 0;
@@ -125,7 +125,7 @@ TEST(Checker, sees_a_release_of_another_nodes_lease) {
   EXPECT_EQ(violated(world), "release");
 }
 
-TEST(Checker, sees_a_keeper_release_inside_a_hold) {
+TEST(Checker, detects_a_release_by_the_keeper_during_a_hold) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   world.hold(goose, promise / 2);
@@ -133,7 +133,7 @@ TEST(Checker, sees_a_keeper_release_inside_a_hold) {
   EXPECT_EQ(violated(world), "hold");
 }
 
-TEST(Checker, sees_an_answer_that_nobody_asked_for) {
+TEST(Checker, detects_a_response_without_a_request) {
   World world = cluster();
   Effects effects;
   effects.answers.push_back({Ticket{4711}, Outcome::in_force, {}});
@@ -141,7 +141,7 @@ TEST(Checker, sees_an_answer_that_nobody_asked_for) {
   EXPECT_EQ(violated(world), "I7");
 }
 
-TEST(Checker, sees_a_confirmation_by_a_node_that_does_not_lead) {
+TEST(Checker, detects_a_leadership_confirmation_from_a_non_leader) {
   World world = cluster();
   const PlaceIndex duck = *world.goose() == 0 ? 1 : 0;
   world.checker().asked(duck, Ticket{4711}, true, world.now());
@@ -151,7 +151,7 @@ TEST(Checker, sees_a_confirmation_by_a_node_that_does_not_lead) {
   EXPECT_EQ(violated(world), "I7");
 }
 
-TEST(Checker, believes_a_goose_that_steps_down_when_it_confirms) {
+TEST(Checker, allows_a_confirmation_at_the_instant_of_stepping_down_but_not_later) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   const Tenure tenure = *world.places()[goose].process->leadership().mine;
@@ -169,7 +169,7 @@ TEST(Checker, believes_a_goose_that_steps_down_when_it_confirms) {
   EXPECT_EQ(violated(world), "I7");
 }
 
-TEST(Checker, sees_a_campaign_outside_the_configuration) {
+TEST(Checker, detects_a_campaign_by_a_node_outside_its_own_configuration) {
   World world = cluster();
   const PlaceIndex duck = *world.goose() == 0 ? 1 : 0;
   Record record = *world.places()[duck].disk;
@@ -182,7 +182,7 @@ TEST(Checker, sees_a_campaign_outside_the_configuration) {
   EXPECT_EQ(violated(world), "I6");
 }
 
-TEST(Checker, says_what_happened_in_a_sentence) {
+TEST(Checker, describes_a_violation_in_a_readable_sentence) {
   World world = cluster();
   world.pause_guest(*world.goose(), promise * 5);
   EXPECT_NE(world.violation()->what.find("both hold a lease by their own clocks"),

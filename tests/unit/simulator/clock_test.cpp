@@ -10,14 +10,14 @@ using std::chrono::seconds;
 
 TrueTime true_time(Duration since_begin) { return TrueTime{since_begin}; }
 
-TEST(NodeClock, runs_at_either_end_of_the_bound_exactly) {
+TEST(NodeClock, drifts_by_exactly_one_percent_at_the_slowest_and_fastest_rate) {
   const NodeClock slow{NodeClock::slowest, Instant{seconds{5}}};
   const NodeClock fast{NodeClock::fastest, Instant{}};
   EXPECT_EQ(slow.at(true_time(seconds{100})), Instant{seconds{5 + 99}});
   EXPECT_EQ(fast.at(true_time(seconds{100})), Instant{seconds{101}});
 }
 
-TEST(NodeClock, says_when_it_first_shows_an_instant) {
+TEST(NodeClock, computes_the_earliest_true_time_at_which_it_shows_an_instant) {
   for (const std::int64_t rate : {NodeClock::slowest, NodeClock::right, NodeClock::fastest}) {
     const NodeClock clock{rate, Instant{seconds{3}}};
     for (Duration::rep shown = 3'000'001; shown < 3'000'400; ++shown) {
@@ -29,13 +29,14 @@ TEST(NodeClock, says_when_it_first_shows_an_instant) {
   }
 }
 
-TEST(NodeClock, has_shown_the_past_since_the_beginning) {
+TEST(NodeClock, maps_instants_before_its_initial_reading_to_time_zero) {
   const NodeClock clock{NodeClock::right, Instant{seconds{3}}};
   EXPECT_EQ(clock.when(Instant{seconds{2}}), TrueTime{});
 }
 
-// Rule 5: a leader stops counting on a promise before the promise ends, whatever both clocks do.
-TEST(NodeClock, at_the_worst_pair_leaves_the_margin) {
+// Rule 5: a leader stops relying on a promise before that promise expires, however both clocks
+// drift.
+TEST(NodeClock, worst_case_drift_uses_up_exactly_the_lease_margin) {
   const NodeClock leader{NodeClock::slowest, Instant{}};
   const NodeClock voter{NodeClock::fastest, Instant{}};
   const Duration promise = seconds{60};

@@ -21,20 +21,20 @@ TEST(Majorities, of_successive_configurations_share_a_voter) {
   EXPECT_FALSE(majorities_may_miss(config(any, {0, 1, 2, 3, 4}), config(any, {0, 1, 2, 3})));
 }
 
-TEST(Majorities, of_configurations_two_changes_apart_may_share_none) {
+TEST(Majorities, of_configurations_two_changes_apart_can_be_disjoint) {
   const ConfigVersion any{Term{1}, 1};
   EXPECT_TRUE(majorities_may_miss(config(any, {0}), config(any, {0, 1, 2})));
   EXPECT_TRUE(majorities_may_miss(config(any, {0, 1, 2}), config(any, {2, 3, 4})));
   EXPECT_TRUE(majorities_may_miss(config(any, {0, 1, 2}), config(any, {0, 1, 2, 3, 4})));
 }
 
-TEST(Configurations, refuses_two_with_the_same_stamp) {
+TEST(Configurations, rejects_two_different_configurations_with_the_same_stamp) {
   Configurations history;
   EXPECT_FALSE(history.saved(id_of(0, 0), config({Term{1}, 2}, {0, 1, 2})));
   EXPECT_TRUE(history.saved(id_of(1, 0), config({Term{1}, 2}, {0, 1})));
 }
 
-TEST(Configurations, refuses_a_change_before_the_last_one_is_on_a_majority) {
+TEST(Configurations, rejects_a_change_before_a_majority_has_saved_the_previous_one) {
   Configurations history;
   const auto first = config({Term{1}, 2}, {0, 1, 2});
   const auto second = config({Term{1}, 3}, {0, 1, 2, 3});
@@ -45,7 +45,7 @@ TEST(Configurations, refuses_a_change_before_the_last_one_is_on_a_majority) {
   EXPECT_TRUE(history.changes(Term{1}, second, third));
 }
 
-TEST(Configurations, lets_a_leader_take_back_a_change_that_nobody_has) {
+TEST(Configurations, lets_a_leader_undo_a_change_that_no_other_node_has_saved) {
   Configurations history;
   const auto first = config({Term{1}, 2}, {0, 1, 2});
   const auto second = config({Term{1}, 3}, {0, 1, 2, 3});
@@ -56,7 +56,7 @@ TEST(Configurations, lets_a_leader_take_back_a_change_that_nobody_has) {
   EXPECT_FALSE(history.changes(Term{1}, second, undone));
 }
 
-TEST(Configurations, refuses_two_voters_at_once_and_another_term) {
+TEST(Configurations, rejects_a_change_that_adds_two_voters_or_has_the_wrong_term) {
   Configurations history;
   const auto first = config({Term{1}, 2}, {0});
   EXPECT_FALSE(history.saved(id_of(0, 0), first));
@@ -66,14 +66,14 @@ TEST(Configurations, refuses_two_voters_at_once_and_another_term) {
 
 // OPODIS 2021: if two configurations can both elect a leader, their majorities must have a voter in
 // common.
-TEST(Configurations, refuses_two_that_could_elect_without_each_other) {
+TEST(Configurations, rejects_two_configurations_that_could_elect_independently) {
   Configurations history;
   EXPECT_FALSE(history.saved(id_of(0, 0), config({Term{1}, 2}, {0, 1, 2})));
   EXPECT_FALSE(history.saved(id_of(1, 0), config({Term{1}, 2}, {0, 1, 2})));
   EXPECT_TRUE(history.saved(id_of(3, 0), config({Term{2}, 3}, {2, 3, 4})));
 }
 
-TEST(Configurations, counts_no_lost_disk_as_a_voter) {
+TEST(Configurations, does_not_count_voters_whose_disks_are_lost) {
   Configurations history;
   EXPECT_FALSE(history.saved(id_of(0, 0), config({Term{1}, 2}, {0, 1, 2})));
   EXPECT_FALSE(history.saved(id_of(1, 0), config({Term{1}, 2}, {0, 1, 2})));

@@ -13,7 +13,7 @@ std::string trace_of(std::uint64_t seed) {
   return text + std::to_string(result.digest);
 }
 
-// The same seed gives the same trace, to the byte (I8 in docs/testing.md).
+// The same seed produces a byte-identical trace (I8 in docs/testing.md).
 TEST(Determinism, gives_the_same_trace_for_the_same_seed) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     const std::string first = trace_of(seed);
@@ -22,7 +22,7 @@ TEST(Determinism, gives_the_same_trace_for_the_same_seed) {
   }
 }
 
-TEST(Determinism, does_not_depend_on_the_log) {
+TEST(Determinism, is_not_affected_by_logging) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     std::string text;
     Chaos watched{seed};
@@ -35,7 +35,7 @@ TEST(Determinism, gives_different_traces_for_different_seeds) {
   EXPECT_NE(trace_of(1), trace_of(2));
 }
 
-// The core is a value, and so is the world: a copy behaves like the original.
+// The Raft core and the world are both value types, so a copy behaves like the original.
 TEST(Determinism, holds_for_a_copied_world) {
   World world{7};
   std::vector<PlaceIndex> voters;

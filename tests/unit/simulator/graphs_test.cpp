@@ -5,12 +5,12 @@
 namespace duckduckgoose::sim {
 namespace {
 
-TEST(Graph, has_a_number_for_each_set_of_edges) {
+TEST(Graph, count_is_the_number_of_possible_edge_sets) {
   EXPECT_EQ(Graph::count(5, false), 1024U);
   EXPECT_EQ(Graph::count(4, true), 4096U);
 }
 
-TEST(Graph, has_an_edge_for_each_bit) {
+TEST(Graph, has_no_edges_with_no_bits_set_and_all_edges_with_all_bits_set) {
   for (const bool directed : {false, true}) {
     const std::size_t nodes = directed ? 4 : 5;
     const Graph none{nodes, directed, 0};
@@ -24,7 +24,7 @@ TEST(Graph, has_an_edge_for_each_bit) {
   }
 }
 
-TEST(Graph, of_one_bit_has_one_edge) {
+TEST(Graph, has_one_edge_if_one_bit_is_set) {
   for (std::uint32_t bit = 0; bit < 12; ++bit) {
     const Graph graph{4, true, std::uint32_t{1} << bit};
     int edges = 0;
@@ -35,7 +35,7 @@ TEST(Graph, of_one_bit_has_one_edge) {
   }
 }
 
-TEST(Graph, reaches_a_majority_only_both_ways) {
+TEST(Graph, needs_two_way_connectivity_with_a_majority_to_have_a_goose) {
   Graph star{5, false, 0};
   while (!star.reaches_majority(0)) ++star.number;
   EXPECT_TRUE(star.can_have_goose());
@@ -43,9 +43,9 @@ TEST(Graph, reaches_a_majority_only_both_ways) {
   EXPECT_TRUE((Graph{4, true, 4095}).can_have_goose());
 }
 
-// A few of the many graphs that the program plays: the complete one, the empty one, and some in
-// between.
-TEST(Graphs, are_safe_and_lively) {
+// A sample of the graphs that `duckduckgoose-sim graphs` runs: the empty one, the complete one, and
+// a few in between.
+TEST(Graphs, satisfy_safety_and_liveness) {
   const Graphs prepared{5};
   for (const std::uint32_t number : {0U, 1U, 77U, 341U, 682U, 1000U, 1023U}) {
     for (std::size_t goose = 0; goose < 5; ++goose) {

@@ -7,7 +7,7 @@
 namespace duckduckgoose::sim {
 namespace {
 
-TEST(HolderSearch, ends_when_it_has_seen_all_that_the_limits_allow) {
+TEST(HolderSearch, terminates_after_exploring_all_states_within_the_limits) {
   const auto& worlds = holder_worlds();
   const auto small = std::ranges::find(worlds, "names_old_questions", &HolderWorld::name);
   HolderSearch search{*small};
@@ -18,7 +18,7 @@ TEST(HolderSearch, ends_when_it_has_seen_all_that_the_limits_allow) {
   EXPECT_GT(search.states(), 1000U);
 }
 
-TEST(HolderSearch, knows_each_world_by_its_name) {
+TEST(HolderSearch, finds_no_violation_in_a_short_search_of_each_world) {
   for (const HolderWorld& world : holder_worlds()) {
     HolderSearch search{world};
     search.run(100);

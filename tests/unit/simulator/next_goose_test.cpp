@@ -12,7 +12,7 @@
 #include "fake/http.hpp"
 #include "wire/ids.hpp"
 
-/// Which node becomes the goose, and when the goose has to stay.
+/// Tests which node becomes the next goose, and when the current goose must stay.
 namespace duckduckgoose::sim {
 namespace {
 
@@ -29,7 +29,7 @@ struct Cluster {
     settings.insecure = true;
   }
 
-  /// So many nodes found the cluster, and then `others` join.
+  /// Bootstraps a cluster with `founders` nodes, and then lets `others` more nodes join.
   void found(std::size_t founders, std::size_t others = 0) {
     for (std::size_t i = 0; i < founders; ++i) {
       settings.join.push_back("10.0.0." + std::to_string(i + 1) + ":4001");
@@ -56,7 +56,7 @@ struct Cluster {
               20s, std::move(on_answer));
   }
 
-  /// Lets time pass until the node has answered. Status 0: it has not.
+  /// Sends a POST request and runs the simulation until it completes. Status 0 means no response.
   net::Response post(std::size_t place, const std::string& target, const std::string& body = "{}") {
     std::optional<net::Response> answer;
     bool is_over = false;
@@ -70,14 +70,14 @@ struct Cluster {
 
   std::string id(std::size_t place) { return wire::to_text(cluster[place].node->id()); }
 
-  /// What the goose shows of a node.
+  /// The node's entry in the goose's member list.
   wire::MemberStatus shown(std::size_t place) {
     const auto members = cluster.status(cluster.goose().value()).members;
     const auto it = std::ranges::find(members, cluster[place].node->id(), &wire::MemberStatus::id);
     return it == members.end() ? wire::MemberStatus{} : *it;
   }
 
-  /// Three voters, and a fourth node that does not vote. Returns its place.
+  /// Starts three voters and one observer. Returns the observer's index.
   std::size_t found_with_observer() {
     found(3, 1);
     for (std::size_t place = 0; place < 4; ++place) {
@@ -93,7 +93,7 @@ struct Cluster {
   SimCluster cluster{1};
 };
 
-TEST(NextGoose, is_no_cordoned_observer_that_has_got_a_vote) {
+TEST(NextGoose, is_never_a_cordoned_observer_that_was_promoted_to_voter) {
   Cluster it;
   const std::size_t observer = it.found_with_observer();
   ASSERT_EQ(it.post(observer, "/cordon", R"({"node":")" + it.id(observer) + R"("})").status, 200U)
@@ -121,8 +121,8 @@ TEST(NextGoose, is_no_cordoned_observer_that_has_got_a_vote) {
   EXPECT_EQ(it.shown(observer).cordoned, true);
 }
 
-// Its priority is the highest, so without the cordon it would be the next goose.
-TEST(NextGoose, is_no_cordoned_voter_even_if_an_operator_names_it) {
+// The cordoned voter has the highest priority, so it would otherwise be the next goose.
+TEST(NextGoose, is_never_a_cordoned_voter_even_if_the_operator_requests_it) {
   Cluster it;
   it.found(3);
   const std::size_t goose = *it.cluster.goose();
@@ -145,9 +145,9 @@ TEST(NextGoose, is_no_cordoned_voter_even_if_an_operator_names_it) {
   EXPECT_EQ(it.cluster.goose(), best);
 }
 
-// One of three voters is dead, so the other two are both needed. If an operator removes these, they
-// must not hand over to each other until the requests end.
-TEST(NextGoose, is_not_needed_if_it_could_not_remove_the_one_before) {
+// One of three voters is dead, so both of the others are needed for a quorum. If an operator tries
+// to remove those two, they must not keep handing over to each other until the requests time out.
+TEST(NextGoose, is_not_elected_if_it_could_not_remove_the_current_goose) {
   Cluster it;
   it.found(3);
   it.settings.observer = true;

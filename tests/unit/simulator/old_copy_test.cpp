@@ -6,14 +6,14 @@
 #include "cluster/sim_cluster.hpp"
 #include "fake/http.hpp"
 
-/// Somebody starts a node on an old copy of its data, such as a snapshot of a virtual machine.
+/// Tests a node that starts on an old copy of its data, such as a virtual machine snapshot.
 namespace duckduckgoose::sim {
 namespace {
 
 using namespace std::chrono_literals;
 
 struct OldCopies {
-  /// Nodes 1 to `founders` found a cluster together.
+  /// Nodes 1 to `founders` bootstrap a cluster together.
   explicit OldCopies(std::size_t founders) {
     settings.listen = "0.0.0.0";
     for (std::size_t i = 1; i <= founders; ++i) {
@@ -25,7 +25,7 @@ struct OldCopies {
     settings.expect.reset();
   }
 
-  /// A copy is made of node 1 while it votes alone. Then two other nodes get a vote, and it dies.
+  /// Backs up n1 while it is the only voter, adds two more voters, and then kills n1.
   void copy_lone_voter() {
     cluster.run_for(2s);
     cluster.back_up(0);
@@ -41,7 +41,7 @@ struct OldCopies {
 };
 
 // If it joined again, it could vote twice in the same election.
-TEST(OldCopy, from_before_the_cluster_was_founded_is_refused) {
+TEST(OldCopy, from_before_the_bootstrap_is_rejected) {
   OldCopies it{3};
   for (std::size_t place = 0; place < 3; ++place) it.cluster.back_up(place);
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s));
@@ -55,8 +55,9 @@ TEST(OldCopy, from_before_the_cluster_was_founded_is_refused) {
       << it.cluster.status(old).cause;
 }
 
-// Alone it would have a majority. Somebody relied on it, so it does not lead at once after a start.
-TEST(OldCopy, of_a_node_that_voted_alone_then_does_not_lead) {
+// The copy considers itself a quorum. Because a client relied on its lease, it waits before leading
+// after a start.
+TEST(OldCopy, of_a_former_single_voter_that_granted_a_hold_never_leads) {
   OldCopies it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s));
   fake::ask({.from = it.cluster[0].machine,
@@ -72,8 +73,8 @@ TEST(OldCopy, of_a_node_that_voted_alone_then_does_not_lead) {
   }
 }
 
-// It leads at once, in the same term as the goose.
-TEST(OldCopy, of_a_node_on_which_nobody_relied_soon_stops_leading) {
+// The copy leads immediately, in the same term as the real goose.
+TEST(OldCopy, of_a_former_single_voter_that_granted_no_hold_soon_steps_down) {
   OldCopies it{1};
   it.copy_lone_voter();
   it.cluster.restore(0);
@@ -84,8 +85,8 @@ TEST(OldCopy, of_a_node_on_which_nobody_relied_soon_stops_leading) {
   }
 }
 
-// The new duck has never met the node of which this is a copy.
-TEST(OldCopy, does_not_end_the_cluster_through_a_duck_that_believes_it) {
+// The new duck has never met the node from which the copy was made.
+TEST(OldCopy, cannot_disrupt_the_cluster_through_a_duck_that_trusts_it) {
   OldCopies it{1};
   it.copy_lone_voter();
   it.settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};

@@ -9,14 +9,14 @@
 #include "cluster/sim_cluster.hpp"
 #include "fake/http.hpp"
 
-/// Hosts that come back without their data, at other addresses, as pods without volumes do. For a
-/// while the name server still answers with the old addresses.
+/// Tests hosts that come back without their data and at new addresses, like pods without volumes.
+/// DNS keeps returning the old addresses for a while.
 namespace duckduckgoose::sim {
 namespace {
 
 using namespace std::chrono_literals;
 
-/// Three nodes with names have founded a cluster.
+/// A bootstrapped cluster of three nodes that find each other by host name.
 class Pods : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -47,7 +47,7 @@ class Pods : public ::testing::Test {
     return answer.value_or(net::Response{.status = 0});
   }
 
-  /// The host comes back at another address, and has lost its data.
+  /// Restarts the host at a new address and without its data.
   void replace(std::size_t place, Duration name_kept, bool is_known_at_home) {
     cluster.stop(place);
     ASSERT_TRUE(cluster.run_until([&] { return !cluster[place].lives(); }, 10s));
@@ -67,9 +67,9 @@ class Pods : public ::testing::Test {
   SimCluster cluster{1};
 };
 
-// The goose cannot look up the new address of the host yet. But the new node has met itself there,
-// and says so.
-TEST_F(Pods, that_know_their_names_are_replaced_at_once) {
+// The goose cannot resolve the host's new address yet, but the new node has reached itself under
+// that host name, and tells the goose.
+TEST_F(Pods, replace_their_old_node_immediately_if_they_can_resolve_their_own_name) {
   const std::size_t goose = *cluster.goose();
   const std::size_t lost = goose == 2 ? 1 : 2;
   const NodeId old = cluster[lost].node->id();
@@ -79,15 +79,15 @@ TEST_F(Pods, that_know_their_names_are_replaced_at_once) {
   EXPECT_TRUE(votes(goose, cluster[lost].node->id())) << log;
 }
 
-// The next pod is stopped as soon as this one is ready. If the old voter still counted, two of
-// three would be missing then.
-TEST_F(Pods, are_not_ready_while_their_old_nodes_count) {
+// The next pod is stopped as soon as this one is ready. If the old node were still a voter then,
+// two of three voters would be down.
+TEST_F(Pods, are_not_ready_while_their_old_node_is_still_a_voter) {
   const std::size_t goose = *cluster.goose();
   const std::size_t lost = goose == 2 ? 1 : 2;
   const NodeId old = cluster[lost].node->id();
   replace(lost, 25s, false);
   cluster.world.names[name_of_place(lost)]
-      .address_before.clear();  // until then there is no such name
+      .address_before.clear();  // the name does not resolve for those 25 s
   const auto follows = [&] { return cluster.status(lost).goose.has_value(); };
   ASSERT_TRUE(cluster.run_until(follows, 20s)) << log;
   const net::Response answer = readiness(lost);
@@ -99,14 +99,15 @@ TEST_F(Pods, are_not_ready_while_their_old_nodes_count) {
   EXPECT_FALSE(votes(goose, old)) << log;
   EXPECT_EQ(cluster.status(goose).voters_connected, 3U) << log;
   EXPECT_EQ(cluster.status(lost).cause.find(why), std::string::npos);
-  // It has found its name meanwhile, so the next node of this host is recognised at once.
+  // The node has learned its host name by now, so its own replacement will be recognised
+  // immediately.
   cluster.run_for(5s);
   EXPECT_EQ(cluster.status(lost).address, name_of_place(lost) + ":4001");
 }
 
-// Both have left and come back at other addresses, and cannot look up each other's name. Each finds
-// the goose, which votes alone. It makes voters of both at the same time, and stops then.
-TEST_F(Pods, that_have_moved_elect_one_of_them_when_the_goose_stops) {
+// Two nodes leave and come back at new addresses, and cannot resolve each other's names. Each finds
+// the goose, which is the only voter. The goose promotes both at the same time, and then stops.
+TEST_F(Pods, elect_a_new_goose_even_if_they_cannot_resolve_each_other) {
   const std::size_t goose = *cluster.goose();
   std::vector<std::size_t> others{0, 1, 2};
   std::erase(others, goose);
@@ -117,14 +118,15 @@ TEST_F(Pods, that_have_moved_elect_one_of_them_when_the_goose_stops) {
   ASSERT_TRUE(cluster.run_until([&] { return cluster.status(goose).voters == 3U; }, 10s)) << log;
   cluster.run_for(1s);
   cluster.stop(goose);
-  // The old goose votes for one of them before it ends. That one needs the other to stay the goose.
+  // The old goose votes for one of them before it exits. The winner needs the other to keep its
+  // lease.
   ASSERT_TRUE(cluster.run_until([&] { return !cluster[goose].lives(); }, 5s)) << log;
   cluster.run_for(5s);
   EXPECT_TRUE(cluster.goose() && cluster.agree()) << log;
 }
 
-// n4 was told the address of n2 by mistake. If it took the place of n2, each restart of n2 would
-// cost n2 its vote.
+// n4 advertises another node's address by mistake. If n4 could replace that node, the node would
+// lose its vote whenever it restarted.
 TEST_F(Pods, do_not_lose_their_votes_to_a_node_that_claims_their_address) {
   const std::size_t goose = *cluster.goose();
   const std::size_t away = goose == 2 ? 1 : 2;
@@ -143,8 +145,8 @@ TEST_F(Pods, do_not_lose_their_votes_to_a_node_that_claims_their_address) {
   EXPECT_TRUE(votes(goose, id)) << log;
 }
 
-// There are as many voters as there may be. More nodes are ready all the same.
-TEST_F(Pods, that_only_watch_are_ready_after_a_promise) {
+// No more voters are needed, but an additional node must still become ready.
+TEST_F(Pods, that_remain_observers_become_ready_after_one_promise) {
   settings.expect.reset();
   const std::size_t watcher = cluster.add(settings);
   cluster.start(watcher);
@@ -152,7 +154,7 @@ TEST_F(Pods, that_only_watch_are_ready_after_a_promise) {
       << log;
   EXPECT_EQ(readiness(watcher).status, 503U) << "the goose may still make a voter of it";
   EXPECT_TRUE(cluster.run_until([&] { return readiness(watcher).status == 200; }, 2s)) << log;
-  cluster.run_for(200ms);  // it has heard the goose once more
+  cluster.run_for(200ms);  // lets it hear from the goose once more
   cluster.kill(0);
   cluster.kill(1);
   cluster.run_for(5s);

@@ -14,7 +14,7 @@ std::string error_of(const std::string& text) {
 
 constexpr auto begin = "voters n1 n2 n3\nlead n1\n";
 
-TEST(Scenario, keeps_its_commands_and_gets_its_transcript) {
+TEST(Scenario, playing_keeps_the_commands_and_fills_in_the_transcript) {
   const std::string text =
       "# A comment.\nvoters n1\nrun 1ms\n----\n\n# Another.\n\nrun 5ms\n----\n";
   const auto scenario = parse_scenario("file.txt", text);
@@ -30,14 +30,14 @@ TEST(Scenario, keeps_its_commands_and_gets_its_transcript) {
   EXPECT_EQ(text_of(*parse_scenario("file.txt", text_of(*played))), text_of(*played));
 }
 
-TEST(Scenario, says_where_the_transcript_differs_first) {
+TEST(Scenario, reports_the_first_line_where_the_transcript_differs) {
   const auto scenario = parse_scenario("file.txt", "voters n1\nrun 1ms\n----\n[    0] n1 sleeps\n");
   const auto played = play(*scenario);
   ASSERT_TRUE(played);
   EXPECT_TRUE(difference(*scenario, *played).starts_with("file.txt:4: the transcript differs"));
 }
 
-TEST(Scenario, names_file_and_line_of_what_it_cannot_read) {
+TEST(Scenario, reports_the_file_and_line_of_an_invalid_command) {
   EXPECT_EQ(error_of("voters n1\nfly n1\n----\n"), "file.txt:2: there is no command 'fly'");
   EXPECT_EQ(error_of("voters n1\nrun\n----\n"), "file.txt:2: 'run' with 0 words after it");
   EXPECT_EQ(error_of("voters n1\nrun 5 ms\n----\n"),
@@ -57,7 +57,7 @@ TEST(Scenario, names_file_and_line_of_what_it_cannot_read) {
             "file.txt:2: the last commands have no line ---- after them");
 }
 
-TEST(Scenario, names_file_and_line_of_an_expectation_that_was_not_met) {
+TEST(Scenario, reports_the_file_and_line_of_a_failed_expectation) {
   const std::string text{begin};
   EXPECT_EQ(error_of(text + "expect goose n2\n----\n"),
             "file.txt:3: expected goose n2, but n1 leads");

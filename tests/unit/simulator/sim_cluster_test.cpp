@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Three nodes that found a cluster together, as the README has it.
+/// Three nodes that bootstrap a cluster together, as in the README.
 struct ThreeNodes {
   explicit ThreeNodes(std::uint64_t seed) : cluster{seed} {
     cluster.on_line = [this](std::size_t place, std::string_view line) {
@@ -32,7 +32,8 @@ struct ThreeNodes {
     for (std::size_t place = 0; place < 3; ++place) cluster.start(place);
   }
 
-  /// This happens at the next call of each node, when nothing has had to be saved for a while.
+  /// Waits until the cluster has been idle for a while, then injects `fault` into each node's next
+  /// disk operation.
   void fail_disks(datadir::FakeDisk::Fault fault) {
     cluster.run_for(30s);
     for (const SimCluster::Duck& duck : cluster.ducks()) {
@@ -46,7 +47,7 @@ struct ThreeNodes {
   SimCluster cluster;
 };
 
-TEST(SimCluster, founds_a_cluster_and_replaces_a_goose_that_was_killed) {
+TEST(SimCluster, bootstraps_and_fails_over_when_the_goose_is_killed) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   const std::size_t first = *it.cluster.goose();
@@ -61,8 +62,9 @@ TEST(SimCluster, founds_a_cluster_and_replaces_a_goose_that_was_killed) {
   EXPECT_EQ(it.cluster.status(first).starts, 2U);
 }
 
-// A vote needs the saves of the candidate and of the voter: longer than half the promise.
-TEST(SimCluster, elects_a_goose_although_the_promise_is_too_short_for_the_disks) {
+// A vote requires a save by the candidate and one by the voter. Together they take longer than half
+// the promise.
+TEST(SimCluster, elects_a_goose_even_if_the_promise_is_too_short_for_the_disks) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.cluster.world.faults.save_time = 20ms;
@@ -84,9 +86,9 @@ TEST(SimCluster, elects_a_goose_although_the_promise_is_too_short_for_the_disks)
   EXPECT_EQ(it.cluster.goose(), second) << it.log;
 }
 
-// Somebody starts an up-to-date copy of the goose on another machine, which is cut off at first.
-// Then the voters turn to the copy. They must not elect it before the lease of the goose has ended.
-TEST(SimCluster, a_copy_of_the_goose_does_not_lead_beside_it) {
+// An up-to-date copy of the goose starts on another machine, which is partitioned at first. The
+// voters then switch to the copy, but must not elect it before the original's lease has expired.
+TEST(SimCluster, a_goose_and_its_clone_never_lead_at_the_same_time) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   const std::size_t goose = *it.cluster.goose();
@@ -108,12 +110,13 @@ TEST(SimCluster, a_copy_of_the_goose_does_not_lead_beside_it) {
     ASSERT_FALSE(leads(goose) && leads(copy)) << it.log;
   }
   EXPECT_TRUE(it.cluster.goose()) << it.log;
-  // The voters refuse the original now. It asks them again and again, but not as fast as it can.
+  // The voters now reject the original. It keeps retrying, but not in a tight loop.
   EXPECT_LT(world.tally.sent, 3000U) << it.log;
 }
 
-// Nothing has to be saved while nothing happens. But an election needs the disks of a majority.
-TEST(SimCluster, a_voter_whose_disk_has_died_ends_before_its_vote_is_needed) {
+// An idle cluster has nothing to save, so a dead disk could go unnoticed until an election, which
+// needs working disks on a majority.
+TEST(SimCluster, a_voter_with_a_dead_disk_exits_before_its_vote_is_needed) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.fail_disks({.how = datadir::FakeDisk::Fault::How::power_off});
@@ -122,8 +125,9 @@ TEST(SimCluster, a_voter_whose_disk_has_died_ends_before_its_vote_is_needed) {
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;
 }
 
-// Without an open file or memory a write fails, too. But that may be over in a moment.
-TEST(SimCluster, a_voter_that_has_too_many_open_files_for_a_moment_stays) {
+// A write also fails if the process is out of file descriptors or memory, but that can be
+// transient.
+TEST(SimCluster, a_voter_survives_briefly_running_out_of_file_descriptors) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.fail_disks({.error = std::errc::too_many_files_open});
@@ -132,9 +136,10 @@ TEST(SimCluster, a_voter_that_has_too_many_open_files_for_a_moment_stays) {
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 3U) << it.log;
 }
 
-// A duck starts again, and the goose saves its new start when there is time for that. But the last
-// save took so long that another one could cost the goose its lease. So it waits for a while.
-TEST(SimCluster, a_goose_with_a_slow_disk_does_not_save_what_can_wait) {
+// When a duck restarts, the goose saves the duck's new start count, but that is not urgent. Here
+// the previous save was so slow that another one could cost the goose its lease, so the goose
+// waits.
+TEST(SimCluster, a_goose_with_a_slow_disk_defers_non_urgent_saves) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.cluster.run_for(30s);
@@ -168,7 +173,7 @@ TEST(SimCluster, a_goose_with_a_slow_disk_does_not_save_what_can_wait) {
 }
 
 // The operator has changed the port and --join.
-TEST(SimCluster, a_node_with_another_port_tells_it_to_the_others) {
+TEST(SimCluster, peers_learn_the_new_port_of_a_restarted_node) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.cluster.kill(0);
@@ -182,7 +187,7 @@ TEST(SimCluster, a_node_with_another_port_tells_it_to_the_others) {
   EXPECT_TRUE(it.cluster.run_until(knows, 10s)) << it.log;
 }
 
-TEST(SimCluster, a_node_with_a_name_and_another_port_tells_it_to_the_others) {
+TEST(SimCluster, peers_learn_the_new_port_of_a_restarted_node_with_a_host_name) {
   SimCluster cluster{1};
   node::Settings settings;
   settings.listen = "0.0.0.0";
@@ -202,7 +207,7 @@ TEST(SimCluster, a_node_with_a_name_and_another_port_tells_it_to_the_others) {
   EXPECT_TRUE(cluster.run_until(knows, 10s));
 }
 
-TEST(SimCluster, a_goose_says_which_nodes_are_too_far_away_to_vote) {
+TEST(SimCluster, a_goose_logs_which_nodes_respond_too_slowly_to_be_voters) {
   SimCluster cluster{1};
   std::string log;
   cluster.on_line = [&](std::size_t /*place*/, std::string_view line) { log += line; };
@@ -220,8 +225,8 @@ TEST(SimCluster, a_goose_says_which_nodes_are_too_far_away_to_vote) {
   EXPECT_EQ(cluster.status(0).voters, 1U);
 }
 
-// The new node cannot know whether its own address is that of the dead machine.
-TEST(SimCluster, a_new_node_joins_although_a_machine_in_its_join_is_dead) {
+// The new node cannot tell whether the dead machine's address is its own.
+TEST(SimCluster, a_new_node_joins_even_if_a_machine_in_its_join_list_is_dead) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.cluster.kill(0);
@@ -232,9 +237,9 @@ TEST(SimCluster, a_new_node_joins_although_a_machine_in_its_join_is_dead) {
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 3U) << it.log;
 }
 
-// Three of six nodes found the cluster, and the others vote, too, when all founders lose their
-// disks. Nothing in --join leads to the cluster any more.
-TEST(SimCluster, founders_that_lose_their_disks_find_the_cluster_that_lives_on) {
+// Three of six nodes bootstrap the cluster. By the time all founders lose their disks, the other
+// three are voters too, and no address in --join leads to the cluster.
+TEST(SimCluster, founders_that_lose_their_disks_rejoin_the_surviving_cluster) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   node::Settings settings = it.cluster[0].settings;
@@ -242,7 +247,7 @@ TEST(SimCluster, founders_that_lose_their_disks_find_the_cluster_that_lives_on) 
   for (int i = 0; i < 3; ++i) it.cluster.start(it.cluster.add(settings));
   it.cluster.run_for(20s);
   it.cluster.kill(0);
-  it.cluster.run_for(60s);  // another node votes in its place
+  it.cluster.run_for(60s);  // another node replaces it as a voter
   it.cluster.start(0);
   it.cluster.run_for(5s);
   for (std::size_t place = 0; place < 3; ++place) it.cluster.wipe(place);
@@ -260,8 +265,8 @@ TEST(SimCluster, founders_that_lose_their_disks_find_the_cluster_that_lives_on) 
   EXPECT_TRUE(it.cluster.agree()) << it.log;
 }
 
-// If founders lose their disks, two clusters may be founded with the same nodes.
-TEST(SimCluster, a_cluster_outlives_another_one_that_was_founded_beside_it) {
+// If founders lose their disks, the same nodes can end up bootstrapping two clusters.
+TEST(SimCluster, a_cluster_survives_a_second_cluster_bootstrapped_on_its_nodes) {
   for (const bool had_goose : {false, true}) {
     ThreeNodes it{1};
     ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -282,8 +287,8 @@ TEST(SimCluster, a_cluster_outlives_another_one_that_was_founded_beside_it) {
   }
 }
 
-// Each start saves. So the copy soon shows more saves than the node that it was made of.
-TEST(SimCluster, an_old_copy_of_the_data_is_refused_also_after_a_restart_of_all_nodes) {
+// Every start increments the save counter, so the copy's counter soon overtakes the original's.
+TEST(SimCluster, an_old_copy_of_the_data_is_rejected_even_after_all_nodes_restart) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   const std::size_t first = *it.cluster.goose();
@@ -307,9 +312,9 @@ TEST(SimCluster, an_old_copy_of_the_data_is_refused_also_after_a_restart_of_all_
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;
 }
 
-// While a process waits for its disk, packets arrive. It takes them before it does what it begins
-// only after the wait.
-TEST(FakeWorld, process_that_was_busy_first_takes_what_has_waited) {
+// Packets arrive while a process is blocked on its disk. It handles them before any work that it
+// schedules after the wait.
+TEST(FakeWorld, busy_process_handles_queued_events_before_newly_scheduled_ones) {
   fake::World world{1};
   world.add_machine("10.0.0.1");
   const auto process = world.begin_process();
@@ -335,9 +340,9 @@ TEST(SimCluster, gives_the_same_log_for_the_same_seed) {
   EXPECT_NE(log_of(7), log_of(8));
 }
 
-// A process that waits for its disk in the middle of a step sends the rest later. The kernel may
-// repeat a lost packet meanwhile.
-TEST(Connection, carries_no_packet_before_it_was_sent) {
+// A process that blocks on its disk in the middle of a step sends its remaining packets later. In
+// the meantime, the kernel can retransmit a lost packet.
+TEST(Connection, delivers_no_packet_before_its_send_time) {
   struct Reader final : fake::Connection::User {
     void take(const fake::Packet& /*packet*/) override {
       heard.push_back(fake::World::the().now());

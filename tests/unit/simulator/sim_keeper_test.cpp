@@ -58,7 +58,8 @@ struct Working {
     programs.clear();
   }
 
-  /// The command of this node has ended before all else, and then its last hook has run.
+  /// Expects that the first events were the exit of this node's command and a full run of its
+  /// on-duck hook.
   void expect_cleaned_up_first(const std::string& node) {
     programs.resize(3);
     EXPECT_THAT(programs, ElementsAre(node + " command ends", node + " on-duck starts",
@@ -72,7 +73,7 @@ struct Working {
   SimCluster cluster{1};
 };
 
-TEST(SimKeeper, proves_the_death_of_its_node_within_milliseconds) {
+TEST(SimKeeper, triggers_a_failover_within_milliseconds_when_its_node_dies) {
   Working it;
   it.cluster.kill(it.goose);
   it.cluster.run_for(20ms);
@@ -80,7 +81,7 @@ TEST(SimKeeper, proves_the_death_of_its_node_within_milliseconds) {
   EXPECT_NE(it.cluster.goose(), it.goose);
 }
 
-TEST(SimKeeper, ends_the_command_and_runs_the_last_hook_before_the_next_goose_begins) {
+TEST(SimKeeper, stops_the_command_and_runs_the_on_duck_hook_before_the_next_goose_starts) {
   Working it;
   const std::string old = name_of_place(it.goose);
   it.cluster.kill(it.goose);
@@ -91,7 +92,7 @@ TEST(SimKeeper, ends_the_command_and_runs_the_last_hook_before_the_next_goose_be
                                        next + " on-goose ends", next + " command starts"));
 }
 
-TEST(SimKeeper, that_is_dead_leaves_the_last_hook_to_its_node) {
+TEST(SimKeeper, node_runs_the_on_duck_hook_if_its_keeper_is_dead) {
   Working it;
   const std::string old = name_of_place(it.goose);
   it.cluster.kill_keeper(it.goose);
@@ -101,8 +102,8 @@ TEST(SimKeeper, that_is_dead_leaves_the_last_hook_to_its_node) {
   EXPECT_TRUE(it.cluster.agree());
 }
 
-// No process but the node can end a command that ignores SIGTERM then.
-TEST(SimKeeper, that_hangs_leaves_the_command_to_its_node) {
+// If the keeper hangs, only the node can kill a command that ignores SIGTERM.
+TEST(SimKeeper, node_stops_the_command_if_its_keeper_hangs) {
   Working it;
   const std::string old = name_of_place(it.goose);
   it.cluster.freeze_keeper(it.goose);
@@ -114,8 +115,9 @@ TEST(SimKeeper, that_hangs_leaves_the_command_to_its_node) {
   EXPECT_TRUE(it.cluster.agree());
 }
 
-// The keeper kills all that is left of the goose's work when it wakes, and so the hook, too.
-TEST(SimKeeper, that_kills_the_last_hook_of_its_node_makes_that_unhealthy_until_the_next_run) {
+// When the keeper resumes, it kills whatever is left of the goose's work, including the hook that
+// the node has started.
+TEST(SimKeeper, node_is_unhealthy_until_it_reruns_a_hook_that_the_keeper_killed) {
   Working it;
   const std::string old = name_of_place(it.goose);
   const auto has = [&](const std::string& what) {
@@ -158,9 +160,9 @@ TEST(SimKeeper, node_reports_its_own_hook_as_failed_if_a_process_does_not_die) {
   EXPECT_THAT(log_if_hook_dies_in(keeper::kill_timeout + 1s), HasSubstr("it could not be killed"));
 }
 
-// If the node did not hear first that its keeper has cleaned up, it would run the hook again,
-// beside the next goose.
-TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is_over) {
+// The node must first read that its keeper has cleaned up. Otherwise it would run the hook again
+// while the next goose is active.
+TEST(SimKeeper, cleans_up_for_a_goose_that_is_blocked_on_its_disk_past_its_lease) {
   Working it;
   std::string log;
   it.cluster.on_line = [&](std::size_t, std::string_view line) { log += line; };
@@ -174,9 +176,9 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_waits_for_its_disk_until_its_lease_is
   EXPECT_THAT(log, Not(HasSubstr("the keeper (watchdog process) has not done so")));
 }
 
-// n2 answers late, and n3 answers in time. So the lease is longer as soon as n3 has a vote, too. If
-// the watchdog of the goose knew only the lease before, it would end the command too early, and
-// would keep the keeper from running the last hook.
+// n2 responds late and n3 responds promptly, so the lease gets longer as soon as n3 becomes a
+// voter. If the goose's watchdog knew only the earlier lease, it would kill the command too early
+// and prevent the keeper from running the on-duck hook.
 TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
   Working it{[](supervise::WorkloadSettings& workload) { workload.grace = 20ms; }, 1};
   fake::World& world = it.cluster.world;
@@ -198,9 +200,9 @@ TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters
   it.expect_cleaned_up_first(name_of_place(it.goose));
 }
 
-// The goose waits for its disk until its lease is over. So its watchdog kills the hook, which the
-// keeper has started. Then the new voter answers, and the tenure goes on.
-TEST(SimKeeper, runs_a_hook_that_was_stopped_again_before_the_next_goose_begins) {
+// The goose is blocked on its disk until its lease expires, so its watchdog kills the hook that the
+// keeper has started. Then the new voter responds, and the tenure continues.
+TEST(SimKeeper, reruns_a_killed_on_duck_hook_before_the_next_goose_starts) {
   Working it{[](supervise::WorkloadSettings&) {}, 1};
   it.cluster.on_line = [&](std::size_t, std::string_view line) {
     if (line.contains("two more nodes are available")) it.cluster.world.faults.save_time = 1500ms;
@@ -243,8 +245,8 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
             1s, [](const auto&) {});
 }
 
-// Nothing else runs that the keeper would have to wait for.
-TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
+// The health check is the only running program that the keeper has to wait for.
+TEST(SimKeeper, hands_over_promptly_while_a_health_check_is_running) {
   Working it{[](supervise::WorkloadSettings& workload) {
     workload.programs.command.clear();
     workload.programs.health = "health";
@@ -261,8 +263,8 @@ TEST(SimKeeper, hands_over_as_soon_as_a_health_check_has_ended) {
   EXPECT_NE(it.cluster.goose(), it.goose);
 }
 
-// The beats that waited for the keeper have old leases.
-TEST(SimKeeper, that_was_held_up_leaves_the_command_of_a_healthy_goose_alone) {
+// The beats that queued up during the keeper's stall carry outdated leases.
+TEST(SimKeeper, does_not_stop_the_command_of_a_healthy_goose_after_its_own_stall) {
   Working it;
   it.cluster.world.call(it.cluster[it.goose].keeper->process(),
                         [&] { it.cluster.world.spend(900ms); });
@@ -271,8 +273,8 @@ TEST(SimKeeper, that_was_held_up_leaves_the_command_of_a_healthy_goose_alone) {
   EXPECT_THAT(it.programs, ElementsAre());
 }
 
-// Nothing would run there, and no other node could begin.
-TEST(SimKeeper, that_hangs_keeps_its_node_from_being_the_goose_again) {
+// Such a goose could run nothing, and would keep every other node from starting the command.
+TEST(SimKeeper, node_does_not_become_the_goose_again_while_its_keeper_hangs) {
   Working it;
   it.cluster.freeze_keeper(it.goose);
   it.cluster.run_for(3s);
@@ -285,7 +287,7 @@ TEST(SimKeeper, that_hangs_keeps_its_node_from_being_the_goose_again) {
   EXPECT_EQ(it.cluster.goose(), next);
 }
 
-/// Five voters whose goose has an address.
+/// Five voters whose goose holds a virtual IP.
 struct Addressed {
   explicit Addressed(std::uint64_t seed, Duration promise = 100ms) : cluster{seed} {
     cluster.world.addresses.on_change = [this](std::size_t, bool is_here) {
@@ -313,18 +315,19 @@ struct Addressed {
     EXPECT_TRUE(cluster.run_until([&] { return machines == 1 && cluster.agree(); }, 100s));
   }
 
-  int machines = 0;  ///< So many have the address.
+  int machines = 0;  ///< The number of machines that have the address.
   int most = 0;
   SimCluster cluster;
 };
 
-// The address stays for up to 2.24 s on a machine without node and keeper. With a longer promise
-// the next goose waits for less long, but the last goose may have had the shorter one.
-TEST(SimKeeper, leaves_the_address_to_one_machine_while_the_promise_becomes_longer) {
+// If both node and keeper die, the address lingers on their machine for up to 2.24 s. With a longer
+// promise the next goose needs less extra wait, but the previous goose might still have been using
+// the shorter promise.
+TEST(SimKeeper, keeps_the_vip_on_at_most_one_machine_while_the_promise_is_raised) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Addressed it{seed};
     const std::size_t goose = *it.cluster.goose();
-    const std::size_t told = (goose + 1) % 5;  // only this voter hears of the new promise in time
+    const std::size_t told = (goose + 1) % 5;  // only this voter learns the new promise in time
     for (std::size_t place = 0; place < 5; ++place) {
       if (place != told && place != goose) it.cluster.world.cut(goose, place);
     }
@@ -338,8 +341,8 @@ TEST(SimKeeper, leaves_the_address_to_one_machine_while_the_promise_becomes_long
   }
 }
 
-// The lease still rests on the old promise when the keeper hears of the new one.
-TEST(SimKeeper, leaves_the_goose_alone_while_the_promise_changes) {
+// The lease is still based on the old promise when the keeper learns of the new one.
+TEST(SimKeeper, does_not_disturb_the_goose_while_the_promise_changes) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Addressed it{seed};
     const std::size_t goose = *it.cluster.goose();
@@ -351,8 +354,9 @@ TEST(SimKeeper, leaves_the_goose_alone_while_the_promise_changes) {
   }
 }
 
-// The others wait for the address as the old promise asks, which is not at all.
-TEST(SimKeeper, does_not_renew_the_address_for_a_promise_that_no_other_node_has_heard_of) {
+// The other nodes still use the old promise, under which they take the address without any extra
+// wait.
+TEST(SimKeeper, does_not_renew_the_vip_under_a_promise_that_no_other_node_knows) {
   Addressed it{1, 10s};
   it.cluster.run_for(10s);
   const std::size_t goose = *it.cluster.goose();
@@ -368,9 +372,9 @@ TEST(SimKeeper, does_not_renew_the_address_for_a_promise_that_no_other_node_has_
   EXPECT_EQ(it.most, 1);
 }
 
-// The next goose dies before it has the address, and the one before becomes the goose again. Its
-// machine has not removed the address yet, but receives nothing for it.
-TEST(SimKeeper, receives_packets_again_if_it_gets_the_address_back_at_once) {
+// The next goose dies before it takes the address, and the previous goose is re-elected. Its
+// machine has not removed the address yet, but is blocking traffic to it.
+TEST(SimKeeper, unblocks_the_vip_if_its_node_is_re_elected_immediately) {
   int times = 0;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     Addressed it{seed, 1s};
@@ -380,7 +384,7 @@ TEST(SimKeeper, receives_packets_again_if_it_gets_the_address_back_at_once) {
     for (int i = 0; i < 10000 && it.cluster.goose().value_or(first) == first; ++i) {
       it.cluster.run_for(100us);
     }
-    if (it.machines > 0) continue;  // the next goose has taken the address at once
+    if (it.machines > 0) continue;  // the next goose has already taken the address
     it.cluster.kill(*it.cluster.goose());
     it.cluster.run_for(50ms);
     if (it.cluster.goose() == first) ++times;
@@ -391,7 +395,7 @@ TEST(SimKeeper, receives_packets_again_if_it_gets_the_address_back_at_once) {
   EXPECT_GT(times, 0);
 }
 
-/// The programs of two machines in one cluster, and what the checker says.
+/// Feeds the program starts and exits of two machines in one cluster to a ProgramChecker.
 struct Seen {
   void run(std::size_t place, SimProgram program) {
     began(place, program);
@@ -408,7 +412,7 @@ struct Seen {
   ProgramChecker programs{checker, 2};
 };
 
-TEST(ProgramChecker, finds_two_commands_at_a_time) {
+TEST(ProgramChecker, detects_programs_running_on_two_machines_at_once) {
   Seen it;
   for (std::size_t place = 0; place < 2; ++place) it.run(place, SimProgram::on_duck);
   it.run(0, SimProgram::on_goose);
@@ -418,7 +422,7 @@ TEST(ProgramChecker, finds_two_commands_at_a_time) {
   EXPECT_EQ(it.violation(), "one command");
 }
 
-TEST(ProgramChecker, finds_a_goose_that_did_not_wait_for_the_last_hook) {
+TEST(ProgramChecker, detects_a_goose_that_starts_before_the_previous_on_duck_hook) {
   Seen it;
   for (std::size_t place = 0; place < 2; ++place) it.run(place, SimProgram::on_duck);
   it.run(0, SimProgram::on_goose);
@@ -427,7 +431,7 @@ TEST(ProgramChecker, finds_a_goose_that_did_not_wait_for_the_last_hook) {
   EXPECT_EQ(it.violation(), "on-duck first");
 }
 
-TEST(ProgramChecker, finds_a_goose_that_does_not_clean_up_first) {
+TEST(ProgramChecker, detects_an_on_goose_hook_before_the_initial_on_duck_hook) {
   Seen it;
   it.began(0, SimProgram::on_goose);
   EXPECT_EQ(it.violation(), "order of hooks");

@@ -17,7 +17,7 @@ Message vote_request(std::size_t from, std::size_t to) {
           .body = VoteRequest{.asked = Term{1}}};
 }
 
-TEST(Fingerprint, is_the_same_for_messages_that_an_exchange_of_nodes_makes_alike) {
+TEST(Fingerprint, is_equal_for_messages_that_match_after_permuting_the_nodes) {
   constexpr Renaming exchange_2_and_3{0, 2, 1, 3, 4};
   EXPECT_EQ(fingerprint(vote_request(0, 1), exchange_2_and_3),
             fingerprint(vote_request(0, 2), own_names));
@@ -34,13 +34,13 @@ TEST(Inboxes, do_not_depend_on_the_order_in_which_messages_were_sent) {
   EXPECT_EQ(inboxes.without(inboxes.without(both, one), other), Inboxes::empty);
 }
 
-TEST(Search, takes_nodes_for_the_same_until_one_of_them_differs) {
+TEST(Search, treats_nodes_as_symmetric_unless_their_states_differ) {
   EXPECT_EQ(Search({.nodes = 3, .voters = 3}).exchanges(), 6);
   EXPECT_EQ(Search({.nodes = 3, .voters = 2}).exchanges(), 2);
   EXPECT_EQ(Search({.nodes = 3, .voters = 3, .prelude = "1 *"}).exchanges(), 2);
 }
 
-TEST(Search, ends_when_it_has_seen_all_that_the_limits_allow) {
+TEST(Search, terminates_after_exploring_all_states_within_the_limits) {
   const SmallWorld world{.nodes = 2, .voters = 2, .limits = {.time = 1, .elections = 1}};
   Search search{world};
   search.run(states_max);

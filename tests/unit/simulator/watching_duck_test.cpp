@@ -7,14 +7,14 @@
 #include "cluster/sim_cluster.hpp"
 #include "fake/server_impl.hpp"
 
-/// Nodes look for voters that have another address now, above all a duck that only watches.
+/// Tests how nodes, especially observers, find voters whose addresses have changed.
 namespace duckduckgoose::sim {
 namespace {
 
 using namespace std::chrono_literals;
 
-/// Three voters and a duck that only watches. Only the first voter, and nodes that are added later,
-/// may be the goose.
+/// Three voters and one observer. Only the first voter and nodes that are added later can become
+/// the goose.
 struct Watched {
   static constexpr std::size_t goose = 0;
   static constexpr std::size_t watcher = 3;
@@ -50,7 +50,7 @@ struct Watched {
     return std::ranges::any_of(members, [&](const auto& at) { return at.id == id && at.voter; });
   }
 
-  /// These nodes vote from now on, beside the goose.
+  /// Replaces the two witness voters with these nodes.
   void replace_witnesses(std::size_t first, std::size_t second) {
     for (const std::size_t place : {first, second}) {
       cluster.start(place);
@@ -63,8 +63,8 @@ struct Watched {
   SimCluster cluster{1};
 };
 
-// The goose tells the duck its new address over the old link, which is dead.
-TEST(SimCluster, a_duck_that_only_watches_finds_a_goose_whose_machine_has_another_address) {
+// The goose announces its new address to the observer over the old connection, which is dead.
+TEST(SimCluster, an_observer_finds_a_goose_whose_address_has_changed) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   it.cluster.move(it.goose);
   it.cluster.run_for(5s);
@@ -72,8 +72,8 @@ TEST(SimCluster, a_duck_that_only_watches_finds_a_goose_whose_machine_has_anothe
   EXPECT_TRUE(it.cluster.agree()) << it.cluster.status(it.watcher).cause;
 }
 
-// The other voters are dialled by the goose, and so know its new address.
-TEST(SimCluster, a_duck_that_only_watches_finds_a_goose_whose_name_still_leads_to_the_old_address) {
+// The goose connects to the other voters, so they know its new address.
+TEST(SimCluster, an_observer_finds_a_goose_whose_dns_record_is_stale) {
   Watched it{{"n1:4001", "n2:4001", "n3:4001"}};
   it.cluster.move(it.goose, 1h);
   it.cluster.run_for(3s);
@@ -82,7 +82,7 @@ TEST(SimCluster, a_duck_that_only_watches_finds_a_goose_whose_name_still_leads_t
       << it.cluster.status(it.watcher).cause;
 }
 
-TEST(SimCluster, a_duck_that_was_cut_off_from_the_goose_finds_a_voter_that_has_come_meanwhile) {
+TEST(SimCluster, a_duck_partitioned_from_the_goose_finds_a_voter_that_was_added_meanwhile) {
   Watched it;
   it.cluster.world.cut(it.cluster[it.goose].machine, it.cluster[it.watcher].machine);
   it.cluster.world.cut(it.cluster[it.watcher].machine, it.cluster[it.goose].machine);
@@ -96,7 +96,8 @@ TEST(SimCluster, a_duck_that_was_cut_off_from_the_goose_finds_a_voter_that_has_c
   EXPECT_TRUE(it.cluster.agree()) << it.cluster.status(it.watcher).cause;
 }
 
-// It was told of the new voters while there was no goose. So it does not know that they vote.
+// The observer learned of the new voters while there was no goose, so it does not know that they
+// are voters.
 void move_to_new_voters(bool goose_dies_first) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   const std::size_t first = it.cluster.add(it.settings);
@@ -123,15 +124,16 @@ void move_to_new_voters(bool goose_dies_first) {
       << it.cluster.status(it.watcher).cause;
 }
 
-TEST(SimCluster, a_duck_finds_a_goose_to_which_it_had_a_link_before_it_got_another_address) {
+TEST(SimCluster, a_duck_whose_address_has_changed_finds_a_goose_among_its_former_peers) {
   move_to_new_voters(false);
 }
 
-TEST(SimCluster, a_duck_finds_such_a_goose_also_without_a_link_to_an_old_voter) {
+TEST(SimCluster, a_duck_whose_address_has_changed_finds_the_goose_without_any_old_voter) {
   move_to_new_voters(true);
 }
 
-// Both ducks know only voters that are gone. One of them finds a new one by its --join.
+// All voters that the two ducks know of are gone. One duck finds a new voter through its --join
+// list.
 TEST(SimCluster, a_duck_finds_the_goose_through_another_duck_that_has_found_it) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   node::Settings settings = it.settings;
@@ -154,8 +156,8 @@ TEST(SimCluster, a_duck_finds_the_goose_through_another_duck_that_has_found_it) 
       << it.cluster.status(it.watcher).cause;
 }
 
-// The machines have lost their power, so they did not end their links.
-TEST(SimCluster, a_duck_leaves_a_lost_cluster_although_its_links_to_the_old_voters_seem_to_stand) {
+// The machines lost power, so they did not close their connections.
+TEST(SimCluster, a_duck_leaves_a_lost_cluster_despite_half_open_connections_to_its_voters) {
   Watched it{{"n1:4001", "n2:4001", "n3:4001"}};
   for (std::size_t place = 0; place < 3; ++place) {
     it.cluster.cut_power(place);
@@ -167,9 +169,9 @@ TEST(SimCluster, a_duck_leaves_a_lost_cluster_although_its_links_to_the_old_vote
       << it.cluster.status(it.watcher).cause;
 }
 
-// A thousand strangers may come back at the same time as the voters. Only the record tells a node
-// which of them are voters, as long as it has not looked up their names.
-TEST(SimCluster, after_a_restart_a_node_still_knows_the_addresses_of_voters_with_names) {
+// A thousand other nodes might reconnect at the same time as the voters. Until a node has resolved
+// the voters' host names, only its state file tells it which addresses belong to voters.
+TEST(SimCluster, a_restarted_node_remembers_the_ip_addresses_of_voters_with_host_names) {
   Watched it{{"n1:4001", "n2:4001", "n3:4001"}};
   it.cluster.kill(0);
   for (std::size_t other = 1; other < 4; ++other) {

@@ -25,7 +25,7 @@ World cluster(std::size_t size, std::uint64_t seed = 1) {
   return world;
 }
 
-TEST(World, has_a_goose_without_faults) {
+TEST(World, elects_a_goose_if_there_are_no_faults) {
   for (std::size_t size = 1; size <= 5; ++size) {
     const World world = cluster(size);
     EXPECT_TRUE(world.goose()) << size << " voters";
@@ -45,7 +45,7 @@ TEST(World, loses_what_a_killed_process_had_not_saved) {
   EXPECT_EQ(world.places()[goose].disk->saves, saves);
 }
 
-TEST(World, sends_nothing_before_a_slow_save_has_ended) {
+TEST(World, sends_nothing_until_a_slow_save_completes) {
   World world = cluster(3);
   const PlaceIndex goose = *world.goose();
   world.run_for(milliseconds{1});
@@ -75,8 +75,8 @@ TEST(World, hands_over_within_three_round_trips) {
   }
 }
 
-// After a power cut on all machines there is a goose within four promises.
-TEST(World, comes_back_after_a_power_cut) {
+// After all machines lose power, a goose is elected within four promises.
+TEST(World, elects_a_goose_after_a_power_outage) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     World world = cluster(5, seed);
     for (PlaceIndex place = 0; place < 5; ++place) world.kill(place, World::Keeper::is_silent);
@@ -86,8 +86,9 @@ TEST(World, comes_back_after_a_power_cut) {
   }
 }
 
-// A goose without a majority is silent after a promise and a heartbeat.
-TEST(World, silences_a_goose_without_majority) {
+// A goose without a quorum stops acting as the goose within one promise plus one heartbeat
+// interval.
+TEST(World, partitioned_goose_steps_down) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     World world = cluster(3, seed);
     const PlaceIndex goose = *world.goose();
@@ -100,8 +101,8 @@ TEST(World, silences_a_goose_without_majority) {
   }
 }
 
-// With 30 % loss there is a goose within 20 promises.
-TEST(World, elects_at_heavy_loss) {
+// With 30% packet loss, a goose is elected within 20 promises.
+TEST(World, elects_a_goose_despite_heavy_packet_loss) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     World world = cluster(5, seed);
     world.faults.lost = 300;

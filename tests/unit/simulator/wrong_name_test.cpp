@@ -5,8 +5,8 @@
 
 #include "cluster/sim_cluster.hpp"
 
-/// The name of n2 leads to the machine of n1 for a while. So n1 meets itself there, and may take
-/// that name for its own.
+/// For a while, the host name n2 resolves to n1's machine. n1 therefore reaches itself under that
+/// name, and might adopt it as its own.
 namespace duckduckgoose::sim {
 namespace {
 
@@ -41,7 +41,7 @@ struct WrongName {
     return true;
   }
   [[nodiscard]] std::string address_of(std::size_t place) { return cluster[place].node->address(); }
-  /// No two voters have the same address. n2 may go on with its numeric one.
+  /// True if each voter has its own, correct address. n2 is allowed to keep using its IP address.
   [[nodiscard]] bool addresses_are_right() {
     std::set<std::string> all;
     for (const auto& it : cluster.status(*cluster.goose()).members) all.insert(it.address);
@@ -55,7 +55,7 @@ struct WrongName {
   bool was_wrong = false;
 };
 
-TEST(WrongName, is_given_up_when_it_leads_to_its_own_node_again) {
+TEST(WrongName, is_dropped_once_dns_is_corrected) {
   int wrong = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     WrongName it{seed};
@@ -68,7 +68,7 @@ TEST(WrongName, is_given_up_when_it_leads_to_its_own_node_again) {
   EXPECT_GT(wrong, 0) << "no node has taken a wrong name: test nothing";
 }
 
-// The new nodes ask n1, which is in a cluster whose only voter seems to be at n2.
+// The new nodes contact n1, whose cluster has a single voter that appears to be at n2.
 TEST(WrongName, does_not_keep_new_nodes_out_of_a_recovered_cluster) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     WrongName it{seed};
@@ -85,9 +85,9 @@ TEST(WrongName, does_not_keep_new_nodes_out_of_a_recovered_cluster) {
   }
 }
 
-// The voters have lost their disks one after the other. So all nodes only watch a dead cluster, and
-// no name leads to the address at which n2 voted.
-TEST(WrongName, does_not_lead_back_to_a_dead_cluster) {
+// The voters lose their disks one at a time. All nodes end up as observers of a dead cluster, and
+// no host name matches the address under which n2 was a voter.
+TEST(WrongName, does_not_trap_nodes_in_a_dead_cluster) {
   int numeric = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     WrongName it{seed};
