@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 constexpr const char* proof = "it is dead";
 constexpr const char* thanks = "taken";
 
-/// A place on loopback where a voter may listen.
+/// A listening socket on loopback that stands in for one address of a voter.
 class Place {
  public:
   Place() : listener_{::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)} {
@@ -38,7 +38,7 @@ class Place {
   [[nodiscard]] const std::string& address() const { return address_; }
   void leave() { listener_.close(); }
 
-  /// The bytes that a caller has sent. Empty if nobody has called, or has sent anything.
+  /// Returns the bytes received from a client. Empty if no client has connected or sent anything.
   [[nodiscard]] std::string heard() {
     if (!caller_.is_open()) caller_ = Descriptor{accept(listener_.get(), nullptr, nullptr)};
     std::array<char, 64> bytes{};
@@ -57,7 +57,7 @@ class Place {
   std::string address_;
 };
 
-/// A proof for these voters, each with the places where it may be.
+/// Builds a proof for these voters, each given as a list of its candidate addresses.
 keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
   keeper::Proof made{.request = proof, .response = thanks, .voters = {}};
   for (const auto& places : voters) {
@@ -67,7 +67,7 @@ keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
   return made;
 }
 
-/// Waits until a socket is ready or the next place has its turn, and returns which voters are done.
+/// Waits until a socket is ready or the next address is due to be tried, and returns the progress.
 Host::Progress resume(DeathNotice& notice) {
   std::vector<pollfd> waits;
   notice.add_to(waits);
@@ -77,7 +77,7 @@ Host::Progress resume(DeathNotice& notice) {
   return notice.resume();
 }
 
-TEST(DeathNotice, tells_each_voter_once_where_the_first_place_answers) {
+TEST(DeathNotice, notifies_each_voter_once_if_its_first_address_responds) {
   Place first;
   Place other;
   Place second;
@@ -101,7 +101,7 @@ TEST(DeathNotice, tells_each_voter_once_where_the_first_place_answers) {
   EXPECT_TRUE(other.heard().empty() || !was_quick);
 }
 
-TEST(DeathNotice, takes_an_answer_that_comes_in_two_packets) {
+TEST(DeathNotice, accepts_a_response_split_across_two_packets) {
   Place there;
   DeathNotice notice;
   notice.set(proof_for({{&there}}));
@@ -113,7 +113,7 @@ TEST(DeathNotice, takes_an_answer_that_comes_in_two_packets) {
   EXPECT_EQ(resume(notice).accepted, 1U);
 }
 
-TEST(DeathNotice, tries_the_next_place_at_once_if_one_refuses) {
+TEST(DeathNotice, tries_the_next_address_immediately_if_one_refuses_the_connection) {
   Place gone;
   Place there;
   DeathNotice notice;
@@ -125,7 +125,7 @@ TEST(DeathNotice, tries_the_next_place_at_once_if_one_refuses) {
   EXPECT_EQ(resume(notice).accepted, 1U);
 }
 
-TEST(DeathNotice, tries_the_next_place_beside_one_that_does_not_answer) {
+TEST(DeathNotice, tries_the_next_address_in_parallel_if_one_does_not_respond) {
   Place slow;
   Place there;
   DeathNotice notice;
@@ -137,13 +137,13 @@ TEST(DeathNotice, tries_the_next_place_beside_one_that_does_not_answer) {
   while ((heard = there.heard()).empty()) EXPECT_EQ(resume(notice).settled, 0U);
   EXPECT_EQ(heard, proof);
   EXPECT_GE(os::now() - began, DeathNotice::timeout);
-  slow.answer(thanks);  // a late answer counts, too
+  slow.answer(thanks);  // a late response still counts
   const Host::Progress done = resume(notice);
   EXPECT_EQ(done.accepted, 1U);
   EXPECT_EQ(done.settled, 1U);
 }
 
-TEST(DeathNotice, gives_up_a_voter_whose_places_have_all_failed) {
+TEST(DeathNotice, gives_up_on_a_voter_once_all_its_addresses_have_failed) {
   Place gone;
   Place foreign;
   DeathNotice notice;

@@ -20,11 +20,11 @@ using keeper::ProgramKind;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-/// One keeper and its node on a fake machine. The test decides what happens between any two
-/// calls of the keeper, which no real process can do.
+/// A keeper and its node on a fake machine. The test controls what happens between any two calls
+/// that the keeper makes, which is impossible with real processes.
 class Scene final : public Host {
  public:
-  /// `warm`: as os::Workload has it.
+  /// For `warm`, see os::Workload.
   explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {}) {
     world_.add_machine("10.0.0.1");
     keeper_process_ = world_.visit(0, [this] { return world_.begin_process(); });
@@ -47,13 +47,13 @@ class Scene final : public Host {
     });
   }
 
-  /// The keeper reads these messages in one turn.
+  /// The keeper reads all of these messages in one loop iteration.
   void hear(std::vector<keeper::FromNode> messages) {
     for (const keeper::FromNode& it : messages) messages_.push_back(encode(it));
     run_once();
   }
-  /// The node says this after the keeper has read its messages, and dies before the keeper looks
-  /// for dead children.
+  /// The node sends `last_word` after the keeper has read its messages, and dies before the keeper
+  /// checks for dead children.
   void die_after(const keeper::FromNode& last_word) {
     last_word_ = encode(last_word);
     run_once();
@@ -71,14 +71,14 @@ class Scene final : public Host {
       return fake::Behaviour{.runs_for = time};
     };
   }
-  /// The command runs until a signal ends it.
+  /// Sets how the hooks behave. The command runs until a signal stops it.
   void let_hooks(fake::Behaviour behaviour, std::optional<Duration> command_stops_after) {
     world_.programs.behaviour = [=](const fake::Program& program) {
       if (program.what.argv.back() != "command") return behaviour;
       return fake::Behaviour{.stops_after = command_stops_after};
     };
   }
-  /// Takes a turn every millisecond.
+  /// Runs the keeper's loop once per millisecond for `time`.
   void go_on_for(Duration time) {
     for (const Instant end = now() + time; now() < end;) take_turn_at(now() + 1ms);
   }
@@ -136,13 +136,14 @@ class Scene final : public Host {
   std::deque<int> signals_;
   std::deque<std::string> messages_;
   pid_t last_program_ = 0;
-  std::string message_;  ///< The one that is being read.
+  std::string message_;  ///< The message that is being read.
   std::optional<std::string> last_word_;
   std::optional<Keeper> keeper_;
 };
 
-// Between the look at the messages and the look at the children a node can give a hold, and die.
-TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_it_tells_the_voters) {
+// A node can grant a hold and die after the keeper has read its messages but before the keeper
+// checks for dead children.
+TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_notifying_the_voters) {
   Scene scene;
   const Instant began = scene.now();
   scene.hear({keeper::Proof{.request = "it is dead", .response = "taken", .voters = {{"a place"}}},
@@ -155,9 +156,9 @@ TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_it_tells_the_voters) 
   EXPECT_EQ(scene.released_at, began + 500ms);
 }
 
-// A keeper that stood still reads the messages of two tenures at once. The node asks for the
-// command of the second one only after the on-goose hook.
-TEST(Keeper, starts_nothing_that_was_due_in_an_earlier_tenure) {
+// A keeper that was stalled reads the messages of two tenures in one batch. In the second tenure,
+// the node requests the command only after the on-goose hook has run.
+TEST(Keeper, does_not_start_a_program_requested_in_an_earlier_tenure) {
   Scene scene{{"command"}};
   const keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms};
   scene.hear({beat, keeper::StartProgram{ProgramKind::command}, keeper::BeginWork{}});
@@ -166,7 +167,7 @@ TEST(Keeper, starts_nothing_that_was_due_in_an_earlier_tenure) {
   EXPECT_THAT(scene.programs, ElementsAre("on-goose starts"));
 }
 
-TEST(Keeper, never_kills_a_process_that_got_the_id_of_an_ended_command) {
+TEST(Keeper, never_kills_a_process_that_reuses_the_pid_of_an_exited_command) {
   Scene scene{{"command"}};
   scene.let_programs_end_after(1ms);
   const keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms};
@@ -183,7 +184,7 @@ TEST(Keeper, never_kills_a_process_that_got_the_id_of_an_ended_command) {
   EXPECT_TRUE(scene.all_programs().is_of_others(id)) << "it was killed";
 }
 
-/// A standby during the on-duck hook of a turn.
+/// A warm standby whose tenure has just ended, and whose on-duck hook is running.
 struct Standby {
   explicit Standby(fake::Behaviour hook, std::optional<Duration> command_stops_after = 0ms) {
     scene.let_hooks(hook, command_stops_after);
@@ -198,13 +199,13 @@ struct Standby {
   keeper::WorkBegan work{.grace = 250ms, .last_hook = 2s, .is_warm = true};
 };
 
-TEST(KeeperOfStandby, lets_it_run_if_the_hook_succeeds) {
+TEST(KeeperOfStandby, leaves_the_command_running_if_the_hook_succeeds) {
   Standby it{{.runs_for = 10ms}};
   it.scene.go_on_for(600ms);
   EXPECT_THAT(it.scene.programs, ElementsAre("on-duck ends"));
 }
 
-TEST(KeeperOfStandby, ends_it_if_the_hook_fails_and_can_start_it_again) {
+TEST(KeeperOfStandby, stops_the_command_if_the_hook_fails_and_can_restart_it) {
   Standby it{{.runs_for = 10ms, .exit_code = 1}};
   it.scene.go_on_for(50ms);
   EXPECT_THAT(it.scene.programs, ElementsAre("on-duck ends", "command ends"));
@@ -213,7 +214,7 @@ TEST(KeeperOfStandby, ends_it_if_the_hook_fails_and_can_start_it_again) {
   EXPECT_EQ(it.scene.programs.back(), "command starts");
 }
 
-TEST(KeeperOfStandby, kills_it_with_the_hook_that_is_late) {
+TEST(KeeperOfStandby, kills_the_command_and_the_hook_if_the_hook_is_too_slow) {
   Standby it{{}, std::nullopt};
   it.scene.go_on_for(490ms);
   EXPECT_THAT(it.scene.programs, IsEmpty());
@@ -221,8 +222,8 @@ TEST(KeeperOfStandby, kills_it_with_the_hook_that_is_late) {
   EXPECT_THAT(it.scene.programs, testing::UnorderedElementsAre("on-duck ends", "command ends"));
 }
 
-// The hook may stop the server, and then prepare its next start.
-TEST(KeeperOfStandby, lets_the_hook_finish_that_has_ended_the_command) {
+// The hook might stop the server and then prepare its next start.
+TEST(KeeperOfStandby, lets_the_hook_finish_after_the_command_has_exited) {
   Standby it{{.runs_for = 100ms}};
   it.scene.hear({keeper::KillProgram{ProgramKind::command}});
   it.scene.go_on_for(50ms);
@@ -231,8 +232,8 @@ TEST(KeeperOfStandby, lets_the_hook_finish_that_has_ended_the_command) {
   EXPECT_EQ(it.scene.programs.back(), "on-duck ends");
 }
 
-// The keeper stood still, and its node has killed both meanwhile.
-TEST(KeeperOfStandby, reports_its_exit_although_a_hook_has_ended_with_it) {
+// While the keeper was stalled, its node killed both the command and the hook.
+TEST(KeeperOfStandby, reports_the_exit_of_the_command_even_if_a_hook_died_with_it) {
   Scene scene{{"command"}, 2s};
   scene.let_hooks({.stops_after = std::nullopt}, 0ms);
   scene.hear({StartWarmCommand{}});
@@ -245,7 +246,7 @@ TEST(KeeperOfStandby, reports_its_exit_although_a_hook_has_ended_with_it) {
   EXPECT_THAT(scene.exits, testing::Contains(ProgramKind::command));
 }
 
-TEST(KeeperOfStandby, ends_it_if_the_node_has_died_during_a_hook) {
+TEST(KeeperOfStandby, stops_the_command_after_the_hook_if_the_node_exits_meanwhile) {
   Scene scene{{"command"}, 2s};
   scene.let_hooks({.runs_for = 10ms}, 0ms);
   scene.hear({keeper::Beat{}, keeper::StartWarmCommand{},
@@ -253,12 +254,12 @@ TEST(KeeperOfStandby, ends_it_if_the_node_has_died_during_a_hook) {
   scene.go_on_for(1ms);
   scene.die_after(keeper::CleanExit{});
   scene.take_turn_at(scene.now() + 20ms);
-  scene.take_turn_at(scene.now() + 1ms);  // it has ended
+  scene.take_turn_at(scene.now() + 1ms);  // the command has exited by now
   EXPECT_THAT(scene.programs,
               ElementsAre("command starts", "on-duck starts", "on-duck ends", "command ends"));
 }
 
-TEST(KeeperOfStandby, kills_it_after_the_node_if_it_does_not_end) {
+TEST(KeeperOfStandby, kills_a_command_that_ignores_sigterm_after_the_node_exits) {
   Scene scene{{"command"}, 2s};
   scene.let_hooks({}, std::nullopt);
   scene.hear({keeper::Beat{}, keeper::StartWarmCommand{}});

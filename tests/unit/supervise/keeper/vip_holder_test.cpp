@@ -18,8 +18,8 @@ namespace {
 using namespace std::chrono_literals;
 using testing::ElementsAre;
 
-/// The clock of a keeper, which a test moves while the kernel sets an address. The class VipHolder
-/// uses nothing else of its host.
+/// A Host that provides only a clock, which is all that VipHolder needs. A test can advance it
+/// while the kernel is adding an address.
 struct Clock final : Host {
   [[nodiscard]] Instant now() const override { return time; }
   [[nodiscard]] pid_t id() const override { return 1; }
@@ -56,7 +56,7 @@ struct AddressesOfKeeper : ::testing::Test {
             .addresses = {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = is_guarded}},
             .containment = *os::Containment::choose({}, "a run")};
   }
-  /// The keeper takes a turn at this time.
+  /// Runs one iteration of the keeper's loop at `at`, with `left` remaining of the lease.
   void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
     world.run_until(began + at);
     clock.time = began + at;
@@ -73,8 +73,8 @@ struct AddressesOfKeeper : ::testing::Test {
   std::function<void()> on_change{};
 };
 
-TEST_F(AddressesOfKeeper, go_again_if_the_lease_has_ended_while_the_kernel_set_them) {
-  on_change = [this] { clock.time += 1s; };  // this process stood still
+TEST_F(AddressesOfKeeper, are_removed_if_the_lease_expired_while_they_were_being_added) {
+  on_change = [this] { clock.time += 1s; };  // simulates a stall of this process
   VipHolder addresses{clock, workload(false)};
   addresses.want({});
   maintain(addresses, 0s);
@@ -99,7 +99,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
   EXPECT_EQ(announcements_between(30s, 45s), 0);
 }
 
-TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them) {
+TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
   VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
@@ -112,7 +112,7 @@ TEST_F(AddressesOfKeeper, are_closed_after_half_a_promise_if_nobody_renews_them)
   EXPECT_THAT(had_it, ElementsAre(true, false, true));
 }
 
-TEST_F(AddressesOfKeeper, are_not_opened_when_little_is_left_of_the_lease) {
+TEST_F(AddressesOfKeeper, are_not_renewed_when_the_lease_is_about_to_expire) {
   VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
@@ -122,7 +122,7 @@ TEST_F(AddressesOfKeeper, are_not_opened_when_little_is_left_of_the_lease) {
 }
 
 // The lifetime of the address is much shorter than a long promise.
-TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
+TEST_F(AddressesOfKeeper, are_renewed_in_time_even_with_a_long_promise) {
   VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0s, 59s, 60s);
@@ -134,9 +134,9 @@ TEST_F(AddressesOfKeeper, stay_here_also_with_a_long_promise) {
   EXPECT_THAT(had_it, ElementsAre(true));
 }
 
-/// The lease is not renewed any more, and the keeper only takes the turns that it must.
+/// The lease is no longer being renewed, and the keeper wakes up only when it has to.
 struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Duration> {
-  /// How much is left of the lease when the address goes.
+  /// Returns how much of the lease remains when the address goes down.
   Duration left_at_end(bool is_guarded) {
     const Duration promise = GetParam();
     std::optional<Instant> gone_at;
@@ -153,13 +153,13 @@ struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Dur
   }
 };
 
-TEST_P(AddressesInLastLease, stay_until_the_command_has_to_end_and_not_beyond_the_lease) {
+TEST_P(AddressesInLastLease, stay_up_until_sigterm_is_due_but_not_past_the_lease) {
   const Duration left = left_at_end(true);
   EXPECT_GT(left, 0s);
   EXPECT_LT(left, std::min<Duration>(keeper::grace_default(GetParam()), 500ms));
 }
 
-TEST_P(AddressesInLastLease, stay_as_long_as_possible_without_a_guard) {
+TEST_P(AddressesInLastLease, stay_up_as_long_as_possible_if_unguarded) {
   const Duration left = left_at_end(false);
   EXPECT_GE(left, -keeper::address_linger(GetParam()));
   EXPECT_LT(left, 1400ms);
@@ -168,8 +168,8 @@ TEST_P(AddressesInLastLease, stay_as_long_as_possible_without_a_guard) {
 INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
                          testing::Values(1s, 2s, 5s, 10s, 60s, 10min));
 
-// Otherwise the keeper would take one turn after the other, without a pause.
-TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {
+// Otherwise the keeper would spin in a busy loop.
+TEST_F(AddressesOfKeeper, request_no_immediate_wake_up_while_the_lease_is_too_short) {
   VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms, 500ms);
@@ -179,7 +179,7 @@ TEST_F(AddressesOfKeeper, wait_for_the_lease_without_a_turn_at_once) {
   EXPECT_GT(*addresses.wake_at(), clock.time);
 }
 
-TEST_F(AddressesOfKeeper, come_back_if_somebody_has_removed_the_rules_and_are_guarded_again) {
+TEST_F(AddressesOfKeeper, are_restored_and_guarded_again_if_the_nftables_rules_are_removed) {
   VipHolder addresses{clock, workload(true)};
   addresses.want({});
   maintain(addresses, 0ms);
@@ -189,8 +189,8 @@ TEST_F(AddressesOfKeeper, come_back_if_somebody_has_removed_the_rules_and_are_gu
   EXPECT_TRUE(addresses.are_here());
 }
 
-// Otherwise the neighbours would go on to send to the machine that had them meanwhile.
-TEST_F(AddressesOfKeeper, are_announced_each_time_that_they_come) {
+// Otherwise the neighbours would keep sending to the machine that had the addresses in between.
+TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   VipHolder addresses{clock, workload(true)};
   for (const Duration came : {0s, 10s}) {
     addresses.want({});
@@ -221,8 +221,8 @@ TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
   EXPECT_EQ(announcements, 1);
 }
 
-/// The kernel of another machine keeps the address for longer than it should.
-TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
+/// Another machine's kernel keeps the address for longer than it should.
+TEST_F(AddressesOfKeeper, are_not_added_while_another_machine_responds_to_probes) {
   world.addresses.keep(1, "10.0.0.5", 1min);
   VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
@@ -233,7 +233,7 @@ TEST_F(AddressesOfKeeper, wait_as_long_as_a_neighbour_answers) {
   EXPECT_TRUE(addresses.are_here());
 }
 
-TEST_F(AddressesOfKeeper, do_not_wait_for_an_answer_after_the_time_that_others_may_need) {
+TEST_F(AddressesOfKeeper, are_added_after_the_linger_time_if_no_probe_is_answered) {
   VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at <= 1440ms; at += 10ms) maintain(addresses, at);
@@ -242,7 +242,7 @@ TEST_F(AddressesOfKeeper, do_not_wait_for_an_answer_after_the_time_that_others_m
   EXPECT_TRUE(addresses.are_here());
 }
 
-TEST_F(AddressesOfKeeper, do_not_wait_for_a_neighbour_for_ever) {
+TEST_F(AddressesOfKeeper, are_added_eventually_even_if_another_machine_keeps_responding) {
   world.addresses.keep(1, "10.0.0.5", 1min);
   VipHolder addresses{clock, workload(false)};
   addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});

@@ -5,8 +5,8 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-// The times that docs/safety.md names.
-TEST(KeeperCore, has_the_times_that_are_documented) {
+// These values are documented in docs/safety.md.
+TEST(KeeperCore, timeouts_match_the_documentation) {
   EXPECT_EQ(leader_hang_timeout(1s), 250ms);
   EXPECT_EQ(leader_hang_timeout(50ms), 25ms);
   EXPECT_EQ(grace_default(1s), 250ms);
@@ -15,15 +15,15 @@ TEST(KeeperCore, has_the_times_that_are_documented) {
   EXPECT_EQ(release_timeout(promise_min), 50ms);
 }
 
-// Only the proof that a node is dead ends the promises to it early.
-TEST(KeeperCore, releases_when_the_node_is_dead) {
+// The voters end their promises early only if they have proof that the node is dead.
+TEST(KeeperCore, sends_the_release_when_the_node_dies) {
   Scene keeper;
   EXPECT_EQ(keeper.give(0ms, Voters{2}), "");
   EXPECT_EQ(keeper.give(10ms, as_goose(900ms)), "");
   EXPECT_EQ(keeper.give(50ms, NodeEnded{}), "release");
 }
 
-TEST(KeeperCore, ends_when_one_voter_has_answered_and_no_other_will) {
+TEST(KeeperCore, exits_once_one_voter_has_acked_and_the_others_are_unreachable) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, NodeEnded{});
@@ -32,7 +32,7 @@ TEST(KeeperCore, ends_when_one_voter_has_answered_and_no_other_will) {
   EXPECT_EQ(keeper.give(3ms, VoterSettled{}), "end");
 }
 
-TEST(KeeperCore, does_not_wait_long_for_voters_that_cannot_be_reached) {
+TEST(KeeperCore, gives_up_on_unreachable_voters_after_the_release_timeout) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, NodeEnded{});
@@ -41,7 +41,7 @@ TEST(KeeperCore, does_not_wait_long_for_voters_that_cannot_be_reached) {
   EXPECT_EQ(keeper.run(1s), "[501] end");
 }
 
-TEST(KeeperCore, ends_at_once_if_no_other_node_votes) {
+TEST(KeeperCore, exits_immediately_if_there_are_no_other_voters) {
   Scene keeper;
   keeper.give(0ms, as_goose(900ms));
   EXPECT_EQ(keeper.give(1ms, NodeEnded{}), "end");
@@ -54,15 +54,15 @@ TEST(KeeperCore, does_not_report_the_death_of_a_node_that_has_released_its_lease
   EXPECT_EQ(keeper.give(2ms, NodeEnded{}), "end");
 }
 
-// A node that has said nothing yet may be loading its record, or waiting for a name server.
-TEST(KeeperCore, lets_a_node_start_for_as_long_as_it_takes) {
+// A node that has sent nothing yet might be loading its state file or waiting for DNS.
+TEST(KeeperCore, sets_no_timeout_while_the_node_is_starting) {
   Scene keeper;
   EXPECT_EQ(keeper.give(0ms, Voters{2}), "");
   EXPECT_FALSE(keeper.wake_at());
 }
 
-/// The orders of the keeper if it sees this state of its node at each wake-up from 100 ms on. The
-/// node was last heard at 100 ms, and has had a core for `share` percent of the time since then.
+/// Returns the keeper's effects until `end` if it finds its node in `state` at every wake-up. The
+/// node sent its last beat at 100 ms, and has used `share` percent of a CPU since then.
 std::string watched(ProcessSample::State state, int share, Duration end) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
@@ -79,33 +79,33 @@ TEST(KeeperCore, kills_a_stopped_or_sleeping_goose_within_a_quarter_of_the_promi
   EXPECT_EQ(watched(ProcessSample::State::asleep, 0, 5s), "[350] kill node");
 }
 
-TEST(KeeperCore, kills_an_endless_loop_also_when_others_want_its_core) {
+TEST(KeeperCore, kills_a_goose_in_an_infinite_loop_even_on_a_contended_cpu) {
   EXPECT_EQ(watched(ProcessSample::State::ready, 100, 5s), "[350] kill node");
   EXPECT_EQ(watched(ProcessSample::State::ready, 20, 5s), "[350] kill node");
   EXPECT_EQ(watched(ProcessSample::State::ready, 5, 5s), "[725] kill node");
 }
 
-TEST(KeeperCore, leaves_a_goose_alone_that_waits_for_a_core_or_for_a_disk) {
+TEST(KeeperCore, tolerates_a_goose_that_waits_for_cpu_or_disk_for_up_to_a_minute) {
   EXPECT_EQ(watched(ProcessSample::State::ready, 0, 50s), "");
   EXPECT_EQ(watched(ProcessSample::State::ready, 0, 2min), "[60100] kill node")
       << "every wait has a limit";
   EXPECT_EQ(watched(ProcessSample::State::blocked, 0, 50s), "");
 }
 
-TEST(KeeperCore, counts_no_time_before_the_last_message) {
+TEST(KeeperCore, ignores_cpu_time_used_before_the_last_beat) {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 5h}; });
   keeper.give(0ms, Voters{2});
   keeper.give(0ms, as_goose(1000ms));
   keeper.give(0ms, Tick{});
-  keeper.sees(
-      [](Instant) { return ProcessSample{ProcessSample::State::ready, 6h}; });  // a long time ago
+  // The extra hour of CPU time was used before the next beat.
+  keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 6h}; });
   keeper.give(100ms, as_goose(1080ms));
   keeper.give(100ms, Tick{});
   EXPECT_EQ(keeper.run(10s), "");
 }
 
-TEST(KeeperCore, is_patient_with_a_goose_that_nobody_could_follow) {
+TEST(KeeperCore, uses_the_long_hang_timeout_for_a_goose_without_other_voters) {
   Scene keeper;
   keeper.give(10ms, as_goose(1000ms));
   EXPECT_EQ(keeper.run(20s), "[10010] kill node");
@@ -120,37 +120,37 @@ TEST(KeeperCore, kills_a_goose_that_hangs) {
   EXPECT_EQ(keeper.give(5s, NodeEnded{}), "release");
 }
 
-// If SIGKILL does not end the node, there is no proof of its death, and the promise has to run out.
-TEST(KeeperCore, releases_nothing_before_the_node_is_dead) {
+// If the node survives SIGKILL, there is no proof of its death, so the promise must expire.
+TEST(KeeperCore, sends_no_release_until_the_node_is_confirmed_dead) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(1h), "[350] kill node");
 }
 
-TEST(KeeperCore, has_more_patience_with_a_duck) {
+TEST(KeeperCore, uses_the_long_hang_timeout_for_a_duck) {
   Scene keeper;
   keeper.give(0ms, as_duck());
   EXPECT_EQ(keeper.run(1min), "[10000] kill node");
 }
 
-TEST(KeeperCore, leaves_a_node_alone_that_goes_on_speaking) {
+TEST(KeeperCore, does_not_kill_a_node_that_keeps_sending_beats) {
   Scene keeper;
   for (Duration now = 0ms; now < 2s; now += 200ms) {
     EXPECT_EQ(keeper.give(now, as_goose(now + 900ms)), "");
   }
 }
 
-// A keeper that was late itself cannot know whether its node was silent.
-TEST(KeeperCore, kills_nobody_when_it_was_late_itself) {
+// If the keeper was stalled, the node might have been stalled too, so its silence proves nothing.
+TEST(KeeperCore, restarts_the_hang_timeout_after_waking_up_late) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
-  keeper.give(100ms, as_goose(1080ms));  // silent from 350 ms on
+  keeper.give(100ms, as_goose(1080ms));  // considered hung at 350 ms
   EXPECT_EQ(keeper.give_alone(500ms, Tick{}), "");
   EXPECT_EQ(keeper.run(5s), "[750] kill node");
 }
 
-TEST(KeeperCore, that_wakes_a_little_late_still_counts_the_silence) {
+TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, as_goose(1080ms));
@@ -158,9 +158,9 @@ TEST(KeeperCore, that_wakes_a_little_late_still_counts_the_silence) {
   EXPECT_EQ(keeper.give_alone(399ms, Tick{}), "kill node");
 }
 
-// The whole machine stands still, and goes on just after the goose should have spoken. Only its own
-// lateness tells the keeper that the node does not hang.
-TEST(KeeperCore, kills_nobody_after_a_pause_of_any_length) {
+// The whole machine is paused, and resumes just after the goose's next beat was due. Only its own
+// late wake-up tells the keeper that the node is not hung.
+TEST(KeeperCore, does_not_kill_the_node_after_a_machine_pause_of_any_length) {
   for (Duration pause = 10ms; pause < 1s; pause += 10ms) {
     Scene keeper;
     keeper.give(0ms, Voters{2});
@@ -172,16 +172,16 @@ TEST(KeeperCore, kills_nobody_after_a_pause_of_any_length) {
   }
 }
 
-TEST(KeeperCore, gives_a_goose_some_time_however_short_the_promise) {
+TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, Beat{.promise = 50ms, .lease_end = at(148ms)});
   EXPECT_EQ(keeper.run(5s), "[125] kill node");
 }
 
-// A goose is never killed because of a save that ends before the lease does. If the save takes
-// longer, the node is no goose any more, and may live.
-TEST(KeeperCore, waits_for_a_save_however_long_the_lease_lasts) {
+// A goose is never killed for a save that completes within its lease. If the save takes longer, the
+// node is no longer the goose, so there is no need to kill it.
+TEST(KeeperCore, waits_for_a_save_that_outlasts_the_lease) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, as_goose(1000ms));
@@ -191,14 +191,14 @@ TEST(KeeperCore, waits_for_a_save_however_long_the_lease_lasts) {
   EXPECT_EQ(keeper.run(9s), "[5250] kill node");
 }
 
-TEST(KeeperCore, does_not_wait_for_a_save_for_ever) {
+TEST(KeeperCore, kills_a_node_whose_save_never_completes) {
   Scene keeper;
   keeper.give(100ms, as_goose(1000ms));
   keeper.give(110ms, Saving{at(1080ms)});
   EXPECT_EQ(keeper.run(1min), "[10110] kill node");
 }
 
-TEST(KeeperCore, waits_for_a_save_until_a_long_lease_ends) {
+TEST(KeeperCore, waits_for_a_save_until_a_long_lease_expires) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(100ms, Beat{.promise = 1min, .lease_end = at(59s)});
@@ -207,8 +207,8 @@ TEST(KeeperCore, waits_for_a_save_until_a_long_lease_ends) {
   EXPECT_EQ(keeper.run(1min), "[59000] kill node");
 }
 
-// A candidate that saves its own vote is no goose yet.
-TEST(KeeperCore, waits_for_the_save_of_a_duck) {
+// A candidate that is saving its own vote is not the goose yet.
+TEST(KeeperCore, waits_for_a_slow_save_on_a_duck) {
   Scene keeper;
   keeper.give(0ms, as_duck());
   keeper.give(1s, Saving{});
@@ -217,8 +217,8 @@ TEST(KeeperCore, waits_for_the_save_of_a_duck) {
   EXPECT_EQ(keeper.run(18s), "");
 }
 
-// The keeper waits for the end of each hold, in whatever tenure it was given.
-TEST(KeeperCore, waits_for_the_end_of_a_hold) {
+// The keeper waits for every hold, even one granted in an earlier tenure.
+TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, as_goose(900ms));
@@ -230,9 +230,9 @@ TEST(KeeperCore, waits_for_the_end_of_a_hold) {
   EXPECT_EQ(keeper.run(5s), "[700] release; [1200] end");
 }
 
-// The node tells its keeper of a hold before it answers. But the keeper may read that only after it
-// has learnt of the node's death.
-TEST(KeeperCore, waits_for_a_hold_that_it_reads_late) {
+// The node tells its keeper about a hold before granting it, but the keeper might read that message
+// only after it has learned of the node's death.
+TEST(KeeperCore, honours_a_hold_that_it_reads_after_the_node_has_died) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, Held{at(50ms)});
@@ -241,7 +241,7 @@ TEST(KeeperCore, waits_for_a_hold_that_it_reads_late) {
   EXPECT_EQ(keeper.run(5s), "[300] release; [800] end");
 }
 
-TEST(KeeperCore, kills_at_once_for_an_impatient_operator) {
+TEST(KeeperCore, kills_the_node_immediately_on_a_second_stop_signal) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, as_goose(900ms));
@@ -249,8 +249,8 @@ TEST(KeeperCore, kills_at_once_for_an_impatient_operator) {
   EXPECT_EQ(keeper.give(11ms, NodeEnded{}), "release");
 }
 
-// To end without a Release is always safe, because the promise runs out.
-TEST(KeeperCore, waits_for_no_hold_with_an_impatient_operator) {
+// Exiting without a Release is always safe, because the promise expires on its own.
+TEST(KeeperCore, exits_without_a_release_on_a_second_stop_signal_during_a_hold) {
   Scene keeper;
   keeper.give(0ms, Voters{2});
   keeper.give(1ms, as_goose(900ms));
@@ -259,7 +259,7 @@ TEST(KeeperCore, waits_for_no_hold_with_an_impatient_operator) {
   EXPECT_EQ(keeper.give(11ms, NodeEnded{}), "end");
 }
 
-TEST(KeeperCore, waits_for_nothing_with_a_very_impatient_operator) {
+TEST(KeeperCore, exits_without_waiting_for_the_node_on_a_third_stop_signal) {
   Scene keeper;
   keeper.give(1ms, as_goose(900ms));
   EXPECT_EQ(keeper.give(10ms, EndNow{}), "kill node");

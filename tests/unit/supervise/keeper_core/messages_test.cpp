@@ -7,7 +7,7 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-TEST(FromNode, arrives_as_it_was_sent) {
+TEST(FromNode, messages_round_trip) {
   const auto beat = decode_from_node(encode(FromNode{as_goose(7ms)}));
   ASSERT_TRUE(beat && std::holds_alternative<Beat>(*beat));
   EXPECT_EQ(std::get<Beat>(*beat).promise, promise);
@@ -48,7 +48,7 @@ TEST(FromNode, arrives_as_it_was_sent) {
   ASSERT_TRUE(reply && std::holds_alternative<StopRequested>(*reply));
 }
 
-TEST(FromNode, cannot_be_decoded_when_it_is_cut_or_too_long) {
+TEST(FromNode, truncated_overlong_and_unknown_messages_are_rejected) {
   const Proof to_nobody{"request", "", {}};
   for (const FromNode& message :
        {FromNode{as_goose(7ms)}, FromNode{Proof{to_nobody.request, "", {{"place"}}}}}) {

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 inline Instant at(Duration since) { return Instant{since}; }
 
-/// The orders of one step, in words: "kill node, end work". Empty if there are none.
+/// Describes the effects of one step, such as "kill node, end work". Empty if there are none.
 inline std::string words(const Effects& orders) {
   std::string text;
   const auto add = [&](bool is_so, const char* word) {
@@ -34,21 +34,21 @@ inline std::string words(const Effects& orders) {
   return text;
 }
 
-/// A keeper that wakes whenever it has asked for that, and returns its orders in words.
+/// Drives a KeeperCore, waking it at the times that it requests, and returns its effects as text.
 class Scene {
  public:
-  /// Runs until `now`, and then gives the event.
+  /// Runs until `now`, and then delivers the event.
   std::string give(Duration now, const Event& event) {
     std::string text = run(now - 1us);
     const std::string more = give_alone(now, event);
     return text.empty() || more.empty() ? text + more : text + "; " + more;
   }
 
-  /// Sets the state in which the keeper sees its node from now on. Without this the keeper sees
-  /// nothing.
+  /// Sets the process state that the keeper observes for its node from now on. By default, no state
+  /// is available.
   void sees(std::function<ProcessSample(Instant now)> sample) { sight_ = std::move(sample); }
 
-  /// Gives the event without any wake-up before it: the keeper was held up until `now`.
+  /// Delivers the event without any earlier wake-up, as if the keeper had been stalled until `now`.
   std::string give_alone(Duration now, const Event& event) {
     const bool looks = std::holds_alternative<Tick>(event);
     const Effects orders = core_.step(at(now), looks ? Event{tick(at(now))} : event);
@@ -56,7 +56,7 @@ class Scene {
     return words(orders);
   }
 
-  /// Wakes the keeper whenever that is due, until `end`. Returns "[275ms] kill node", for example.
+  /// Performs all wake-ups that are due until `end`. Returns text such as "[275] kill node".
   std::string run(Duration end) {
     std::string text;
     while (wake_at_ && *wake_at_ <= at(end)) {

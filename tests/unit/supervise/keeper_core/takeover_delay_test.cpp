@@ -5,8 +5,8 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// A runner whose lease ends at 1,000 ms has 20 s more to stop, and 5 s of them are for its hook.
-/// It waits for a core all the time, so its keeper does not take it for hung.
+/// A runner whose lease expires at 1,000 ms has another 20 s to stop, of which 5 s are reserved for
+/// its hook. It is always waiting for a CPU, so its keeper does not consider it hung.
 Scene with_takeover_delay() {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 1h}; });
@@ -17,7 +17,7 @@ Scene with_takeover_delay() {
   return keeper;
 }
 
-TEST(TakeoverDelay, delays_neither_sigterm_nor_the_end_of_the_addresses) {
+TEST(TakeoverDelay, delays_neither_sigterm_nor_the_removal_of_the_addresses) {
   Scene keeper = with_takeover_delay();
   EXPECT_EQ(keeper.run(854ms), "[730] end work");
   EXPECT_EQ(keeper.run(855ms), "[855] drop addresses");
@@ -29,7 +29,7 @@ TEST(TakeoverDelay, delays_sigkill_and_leaves_time_for_the_hook) {
   EXPECT_EQ(keeper.run(15855ms), "[15855] drop addresses, kill work");
 }
 
-TEST(TakeoverDelay, leaves_the_addresses_to_a_planned_stop_while_the_lease_is_renewed) {
+TEST(TakeoverDelay, keeps_the_addresses_during_a_planned_stop_while_the_lease_is_renewed) {
   Scene keeper = with_takeover_delay();
   EXPECT_EQ(keeper.give(100ms, EndWork{at(30s)}), "end work");
   for (Duration now = 200ms; now < 5s; now += 200ms) {
@@ -37,7 +37,7 @@ TEST(TakeoverDelay, leaves_the_addresses_to_a_planned_stop_while_the_lease_is_re
   }
 }
 
-TEST(TakeoverDelay, ends_with_a_release_only_if_the_hook_has_succeeded) {
+TEST(TakeoverDelay, release_is_sent_only_if_the_hook_succeeded) {
   for (const bool ok : {true, false}) {
     Scene keeper = with_takeover_delay();
     EXPECT_EQ(keeper.give(100ms, NodeEnded{}), "end work, kill work");

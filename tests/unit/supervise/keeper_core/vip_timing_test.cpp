@@ -9,15 +9,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Address, is_not_renewed_when_little_is_left_of_the_lease) {
+TEST(Address, renewal_threshold_and_lifetime_depend_on_the_lease) {
   EXPECT_EQ(lease_needed_to_renew(1s, false), 800ms);
   EXPECT_EQ(lease_needed_to_renew(60s, false), 2250ms);
   EXPECT_EQ(address_lifetime(800ms, false), 1s);
   EXPECT_EQ(address_lifetime(9900ms, false), 8s);
 }
 
-// The next goose waits for address_linger() after the end of the lease.
-TEST(Address, without_a_guard_is_gone_when_the_next_goose_takes_it) {
+// The next goose waits for address_linger() after the lease has expired.
+TEST(Address, expires_before_the_next_goose_takes_it_if_unguarded) {
   for (Duration promise = 100ms; promise <= 60s; promise += 100ms) {
     for (Duration left = lease_needed_to_renew(promise, false); left <= promise; left += 10ms) {
       EXPECT_LE(address_lifetime(left, false) + kernel_lag, left + address_linger(promise));
@@ -27,8 +27,8 @@ TEST(Address, without_a_guard_is_gone_when_the_next_goose_takes_it) {
   EXPECT_EQ(address_linger(3s), 0s);
 }
 
-// The clock of the kernel may be 8 % slow, and count in steps of 10 ms.
-TEST(Address, with_a_guard_is_closed_before_the_lease_ends) {
+// The kernel's clock can run 8% slow, and can tick as coarsely as every 10 ms.
+TEST(Address, is_blocked_before_the_lease_expires_if_guarded) {
   for (Duration promise = 50ms; promise <= 10min; promise += 10ms) {
     ASSERT_LE(address_open_time(promise) * 108 / 100 + 10ms, lease_needed_to_renew(promise, true))
         << promise.count();

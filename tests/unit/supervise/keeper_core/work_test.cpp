@@ -5,7 +5,7 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// A goose whose lease ends at 1,000 ms runs a command with a grace of 250 ms.
+/// A goose whose lease expires at 1,000 ms is running a command with a grace period of 250 ms.
 Scene working() {
   Scene keeper;
   keeper.give(0ms, Voters{2});
@@ -21,8 +21,8 @@ TEST(Work, runs_as_long_as_the_lease_is_renewed) {
   }
 }
 
-// The command gets its whole grace, and is dead before the lease ends.
-TEST(Work, is_dead_before_a_lease_ends_that_is_not_renewed) {
+// The command gets its full grace period and is still dead before the lease expires.
+TEST(Work, is_killed_before_an_unrenewed_lease_expires) {
   Scene keeper = working();
   for (Duration now = 200ms; now < 730ms; now += 200ms) keeper.give(now, as_goose(1000ms));
   EXPECT_EQ(keeper.give(729ms, as_goose(1000ms)), "");
@@ -31,16 +31,17 @@ TEST(Work, is_dead_before_a_lease_ends_that_is_not_renewed) {
   EXPECT_EQ(keeper.run(999ms), "[980] kill work");
 }
 
-// The node is not killed, because it only waits for a core. Its command still ends in time.
-TEST(Work, is_dead_before_the_lease_ends_of_a_node_that_waits_for_a_core) {
+// The node is not killed, because it is only waiting for a CPU. Its command is still stopped in
+// time.
+TEST(Work, is_killed_before_the_lease_expires_if_the_node_is_starved_of_cpu) {
   Scene keeper = working();
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 1h}; });
   EXPECT_EQ(keeper.run(999ms), "[730] end work; [980] kill work");
   EXPECT_EQ(keeper.run(10s), "");
 }
 
-// If the keeper and its node are both stopped, the kernel kills the keeper at this time.
-TEST(Work, has_to_be_dead_before_the_lease_ends_until_it_was_killed) {
+// If the keeper and its node are both stopped, the kernel kills the keeper at `dead_by`.
+TEST(Work, has_a_deadline_just_before_lease_expiry_until_it_is_killed) {
   KeeperCore guard;
   EXPECT_EQ(guard.step(at(10ms), as_goose(1000ms)).dead_by, std::nullopt);
   EXPECT_EQ(guard.step(at(20ms), WorkBegan{250ms}).dead_by, at(995ms));
@@ -49,7 +50,7 @@ TEST(Work, has_to_be_dead_before_the_lease_ends_until_it_was_killed) {
 }
 
 // After SIGTERM the tenure is over, even if the lease is renewed later.
-TEST(Work, is_not_saved_by_a_late_renewal) {
+TEST(Work, is_still_killed_if_the_lease_is_renewed_after_sigterm) {
   Scene keeper = working();
   for (Duration now = 200ms; now < 740ms; now += 180ms) keeper.give(now, as_goose(1000ms));
   EXPECT_EQ(keeper.give(740ms, as_goose(1700ms)), "[730] end work");
@@ -57,36 +58,36 @@ TEST(Work, is_not_saved_by_a_late_renewal) {
   EXPECT_EQ(keeper.run(1100ms), "[980] kill work");
 }
 
-// The command is killed at once, because the next goose has to wait for that. And if the keeper
-// died as well, no process could kill it.
-TEST(Work, is_killed_with_the_node) {
+// The command is killed immediately, because the next goose has to wait for it, and because nothing
+// would be left to kill it if the keeper died too.
+TEST(Work, is_killed_immediately_when_the_node_dies) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, NodeEnded{}), "end work, kill work");
   EXPECT_EQ(keeper.give(101ms, WorkEnded{}), "over, release");
 }
 
-// The voters are not told while a grandchild of the command lives.
-TEST(Work, keeps_the_release_back_until_all_of_it_is_dead) {
+// The voters are not notified while any descendant of the command is alive.
+TEST(Work, delays_the_release_until_all_its_processes_are_dead) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, NodeEnded{}), "end work, kill work");
   EXPECT_EQ(keeper.run(10s), "");
 }
 
-// A process may sleep uninterruptibly, for example. Then nothing is released, and the keeper does
-// not wait for ever.
-TEST(Work, that_cannot_be_killed_is_left_and_nothing_is_released) {
+// A process can be stuck in uninterruptible sleep, for example. The keeper then sends no Release,
+// but does not wait indefinitely either.
+TEST(Work, is_abandoned_without_a_release_if_it_cannot_be_killed) {
   Scene keeper = working();
   keeper.give(100ms, NodeEnded{});
   EXPECT_EQ(keeper.run(1h), "[10100] end");
 }
 
-TEST(Work, is_killed_with_a_node_that_hangs) {
+TEST(Work, is_killed_together_with_a_hung_node) {
   Scene keeper = working();
   EXPECT_EQ(keeper.run(300ms), "[260] kill node, end work, kill work");
 }
 
-// A planned stop has a limit of its own, because the lease is renewed meanwhile.
-TEST(Work, may_take_its_time_when_the_stop_is_planned) {
+// A planned stop has its own time limit, because the lease is still being renewed.
+TEST(Work, gets_the_full_time_limit_of_a_planned_stop) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, EndWork{at(2s)}), "end work");
   for (Duration now = 200ms; now < 1900ms; now += 200ms) {
@@ -95,46 +96,46 @@ TEST(Work, may_take_its_time_when_the_stop_is_planned) {
   EXPECT_EQ(keeper.run(2s), "[2000] kill work");
 }
 
-TEST(Work, of_a_planned_stop_is_dead_before_the_lease_ends_all_the_same) {
+TEST(Work, is_killed_before_the_lease_expires_even_during_a_planned_stop) {
   Scene keeper = working();
   keeper.give(100ms, EndWork{at(8s)});
   for (Duration now = 200ms; now < 980ms; now += 200ms) keeper.give(now, as_goose(1000ms));
   EXPECT_EQ(keeper.run(999ms), "[980] kill work");
 }
 
-// The goose was deposed. Its last lease still binds the others, so its command may live until that
-// ends.
-TEST(Work, ends_when_the_node_is_no_goose_any_more) {
+// The goose was deposed. Its last lease still binds the voters, so the command can use its grace
+// period as long as that lease lasts.
+TEST(Work, is_stopped_when_the_node_becomes_a_duck) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(200ms, as_duck()), "end work");
   EXPECT_EQ(keeper.run(5s), "[450] kill work");
 }
 
-TEST(Work, has_what_is_left_of_the_lease_when_the_node_is_deposed_late) {
+TEST(Work, gets_only_the_rest_of_the_lease_if_the_node_is_deposed_late) {
   Scene keeper = working();
   for (Duration now = 200ms; now < 500ms; now += 200ms) keeper.give(now, as_goose(800ms));
   EXPECT_EQ(keeper.give(620ms, as_duck()), "[530] end work");
   EXPECT_EQ(keeper.run(5s), "[780] kill work");
 }
 
-TEST(Work, that_ends_by_itself_needs_no_signal) {
+TEST(Work, needs_no_signal_if_it_exits_on_its_own) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, WorkEnded{}), "over");
   EXPECT_EQ(keeper.give(110ms, NodeEnded{}), "release");
 }
 
-// If the keeper was late, it has more patience with its node, but not with the command.
-TEST(Work, is_killed_by_a_keeper_that_was_late) {
+// A keeper that wakes up late gives its node more time, but not the command.
+TEST(Work, is_killed_immediately_by_a_keeper_that_wakes_up_late) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give_alone(990ms, Tick{}), "end work, kill work");
 }
 
-TEST(Work, is_killed_at_once_for_an_impatient_operator) {
+TEST(Work, is_killed_immediately_on_a_second_stop_signal) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, EndNow{}), "kill node, end work, kill work");
 }
 
-/// The same goose, with a last hook that may take 2 s.
+/// Like working(), but with a last hook (--on-duck) that has a timeout of 2 s.
 Scene working_with_last_hook() {
   Scene keeper;
   keeper.give(0ms, Voters{2});
@@ -143,22 +144,23 @@ Scene working_with_last_hook() {
   return keeper;
 }
 
-TEST(LastHook, comes_when_the_rest_is_dead_and_before_the_release) {
+TEST(LastHook, runs_after_the_other_programs_are_dead_and_before_the_release) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give(100ms, NodeEnded{}), "end work, kill work");
   EXPECT_EQ(keeper.give(110ms, WorkEnded{}), "last hook");
   EXPECT_EQ(keeper.give(120ms, WorkEnded{}), "over, release");
 }
 
-TEST(LastHook, has_half_of_the_grace_left_by_a_command_that_does_not_end) {
+TEST(LastHook, gets_half_of_the_grace_period_if_the_command_ignores_sigterm) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give(100ms, as_duck()), "end work");
   EXPECT_EQ(keeper.give(226ms, WorkEnded{}), "[225] kill work; last hook");
   EXPECT_EQ(keeper.give(240ms, WorkEnded{}), "over");
 }
 
-// If the last hook fails or has to be killed, there is no Release, and the promise runs out.
-TEST(LastHook, that_fails_keeps_the_release_back_for_a_promise) {
+// If the last hook fails or has to be killed, the Release is withheld until the promise has
+// expired.
+TEST(LastHook, delays_the_release_by_one_promise_if_it_fails) {
   Scene keeper = working_with_last_hook();
   keeper.give(100ms, NodeEnded{});
   keeper.give(110ms, WorkEnded{});
@@ -166,7 +168,7 @@ TEST(LastHook, that_fails_keeps_the_release_back_for_a_promise) {
   EXPECT_EQ(keeper.run(1200ms), "[1120] release");
 }
 
-TEST(LastHook, that_must_be_killed_keeps_the_release_back_for_a_promise) {
+TEST(LastHook, delays_the_release_by_one_promise_if_it_times_out) {
   Scene keeper = working_with_last_hook();
   keeper.give(100ms, NodeEnded{});
   EXPECT_EQ(keeper.give(110ms, WorkEnded{}), "last hook");
@@ -174,8 +176,9 @@ TEST(LastHook, that_must_be_killed_keeps_the_release_back_for_a_promise) {
   EXPECT_EQ(keeper.run(3200ms), "[3111] release");
 }
 
-// The hook has to take an address from this host, for example, even if the lease is over by then.
-TEST(LastHook, goes_on_when_the_lease_is_over) {
+// The hook might have to remove an address from this host, for example, even if the lease has
+// expired.
+TEST(LastHook, keeps_running_after_the_lease_expires) {
   Scene keeper = working_with_last_hook();
   for (Duration now = 200ms; now < 730ms; now += 200ms) keeper.give(now, as_goose(1000ms));
   EXPECT_EQ(keeper.give(800ms, as_goose(1000ms)), "[730] end work");
@@ -185,16 +188,16 @@ TEST(LastHook, goes_on_when_the_lease_is_over) {
   EXPECT_EQ(keeper.give(1400ms, WorkEnded{}), "over");
 }
 
-// Keeper and node stood still until long after the end of the lease.
-TEST(LastHook, comes_also_when_the_lease_is_over_already) {
+// The keeper and the node were stalled until long after the lease expired.
+TEST(LastHook, starts_even_if_the_lease_has_already_expired) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give_alone(3s, Tick{}), "end work, kill work");
   EXPECT_EQ(keeper.give(3001ms, WorkEnded{}), "last hook");
   EXPECT_EQ(keeper.give(3010ms, WorkEnded{}), "over");
 }
 
-// A node runs its last hook when it starts, too, and again if it has failed.
-TEST(LastHook, comes_at_once_for_a_duck) {
+// A node also runs its last hook at startup, and runs it again after a failure.
+TEST(LastHook, starts_immediately_on_a_duck) {
   Scene keeper;
   keeper.give(0ms, as_duck());
   EXPECT_EQ(keeper.give(10ms, WorkBegan{.grace = 250ms, .last_hook = 2s}), "end work, kill work");
@@ -207,14 +210,14 @@ TEST(LastHook, comes_at_once_for_a_duck) {
   EXPECT_EQ(keeper.give(2002ms, WorkEnded{}), "over");
 }
 
-TEST(LastHook, is_not_for_an_impatient_operator) {
+TEST(LastHook, is_skipped_after_a_second_stop_signal) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give(100ms, EndNow{}), "kill node, end work, kill work");
   keeper.give(101ms, NodeEnded{});
   EXPECT_EQ(keeper.give(110ms, WorkEnded{}), "over badly, end");
 }
 
-TEST(LastHook, that_runs_is_killed_for_an_impatient_operator) {
+TEST(LastHook, is_killed_on_a_second_stop_signal) {
   Scene keeper = working_with_last_hook();
   keeper.give(100ms, NodeEnded{});
   keeper.give(110ms, WorkEnded{});
@@ -222,7 +225,7 @@ TEST(LastHook, that_runs_is_killed_for_an_impatient_operator) {
   EXPECT_EQ(keeper.give(121ms, WorkEnded{.ok = false}), "over badly, end");
 }
 
-TEST(LastHook, of_a_planned_stop_has_half_a_grace_before_the_limit) {
+TEST(LastHook, gets_the_last_half_grace_period_of_a_planned_stop) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give(100ms, EndWork{at(2s)}), "end work");
   for (Duration now = 200ms; now < 1850ms; now += 50ms) {
@@ -233,7 +236,7 @@ TEST(LastHook, of_a_planned_stop_has_half_a_grace_before_the_limit) {
   EXPECT_EQ(keeper.give(1900ms, WorkEnded{}), "over");
 }
 
-/// The same goose with a command that goes on after the work (--warm).
+/// Like working_with_last_hook(), but the command keeps running without a lease (--warm).
 Scene working_warm() {
   Scene keeper;
   keeper.give(0ms, Voters{2});
@@ -242,7 +245,7 @@ Scene working_warm() {
   return keeper;
 }
 
-TEST(Standby, goes_on_if_the_last_hook_is_in_time) {
+TEST(Standby, keeps_running_if_the_last_hook_succeeds_in_time) {
   Scene keeper = working_warm();
   EXPECT_EQ(keeper.give(100ms, as_duck()), "end work");
   EXPECT_EQ(keeper.give(101ms, WorkEnded{}), "last hook");
@@ -250,8 +253,8 @@ TEST(Standby, goes_on_if_the_last_hook_is_in_time) {
   EXPECT_EQ(keeper.run(2s), "");
 }
 
-// Otherwise the next goose would begin while this command still does the work.
-TEST(Standby, is_dead_before_the_lease_ends_if_the_last_hook_is_late) {
+// Otherwise the next goose would start while this command is still active.
+TEST(Standby, is_killed_before_the_lease_expires_if_the_last_hook_is_too_slow) {
   Scene keeper = working_warm();
   for (Duration now = 200ms; now < 730ms; now += 200ms) keeper.give(now, as_goose(1000ms));
   EXPECT_EQ(keeper.give(731ms, WorkEnded{}), "[730] end work; last hook");
@@ -259,7 +262,7 @@ TEST(Standby, is_dead_before_the_lease_ends_if_the_last_hook_is_late) {
   EXPECT_EQ(keeper.run(999ms), "[980] kill work, kill standby");
 }
 
-TEST(Standby, dies_at_the_limit_of_a_planned_move) {
+TEST(Standby, is_killed_at_the_time_limit_of_a_planned_handover) {
   Scene keeper = working_warm();
   EXPECT_EQ(keeper.give(100ms, EndWork{at(500ms)}), "end work");
   EXPECT_EQ(keeper.give(101ms, WorkEnded{}), "last hook");
@@ -267,7 +270,7 @@ TEST(Standby, dies_at_the_limit_of_a_planned_move) {
   EXPECT_EQ(keeper.run(510ms), "[500] kill work, kill standby");
 }
 
-TEST(Standby, dies_with_its_node_also_during_the_last_hook) {
+TEST(Standby, is_killed_when_its_node_dies_even_during_the_last_hook) {
   Scene keeper = working_warm();
   EXPECT_EQ(keeper.give(100ms, NodeEnded{}), "end work, kill work, kill standby");
   EXPECT_EQ(keeper.give(101ms, WorkEnded{}), "over, release");
@@ -278,8 +281,9 @@ TEST(Standby, dies_with_its_node_also_during_the_last_hook) {
   EXPECT_EQ(keeper.give(111ms, WorkEnded{}), "over, release");
 }
 
-// It hears that it is a standby when it starts. Nobody else has to wait for that.
-TEST(Standby, has_the_whole_time_of_the_hook_without_a_lease) {
+// At startup, the hook tells the command that it is a standby. No other machine is waiting for
+// that.
+TEST(Standby, last_hook_gets_its_full_timeout_if_there_is_no_lease) {
   Scene keeper;
   keeper.give(0ms, as_duck());
   keeper.give(10ms, WorkBegan{.grace = 250ms, .last_hook = 2s, .is_warm = true});

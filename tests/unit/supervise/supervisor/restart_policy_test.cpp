@@ -7,7 +7,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Runs a check every 2 s until another machine should try. Returns the time of the last one.
+/// Fails a health check every 2 s until the policy asks for a failover. Returns the time from
+/// `start` to the last check.
 Duration moves_after(RestartPolicy& policy, Instant start) {
   for (Duration at{0}; at < 10min; at += 2s) {
     if (policy.check_ended(start + at, false)) return at;
@@ -15,7 +16,7 @@ Duration moves_after(RestartPolicy& policy, Instant start) {
   return Duration::max();
 }
 
-TEST(RestartPolicy, give_a_command_twice_as_long_each_time_it_comes_back_without_a_success) {
+TEST(RestartPolicy, doubles_the_start_timeout_after_each_unsuccessful_start) {
   RestartPolicy policy{true, 10s};
   Instant now{};
   for (const Duration expected : {10s, 20s, 40s, 80s, 90s, 90s}) {
@@ -26,7 +27,7 @@ TEST(RestartPolicy, give_a_command_twice_as_long_each_time_it_comes_back_without
   }
 }
 
-TEST(RestartPolicy, count_all_checks_when_one_has_succeeded) {
+TEST(RestartPolicy, stops_tolerating_failed_checks_once_a_check_has_passed) {
   RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -35,7 +36,7 @@ TEST(RestartPolicy, count_all_checks_when_one_has_succeeded) {
   EXPECT_EQ(moves_after(policy, Instant{3s}), 4s);
 }
 
-TEST(RestartPolicy, forget_failed_checks_when_one_succeeds) {
+TEST(RestartPolicy, resets_the_failed_check_count_when_a_check_passes) {
   RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -44,7 +45,7 @@ TEST(RestartPolicy, forget_failed_checks_when_one_succeeds) {
   }
 }
 
-TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
+TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_over) {
   RestartPolicy policy{true, 0s};
   policy.turn_begins();
   for (int i = 0; i < 3; ++i) {
@@ -54,8 +55,8 @@ TEST(RestartPolicy, count_failed_checks_anew_when_the_work_stays) {
   }
 }
 
-// A machine that could not hand over at first must not keep the work from those that come later.
-TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
+// A machine that found no spare at first must still hand over promptly to one that appears later.
+TEST(RestartPolicy, offers_unhealthy_work_again_without_a_new_start_timeout) {
   RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -64,7 +65,7 @@ TEST(RestartPolicy, move_sick_work_as_soon_as_another_machine_can_take_it) {
   EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
 }
 
-TEST(RestartPolicy, let_the_time_go_on_when_a_command_ends_before_its_first_success) {
+TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_before_the_first_pass) {
   RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -73,7 +74,7 @@ TEST(RestartPolicy, let_the_time_go_on_when_a_command_ends_before_its_first_succ
   EXPECT_EQ(moves_after(policy, Instant{7s}), 4s);
 }
 
-TEST(RestartPolicy, give_a_command_time_again_when_it_ends_after_a_success) {
+TEST(RestartPolicy, resets_the_start_timeout_on_a_restart_after_a_check_has_passed) {
   RestartPolicy policy{true, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -83,7 +84,7 @@ TEST(RestartPolicy, give_a_command_time_again_when_it_ends_after_a_success) {
   EXPECT_EQ(moves_after(policy, Instant{101s}), 10s);
 }
 
-TEST(RestartPolicy, remember_how_long_a_start_took) {
+TEST(RestartPolicy, derives_the_next_start_timeout_from_the_last_successful_start) {
   RestartPolicy policy{true, 10s};
   for (const auto& [took, next] : {std::pair{20s, 40s}, {80s, 90s}, {1s, 10s}}) {
     policy.turn_begins();
@@ -93,7 +94,7 @@ TEST(RestartPolicy, remember_how_long_a_start_took) {
   }
 }
 
-TEST(RestartPolicy, begin_with_the_time_that_was_given) {
+TEST(RestartPolicy, begins_with_the_configured_start_timeout) {
   for (const auto& [given, then] : {std::pair{60s, 90s}, {200s, 200s}, {1s, 2s}, {0s, 0s}}) {
     RestartPolicy policy{true, given};
     policy.turn_begins();
@@ -104,7 +105,7 @@ TEST(RestartPolicy, begin_with_the_time_that_was_given) {
   }
 }
 
-TEST(RestartPolicy, give_an_on_goose_hook_more_time_until_it_succeeds) {
+TEST(RestartPolicy, gives_the_on_goose_hook_more_time_until_it_succeeds) {
   RestartPolicy policy{false, 10s};
   policy.turn_begins();
   policy.hook_starts(Instant{});
@@ -137,7 +138,7 @@ TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
   }
 }
 
-TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
+TEST(RestartPolicy, measures_the_uptime_of_a_command_from_its_latest_start) {
   RestartPolicy policy{false, 10s};
   policy.turn_begins();
   policy.command_starts(Instant{});
@@ -148,14 +149,14 @@ TEST(RestartPolicy, count_the_time_of_a_command_from_its_last_start) {
   }
 }
 
-/// Each command runs for this long, and ends with the exit code. Returns whether another machine
-/// should try.
+/// Simulates one run of the command, which exits with `exit_code` after `ran`. Returns true if the
+/// policy asks for a failover.
 bool fails(RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
   policy.command_starts(Instant{});
   return policy.command_ended(Instant{ran}, exit_code);
 }
 
-TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
+TEST(RestartPolicy, backs_off_exponentially_while_no_other_machine_takes_over) {
   RestartPolicy policy{false, 0s};
   int failures = 0;
   for (const Duration pause : {1s, 2s, 4s, 8s, 16s, 30s, 30s}) {
@@ -169,7 +170,7 @@ TEST(RestartPolicy, wait_longer_and_longer_if_no_other_node_can_try) {
   EXPECT_EQ(policy.backoff(), 1s);
 }
 
-TEST(RestartPolicy, forget_failures_when_the_command_ran_for_a_while_or_ended_well) {
+TEST(RestartPolicy, resets_the_backoff_after_a_stable_run_or_a_successful_exit) {
   for (const auto& [exit_code, ran] : {std::pair<int, Duration>{1, 10s}, {0, 10ms}}) {
     RestartPolicy policy{false, 0s};
     EXPECT_FALSE(fails(policy));

@@ -8,8 +8,8 @@
 
 #include "fake/world.hpp"
 
-/// The effects of a Supervisor, without any process. `duckduckgoose-sim search` has the same with
-/// the keeper, and tests/unit/node/work_test.cpp with a whole cluster.
+/// Tests the effects of a Supervisor without starting any process. `duckduckgoose-sim search` tests
+/// it together with the keeper, and tests/unit/node/work_test.cpp tests it in a whole cluster.
 namespace duckduckgoose::supervise {
 namespace {
 
@@ -32,14 +32,15 @@ class Supervised : public ::testing::Test {
     supervisor = Supervisor{&settings, {}};
   }
 
-  /// Does the step, and grants each request until there is none. Returns the last effects.
+  /// Delivers `event`, then grants each resulting request until none is left. Returns the effects
+  /// of the last step.
   Effects step(const Supervisor::Event& event) {
     Effects effects = supervisor.step(in, event);
     if (!effects.request) return effects;
     if (effects.request > Request::begin) started.push_back(*effects.request);
     return step(Supervisor::Response{*effects.request, true});
   }
-  /// The on-duck hook succeeds, as after each start.
+  /// Runs the on-duck hook successfully, as happens after every start.
   void clean_up() {
     step(Supervisor::Started{});
     step(Timer::last_hook);
@@ -63,7 +64,7 @@ class Supervised : public ::testing::Test {
   std::vector<Request> started;
 };
 
-TEST_F(Supervised, command_goes_through_its_states) {
+TEST_F(Supervised, service_state_follows_hook_command_restart_and_stop) {
   get_lease();
   EXPECT_EQ(state(), Service::State::inactive) << "the lease source has to hear of it first";
   step(Timer::start);
@@ -81,7 +82,7 @@ TEST_F(Supervised, command_goes_through_its_states) {
   EXPECT_EQ(state(), Service::State::inactive);
 }
 
-TEST_F(Supervised, hook_may_outlive_the_lease) {
+TEST_F(Supervised, on_duck_hook_can_outlive_the_lease) {
   get_lease();
   step(Timer::start);
   step(keeper::WorkStopping{});
@@ -92,7 +93,7 @@ TEST_F(Supervised, hook_has_not_failed_if_the_watchdog_fires_just_as_it_begins) 
   get_lease();
   step(Timer::start);
   step(keeper::WorkStopping{});
-  // The watchdog fires after the inputs were read. Disarming makes it forget that.
+  // The watchdog fires after the inputs were read. Disarming it would lose that information.
   in.watchdog_has_killed = !step(keeper::LastHookBegan{}).disarm_watchdog;
   step(ProgramExited{.kind = ProgramKind::on_duck, .exit_code = 137});
   const Effects effects = supervisor.step(in, keeper::WorkEnded{false});
@@ -100,7 +101,7 @@ TEST_F(Supervised, hook_has_not_failed_if_the_watchdog_fires_just_as_it_begins) 
   EXPECT_EQ(effects.request, Request::prepare_hook) << "it is retried within the lease";
 }
 
-TEST_F(Supervised, command_that_keeps_failing_is_running_only_when_it_has_stayed) {
+TEST_F(Supervised, crash_looping_command_is_shown_as_failing_until_it_is_stable) {
   using enum names::ServiceState;
   const auto shown = [this] { return supervisor.condition(in.now).state; };
   get_lease();
@@ -153,8 +154,8 @@ class Checked : public Supervised {
     in.lease->until += 24h;
     step(Timer::start);
   }
-  /// Ends the running check, and starts the next one when it is due. Returns the effects of the
-  /// exit.
+  /// Makes the running check exit, and starts the next one when it is due. Returns the effects of
+  /// the exit.
   Effects check_exits(int exit_code) {
     Effects effects = step(ProgramExited{.kind = ProgramKind::health, .exit_code = exit_code});
     const Instant next = *effects.wake_at.at(std::size_t(Timer::health));
@@ -166,7 +167,7 @@ class Checked : public Supervised {
   Duration gap{};  ///< The time between the last two checks.
 };
 
-TEST_F(Checked, is_repeated_quickly_until_it_first_passes) {
+TEST_F(Checked, health_check_is_retried_quickly_until_it_first_passes) {
   const Instant began = in.now;
   begin(2s, 100);
   while (in.now < began + 10s) {
@@ -180,7 +181,7 @@ TEST_F(Checked, is_repeated_quickly_until_it_first_passes) {
   }
 }
 
-TEST_F(Checked, backs_off_to_the_interval_if_it_never_passes) {
+TEST_F(Checked, health_check_backs_off_to_the_interval_if_it_never_passes) {
   const Instant began = in.now;
   begin(2s, 100);
   while (in.now < began + 90s) check_exits(1);
@@ -188,7 +189,7 @@ TEST_F(Checked, backs_off_to_the_interval_if_it_never_passes) {
   EXPECT_EQ(gap, 2s);
 }
 
-TEST_F(Checked, neither_counts_nor_logs_extra_attempts) {
+TEST_F(Checked, extra_health_checks_at_startup_are_neither_counted_nor_logged) {
   const Instant began = in.now;
   begin(5s, 4);
   std::size_t logged = 0;
@@ -201,7 +202,7 @@ TEST_F(Checked, neither_counts_nor_logs_extra_attempts) {
   EXPECT_EQ(check_exits(1).offer, GiveUpCause::unhealthy);
 }
 
-TEST_F(Checked, logs_the_last_line_only_on_failure_and_keeps_it_out_of_the_state) {
+TEST_F(Checked, last_output_line_is_logged_only_on_failure_and_kept_out_of_the_status) {
   begin(2s, 3);
   in.check_output = "first\npassword\n\n";
   EXPECT_TRUE(check_exits(0).log.empty());
@@ -218,8 +219,8 @@ TEST(CheckOutput, last_line_is_short_printable_utf8) {
   EXPECT_EQ(last_line_of(std::string(1000, 'x')), std::string(200, 'x') + "...");
 }
 
-/// A node saves before it begins, which may take longer than its lease lasts.
-TEST_F(Supervised, starts_nothing_if_the_lease_has_ended_meanwhile) {
+/// A node writes its state file before it starts the work, and that write can outlast the lease.
+TEST_F(Supervised, starts_nothing_if_the_lease_expires_during_acquire) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   in.now += 2s;
@@ -228,7 +229,7 @@ TEST_F(Supervised, starts_nothing_if_the_lease_has_ended_meanwhile) {
   EXPECT_EQ(effects.work_ended, true);
 }
 
-TEST_F(Supervised, starts_nothing_if_the_keeper_has_become_silent_meanwhile) {
+TEST_F(Supervised, starts_nothing_if_the_keeper_stops_responding_during_acquire) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   in.keeper_responds = false;
@@ -236,7 +237,7 @@ TEST_F(Supervised, starts_nothing_if_the_keeper_has_become_silent_meanwhile) {
   EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
 }
 
-TEST_F(Supervised, starts_nothing_if_it_has_stood_still_since_it_told_the_keeper) {
+TEST_F(Supervised, starts_nothing_if_it_stalls_past_the_lease_after_notifying_the_keeper) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   ASSERT_TRUE(supervisor.step(in, Supervisor::Response{Request::acquire, true}).begin);
@@ -245,11 +246,11 @@ TEST_F(Supervised, starts_nothing_if_it_has_stood_still_since_it_told_the_keeper
   EXPECT_TRUE(started.empty());
 }
 
-/// The keeper had run the last hook well, but came so late with this news that the node ran it
-/// again.
+/// The keeper ran the on-duck hook successfully, but reported it so late that the node has already
+/// run the hook again.
 class LateKeeper : public Supervised, public ::testing::WithParamInterface<bool> {};
 
-TEST_P(LateKeeper, is_not_believed_if_the_later_hook_was_killed_or_has_failed) {
+TEST_P(LateKeeper, hook_success_is_ignored_if_the_later_run_failed_or_was_killed) {
   get_lease();
   step(Timer::start);
   step(keeper::WorkStopping{});
@@ -269,13 +270,13 @@ TEST_P(LateKeeper, is_not_believed_if_the_later_hook_was_killed_or_has_failed) {
 
 INSTANTIATE_TEST_SUITE_P(Hooks, LateKeeper, ::testing::Bool());
 
-/// The command of --warm. Its machine may get the lease when the on-duck hook has succeeded.
+/// A command run with --warm. Its machine can get the lease once the on-duck hook has succeeded.
 class WarmCommand : public Supervised {
  protected:
   WarmCommand() : Supervised{8s} {}
 };
 
-TEST_F(WarmCommand, frees_the_name_when_it_ends_and_starts_again_after_the_lease) {
+TEST_F(WarmCommand, releases_the_service_when_it_exits_and_restarts_after_the_lease_ends) {
   get_lease();
   step(Timer::start);
   step(ProgramExited{.kind = ProgramKind::on_goose});
@@ -296,14 +297,14 @@ TEST_F(WarmCommand, frees_the_name_when_it_ends_and_starts_again_after_the_lease
   EXPECT_TRUE(supervisor.is_clean());
 }
 
-TEST_F(WarmCommand, frees_the_name_if_it_ends_just_before_the_work_begins) {
+TEST_F(WarmCommand, releases_the_service_if_it_exits_just_before_the_work_begins) {
   get_lease();
   step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1});
   EXPECT_TRUE(step(Timer::start).give_back);
   EXPECT_TRUE(started.empty());
 }
 
-TEST_F(WarmCommand, gets_the_on_goose_hook_again_if_no_other_machine_can_take_the_work) {
+TEST_F(WarmCommand, failed_on_goose_hook_is_retried_if_no_other_machine_can_take_over) {
   get_lease();
   step(Timer::start);
   EXPECT_EQ(step(ProgramExited{.kind = ProgramKind::on_goose, .exit_code = 1}).offer,
@@ -319,7 +320,7 @@ TEST_F(WarmCommand, is_killed_if_the_keeper_dies) {
   EXPECT_TRUE(step(Supervisor::KeeperLost{ReleaseReason::keeper_dead}).kill_all);
 }
 
-TEST_F(WarmCommand, is_not_said_to_run_after_its_lease_if_it_had_none) {
+TEST_F(WarmCommand, is_not_logged_as_outliving_a_lease_that_it_never_had) {
   clean_up();
   const auto is_outlived = [](const Effects::LogEntry& it) { return it.event == "outlived"; };
   const auto ended =
