@@ -12,7 +12,7 @@ std::string address_refusal(std::string_view text) {
   return address ? "accepted" : address.error().reason;
 }
 
-TEST(Addresses, are_host_and_port) {
+TEST(Addresses, are_parsed_into_host_and_port) {
   EXPECT_EQ(parse_address("localhost:4001"), (Address{"localhost", 4001}));
   EXPECT_EQ(parse_address("10.0.0.7:1"), (Address{"10.0.0.7", 1}));
   EXPECT_EQ(parse_address("duck-1.example_x.org:65535"), (Address{"duck-1.example_x.org", 65535}));
@@ -21,7 +21,7 @@ TEST(Addresses, are_host_and_port) {
   EXPECT_EQ(parse_address("[::ffff:10.0.0.7]:4001"), (Address{"::ffff:10.0.0.7", 4001}));
 }
 
-TEST(Addresses, are_read_as_they_were_written) {
+TEST(Addresses, round_trip_through_text) {
   for (const std::string text : {"localhost:4001", "10.0.0.7:1", "[::1]:4001", "[fe80::1%a]:2"}) {
     const auto address = parse_address(text);
     ASSERT_TRUE(address) << text;
@@ -29,7 +29,7 @@ TEST(Addresses, are_read_as_they_were_written) {
   }
 }
 
-TEST(Addresses, every_refusal_names_the_text_and_the_rule) {
+TEST(Addresses, every_error_quotes_the_input_and_explains_the_problem) {
   const std::string no_port = ": missing port; expected HOST:PORT, such as localhost:4001";
   for (const std::string text : {"", "localhost", "10.0.0.7", "[::1]"}) {
     EXPECT_EQ(address_refusal(text), "invalid address \"" + text + "\"" + no_port);
@@ -68,13 +68,13 @@ TEST(Addresses, every_refusal_names_the_text_and_the_rule) {
   }
 }
 
-TEST(Addresses, a_nul_byte_ends_no_address) {
+TEST(Addresses, are_rejected_if_they_contain_a_nul_byte) {
   using namespace std::string_view_literals;
   EXPECT_FALSE(parse_address("[::1\0]:1"sv));
   EXPECT_FALSE(parse_address("a\0b:1"sv));
 }
 
-TEST(Addresses, hosts_are_bounded) {
+TEST(Addresses, are_rejected_if_the_host_is_too_long) {
   EXPECT_TRUE(parse_address(std::string(host_bytes_max, 'x') + ":65535"));
   EXPECT_FALSE(parse_address(std::string(host_bytes_max + 1, 'x') + ":65535"));
   EXPECT_FALSE(parse_address("[::1%" + std::string(host_bytes_max, 'x') + "]:1"));
@@ -86,12 +86,12 @@ TEST(AddressLists, are_separated_by_commas) {
             (std::vector<Address>{{"a", 1}, {"::1", 2}, {"a", 3}}));
 }
 
-TEST(AddressLists, have_hosts_in_small_letters) {
+TEST(AddressLists, convert_hosts_to_lowercase) {
   EXPECT_EQ(parse_addresses("Db-1.Example:1, [FE80::A%Eth0]:2,"),
             (std::vector<Address>{{"db-1.example", 1}, {"fe80::a%Eth0", 2}}));
 }
 
-TEST(AddressLists, every_refusal_names_the_item) {
+TEST(AddressLists, every_error_quotes_the_offending_input) {
   for (const std::string text : {"", ",", "[]"}) {
     EXPECT_EQ(parse_addresses(text).error().reason,
               "invalid address list \"" + text +
@@ -102,7 +102,7 @@ TEST(AddressLists, every_refusal_names_the_item) {
   EXPECT_EQ(parse_addresses("a:1,b:2,A:1").error().reason, "address \"A:1\" is listed twice");
 }
 
-TEST(AddressLists, are_bounded) {
+TEST(AddressLists, are_limited_to_64_entries) {
   std::string text = "a:1";
   for (std::size_t i = 2; i <= addresses_max; ++i) text += ",a:" + std::to_string(i);
   EXPECT_TRUE(parse_addresses(text));

@@ -11,7 +11,7 @@ constexpr NodeId a{1};
 constexpr NodeId b{2};
 constexpr NodeId c{3};
 
-/// Gives the nodes A, B and C these names.
+/// Names the nodes with IDs 1, 2 and 3 "A", "B" and "C".
 class Letters final : public Names {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override {
@@ -27,7 +27,7 @@ Cause handover(ReleaseReason reason) {
   return {.code = CauseCode::handover, .previous = b, .release = reason, .electors = {a, c}};
 }
 
-TEST(Cause, a_handover_names_its_reason) {
+TEST(Cause, states_the_reason_for_a_handover) {
   EXPECT_EQ(told(handover(ReleaseReason::stopped)),
             "handover: B was stopped by its operator and handed over to A");
   EXPECT_EQ(told(handover(ReleaseReason::handover)), "handover: B handed over to A");
@@ -48,7 +48,7 @@ TEST(Cause, a_handover_names_its_reason) {
             "lease_ran_low: B could not renew its lease in time and handed over to A");
 }
 
-TEST(Cause, without_a_goose_says_why_the_last_one_ended) {
+TEST(Cause, explains_why_there_is_no_goose) {
   EXPECT_EQ(told(handover(ReleaseReason::stopped), std::nullopt),
             "handover: B was stopped by its operator");
   EXPECT_EQ(told(handover(ReleaseReason::handover), std::nullopt), "handover: B handed over");
@@ -59,7 +59,7 @@ TEST(Cause, without_a_goose_says_why_the_last_one_ended) {
       "lost_majority: A could reach only 1 of 3 voters");
 }
 
-TEST(Cause, an_election_names_the_voters) {
+TEST(Cause, lists_the_voters_that_elected_the_goose) {
   EXPECT_EQ(
       told(
           {.code = CauseCode::promise_ran_out, .previous = b, .quiet = 1004ms, .electors = {a, c}}),
@@ -76,7 +76,7 @@ TEST(Cause, an_election_names_the_voters) {
   EXPECT_EQ(told({.code = CauseCode::founded, .electors = {a}}), "founded: A created the cluster");
 }
 
-TEST(Cause, of_a_recovered_cluster_does_not_call_it_founded) {
+TEST(Cause, distinguishes_a_recovered_cluster_from_a_new_one) {
   Cause cause{.code = CauseCode::founded, .previous = a};
   EXPECT_EQ(told(cause, std::nullopt),
             "recovered: the cluster was recovered on A and has had no goose since");
@@ -84,7 +84,7 @@ TEST(Cause, of_a_recovered_cluster_does_not_call_it_founded) {
   EXPECT_EQ(told(cause), "recovered: the cluster was recovered on A");
 }
 
-TEST(Cause, of_the_same_goose_again_names_it_once) {
+TEST(Cause, describes_a_re_election_of_the_same_goose) {
   Cause cause = handover(ReleaseReason::lease_ran_low);
   EXPECT_EQ(told(cause, b),
             "lease_ran_low: B could not renew its lease in time, and no other node took over");
@@ -96,7 +96,7 @@ TEST(Cause, of_the_same_goose_again_names_it_once) {
   EXPECT_EQ(told(cause, b), "lost_majority: B could reach only 1 of 3 voters; B was re-elected");
 }
 
-TEST(Cause, other_reasons) {
+TEST(Cause, describes_startup_proof_of_death_and_a_newer_term) {
   EXPECT_EQ(told({}, std::nullopt), "none_yet: no goose has been seen yet");
   EXPECT_EQ(told({.code = CauseCode::proof_of_death,
                   .previous = b,
@@ -115,7 +115,7 @@ TEST(Cause, other_reasons) {
 
 std::string told(const NoGoose& why) { return std::string{code_of(why)} + ": " + message_of(why); }
 
-TEST(NoGoose, says_what_is_missing) {
+TEST(NoGoose, explains_a_pending_bootstrap_or_a_lost_quorum) {
   EXPECT_EQ(
       told(AwaitingBootstrap{"waits for a node of cluster default: localhost:4001 (refused)"}),
       "waiting_to_found: this node waits for a node of cluster default: localhost:4001 (refused)");
@@ -131,7 +131,7 @@ TEST(NoGoose, says_what_is_missing) {
       "it again");
 }
 
-TEST(NoGoose, says_how_long_a_promise_still_binds) {
+TEST(NoGoose, says_how_long_the_node_must_wait_before_voting) {
   EXPECT_EQ(
       told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
       "promised: this node restarted 300 ms ago and must wait another 700 ms before it can vote");
@@ -140,7 +140,7 @@ TEST(NoGoose, says_how_long_a_promise_still_binds) {
             "when the election timeout expires");
 }
 
-TEST(NoGoose, other_reasons) {
+TEST(NoGoose, describes_foreign_clusters_local_problems_and_elections) {
   EXPECT_EQ(
       told(ForeignCluster{"localhost:4002", "default", ClusterId{1}, ClusterId{2}}),
       "foreign_cluster: localhost:4002 belongs to a different cluster that is also named default "

@@ -7,7 +7,7 @@
 namespace duckduckgoose::wire {
 namespace {
 
-/// "ADDRESS HOST-HEADER SNI TARGET"
+/// Returns "ADDRESS HOST-HEADER SNI TARGET", or the parse error.
 std::string parts_of_url(std::string_view text) {
   const auto url = parse_check_url(text);
   if (!url) return url.error().reason;
@@ -21,7 +21,7 @@ TEST(CheckUrl, has_a_default_port_and_path) {
   EXPECT_EQ(parts_of_url("tcp://web:5432"), "web:5432 web:5432 web /");
 }
 
-TEST(CheckUrl, uses_a_zone_only_for_the_connection) {
+TEST(CheckUrl, uses_an_ipv6_zone_only_for_the_connection) {
   EXPECT_EQ(parts_of_url("https://[fe80::1%25eth0]"), "[fe80::1%eth0]:443 [fe80::1]  /");
   EXPECT_EQ(parts_of_url("http://[fe80::1%eth0]:81/%25"), "[fe80::1%eth0]:81 [fe80::1]:81  /%25");
   EXPECT_EQ(parts_of_url("http://[fe80::1%25]"), "[fe80::1%25]:80 [fe80::1]  /");
@@ -35,7 +35,7 @@ TEST(CheckUrl, has_neither_an_ip_address_nor_a_trailing_dot_in_its_server_name) 
   }
 }
 
-TEST(CheckUrl, is_rejected_without_quoting_it) {
+TEST(CheckUrl, errors_do_not_leak_the_url) {
   for (const char* const text :
        {"secret", "ftp://secret", "http://", "http://me:secret@web", "http://secret:0",
         "http://web/secret\r\nA: b", "http://web/se cret", "tcp://secret", "tcp://web:1/secret",

@@ -22,7 +22,7 @@ TEST(Durations, are_a_number_with_its_unit) {
   EXPECT_EQ(parse_duration("8784h"), duration_max);
 }
 
-TEST(Durations, may_have_a_point_a_blank_and_capital_letters) {
+TEST(Durations, accept_a_decimal_point_a_space_and_uppercase_units) {
   EXPECT_EQ(parse_duration("1.5s"), Duration{1500ms});
   EXPECT_EQ(parse_duration("0.05 S"), Duration{50ms});
   EXPECT_EQ(parse_duration("1.25h"), Duration{75min});
@@ -35,21 +35,21 @@ TEST(Durations, may_have_a_point_a_blank_and_capital_letters) {
   EXPECT_EQ(parse_duration("2sec"), Duration{2s});
 }
 
-TEST(Durations, are_read_as_they_were_written) {
+TEST(Durations, round_trip_through_text) {
   for (const Duration duration : {Duration{0}, Duration{1us}, Duration{1001us}, Duration{50ms},
                                   Duration{1s}, Duration{90s}, Duration{2h}}) {
     EXPECT_EQ(parse_duration(to_text(duration)), duration) << to_text(duration);
   }
 }
 
-TEST(Durations, a_bare_number_is_refused_with_the_rule) {
+TEST(Durations, reject_a_number_without_a_unit) {
   EXPECT_EQ(duration_refusal("250"),
             "invalid duration \"250\": expected a number with a unit, such as 250ms, 2s, 5m or 1h");
   EXPECT_EQ(duration_refusal("0"),
             "invalid duration \"0\": expected a number with a unit, such as 250ms, 2s, 5m or 1h");
 }
 
-TEST(Durations, have_units_as_people_write_them) {
+TEST(Durations, accept_spelled_out_units_and_days) {
   EXPECT_EQ(parse_duration("1 second"), 1s);
   EXPECT_EQ(parse_duration("2Minutes"), 2min);
   EXPECT_EQ(parse_duration("500 milliseconds"), 500ms);
@@ -57,7 +57,7 @@ TEST(Durations, have_units_as_people_write_them) {
   EXPECT_EQ(parse_duration("1 day"), 24h);
 }
 
-TEST(Durations, anything_else_is_refused) {
+TEST(Durations, reject_malformed_numbers_and_unknown_units) {
   const std::string no_number = ": expected a non-negative number with a unit, such as 250ms or 2s";
   for (const std::string text : {"", "ms", "-2s", "-0s", " 2s", "+2s", "s2", ".5s"}) {
     EXPECT_EQ(duration_refusal(text), "invalid duration \"" + text + "\"" + no_number);
@@ -71,14 +71,14 @@ TEST(Durations, anything_else_is_refused) {
   }
 }
 
-TEST(Durations, a_number_that_is_too_large_is_refused) {
+TEST(Durations, reject_values_above_the_maximum) {
   for (const std::string text : {"8785h", "8784.1h", "9223372036854775807h",
                                  "9223372036854775808us", "99999999999999999999999ms"}) {
     EXPECT_EQ(duration_refusal(text), "invalid duration \"" + text + "\": the maximum is 366 days");
   }
 }
 
-TEST(Durations, are_rough_in_sentences) {
+TEST(Durations, are_rounded_down_for_display) {
   EXPECT_EQ(format_duration(999us), "0 ms");
   EXPECT_EQ(format_duration(740ms), "740 ms");
   EXPECT_EQ(format_duration(999ms), "999 ms");
@@ -98,13 +98,13 @@ TEST(Times, are_rfc_3339_with_milliseconds) {
   EXPECT_EQ(to_text(WallTime{951782400001ms}), "2000-02-29T00:00:00.001Z");
 }
 
-TEST(Times, are_read_as_they_were_written) {
+TEST(Times, round_trip_through_text) {
   for (const auto time : {0ms, 1ms, 951782400001ms, 1795478771123ms, 253402300799999ms}) {
     EXPECT_EQ(parse_time(to_text(WallTime{time})), WallTime{time}) << to_text(WallTime{time});
   }
 }
 
-TEST(Times, anything_else_is_refused) {
+TEST(Times, reject_other_formats_and_invalid_dates) {
   for (const std::string_view text :
        {"", "2026-11-24T00:06:11Z", "2026-11-24 00:06:11.123Z", "2026-11-24T00:06:11.123z",
         "2026-13-24T00:06:11.123Z", "2026-02-29T00:06:11.123Z", "2026-11-24T24:06:11.123Z",

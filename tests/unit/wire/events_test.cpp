@@ -31,18 +31,18 @@ NameStatus duck() {
   return status;
 }
 
-TEST(Events, begin_with_the_whole_state) {
+TEST(Events, state_event_contains_the_full_status) {
   EXPECT_EQ(state_event(duck()), "event: state\nid: 3-19\ndata: " + to_json(duck()) + "\n\n");
 }
 
-TEST(Events, there_is_none_if_only_times_have_changed) {
+TEST(Events, none_are_emitted_if_only_times_have_changed) {
   NameStatus later = duck();
   later.goose->heard_ms = 40;
   later.since_ms = 2;
   EXPECT_EQ(events_between(duck(), later, {}), "");
 }
 
-TEST(Events, tell_of_a_new_goose_as_documented) {
+TEST(Events, report_a_new_goose_in_the_documented_format) {
   NameStatus later = duck();
   later.sequence = 20;
   later.term = Term{8};
@@ -67,7 +67,7 @@ TEST(Events, tell_of_a_new_goose_as_documented) {
   EXPECT_THAT(events_between(duck(), later, history), ::testing::Not(HasSubstr("gap_ms")));
 }
 
-TEST(Events, tell_that_there_is_no_goose) {
+TEST(Events, report_that_there_is_no_goose) {
   NameStatus later = duck();
   later.goose.reset();
   later.token.reset();
@@ -77,7 +77,7 @@ TEST(Events, tell_that_there_is_no_goose) {
   EXPECT_THAT(events, HasSubstr(R"("cause":"no contact")"));
 }
 
-TEST(Events, tell_of_members_links_and_health) {
+TEST(Events, report_changes_of_membership_connections_and_health) {
   NameStatus later = duck();
   const NodeId third{0x11};
   later.members = {voter(third, true), voter(new_goose, false)};
@@ -94,7 +94,7 @@ TEST(Events, tell_of_members_links_and_health) {
             "\n\n");
 }
 
-TEST(EventsOfNames, tell_only_of_another_machine_or_turn) {
+TEST(EventsOfNames, are_emitted_only_when_the_active_machine_or_the_token_changes) {
   NameStatus before;
   before.name = "mail";
   before.goose = GooseStatus{.id = old_goose, .address = "localhost:4001", .heard_ms = 12};
@@ -103,7 +103,7 @@ TEST(EventsOfNames, tell_only_of_another_machine_or_turn) {
   NameStatus after = before;
   after.goose->heard_ms = 40;
   EXPECT_EQ(events_between(before, after, {}), "");
-  after.token = Token{1795478400124002};  // the same machine got it again
+  after.token = Token{1795478400124002};  // a new grant to the same machine
   EXPECT_EQ(events_between(before, after, {}), "event: goose\ndata: " + to_json(after) + "\n\n");
   after.goose.reset();
   EXPECT_EQ(events_between(before, after, {}), "event: no_goose\ndata: " + to_json(after) + "\n\n");

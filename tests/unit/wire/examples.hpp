@@ -6,7 +6,7 @@
 #include "raft/message.hpp"
 #include "wire/frame.hpp"
 
-/// Real frames: each type, with and without each optional part.
+/// Example frames of every type, with and without each optional part.
 namespace duckduckgoose::wire {
 
 inline constexpr NodeId node_a{0x9f3c1a7be204d856};
@@ -29,15 +29,15 @@ inline constexpr Binding a_to_b{cluster_id, life_a, node_b};
 /// A message from A to B.
 [[nodiscard]] Message message_with(Body body, bool with_config = false);
 
-/// Messages with each alternative of Body, with and without its optional parts, and with each word
-/// of its enums.
+/// Messages that cover every alternative of Body, with and without its optional parts, and every
+/// value of its enums.
 [[nodiscard]] std::vector<Message> example_messages();
 
-/// With each word, and with and without each optional part.
+/// Requests and responses that cover every claim state, with and without each optional part.
 [[nodiscard]] std::vector<names::RenewRequest> example_questions();
 [[nodiscard]] std::vector<names::RenewResponse> example_answers();
 
-/// Frames as JSON: all messages of example_messages(), and the other types of frames.
+/// Frames as JSON: all messages from example_messages(), plus all other frame types.
 [[nodiscard]] std::vector<std::string> example_frames();
 
 }  // namespace duckduckgoose::wire

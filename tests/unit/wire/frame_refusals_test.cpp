@@ -24,7 +24,7 @@ std::string with(std::string frame, std::string_view from, std::string_view to) 
   return frame;
 }
 
-TEST(FrameRefusals, what_is_no_frame_at_all) {
+TEST(FrameRefusals, rejects_input_that_is_not_a_json_object_with_a_valid_type) {
   EXPECT_EQ(reason_for(""), "invalid JSON at byte 0: incomplete JSON");
   EXPECT_EQ(reason_for("{\"type\":"), "invalid JSON at byte 8: incomplete JSON");
   EXPECT_EQ(reason_for("7"), "a frame must be an object");
@@ -38,12 +38,12 @@ TEST(FrameRefusals, what_is_no_frame_at_all) {
   EXPECT_EQ(reason_for(encode(Invite{"a:1"}) + "{}"), "invalid JSON at byte 33: extra data");
 }
 
-TEST(FrameRefusals, a_frame_that_is_too_long) {
+TEST(FrameRefusals, rejects_an_oversized_frame) {
   EXPECT_EQ(reason_for(std::string(frame_bytes_max + 1, ' ')),
             "JSON is too large: 262145 bytes (limit 262144)");
 }
 
-TEST(FrameRefusals, every_truncation_of_every_frame) {
+TEST(FrameRefusals, rejects_every_truncation_of_every_frame) {
   for (const std::string& frame : example_frames()) {
     for (std::size_t length = 0; length < frame.size(); ++length) {
       ASSERT_FALSE(decode_frame(frame.substr(0, length))) << frame.substr(0, length);
@@ -51,7 +51,7 @@ TEST(FrameRefusals, every_truncation_of_every_frame) {
   }
 }
 
-TEST(FrameRefusals, every_required_key_of_every_frame) {
+TEST(FrameRefusals, rejects_every_frame_that_lacks_a_required_key) {
   // Changes the first letter of a required key. The key is then unknown and ignored, so the
   // required one is missing.
   const std::vector<std::string> optional{
@@ -65,7 +65,7 @@ TEST(FrameRefusals, every_required_key_of_every_frame) {
       const std::string key = frame.substr(begin, at - begin);
       const bool in_body_text = begin >= 2 && frame[begin - 2] == '\\';
       if (in_body_text || std::ranges::find(optional, key) != optional.end()) continue;
-      // Only a response about names can omit the promise.
+      // The promise is optional only in a RenewResponse.
       if (key == "promise_us" && frame.rfind("\"yours\"", at) != std::string::npos) continue;
       std::string broken = frame;
       broken[begin] = '?';
@@ -76,7 +76,7 @@ TEST(FrameRefusals, every_required_key_of_every_frame) {
   }
 }
 
-TEST(FrameRefusals, numbers_that_are_no_exact_integers_in_range) {
+TEST(FrameRefusals, rejects_numbers_that_are_not_exact_integers_in_range) {
   const std::string frame = encode(message_with(Rejected{Refusal::clone}));
   const auto saves = [&](std::string_view value) {
     return reason_for(with(frame, "\"saves\":41", "\"saves\":" + std::string{value}));
@@ -97,7 +97,7 @@ TEST(FrameRefusals, numbers_that_are_no_exact_integers_in_range) {
   EXPECT_EQ(saves("true"), "saves: must be a whole number");
 }
 
-TEST(FrameRefusals, a_key_twice_in_one_object) {
+TEST(FrameRefusals, rejects_duplicate_keys) {
   const std::string frame = encode(message_with(Rejected{Refusal::clone}));
   EXPECT_EQ(reason_for(with(frame, "\"term\":7,", "\"term\":7,\"term\":8,")),
             "duplicate key \"term\" in a JSON object");
@@ -107,13 +107,13 @@ TEST(FrameRefusals, a_key_twice_in_one_object) {
             "duplicate key \"y\" in a JSON object");
 }
 
-TEST(FrameRefusals, marks_inside_strings_are_no_keys) {
+TEST(FrameRefusals, duplicate_key_check_ignores_punctuation_inside_strings) {
   EXPECT_TRUE(decode_frame(R"({"type":"x","a":"\":{","b\\":"}:","c":[{"a":1},{"a":"\\"}]})"));
   EXPECT_EQ(reason_for(R"({"type":"x","a":"\":}","b":{"a":1},"" :1,"":2,"a":3})"),
             "duplicate key \"\" in a JSON object");
 }
 
-TEST(FrameRefusals, nesting_that_is_too_deep) {
+TEST(FrameRefusals, rejects_nesting_that_is_too_deep) {
   const auto nested = [](std::size_t levels) {
     return R"({"type":"x","deep":)" + std::string(levels - 1, '[') + std::string(levels - 1, ']') +
            "}";
@@ -122,11 +122,11 @@ TEST(FrameRefusals, nesting_that_is_too_deep) {
   EXPECT_EQ(reason_for(nested(depth_max + 1)), "JSON is nested deeper than 32 levels");
 }
 
-TEST(FrameRefusals, text_that_is_not_utf8) {
+TEST(FrameRefusals, rejects_invalid_utf8) {
   EXPECT_EQ(reason_for("{\"type\":\"x\",\"y\":\"\xff\"}").substr(0, 20), "invalid JSON at byte");
 }
 
-TEST(FrameRefusals, words_that_are_not_known) {
+TEST(FrameRefusals, rejects_unknown_enum_values) {
   EXPECT_EQ(reason_for(with(encode(message_with(Rejected{Refusal::clone})), "clone", "dislike")),
             "body.refusal: unknown value \"dislike\"");
   EXPECT_EQ(reason_for(with(encode(message_with(Rejected{Refusal::clone})), "\"clone\"", "3")),
@@ -138,7 +138,7 @@ TEST(FrameRefusals, words_that_are_not_known) {
             "config.removed[0].by: unknown value \"operator_\"");
 }
 
-TEST(FrameRefusals, ids_that_are_none) {
+TEST(FrameRefusals, rejects_malformed_unsorted_or_duplicate_member_ids) {
   const std::string frame = encode(example_welcome());
   const auto first_member = [&](std::string_view id) {
     return reason_for(
@@ -156,7 +156,7 @@ TEST(FrameRefusals, ids_that_are_none) {
             "config: members: must be sorted by id, without duplicates");
 }
 
-TEST(FrameRefusals, configurations_that_no_goose_can_have_made) {
+TEST(FrameRefusals, rejects_configurations_with_invalid_values) {
   const std::string frame = encode(example_welcome());
   const auto broken = [&](std::string_view from, std::string_view to) {
     return reason_for(with(frame, from, to));
@@ -178,7 +178,7 @@ TEST(FrameRefusals, configurations_that_no_goose_can_have_made) {
             "config: token_base: too large; the token for this term must be below 2^53");
 }
 
-TEST(FrameRefusals, more_members_than_a_configuration_may_have) {
+TEST(FrameRefusals, rejects_configurations_with_too_few_or_too_many_entries) {
   Welcome welcome = example_welcome();
   auto& members = welcome.enrolment->config.members;
   members.clear();
@@ -193,14 +193,14 @@ TEST(FrameRefusals, more_members_than_a_configuration_may_have) {
   EXPECT_EQ(reason_for(encode(welcome)), "config: removed: must have at most 64 entries (got 65)");
 }
 
-TEST(FrameRefusals, a_stamp_that_is_not_the_configurations) {
+TEST(FrameRefusals, rejects_a_stamp_that_does_not_match_the_configuration) {
   EXPECT_EQ(reason_for(with(encode(message_with(Rejected{Refusal::clone}, true)),
                             "\"stamp\":{\"term\":7,\"version\":4}",
                             "\"stamp\":{\"term\":7,\"version\":5}")),
             "the keys stamp and config refer to different configurations");
 }
 
-TEST(FrameRefusals, promises_that_are_too_short_or_too_long) {
+TEST(FrameRefusals, rejects_promises_that_are_too_short_or_too_long) {
   const std::string heartbeat =
       encode(message_with(Heartbeat{Round{1}, std::chrono::seconds{1}, {}}));
   EXPECT_EQ(reason_for(with(heartbeat, "1000000", "0")),
@@ -211,7 +211,7 @@ TEST(FrameRefusals, promises_that_are_too_short_or_too_long) {
             "body: promise_us: must be between 50ms and 60s (got 9007199254740991us)");
 }
 
-TEST(FrameRefusals, hellos) {
+TEST(FrameRefusals, rejects_a_hello_with_invalid_fields) {
   const std::string frame = encode(example_hello());
   const auto broken = [&](std::string_view from, std::string_view to) {
     return reason_for(with(frame, from, to));
@@ -236,7 +236,7 @@ TEST(FrameRefusals, hellos) {
   EXPECT_EQ(reason_for(encode(hello)), "features: must have at most 32 entries");
 }
 
-TEST(FrameRefusals, foundings) {
+TEST(FrameRefusals, rejects_a_hello_with_invalid_bootstrap_settings) {
   Hello hello = example_hello();
   hello.founding = example_founding();
   EXPECT_EQ(reason_for(encode(hello)),
@@ -259,7 +259,7 @@ TEST(FrameRefusals, foundings) {
             "founding: promise_us: must be between 50ms and 60s (got 1us)");
 }
 
-TEST(FrameRefusals, welcomes_that_are_fresh_and_not) {
+TEST(FrameRefusals, rejects_a_welcome_whose_keys_contradict_its_fresh_flag) {
   const std::string rule =
       "a welcome message must have both cluster_id and config if the node is in a cluster "
       "(fresh=false), and neither otherwise";
@@ -271,7 +271,7 @@ TEST(FrameRefusals, welcomes_that_are_fresh_and_not) {
             "cluster yet");
 }
 
-TEST(FrameRefusals, calls_and_replies) {
+TEST(FrameRefusals, rejects_calls_and_replies_with_invalid_fields) {
   EXPECT_EQ(reason_for(encode(Call{1, "PATCH", "/", ""})),
             "method: must be GET, POST or DELETE (got \"PATCH\")");
   EXPECT_EQ(reason_for(encode(Call{1, "GET", "status", ""})),

@@ -28,7 +28,7 @@ TEST(Frame, hello_has_its_keys_in_order) {
   EXPECT_EQ(decoded<Hello>(encode(example_hello())), example_hello());
 }
 
-TEST(Frame, a_fresh_node_says_hello_without_cluster_and_to) {
+TEST(Frame, hello_of_a_fresh_node_omits_the_cluster_id_and_the_recipient) {
   Hello fresh = example_hello();
   fresh.cluster_id.reset();
   fresh.to.reset();
@@ -38,7 +38,7 @@ TEST(Frame, a_fresh_node_says_hello_without_cluster_and_to) {
   EXPECT_EQ(decoded<Hello>(text), fresh);
 }
 
-TEST(Frame, a_hello_may_number_its_link) {
+TEST(Frame, hello_has_an_optional_link_number) {
   Hello hello = example_hello();
   hello.link = 5;
   const std::string text = encode(hello);
@@ -87,7 +87,7 @@ TEST(Frame, configuration_is_one_flat_object) {
       << text;
 }
 
-TEST(Frame, every_message_is_read_as_it_was_written) {
+TEST(Frame, every_example_message_round_trips) {
   std::set<std::string_view> types;
   for (const Message& message : example_messages()) {
     const std::string text = encode(message);
@@ -97,7 +97,7 @@ TEST(Frame, every_message_is_read_as_it_was_written) {
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message has no example";
 }
 
-TEST(Frame, messages_of_real_cores_are_read_as_they_were_written) {
+TEST(Frame, messages_from_real_raft_cores_round_trip) {
   std::set<std::string_view> types;
   for (const Message& message : real_messages()) {
     const std::string text = encode(message);
@@ -108,7 +108,7 @@ TEST(Frame, messages_of_real_cores_are_read_as_they_were_written) {
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message was never said";
 }
 
-TEST(Frame, evidence_about_grants_rides_on_heartbeats_and_votes) {
+TEST(Frame, grant_information_is_piggybacked_on_heartbeats_and_votes) {
   const NamePayload warning{.cautious = true};
   const Message beat{.body = Heartbeat{.promise = promise_default}};
   EXPECT_EQ(decoded<Unbound>(encode(beat, warning)).name_payload, warning);
@@ -117,7 +117,7 @@ TEST(Frame, evidence_about_grants_rides_on_heartbeats_and_votes) {
   EXPECT_EQ(decoded<Unbound>(encode(Message{.body = VoteReply{}}, report)).name_payload, report);
 }
 
-TEST(Frame, questions_about_names_ride_on_heartbeats) {
+TEST(Frame, service_renewals_are_piggybacked_on_heartbeats_and_their_replies) {
   const Message beat = message_with(Heartbeat{Round{88}, std::chrono::seconds{1}, {}});
   const Message reply = message_with(HeartbeatReply{Round{88}, std::nullopt});
   for (const names::RenewResponse& answer : example_answers()) {
@@ -133,7 +133,7 @@ TEST(Frame, questions_about_names_ride_on_heartbeats) {
   EXPECT_EQ(encode(reply, {}), encode(reply)) << "a cluster without names writes no key";
 }
 
-TEST(Frame, has_the_usual_values_of_names_left_out) {
+TEST(Frame, service_renewals_omit_default_values) {
   EXPECT_EQ(
       encode(example_questions().front()),
       R"({"type":"names_request","number":412,"term":7,"list":[)"
@@ -147,8 +147,8 @@ TEST(Frame, has_the_usual_values_of_names_left_out) {
             R"({"name":"web","token":1795478400127005,"late":true}],"end":["mail"]})");
 }
 
-// An older goose ignores the key, and refuses the whole frame if `over` has no token.
-TEST(Frame, says_over_with_a_token_for_a_last_resort) {
+// An older goose ignores the `last_resort` key, and rejects the whole frame if `over` has no token.
+TEST(Frame, encodes_a_last_resort_claim_as_over_with_a_token) {
   const names::RenewRequest request{
       .number = 1, .term = Term{7}, .list = {{.name = "web", .last_resort = true}}};
   const std::string text = encode(request);
@@ -156,7 +156,7 @@ TEST(Frame, says_over_with_a_token_for_a_last_resort) {
   EXPECT_EQ(decoded<names::RenewRequest>(text), request);
 }
 
-TEST(Frame, the_longest_list_of_names_fits_into_a_frame) {
+TEST(Frame, the_longest_list_of_services_fits_into_a_frame) {
   names::RenewRequest question{.number = integer_max, .term = Term{integer_max}};
   for (std::size_t i = 0; i < names::names_max; ++i) {
     std::string name = std::to_string(1000 + i);
@@ -171,7 +171,7 @@ TEST(Frame, the_longest_list_of_names_fits_into_a_frame) {
             "list: must have at most 256 services (got 257)");
 }
 
-TEST(Frame, sender_of_a_message_is_known_from_the_link) {
+TEST(Frame, sender_of_a_message_is_taken_from_the_connection) {
   const std::string text = encode(message_with(Rejected{Refusal::clone}));
   EXPECT_EQ(text.find("9f3c1a7be204d856"), std::string::npos);
   EXPECT_EQ(text.find("5b0e4c1d77aa9e20"), std::string::npos);
@@ -182,13 +182,13 @@ TEST(Frame, sender_of_a_message_is_known_from_the_link) {
   EXPECT_EQ(received.to, node_c);
 }
 
-TEST(Frame, a_notice_to_all_gets_its_reader_as_receiver) {
+TEST(Frame, a_broadcast_notice_is_addressed_to_the_node_that_receives_it) {
   Message notice = message_with(Notice{life_a, {}});
   notice.to = NodeId{};
   EXPECT_EQ(bound(decoded<Unbound>(encode(notice)), a_to_b).to, node_b);
 }
 
-TEST(Frame, welcome_tells_the_cluster_or_that_there_is_none) {
+TEST(Frame, welcome_round_trips_with_and_without_a_cluster) {
   EXPECT_EQ(decoded<Welcome>(encode(example_welcome())), example_welcome());
   const Welcome fresh{.cluster = "blue"};
   EXPECT_EQ(encode(fresh), R"({"type":"welcome","cluster":"blue","fresh":true})");
@@ -226,7 +226,7 @@ TEST(Frame, the_largest_configuration_fits_into_a_frame) {
   EXPECT_EQ(bound(decoded<Unbound>(encode(message)), a_to_b), message);
 }
 
-TEST(Frame, bytes_that_are_not_utf8_are_replaced) {
+TEST(Frame, invalid_utf8_bytes_are_replaced) {
   const Call call{1, "POST", "/handover", "a\xff\xc3(\xed\xa0\x80\xf0\x9f\xa6\x86\xe2\x82"};
   const std::string mended = decoded<Call>(encode(call)).body;
   EXPECT_EQ(mended,
@@ -234,12 +234,12 @@ TEST(Frame, bytes_that_are_not_utf8_are_replaced) {
             "\xef\xbf\xbd\xef\xbf\xbd");
 }
 
-TEST(Frame, a_type_of_a_newer_program_is_unknown_not_malformed) {
+TEST(Frame, a_type_from_a_newer_version_is_unknown_rather_than_malformed) {
   EXPECT_EQ(decoded<Unknown>(R"({"type":"gossip","about":[1.5,{"x":null}]})").type, "gossip");
   EXPECT_EQ(decoded<Unsupported>(encode(Unsupported{"gossip"})).type, "gossip");
 }
 
-TEST(Frame, keys_of_a_newer_program_are_ignored_everywhere) {
+TEST(Frame, keys_from_a_newer_version_are_ignored_at_every_level) {
   const Call call =
       decoded<Call>(R"({"trace":{"id":1e9},"type":"call","id":7,"method":"GET","target":"/",)"
                     R"("body":"","ttl":-1})");
@@ -250,7 +250,7 @@ TEST(Frame, keys_of_a_newer_program_are_ignored_everywhere) {
   EXPECT_EQ(unbound.body, Body{Rejected{Refusal::clone}});
 }
 
-TEST(Frame, a_cause_of_a_newer_program_is_accepted) {
+TEST(Frame, a_cause_from_a_newer_version_is_accepted) {
   std::string text = encode(message_with(
       Heartbeat{Round{1},
                 std::chrono::seconds{1},
@@ -267,14 +267,14 @@ TEST(Frame, a_cause_of_a_newer_program_is_accepted) {
   EXPECT_EQ(cause.heard, 2U);
 }
 
-TEST(Protocol, the_highest_common_version_is_spoken) {
+TEST(Protocol, negotiates_the_highest_common_version) {
   EXPECT_EQ(negotiate({1, 1}, {1, 1}), 1U);
   EXPECT_EQ(negotiate({1, 3}, {2, 5}), 3U);
   EXPECT_EQ(negotiate({2, 5}, {1, 3}), 3U);
   EXPECT_EQ(negotiate({2, 2}, {1, 3}), 2U);
 }
 
-TEST(Protocol, two_ranges_may_have_no_version_in_common) {
+TEST(Protocol, negotiation_fails_without_a_common_version) {
   EXPECT_EQ(negotiate({2, 3}, {1, 1}), std::nullopt);
   EXPECT_EQ(negotiate({1, 1}, {2, 2}), std::nullopt);
 }

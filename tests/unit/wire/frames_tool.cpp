@@ -6,9 +6,9 @@
 #include "examples.hpp"
 #include "real_messages.hpp"
 
-/// For schema_test.py. `print` writes one frame of each kind, one a line. `run` writes the messages
-/// of real cores. `judge` writes one line for each line of its input: "accepted", or why the frame
-/// is refused.
+/// A helper for schema_test.py. `print` writes the example frames, one per line. `run` writes the
+/// messages exchanged by real Raft cores. `judge` decodes each input line, and writes "accepted" or
+/// the reason for rejecting the frame.
 int main(int argc, char** argv) {
   using namespace duckduckgoose;
   const std::string_view what = argc == 2 ? argv[1] : "";

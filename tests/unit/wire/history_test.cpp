@@ -5,7 +5,7 @@
 namespace duckduckgoose::wire {
 namespace {
 
-TEST(History, is_written_as_documented) {
+TEST(History, round_trips_in_the_documented_format) {
   const std::string json =
       R"({"cluster_id":"5b0e4c1d77aa9e20","tenures":[)"
       R"({"goose":{"id":"b1b2c3d4e5f60718","address":"localhost:4002"},"term":8,)"
@@ -27,7 +27,7 @@ TEST(History, is_written_as_documented) {
   EXPECT_EQ(to_json(*history), json);
 }
 
-TEST(History, that_was_cut_short_is_refused) {
+TEST(History, is_rejected_if_it_is_truncated_or_incomplete) {
   for (const std::string_view text : {"", "{", "{}", R"({"cluster_id":"0","tenures":[]})",
                                       R"({"cluster_id":"5b0e4c1d77aa9e20","tenures":[{}]})"}) {
     EXPECT_FALSE(parse_history(text)) << text;

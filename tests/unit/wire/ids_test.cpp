@@ -12,7 +12,7 @@ TEST(Ids, are_sixteen_lower_case_hex_digits) {
   EXPECT_EQ(short_text(NodeId{0x9f3c1a7be204d856}), "9f3c1a7b");
 }
 
-TEST(Ids, are_read_as_they_were_written) {
+TEST(Ids, round_trip_through_text) {
   for (const std::uint64_t bits : {std::uint64_t{1}, std::uint64_t{0x0123456789abcdef},
                                    std::uint64_t{0xfedcba9876543210}, ~std::uint64_t{0}}) {
     EXPECT_EQ(parse_node_id(to_text(NodeId{bits})), NodeId{bits});
@@ -20,7 +20,7 @@ TEST(Ids, are_read_as_they_were_written) {
   EXPECT_EQ(parse_hex("0000000000000000"), 0U);
 }
 
-TEST(Ids, anything_else_is_refused) {
+TEST(Ids, are_rejected_if_malformed_or_all_zeros) {
   for (const std::string_view text :
        {"", "9f3c1a7be204d85", "9f3c1a7be204d8567", "9F3C1A7BE204D856", "9f3c1a7be204d85g",
         "0x3c1a7be204d856", " f3c1a7be204d856", "-f3c1a7be204d856"}) {
@@ -51,7 +51,7 @@ TEST(NodesMeant, are_found_by_address_host_or_id) {
   }
 }
 
-TEST(ClusterName, is_short_and_plain) {
+TEST(ClusterName, must_be_1_to_64_safe_ascii_characters) {
   EXPECT_EQ(parse_cluster_name("default"), "default");
   EXPECT_EQ(parse_cluster_name("Blue-2.test_x"), "Blue-2.test_x");
   EXPECT_TRUE(parse_cluster_name(std::string(64, 'x')));
@@ -63,7 +63,7 @@ TEST(ClusterName, is_short_and_plain) {
   EXPECT_FALSE(parse_cluster_name(std::string(65, 'x')));
 }
 
-TEST(Quoted, shows_a_refused_value_in_one_short_line) {
+TEST(Quoted, replaces_control_characters_and_truncates_long_values) {
   EXPECT_EQ(wire::quoted("a\n\x1b[31mb\x7f"), "\"a??[31mb?\"");
   EXPECT_EQ(wire::quoted(std::string(81, 'x')), "\"" + std::string(80, 'x') + "...\"");
 }

@@ -11,7 +11,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST(Files, are_read_in_each_encoding_of_windows) {
+TEST(Files, are_converted_to_utf8_from_windows_encodings) {
   EXPECT_EQ(to_utf8("a\r\nb"), "a\r\nb");
   EXPECT_EQ(to_utf8("\xef\xbb\xbf"
                     "a"),
@@ -29,7 +29,7 @@ TEST(Files, are_read_in_each_encoding_of_windows) {
       << "the last character is cut off";
 }
 
-TEST(Values, lose_what_came_with_them_by_accident) {
+TEST(Values, are_stripped_of_quotes_whitespace_and_copy_paste_artifacts) {
   for (const char* typed :
        {"a:1", " a:1 ", "\ta:1\r\n", "\"a:1\"", "'a:1'", "`a:1`", "\" 'a:1' \"", "\u201ca:1\u201d",
         "\u201ea:1\u201c", "\u2018a:1\u2019", "\u00aba:1\u00bb", "\u00a0a:1\u202f",
@@ -46,14 +46,14 @@ TEST(Values, lose_what_came_with_them_by_accident) {
   EXPECT_EQ(normalize(""), "");
 }
 
-TEST(Values, keep_what_may_belong_to_them) {
+TEST(Values, keep_unmatched_quotes_inner_spaces_and_non_ascii_text) {
   for (const char* typed :
        {"\"a:1", "a:1'", "\"a\" or \"b\"", "a b", "\"", "g\u00e4nse", "\U0001f986"}) {
     EXPECT_EQ(normalize(typed), typed);
   }
 }
 
-TEST(Lists, have_anything_between_their_items_that_no_item_has) {
+TEST(Lists, accept_commas_whitespace_quotes_and_brackets) {
   for (const char* typed :
        {"a:1,b:2", "a:1, b:2", " a:1 ,\tb:2 ", "a:1,b:2,", ",a:1,,b:2", "a:1 b:2", "a:1\n  b:2\r\n",
         "\"a:1,b:2\"", "'a:1','b:2'", "['a:1', 'b:2']", R"(["a:1","b:2"])", "[a:1 b:2]"}) {
@@ -64,7 +64,7 @@ TEST(Lists, have_anything_between_their_items_that_no_item_has) {
   for (const char* typed : {"", " ", ",", "[]", "\"\""}) EXPECT_THAT(split_list(typed), IsEmpty());
 }
 
-TEST(Mistakes, are_named_with_what_to_write) {
+TEST(Mistakes, are_recognised_and_explained) {
   for (const char* typed : {"3 # machines", "3\t# machines", "# machines"}) {
     EXPECT_THAT(common_mistake(typed), HasSubstr("comment to its own line"));
   }
@@ -78,7 +78,7 @@ TEST(Mistakes, are_named_with_what_to_write) {
   EXPECT_EQ(common_mistake("a#1:4001"), "");
 }
 
-TEST(Names, differ_by_more_than_capital_letters) {
+TEST(Names, are_compared_and_converted_using_ascii_case_rules) {
   EXPECT_TRUE(iequals("Db-1.Example:4001", "dB-1.eXAMPLE:4001"));
   EXPECT_FALSE(iequals("a:1", "a:10"));
   EXPECT_EQ(to_lower("Db-1 \u00c4"), "db-1 \u00c4");

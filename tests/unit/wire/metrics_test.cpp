@@ -15,7 +15,7 @@ std::string written(MetricsFormat format) {
   return std::move(out).finish();
 }
 
-TEST(Metrics, have_units_and_an_end_in_openmetrics) {
+TEST(Metrics, include_units_and_an_eof_marker_in_openmetrics_format) {
   EXPECT_EQ(written(MetricsFormat::openmetrics),
             "# HELP voters How many nodes vote.\n"
             "# TYPE voters gauge\n"
@@ -31,7 +31,7 @@ TEST(Metrics, have_units_and_an_end_in_openmetrics) {
             "# EOF\n");
 }
 
-TEST(Metrics, name_a_counter_in_full_in_the_text_of_prometheus) {
+TEST(Metrics, keep_the_total_suffix_in_counter_metadata_in_prometheus_format) {
   EXPECT_EQ(written(MetricsFormat::prometheus),
             "# HELP voters How many nodes vote.\n"
             "# TYPE voters gauge\n"
@@ -45,7 +45,7 @@ TEST(Metrics, name_a_counter_in_full_in_the_text_of_prometheus) {
             "exits_total{how=\"success\"} 2\n");
 }
 
-TEST(Metrics, show_seconds_exactly) {
+TEST(Metrics, format_durations_as_seconds_without_rounding) {
   const auto text = [](Duration duration) {
     MetricsWriter out{MetricsFormat::prometheus};
     const std::string line = std::move(out.gauge("x", "y").add(duration)).finish();
@@ -58,7 +58,7 @@ TEST(Metrics, show_seconds_exactly) {
   EXPECT_EQ(text(1795478400123ms), "1795478400.123\n");
 }
 
-TEST(Histogram, counts_a_value_at_its_bound) {
+TEST(Histogram, bucket_upper_bounds_are_inclusive) {
   Histogram histogram;
   histogram.add(0us);
   histogram.add(100us);
@@ -73,7 +73,7 @@ TEST(Histogram, counts_a_value_at_its_bound) {
   EXPECT_EQ(histogram.sum(), 110s + 201us);
 }
 
-TEST(Histogram, is_written_as_sums_up_to_each_bound) {
+TEST(Histogram, is_written_with_cumulative_buckets) {
   Histogram histogram;
   histogram.add(150us);
   histogram.add(60s);

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-/// Other tests have examples as well.
+/// A separate namespace, because other test files also define example().
 namespace duckduckgoose::wire::test_of_names {
 namespace {
 
@@ -25,7 +25,7 @@ const std::string mail_json =
     R"("token":1795478400127002,"since_ms":10800000,"longer":true,"runners":3,)"
     R"("waiting":[{"id":"9f3c1a7be204d856","address":"a:4001"},{"id":"b1b2c3d4e5f60718"}]})";
 
-/// Its machine is silent.
+/// A service whose active machine is not responding.
 ServiceStatus report() {
   ServiceStatus name = mail();
   name.name = "report";
@@ -34,7 +34,7 @@ ServiceStatus report() {
   return name;
 }
 
-TEST(Names, of_a_cluster_without_names_are_an_empty_list) {
+TEST(Names, are_an_empty_list_if_the_cluster_has_no_services) {
   EXPECT_EQ(to_json(NamesPage{}), R"({"names":[]})");
   EXPECT_EQ(parse_names(R"({"names":[]})"), NamesPage{});
 }
@@ -44,25 +44,25 @@ TEST(Names, have_the_documented_keys_in_order) {
             R"({"names":[)" + mail_json + R"(],"next":"mail"})");
 }
 
-TEST(Names, are_read_as_they_were_written) {
+TEST(Names, round_trip_through_json) {
   const ServiceStatus stuck{.name = "stuck", .cause = "the goose is old"};
   const NamesPage page{.names = {mail(), report(), stuck, {.name = "web"}}, .next = "web"};
   EXPECT_EQ(parse_names(to_json(page)), page);
 }
 
-TEST(Names, that_break_the_rule_are_refused) {
+TEST(Names, are_rejected_if_a_service_name_is_invalid) {
   const auto read =
       parse_names(R"({"names":[{"name":"x; reboot","goose":null,"runners":1,"waiting":[]}]})");
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().reason, R"(names[0]: name: "x; reboot" is not a valid service name)");
 }
 
-TEST(Names, without_a_machine_have_no_goose) {
+TEST(Names, have_a_null_goose_if_no_machine_is_active) {
   EXPECT_EQ(to_json(NamesPage{.names = {{.name = "web", .free_in_ms = 900, .runners = 1}}}),
             R"({"names":[{"name":"web","goose":null,"free_in_ms":900,"runners":1,"waiting":[]}]})");
 }
 
-TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
+TEST(Names, report_trouble_while_no_machine_is_known_to_be_active) {
   EXPECT_EQ(describe_trouble(mail()), "");
   EXPECT_EQ(describe_trouble(report()),
             "c:4001 is not responding; another machine can take over in 1.1 s");
@@ -80,7 +80,7 @@ TEST(Names, are_in_trouble_while_no_machine_surely_has_them) {
             "c1b2c3d4 is not responding; another machine can take over in 60 min");
 }
 
-TEST(NamePath, has_a_name_and_the_rest) {
+TEST(NamePath, is_split_into_the_service_name_and_the_rest) {
   const auto path = parse_name_path("/names/mail/status");
   ASSERT_TRUE(path);
   EXPECT_EQ(path->name, "mail");
@@ -113,7 +113,7 @@ NameStatus example() {
   return {status, "mail", std::nullopt, 100};
 }
 
-TEST(NameStatus, has_the_keys_of_status_in_their_order) {
+TEST(NameStatus, uses_the_same_keys_and_order_as_the_node_status) {
   EXPECT_EQ(
       to_json(example()),
       R"({"mode":"goose","name":"mail","id":"c1b2c3d4e5f60718","cluster":"default",)"

@@ -20,7 +20,8 @@ std::string page() {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-/// The blocks of the page that are marked as JSON. Each is one frame.
+/// Returns the fenced code blocks in `text` that start with `opening`. Each JSON block is one
+/// frame.
 std::vector<std::string> examples_of(const std::string& text,
                                      std::string_view opening = "```json\n") {
   constexpr std::string_view closing = "```";
@@ -63,7 +64,7 @@ std::string type_of_frame(const std::string& json) {
   return json.substr(begin, json.find('"', begin) - begin);
 }
 
-TEST(ProtocolPage, shows_every_frame_as_the_program_writes_it) {
+TEST(ProtocolPage, shows_every_frame_type_exactly_as_it_is_encoded) {
   std::set<std::string> shown;
   for (const std::string& example : examples_of(page())) {
     const auto frame = decode_frame(example);
@@ -88,7 +89,7 @@ std::string rewritten(const std::string& line) {
   return std::visit(encoded, *of_runner) + std::visit(encoded, *of_node);
 }
 
-TEST(ProtocolPage, shows_every_line_of_a_runner_and_its_node) {
+TEST(ProtocolPage, shows_every_message_type_between_a_runner_and_its_node) {
   std::set<std::string> shown;
   for (const std::string& example : examples_of(page(), "```jsonl\n")) {
     std::istringstream lines{example};
@@ -101,7 +102,7 @@ TEST(ProtocolPage, shows_every_line_of_a_runner_and_its_node) {
                                           "notice", "report", "run", "runner"}));
 }
 
-TEST(ProtocolPage, names_every_word_that_is_sent) {
+TEST(ProtocolPage, mentions_every_enum_value_that_is_sent) {
   const std::string text = page();
   for (const std::string& frame : example_frames()) {
     for (const std::string_view key :
@@ -116,7 +117,7 @@ TEST(ProtocolPage, names_every_word_that_is_sent) {
   }
 }
 
-TEST(ProtocolPage, tells_the_limits_as_they_are) {
+TEST(ProtocolPage, states_the_same_limits_as_the_code) {
   const std::string text = page();
   const auto is_told = [&](std::string_view name, std::uint64_t value) {
     return text.find("| `" + std::string{name} + "` | " + std::to_string(value) + " |") !=

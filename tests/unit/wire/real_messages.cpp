@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Several cores with one clock. Each message arrives a millisecond later.
+/// Several Raft cores that share one clock. Each message is delivered after one millisecond.
 class TestCluster {
  public:
   TestCluster() {
@@ -58,7 +58,7 @@ class TestCluster {
     step(*leader, event);
   }
 
-  /// Cuts the present leader off from all messages, so that it loses its lease.
+  /// Drops all messages to the current leader, so that it loses its lease.
   void deafen_leader() {
     for (const Raft& core : cores_) {
       if (core.leader() != nullptr) deaf_ = core.self().id;

@@ -6,9 +6,9 @@
 
 namespace duckduckgoose::wire {
 
-/// The messages that five real cores send each other, in order: three voters found a cluster, elect
-/// a leader and hand over. The fourth node becomes a voter, the fifth is refused, and a leader is
-/// lost.
+/// The messages that five real Raft cores exchange, in order. Three voters bootstrap a cluster,
+/// elect a leader and hand over. Then the fourth node becomes a voter, the fifth is barred from
+/// voting, and the leader loses its lease.
 [[nodiscard]] std::vector<Message> real_messages();
 
 }  // namespace duckduckgoose::wire

@@ -7,7 +7,7 @@
 namespace duckduckgoose::wire {
 namespace {
 
-TEST(RecordJson, shows_all_of_a_record) {
+TEST(RecordJson, includes_every_field_of_the_record) {
   Record record;
   record.saves = 41;
   record.node = {node_a, 1795478400116, true};
@@ -34,7 +34,7 @@ TEST(RecordJson, shows_all_of_a_record) {
       R"("addresses":["127.0.0.1:4002"]})");
 }
 
-TEST(RecordJson, a_fresh_record_has_no_cluster_to_show) {
+TEST(RecordJson, omits_the_cluster_id_and_configuration_of_a_fresh_record) {
   Record record;
   record.node.id = node_a;
   const std::string json = to_json(record);

@@ -9,7 +9,7 @@ namespace {
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
-TEST(InviteRequest, names_an_address) {
+TEST(InviteRequest, requires_a_valid_address) {
   EXPECT_EQ(to_json(InviteRequest{"localhost:4002"}), R"({"address":"localhost:4002"})");
   EXPECT_EQ(parse_request<InviteRequest>(R"({"address":"localhost:4002"})"),
             InviteRequest{"localhost:4002"});
@@ -20,7 +20,7 @@ TEST(InviteRequest, names_an_address) {
             "invalid address \"here\": missing port; expected HOST:PORT, such as localhost:4001");
 }
 
-TEST(HandoverRequest, names_a_node_or_leaves_the_choice_to_the_goose) {
+TEST(HandoverRequest, has_an_optional_target_node) {
   for (const std::string_view json : {"", "{}", R"({"to":null})"}) {
     EXPECT_EQ(parse_request<HandoverRequest>(json), HandoverRequest{}) << json;
   }
@@ -32,8 +32,9 @@ TEST(HandoverRequest, names_a_node_or_leaves_the_choice_to_the_goose) {
             "to: must be 1 to 261 printable ASCII characters without spaces (got \"\")");
 }
 
-// {"node":"n2"} means n2. If that was ignored, the goose would hand over to another node.
-TEST(HandoverRequest, is_refused_if_another_key_names_the_node) {
+// A caller who sends {"node":"n2"} means n2. If that key were ignored, the goose might hand over to
+// a different node.
+TEST(HandoverRequest, is_rejected_if_the_node_is_given_under_the_wrong_key) {
   for (const char* json :
        {R"({"node":"n2"})", R"({"To" : "n2"})", R"({"node":"n2","because":"x"})"}) {
     EXPECT_EQ(parse_request<HandoverRequest>(json).error().reason,
@@ -46,7 +47,7 @@ TEST(HandoverRequest, is_refused_if_another_key_names_the_node) {
   EXPECT_FALSE(parse_request<CordonRequest>(R"({"to":"n2"})"));
 }
 
-TEST(HandoverRequest, may_say_why_in_one_line) {
+TEST(HandoverRequest, accepts_only_a_short_single_line_reason) {
   const HandoverRequest request{.because = "Kernel \xc3\xa4ndern"};
   EXPECT_EQ(parse_request<HandoverRequest>(to_json(request)), request);
   const auto reason = [](const std::string& because) {
@@ -60,7 +61,7 @@ TEST(HandoverRequest, may_say_why_in_one_line) {
   }
 }
 
-TEST(CordonRequest, names_a_node_or_means_the_asked_one) {
+TEST(CordonRequest, has_an_optional_target_node) {
   for (const std::string_view json : {"", "{}", R"({"node":null})"}) {
     EXPECT_EQ(parse_request<CordonRequest>(json), CordonRequest{}) << json;
   }
@@ -71,7 +72,7 @@ TEST(CordonRequest, names_a_node_or_means_the_asked_one) {
             "node: must be 1 to 261 printable ASCII characters without spaces (got \"\")");
 }
 
-TEST(DeathRequest, names_a_start_of_a_node_and_shows_the_proof) {
+TEST(DeathRequest, round_trips_and_requires_a_well_formed_proof) {
   const DeathRequest request{.id = NodeId{0x9f3c1a7be204d856}, .starts = 3, .proof = {0xde, 0xad}};
   const std::string zeros(60, '0');
   EXPECT_EQ(to_json(request),
@@ -87,14 +88,14 @@ TEST(DeathRequest, names_a_start_of_a_node_and_shows_the_proof) {
   EXPECT_THAT(reason("DEAD" + zeros), EndsWith("expected 64 lowercase hex digits"));
 }
 
-TEST(SettingsRequest, names_some_settings) {
+TEST(SettingsRequest, contains_only_the_settings_that_are_given) {
   const SettingsRequest request{
       .promise_ms = 500, .voters = 3, .replace_after_ms = {}, .shrink_after_ms = 90'000};
   EXPECT_EQ(to_json(request), R"({"promise_ms":500,"voters":3,"shrink_after_ms":90000})");
   EXPECT_EQ(parse_request<SettingsRequest>(to_json(request)), request);
 }
 
-TEST(SettingsRequest, is_refused_with_the_rule) {
+TEST(SettingsRequest, is_rejected_with_an_explanation_if_empty_or_invalid) {
   const auto reason = [](std::string_view json) {
     return parse_request<SettingsRequest>(json).error().reason;
   };
@@ -118,8 +119,8 @@ TEST(SettingsRequest, is_refused_with_the_rule) {
   EXPECT_EQ(reason(R"({"voters":true})"), "voters: must be a whole number");
 }
 
-// Ansible and other templates make a string of each value.
-TEST(SettingsRequest, may_have_numbers_in_quotes) {
+// Ansible and other templating tools turn every value into a string.
+TEST(SettingsRequest, accepts_numbers_in_quotes) {
   EXPECT_EQ(parse_request<SettingsRequest>(R"({"voters":"3","promise_ms":" 500 "})"),
             (SettingsRequest{.promise_ms = 500, .voters = 3}));
 }

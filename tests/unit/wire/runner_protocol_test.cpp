@@ -10,7 +10,7 @@ std::string why_refused(std::string_view text) {
   return line ? "accepted" : line.error().reason;
 }
 
-TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
+TEST(Line, is_rejected_with_an_explanation_if_invalid) {
   EXPECT_EQ(why_refused(""), "invalid JSON at byte 0: incomplete JSON");
   EXPECT_EQ(why_refused("[]"), "a line must be an object");
   EXPECT_EQ(why_refused("{}"), "type: missing required key");
@@ -32,7 +32,7 @@ TEST(Line, refuses_what_breaks_a_rule_and_names_it) {
   EXPECT_EQ(hello("[1,1]", "mail", "0"), "priority: must be between 1 and 255 (got 0)");
 }
 
-TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
+TEST(Line, omits_report_notes_that_do_not_fit) {
   const std::string note(line_bytes_max / 3, 'x');
   const std::string text = encode_line(names::Report{.trouble = "ill", .notes = {4, note}});
   const auto line = decode_runner_message(std::string_view{text}.substr(0, text.size() - 1));
@@ -40,8 +40,8 @@ TEST(Line, of_a_report_leaves_out_the_notes_that_do_not_fit) {
   EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
 }
 
-// An older node ignores the key, and must not give the service to this machine.
-TEST(Line, says_over_for_a_last_resort) {
+// An older node ignores the `last_resort` key, and must not give the service to this machine.
+TEST(Line, encodes_a_last_resort_request_as_over) {
   const names::RunnerRequest request{
       .number = 1, .link = names::CarrierState::down, .last_resort = true};
   const std::string text =
@@ -56,25 +56,25 @@ TEST(Line, treats_an_unknown_link_state_as_up) {
   EXPECT_EQ(line, RunnerMessage{names::RunnerRequest{.number = 1}});
 }
 
-TEST(Line, may_be_of_a_type_that_is_not_known) {
+TEST(Line, is_accepted_even_if_its_type_is_unknown) {
   EXPECT_EQ(decode_runner_message(R"({"type":"sing"})"), RunnerMessage{UnknownMessage{"sing"}});
   EXPECT_EQ(decode_node_message(R"({"type":"ask"})"), NodeMessage{UnknownMessage{"ask"}});
 }
 
-// Otherwise a line that was read and written would differ.
-TEST(Line, has_no_time_left_without_a_name) {
+// Otherwise decoding and re-encoding a line would not round-trip.
+TEST(Line, ignores_left_us_if_the_runner_holds_no_lease) {
   const auto line = decode_runner_message(R"({"type":"ask","number":1,"is":"waits","left_us":5})");
   EXPECT_EQ(line, RunnerMessage{names::RunnerRequest{.number = 1}});
 }
 
-TEST(Line, has_no_token_without_a_time_and_a_cluster) {
+TEST(Line, is_rejected_if_it_has_a_token_without_durations_and_a_cluster_id) {
   const auto line = decode_node_message(R"({"type":"answer","number":1,"token":5})");
   ASSERT_FALSE(line);
   EXPECT_EQ(line.error().reason,
             "token, lasts_us, promise_us and cluster_id must be all present or all absent");
 }
 
-TEST(Line, names_a_cluster_as_every_other_place_does) {
+TEST(Line, is_rejected_if_the_cluster_name_is_invalid) {
   const std::string text =
       R"({"type":"node","protocol":[1,1],"version":"1","id":"9f3c1a7be204d856")";
   EXPECT_TRUE(decode_node_message(text + R"(,"cluster":"prod"})"));

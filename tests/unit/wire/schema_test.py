@@ -1,9 +1,9 @@
-"""Checks frames against docs/protocol.schema.json: real ones, and real ones with one error.
+"""Validates real frames, and copies with one value changed, against docs/protocol.schema.json.
 
     schema_test.py TOOL DOCS
 
-TOOL (frames_tool.cpp) prints real frames, and judges frames with the program's own decoder. The
-schema and the decoder must agree about every frame.
+TOOL (frames_tool.cpp) prints real frames, and checks frames with the real decoder. The schema and
+the decoder must agree on every frame.
 """
 
 import copy
@@ -54,14 +54,14 @@ def put(value):
     return change
 
 
-# The values that replace each value of a frame. No id is used twice, because a schema cannot demand
-# that ids ascend.
+# The changes that are applied to each value in a frame. No member ID is reused as a replacement,
+# because JSON Schema cannot require IDs to be sorted.
 CHANGES = [drop] + [put(value) for value in (
     None, True, False, -1, 0, "", "x", "a b", "granted", "clone", "operator", "0" * 16, "f" * 16,
     "A" * 16, "localhost", "localhost:0", "localhost:01", "localhost:65535", "localhost:65536",
     "[::1]:1", "/", "GET", [], [1, 1], ["x"], {},
 )]
-# For a number also both sides of each limit.
+# Numbers are also replaced with values on and around each limit.
 NUMBERS = [put(number) for bound in (1, 63, 200, 599, 50_000, 60_000_000, 2**32 - 1, 2**53 - 1)
            for number in (bound - 1, bound, bound + 1)]
 
@@ -94,7 +94,7 @@ class Schema(unittest.TestCase):
         self.frames = tool("print")
 
     def poorest_and_richest(self):
-        """The shortest and the longest frame of each type. The others differ only in words."""
+        """The shortest and longest frame of each type. The rest differ only in enum values."""
         by_type = {}
         for line in sorted(self.frames, key=len):
             frame = json.loads(line)
@@ -107,24 +107,24 @@ class Schema(unittest.TestCase):
             errors = [error.message for error in self.validator.iter_errors(json.loads(line))]
             self.assertEqual(errors, [], line)
 
-    def test_frames_of_real_cores_are_valid(self):
+    def test_frames_from_real_raft_cores_are_valid(self):
         lines = sorted(set(tool("run")))
         self.assertGreater(len(lines), 100)
         for line in lines:
             self.validator.validate(json.loads(line))
 
-    def test_the_examples_of_the_page_are_valid(self):
+    def test_the_examples_in_the_protocol_page_are_valid(self):
         page = (DOCS / "protocol.md").read_text(encoding="utf-8")
         examples = re.findall(r"```json\n(.*?)```", page, re.DOTALL)
         self.assertGreater(len(examples), 10)
         for example in examples:
             self.validator.validate(json.loads(example))
 
-    def test_every_type_is_described(self):
+    def test_the_schema_describes_every_frame_type(self):
         described = {rule["if"]["properties"]["type"]["const"] for rule in SCHEMA["allOf"]}
         self.assertEqual(described, {json.loads(line)["type"] for line in self.frames})
 
-    def test_frames_of_other_types_are_valid(self):
+    def test_unknown_types_are_valid_but_malformed_types_are_not(self):
         self.validator.validate({"type": "gossip", "about": []})
         for frame in ({}, [], {"type": 7}, {"type": ""}, {"type": "a b"}, {"type": "x" * 65}):
             self.assertFalse(self.validator.is_valid(frame), frame)

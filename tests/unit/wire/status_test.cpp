@@ -94,7 +94,7 @@ const std::string example_json =
 
 TEST(Status, has_the_documented_keys_in_order) { EXPECT_EQ(to_json(example()), example_json); }
 
-TEST(Status, is_read_as_it_was_written) {
+TEST(Status, round_trips_through_json) {
   EXPECT_EQ(parse_status(to_json(example())), example());
   EXPECT_EQ(parse_status(to_json(Status{.id = first})), (Status{.id = first}));
 }
@@ -107,7 +107,7 @@ TEST(Status, leaves_out_unknown_values_and_writes_no_goose_as_null) {
             R"("protocol":{"min":1,"max":2},"version":"","starts":0})");
 }
 
-TEST(Status, has_the_answers_to_hold_and_confirm_last) {
+TEST(Status, puts_the_hold_and_confirm_results_last) {
   Status status = example();
   status.held_for_ms = 250;
   status.confirmed = true;
@@ -116,7 +116,7 @@ TEST(Status, has_the_answers_to_hold_and_confirm_last) {
   EXPECT_EQ(parse_status(json), status);
 }
 
-TEST(Status, has_the_parts_of_its_cause_also_if_an_older_node_sends_only_the_sentence) {
+TEST(Status, derives_the_cause_parts_from_the_message_if_an_older_node_omits_them) {
   Status status{.cause = "2 of 3 voters unreachable: b (refused), c (refused); if they never come",
                 .cause_code = "no_majority"};
   EXPECT_EQ(cause_parts_of(status),
@@ -128,7 +128,7 @@ TEST(Status, has_the_parts_of_its_cause_also_if_an_older_node_sends_only_the_sen
   EXPECT_EQ(cause_parts_of(*parse_status(to_json(status))), status.cause_parts);
 }
 
-TEST(Status, of_a_newer_program_is_read_without_its_new_words) {
+TEST(Status, ignores_unknown_keys_and_enum_values_from_a_newer_version) {
   std::string json = example_json;
   const auto replace = [&](std::string_view from, std::string_view to) {
     json.replace(json.find(from), from.size(), to);
@@ -143,13 +143,13 @@ TEST(Status, of_a_newer_program_is_read_without_its_new_words) {
   EXPECT_EQ(status->members.at(1).heard_ms, 12U);
 }
 
-TEST(Status, with_an_unknown_mode_is_refused) {
+TEST(Status, with_an_unknown_mode_is_rejected) {
   std::string json = example_json;
   json.replace(json.find("\"goose\""), 7, "\"swan\"");
   EXPECT_EQ(parse_status(json).error().reason, "mode: unknown value \"swan\"");
 }
 
-TEST(Status, error_names_the_place_in_the_json) {
+TEST(Status, parse_errors_include_the_json_path) {
   const auto reason = [](std::string_view from, std::string_view to) {
     std::string json = example_json;
     json.replace(json.find(from), from.size(), to);
@@ -169,14 +169,14 @@ TEST(Status, error_names_the_place_in_the_json) {
   EXPECT_EQ(parse_status("").error().reason, "invalid JSON at byte 0: incomplete JSON");
 }
 
-TEST(Status, has_a_word_for_each_mode_and_role) {
+TEST(Status, modes_and_roles_have_string_names) {
   EXPECT_EQ(enum_name(Mode::goose), "goose");
   EXPECT_EQ(enum_name(Mode::duck), "duck");
   EXPECT_EQ(enum_name(NodeRole::pre_candidate), "pre_candidate");
   EXPECT_EQ(enum_name(NodeRole::removed), "removed");
 }
 
-TEST(Members, come_in_pages) {
+TEST(Members, are_paginated) {
   const MembersPage page{.members = example().members, .next = second};
   const std::string json = to_json(page);
   EXPECT_TRUE(json.starts_with(R"({"members":[{"id":"9f3c1a7be204d856",)")) << json;
@@ -193,7 +193,7 @@ TEST(Members, leave_out_unknown_values) {
   EXPECT_EQ(parse_members(to_json(page)), page);
 }
 
-TEST(Members, say_by_a_code_that_one_has_another_secret) {
+TEST(Members, report_a_secret_mismatch_with_a_trouble_code) {
   MemberStatus member{.id = NodeId{1}, .trouble = "any words", .trouble_code = "other_secret"};
   const std::string json = to_json(MembersPage{.members = {member}});
   EXPECT_TRUE(json.contains(R"("trouble":"any words","trouble_code":"other_secret")")) << json;
@@ -203,7 +203,7 @@ TEST(Members, say_by_a_code_that_one_has_another_secret) {
   EXPECT_FALSE(has_other_secret(member));
 }
 
-TEST(Members, have_another_secret_also_if_an_older_node_sends_only_the_sentence) {
+TEST(Members, secret_mismatch_is_detected_from_the_message_of_an_older_node) {
   EXPECT_TRUE(has_other_secret({.trouble = "b:1 shows a certificate of another secret"}));
   EXPECT_TRUE(
       has_other_secret({.trouble = "b:1 does not trust the first line of our secret file"}));
@@ -211,13 +211,13 @@ TEST(Members, have_another_secret_also_if_an_older_node_sends_only_the_sentence)
   EXPECT_FALSE(has_other_secret({}));
 }
 
-TEST(Done, says_whether_it_is_in_force) {
+TEST(Done, reports_whether_the_change_has_taken_effect) {
   const Done done{.in_force = false, .detail = "localhost:4002 is still silent"};
   EXPECT_EQ(to_json(done), R"({"in_force":false,"detail":"localhost:4002 is still silent"})");
   EXPECT_EQ(parse_done(to_json(done)), done);
 }
 
-TEST(Problem, is_of_rfc_9457) {
+TEST(Problem, follows_rfc_9457) {
   const Problem problem{.type = "no_quorum",
                         .title = "No majority answered",
                         .status = 503,
@@ -227,7 +227,7 @@ TEST(Problem, is_of_rfc_9457) {
   EXPECT_EQ(parse_problem(to_json(problem)), problem);
 }
 
-TEST(Problem, escapes_what_a_caller_sent) {
+TEST(Problem, escapes_special_characters_and_replaces_invalid_utf8) {
   const Problem problem{.detail = "\"\\\n\x01\xff"};
   EXPECT_EQ(to_json(problem), R"({"type":"","title":"","status":0,"detail":"\"\\\n\u0001)"
                               "\xef\xbf\xbd\"}");
