@@ -117,7 +117,7 @@ struct KnownGoose {
 enum class ProbeDepth : std::uint8_t { all, status };
 
 /// Queries all `nodes` in parallel and stores the responses in them. `limit` covers all requests to
-/// one node. With Depth::status, nodes that already failed to respond are skipped.
+/// one node. With ProbeDepth::status, nodes that already failed to respond are skipped.
 void probe_all(const Values& values, Duration limit, ProbeDepth depth,
                std::vector<ProbedNode>& nodes);
 

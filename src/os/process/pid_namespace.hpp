@@ -21,8 +21,7 @@ namespace duckduckgoose::os {
 /// - Calls `may_start`, and starts the program only if that returns true.
 /// - Forwards SIGHUP, SIGINT, SIGTERM, SIGQUIT, SIGUSR1, SIGUSR2 and SIGWINCH to the program.
 /// - Calls `left_orphans` if the program exits on its own and leaves processes running. The
-/// argument
-///   is the init process's PID in the caller's namespace.
+///   argument is the init process's PID in the caller's namespace.
 /// - Exits with the program, using its exit code or 128 plus the signal number.
 [[nodiscard]] std::expected<pid_t, std::string> start_in_pid_namespace(
     const Program& program, const sigset_t& mask, const std::function<bool()>& may_start,
