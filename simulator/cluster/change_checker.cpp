@@ -74,7 +74,7 @@ void ChangeChecker::look(const wire::Status& goose, const std::vector<wire::Stat
         std::ranges::find(goose.members, *it.change.removed, &wire::MemberStatus::id);
     if (member == goose.members.end()) continue;
     checker_.violate("true answers",
-                     wire::short_text(*it.change.removed) + " was removed, and is a member", now);
+                     wire::short_id(*it.change.removed) + " was removed, and is a member", now);
   }
   for (const wire::Status& node : all) {
     const auto removes = [&node](const Request& it) {

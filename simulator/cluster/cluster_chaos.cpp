@@ -26,7 +26,7 @@ constexpr Duration lone_voter_time = seconds{50};
 
 /// A node whose programs have failed stays a duck for one minute, and retries its on-duck hook
 /// within 30 seconds.
-constexpr Duration aside_time = seconds{90};
+constexpr Duration stand_aside_time = seconds{90};
 /// The longest that a command runs during the faults, unless it runs until it is stopped.
 constexpr Duration program_time = seconds{3};
 
@@ -303,7 +303,7 @@ void ClusterChaos::clear_sky(ChaosResult& result) {
   expect_goose();
   if (is_over()) return;
   const bool may_stand_aside = plan_.has_programs && plan_.bad_programs > 0;
-  Duration limit = finding_time + (may_stand_aside ? aside_time : Duration{0}) +
+  Duration limit = finding_time + (may_stand_aside ? stand_aside_time : Duration{0}) +
                    promises_to_settle * longest_promise_;
   if (plan_.has_programs) cluster_.run_for(program_time);
   bool is_in_time = settles_until(began + limit);

@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 /// A quick hook takes less than half of any --grace, so it exits before there is another goose.
 constexpr Duration quick_hook_max = milliseconds{2};
 
-constexpr Duration stop_time = milliseconds{2000};
+constexpr Duration planned_stop_time = milliseconds{2000};
 
 }  // namespace
 
@@ -25,12 +25,12 @@ supervise::WorkloadSettings ClusterChaos::make_workload() {
   return {.programs = {.command = {"command"},
                        .on_goose = "on-goose",
                        .on_duck = "on-duck",
-                       .health = programs_chance_.below(3) == 0 ? "health" : "",
+                       .health_check = programs_chance_.below(3) == 0 ? "health" : "",
                        .addresses = std::move(addresses),
                        .containment = *containment},
           .on_exit = programs_chance_.below(3) == 0 ? supervise::OnExit::handover
                                                     : supervise::OnExit::restart,
-          .stop_timeout = stop_time};
+          .stop_timeout = planned_stop_time};
 }
 
 fake::Behaviour ClusterChaos::behaviour_of(const fake::Program& program) {

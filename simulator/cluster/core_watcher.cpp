@@ -4,8 +4,8 @@
 
 namespace duckduckgoose::sim {
 
-void CoreWatcher::before(const Raft& core, const Event& event) {
-  const auto* const enrolled = std::get_if<Enrolled>(&event);
+void CoreWatcher::before_step(const Raft& core, const Event& event) {
+  const auto* const enrolled = std::get_if<EnrolEvent>(&event);
   const ClusterId cluster = enrolled != nullptr ? enrolled->cluster.id : core.record().cluster.id;
   Checker* const its = cluster == ClusterId{} ? nullptr : &cores_.checkers[cluster];
   if (its != checker_ || core.self() != who_) died();
@@ -27,9 +27,9 @@ void CoreWatcher::before(const Raft& core, const Event& event) {
 void CoreWatcher::ask(const Raft& core, const Event& event) {
   if (const auto* const change = std::get_if<ChangeRequest>(&event)) {
     checker_->asked(place_, change->ticket, false, now());
-  } else if (const auto* const confirm = std::get_if<Confirm>(&event)) {
+  } else if (const auto* const confirm = std::get_if<ConfirmRequest>(&event)) {
     checker_->asked(place_, confirm->ticket, true, now());
-  } else if (const auto* const drain = std::get_if<Drain>(&event)) {
+  } else if (const auto* const drain = std::get_if<DrainRequest>(&event)) {
     checker_->asked(place_, drain->ticket, false, now());
   } else if (std::holds_alternative<WorkBegan>(event)) {
     checker_->works(place_, true);
@@ -39,30 +39,30 @@ void CoreWatcher::ask(const Raft& core, const Event& event) {
   }
 }
 
-void CoreWatcher::after(const Raft& core, const Event& event, const Effects& effects) {
+void CoreWatcher::after_step(const Raft& core, const Event& event, const Effects& effects) {
   if (!is_watched()) return;
   checker_->after(place_, core, event, effects, now());
   look();
 }
 
-void CoreWatcher::withdrawn(const Tenure& tenure) {
+void CoreWatcher::on_withdraw(const Tenure& tenure) {
   if (is_watched()) checker_->withdrawn(place_, tenure, now());
 }
 
-void CoreWatcher::saved(const Record& record) {
+void CoreWatcher::on_saved(const Record& record) {
   if (!is_watched()) return;
   checker_->saved(place_, record, now());
   look();
 }
 
-void CoreWatcher::sends(const Effects& effects) {
+void CoreWatcher::on_send(const Effects& effects) {
   if (!is_watched()) return;
   for (const Message& message : effects.send) checker_->sends(place_, message, now());
   if (effects.notice) checker_->sends(place_, *effects.notice, now());
   look();
 }
 
-void CoreWatcher::announces(const Effects& effects) {
+void CoreWatcher::on_announce(const Effects& effects) {
   if (!is_watched()) return;
   checker_->announces(place_, effects, now());
   look();

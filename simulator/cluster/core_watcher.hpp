@@ -29,12 +29,12 @@ class CoreWatcher final : public node::StepWatcher {
     if (place >= places_max) cores_.are_excused = true;
   }
 
-  void before(const Raft& core, const Event& event) override;
-  void after(const Raft& core, const Event& event, const Effects& effects) override;
-  void withdrawn(const Tenure& tenure) override;
-  void saved(const Record& record) override;
-  void sends(const Effects& effects) override;
-  void announces(const Effects& effects) override;
+  void before_step(const Raft& core, const Event& event) override;
+  void after_step(const Raft& core, const Event& event, const Effects& effects) override;
+  void on_withdraw(const Tenure& tenure) override;
+  void on_saved(const Record& record) override;
+  void on_send(const Effects& effects) override;
+  void on_announce(const Effects& effects) override;
 
   /// The process has exited.
   void died();

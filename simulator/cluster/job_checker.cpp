@@ -62,7 +62,7 @@ JobChecker::Invocation& JobChecker::invoke(std::size_t place, bool is_now,
                               .exit_code_elsewhere = elsewhere,
                               .warn = runner.on_line,
                               .inform = runner.on_line,
-                              .is_now = is_now,
+                              .runs_now = is_now,
                               .service = service};
   cluster_.tell(who + " begins");
   Invocation& it =

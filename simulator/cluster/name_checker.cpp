@@ -70,7 +70,7 @@ void NameChecker::start() {
         if (name == warm_name) {
           settings.programs.on_goose = name + " up";
           settings.programs.on_duck = name + " down";
-          settings.programs.warm = settings.stop_timeout = slow_hook;
+          settings.programs.warm_stop_timeout = settings.stop_timeout = slow_hook;
         }
         at->second->on_line = [this, who = name_of_place(duck.machine) + " " + name + ": "](
                                   std::string_view line) { on_line_(who + std::string{line}); };

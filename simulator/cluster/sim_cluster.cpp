@@ -97,7 +97,7 @@ SimCluster::Runner& SimCluster::add_runner(fake::MachineIndex machine, const std
   runner.settings = {
       .name = name,
       .external_store = {},
-      .node_paths = net::local_paths(wire::port_default, {}),
+      .node_paths = net::runner_socket_paths(wire::port_default, {}),
       .node = "port 4001",
       .how_to_start_node = "`duckduckgoose`",
       .marker_directories = {"/" + name},
@@ -105,10 +105,10 @@ SimCluster::Runner& SimCluster::add_runner(fake::MachineIndex machine, const std
       .workload = supervise::WorkloadSettings{.programs = {.command = {name},
                                                            .on_goose = "",
                                                            .on_duck = "",
-                                                           .health = "",
+                                                           .health_check = "",
                                                            .containment = containment}},
       .keeper = {},
-      .ignore = {},
+      .on_ignored_signal = {},
       .log = {}};
   return runner;
 }
@@ -179,7 +179,7 @@ std::size_t SimCluster::clone(std::size_t place) {
 bool SimCluster::recover(std::size_t place) {
   return rewrite(place, [](const Record& record) {
     const bool may_lead = record.config.may_lead(record.node.id);
-    return may_lead ? std::optional{membership::recovered(record, net::Loop::unix_ms())}
+    return may_lead ? std::optional{membership::recovered_record(record, net::Loop::unix_ms())}
                     : std::nullopt;
   });
 }

@@ -64,7 +64,7 @@ void SimKeeper::run_once() {
   if (!keeper_ || keeper_->has_ended()) return;
   keeper_->run_once();
   if (!keeper_->has_ended()) return;
-  static_cast<void>(keeper_->end());
+  static_cast<void>(keeper_->finish());
   listener_.on_end();
 }
 
@@ -84,12 +84,12 @@ std::optional<std::string_view> SimKeeper::next_message() {
   return message_;
 }
 
-std::optional<keeper::Host::Death> SimKeeper::next_death() {
+std::optional<keeper::Host::ChildExit> SimKeeper::reap_child() {
   if (node_death_) return std::exchange(node_death_, std::nullopt);
   const auto* const child = world_.programs.ended_child(process_);
   if (child == nullptr) return std::nullopt;
   const pid_t id = child->id;
-  return Death{.process = id, .exit_code = *world_.programs.reap(id)};
+  return ChildExit{.process = id, .exit_code = *world_.programs.reap(id)};
 }
 
 void SimKeeper::notify(const keeper::FromKeeper& message) {
@@ -97,14 +97,14 @@ void SimKeeper::notify(const keeper::FromKeeper& message) {
   if (its.to_node) its.to_node(keeper::encode(message));
 }
 
-std::size_t SimKeeper::prepare(keeper::Proof proof) {
+std::size_t SimKeeper::set_proof(keeper::Proof proof) {
   std::erase_if(proof.voters, [](const auto& places) { return places.empty(); });
   proof_ = std::move(proof);
   return proof_.voters.size();
 }
 
 /// Like keeper::DeathNotice, tries each voter's addresses in sequence.
-void SimKeeper::release() {
+void SimKeeper::start_release() {
   listener_.on_release();
   voters_.resize(proof_.voters.size());
   for (std::size_t voter = 0; voter < voters_.size(); ++voter) {

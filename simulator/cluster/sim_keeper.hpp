@@ -57,13 +57,13 @@ class SimKeeper final : public keeper::Host {
   [[nodiscard]] pid_t id() const override { return static_cast<pid_t>(process_); }
   [[nodiscard]] std::optional<int> next_signal() override;
   [[nodiscard]] std::optional<std::string_view> next_message() override;
-  [[nodiscard]] std::optional<Death> next_death() override;
+  [[nodiscard]] std::optional<ChildExit> reap_child() override;
   [[nodiscard]] os::Liveness& liveness() override { return *shared_; }
   void notify(const keeper::FromKeeper& message) override;
   void kill_node() override { listener_.kill_node(); }
   void log_error(const std::string& message) override { listener_.log_error(message); }
-  std::size_t prepare(keeper::Proof proof) override;
-  void release() override;
+  std::size_t set_proof(keeper::Proof proof) override;
+  void start_release() override;
   [[nodiscard]] Progress resume_release() override { return std::exchange(told_, {}); }
   void wake_at(std::optional<Instant> at) override;
 
@@ -89,7 +89,7 @@ class SimKeeper final : public keeper::Host {
   std::deque<int> signals_;
   std::deque<std::string> messages_;
   std::string message_;  ///< The message that is being read.
-  std::optional<Death> node_death_;
+  std::optional<ChildExit> node_death_;
   keeper::Proof proof_;
   std::vector<Voter> voters_;
   /// The connections to the local node.

@@ -14,7 +14,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::array<Duration, 3> waits{elector::wait_min, seconds{15}, elector::wait_default};
+constexpr std::array<Duration, 3> waits{elector::lease_ttl_min, seconds{15},
+                                        elector::lease_ttl_default};
 constexpr std::uint64_t machines_max = 4;
 constexpr std::uint64_t actions_max = 40;
 /// A command can ignore SIGTERM, in which case it is killed after --stop-timeout (8 s).
@@ -52,12 +53,12 @@ void StoreChaos::add_runner(std::size_t place) {
   runner.settings.external_store = runner::StoreSettings{
       .location = "the store",
       .machine = name_of_place(place),
-      .wait = wait_,
+      .ttl = wait_,
       .open =
           [this](net::Loop& loop, const elector::StoreListener& /*listener*/) {
             return store_.open(loop, request_time_);
           },
-      .mailbox = SimKeeper::mailbox};
+      .release_address = SimKeeper::mailbox};
   runners_.push_back(&runner);
 }
 
@@ -137,7 +138,7 @@ void StoreChaos::ask_for_heir() {
   auto record = elector::parse_record(store_.text());
   if (!record || record->holder.empty()) return;
   cluster_.tell("another machine is to take over");
-  record->asks = elector::anybody;
+  record->handover_to = elector::any_machine;
   record->nonce = prng_.next();
   store_.overwrite(elector::to_text(*record));
 }
@@ -216,7 +217,7 @@ void StoreChaos::expect_patience() {
   const std::size_t turns = turns_;
   cluster_.tell("the store is away for a while");
   store_.faults.is_away = true;
-  cluster_.run_for(wait_ == elector::wait_min ? wait_ * 2 / 5 : wait_ / 2);
+  cluster_.run_for(wait_ == elector::lease_ttl_min ? wait_ * 2 / 5 : wait_ / 2);
   store_.come_back();
   cluster_.run_for(2 * wait_);
   if (turns_ != turns || commands_.size() != 1) violate("patience", "the command has ended");
@@ -233,7 +234,7 @@ void StoreChaos::expect_nothing_left() {
     }
   }
   const auto record = elector::parse_record(store_.text());
-  const bool is_free = record && record->holder.empty() && record->wait == Duration{0};
+  const bool is_free = record && record->holder.empty() && record->ttl == Duration{0};
   if (!commands_.empty() || !is_free) violate("nothing left", "the record is " + store_.text());
 }
 

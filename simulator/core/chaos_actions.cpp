@@ -272,8 +272,8 @@ bool Chaos::may_lose_disk(PlaceIndex place) const {
   // A leader can undo its last change until a majority has acknowledged it.
   const auto may_undo = [&](const Place& it) {
     const Leader* const leader = it.process ? it.process->leader() : nullptr;
-    const bool can_undo = leader != nullptr && leader->change && leader->change->before;
-    return !can_undo || can_do_without(&*leader->change->before);
+    const bool can_undo = leader != nullptr && leader->change && leader->change->undo_config;
+    return !can_undo || can_do_without(&*leader->change->undo_config);
   };
   return can_do_without(newest) && can_do_without(configurations.newest(id)) &&
          std::ranges::all_of(world_.places(), may_save) &&

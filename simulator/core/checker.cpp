@@ -140,7 +140,7 @@ void Checker::before(PlaceIndex place, const Raft& core, const Event& event) {
   before_.pre_vote = request != nullptr && request->pre && !request->release;
   before_.outsider = !core.record().config.has(message.from.id) && !message.config;
   if (!before_.foreign && !before_.pre_vote && !before_.outsider) return;
-  before_.vitals = vitals_of(core.record());
+  before_.vitals = critical_fields_of(core.record());
   before_.lease_end = core.lease_end();
   before_.barred_until = core.barred_until();
 }
@@ -161,7 +161,8 @@ void Checker::after(PlaceIndex place, const Raft& core, const Event& event, cons
   }
   watch.hands_over =
       std::ranges::find(effects.trace, TraceKind::released, &Trace::kind) != effects.trace.end();
-  if (std::exchange(watch.last_unreleased, core.last_unreleased()) != core.last_unreleased()) {
+  if (std::exchange(watch.unclean_change_at, core.unclean_change_at()) !=
+      core.unclean_change_at()) {
     watch.unreleased_noted = now;
   }
   const Leader* const leader = core.leader();
@@ -247,8 +248,8 @@ void Checker::note_release(Watch& watch, const Release& release) {
 void Checker::check_unmoved(PlaceIndex place, const Raft& core, const Effects& effects,
                             TrueTime now) {
   const std::string who = name_of(watch_[place].who.id);
-  const Vitals vitals = vitals_of(core.record());
-  const Vitals& old = before_.vitals;
+  const CriticalFields vitals = critical_fields_of(core.record());
+  const CriticalFields& old = before_.vitals;
   if (before_.foreign) {
     const bool same = vitals.term == old.term && vitals.voted_for == old.voted_for &&
                       vitals.stamp == old.stamp && vitals.cluster == old.cluster;
@@ -277,7 +278,7 @@ void Checker::check_predecessors(PlaceIndex place, const Leader& leader, TrueTim
     const Tenure& earlier = tenures_[i];
     if (earlier.term >= leader.tenure.term || earlier.who == watch_[place].who) continue;
     const auto covers = [&earlier](const Release& it) {
-      return it.incarnation == earlier.who && it.until() >= earlier.term;
+      return it.incarnation == earlier.who && it.highest_term() >= earlier.term;
     };
     const bool is_known = watch_[place].unreleased_noted >= tenure_began_[i];
     if (is_known || std::ranges::any_of(releases_, covers)) continue;

@@ -109,15 +109,15 @@ class Checker {
     Data data = Data::own;
     Incarnation who;
     NodeClock clock;
-    Vitals durable;
+    CriticalFields durable;
     std::uint64_t saves = 0;
     Configuration config;  ///< The configuration on the process's disk.
     std::optional<WatchedTenure> current;
     /// The previous tenure. Its `until` is when it lapsed or was withdrawn.
     std::optional<WatchedTenure> last;
     Term released;
-    Instant last_unreleased;    ///< The last value of Raft::last_unreleased().
-    TrueTime unreleased_noted;  ///< When `last_unreleased` last changed.
+    Instant unclean_change_at;  ///< The last value of Raft::unclean_change_at().
+    TrueTime unreleased_noted;  ///< When `unclean_change_at` last changed.
     std::optional<Term> works;  ///< The term in which the running command was started.
     bool draining = false;
     /// The node is handing over in this step, so a heartbeat that was due can go out with the
@@ -133,14 +133,14 @@ class Checker {
     bool foreign = false;   ///< The whole message must be rejected (rule 9).
     bool outsider = false;  ///< The message must not raise the term (rule 1).
     bool pre_vote = false;
-    Vitals vitals;
+    CriticalFields vitals;
     std::optional<Instant> lease_end;
     std::optional<Instant> barred_until;
   };
   /// The newest values that one id has saved and sent. They must never decrease (I5).
   struct Past {
     NodeId id;
-    Vitals vitals;
+    CriticalFields vitals;
     std::uint64_t saves = 0;
     Term voted_in;
     NodeId voted_for;

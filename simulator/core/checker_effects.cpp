@@ -8,11 +8,11 @@ namespace duckduckgoose::sim {
 
 void Checker::saved(PlaceIndex place, const Record& record, TrueTime now) {
   Watch& watch = watch_[place];
-  const Vitals vitals = vitals_of(record);
+  const CriticalFields vitals = critical_fields_of(record);
   const std::string who = name_of(record.node.id);
   if (watch.data == Data::own) {
     Past& past = past_of(record.node.id);
-    const Vitals& old = past.vitals;
+    const CriticalFields& old = past.vitals;
     if (vitals.term < old.term || vitals.stamp < old.stamp || vitals.starts < old.starts ||
         record.saves <= past.saves) {
       violate("I5",
@@ -50,7 +50,7 @@ void Checker::sends(PlaceIndex place, const Message& message, TrueTime now) {
     if (const auto* own = std::get_if<Release>(&message.body)) releases_.push_back(*own);
     return;
   }
-  const Vitals& durable = watch.durable;
+  const CriticalFields& durable = watch.durable;
   const auto wrong = [&](const char* invariant, const std::string& what) {
     violate(invariant, name_of(watch.who.id) + " " + what, now);
   };
@@ -60,7 +60,7 @@ void Checker::sends(PlaceIndex place, const Message& message, TrueTime now) {
       (message.config && message.config->stamp > durable.stamp)) {
     wrong("I2", "says a term, a configuration or a number of saves that is not on its disk");
   }
-  const bool needs_promise = !watch.config.is_single();
+  const bool needs_promise = !watch.config.has_single_voter();
   if (const auto* heartbeat = std::get_if<Heartbeat>(&message.body)) {
     check_round(place, heartbeat->round, now);
     const bool leads = watch.current && watch.current->tenure.term == message.term;
@@ -130,7 +130,7 @@ void Checker::check_request(PlaceIndex place, const VoteRequest& request, TrueTi
   if (request.pre) return;
   check_round(place, request.round, now);
   check_vote(place, request.asked, watch.who.id, now);
-  if (!watch.config.is_single() && watch.durable.promise_max < request.promise) {
+  if (!watch.config.has_single_voter() && watch.durable.promise_max < request.promise) {
     violate("I2", who + " asks for votes with a promise that is longer than the one on its disk",
             now);
   }
@@ -181,19 +181,19 @@ void Checker::announces(PlaceIndex place, const Effects& effects, TrueTime now) 
     }
   }
   // A slow save delays this response, so the hold might already have expired and have no effect.
-  if (effects.held && watch.clock.when(*effects.held) > now) {
-    if (!watch.current || *effects.held > watch.current->lease_end) {
+  if (effects.held_until && watch.clock.when(*effects.held_until) > now) {
+    if (!watch.current || *effects.held_until > watch.current->lease_end) {
       violate("hold", name_of(watch.who.id) + " gives a hold beyond its lease", now);
     }
     if (watch.draining)
       violate("hold", name_of(watch.who.id) + " gives a hold while it drains", now);
-    holds_.push_back({watch.who, watch.clock.when(*effects.held),
+    holds_.push_back({watch.who, watch.clock.when(*effects.held_until),
                       watch.current ? watch.current->tenure.term : Term{}});
   }
   if (watch.current && !watch.current->announced) {
     watch.current->announced = true;
     begin_if_seen(place, now);
-    if (!effects.announce || effects.announce->mine != watch.current->tenure) {
+    if (!effects.announce || effects.announce->own_tenure != watch.current->tenure) {
       violate("tenure", name_of(watch.who.id) + " leads and does not announce it", now);
     }
   }

@@ -24,7 +24,7 @@ namespace duckduckgoose::sim {
 [[nodiscard]] std::string name_of(ConfigVersion stamp);
 
 /// Makes the core's own messages refer to nodes by name_of().
-class PlaceNames final : public Names {
+class PlaceNames final : public NodeNamer {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override { return sim::name_of(id); }
 };

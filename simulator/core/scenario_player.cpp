@@ -221,7 +221,7 @@ ScenarioPlayer::Done ScenarioPlayer::clock(const Words& words) {
 ScenarioPlayer::Done ScenarioPlayer::begin() {
   if (voters_.empty()) return wrong("which voters? The first command is `voters n1 n2 n3`");
   begun_ = true;
-  world_.short_wait = 4 * world_.faults.delay_max;
+  world_.short_delay_max = 4 * world_.faults.delay_max;
   world_.found(voters_, promise_, limits_);
   for (const PlaceIndex place : voters_) world_.start(place);
   for (const PlaceIndex place : observers_) world_.start(place);

@@ -70,9 +70,9 @@ class World::Hands {
     if (gone_ || slow_ > Duration{0}) return;
     if (effects.announce && dies_at(Boundary::announce)) return;
     world_.checker_.announces(index_, effects, world_.now_);
-    if (effects.held) {
-      place_.held_until = std::max(place_.held_until, place_.clock.when(*effects.held));
-      world_.tell_keeper(index_, keeper::Held{*effects.held});
+    if (effects.held_until) {
+      place_.held_until = std::max(place_.held_until, place_.clock.when(*effects.held_until));
+      world_.tell_keeper(index_, keeper::HoldGranted{*effects.held_until});
     }
   }
 
@@ -226,7 +226,7 @@ void World::step(PlaceIndex index, const Event& event) {
   }
   // A node forgets pending removals as soon as it stops being leader.
   if (place.process && place.process->leader() == nullptr) place.removals.clear();
-  if (!std::holds_alternative<Prefer>(event)) prefer(index);
+  if (!std::holds_alternative<Preference>(event)) prefer(index);
 }
 
 /// A slow save or step has finished. Runs whatever was waiting for it, unless the process is
@@ -289,7 +289,7 @@ Ticket World::confirm(PlaceIndex place) {
   const Ticket ticket{++tickets_};
   if (!lives(place)) return ticket;
   checker_.asked(place, ticket, true, now_);
-  give(place, Confirm{ticket});
+  give(place, ConfirmRequest{ticket});
   return ticket;
 }
 
@@ -300,7 +300,7 @@ Ticket World::drain(PlaceIndex place, ReleaseReason reason, std::optional<NodeId
   // Like a real process that is shutting down, stand aside first.
   const Duration promise = places_[place].process->record().config.promise;
   if (reason == ReleaseReason::stopped) stand_aside(place, promise * 4);
-  give(place, Drain{reason, successor, ticket});
+  give(place, DrainRequest{reason, successor, ticket});
   tell_keeper(place, keeper::EndWork{places_[place].clock.at(now_) + time_to_end});
   end_work_soon(place);
   return ticket;

@@ -82,7 +82,7 @@ bool World::attends_names(PlaceIndex index) {
                                                     .promise = core.record().config.promise},
                           now);
   }
-  const auto mine = core.leadership().mine;
+  const auto mine = core.leadership().own_tenure;
   if (!mine) machine.allocator.reset();
   if (mine && (!machine.allocator || machine.led != mine->term)) {
     machine.allocator.emplace(*mine, core.record().config.promise, now);

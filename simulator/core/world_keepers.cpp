@@ -59,9 +59,9 @@ void World::see_death(PlaceIndex index) {
                              .config = {},
                              .body = Release{watcher.who, {}, ReleaseReason::dead, std::nullopt}});
   }
-  tell_keeper(index, keeper::Voters{watcher.proof.size()});
+  tell_keeper(index, keeper::VoterCount{watcher.proof.size()});
   if (!was_watched) {
-    tell_keeper(index, keeper::Held{place.clock.at(place.held_until)});
+    tell_keeper(index, keeper::HoldGranted{place.clock.at(place.held_until)});
     if (place.works) tell_keeper(index, keeper::WorkBegan{});
   }
   tell_keeper(index, keeper::NodeEnded{});
@@ -93,8 +93,8 @@ void World::give_keeper(KeeperIndex keeper, const keeper::Event& event) {
   } else if (orders.end_work) {
     plan(EntryKind::kept_work_ends, now_ + prng_.up_to(work_ends_within.value_or(Duration{0})));
   }
-  if (orders.release) plan(EntryKind::proof, now_ + prng_.up_to(proof_within));
-  if (orders.end) watcher.lives = false;
+  if (orders.send_release) plan(EntryKind::proof, now_ + prng_.up_to(proof_within));
+  if (orders.exit) watcher.lives = false;
   if (orders.kill_node) plan(EntryKind::keeper_kills, now_ + prng_.up_to(proof_within));
 }
 
@@ -132,7 +132,7 @@ ProcessSample World::sight_of(const Watcher& watcher) const {
   const Place& place = places_[watcher.place];
   if (place.life == watcher.life && place.stopped) return {.state = State::stopped};
   const bool is_busy = place.life == watcher.life && place.busy;
-  return {.state = is_busy ? State::blocked : State::asleep};
+  return {.state = is_busy ? State::blocked : State::sleeping};
 }
 
 void World::kept_work_ends(KeeperIndex keeper) {

@@ -58,11 +58,11 @@ void World::log_effects(PlaceIndex index, const Effects& effects) {
   for (const Answer& answer : effects.answers) {
     std::string line = name_of(id(index)) + " answers " + std::to_string(answer.ticket.value) +
                        ": " + std::string{to_text(answer.outcome)};
-    for (const NodeId silent : answer.silent) line += " " + name_of(silent);
+    for (const NodeId silent : answer.silent_voters) line += " " + name_of(silent);
     note(line);
   }
-  if (effects.held) {
-    const Duration held = *effects.held - places_[index].clock.at(now_);
+  if (effects.held_until) {
+    const Duration held = *effects.held_until - places_[index].clock.at(now_);
     note(name_of(id(index)) + " holds for " + to_text(held));
   }
   if (detail_ != Detail::everything) return;

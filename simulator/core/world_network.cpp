@@ -149,7 +149,7 @@ void World::link(PlaceIndex a, PlaceIndex b, std::uint64_t lives) {
   }
   const auto enrol = [this](PlaceIndex fresh, const Place& member) {
     const Record& record = member.process->record();
-    if (!record.is_fresh()) give(fresh, Enrolled{record.cluster, record.config});
+    if (!record.is_fresh()) give(fresh, EnrolEvent{record.cluster, record.config});
   };
   if (one.process->record().is_fresh()) enrol(a, other);
   if (other.process && other.process->record().is_fresh()) enrol(b, one);

@@ -54,7 +54,7 @@ void World::start(PlaceIndex index) {
   } else {
     record.node = {id_of(index, place.wiped), 1, place.may_lead};
   }
-  launch(index, started_again(std::move(record)), place.data);
+  launch(index, count_start(std::move(record)), place.data);
 }
 
 void World::launch(PlaceIndex index, const Record& record, Checker::Data data) {
@@ -76,7 +76,7 @@ void World::launch(PlaceIndex index, const Record& record, Checker::Data data) {
   const Raft::Options options{
       .nonce = std::bit_cast<Nonce>(std::array{prng_.next(), std::uint64_t{0}}),
       .seed = prng_.next(),
-      .short_wait = short_wait,
+      .short_delay_max = short_delay_max,
       .observer_only = place.profile.observer_only};
   place.process.emplace(record, options, place.clock.at(now_));
   checker_.born(index, place.process->self(), record, place.clock, data, now_);
@@ -180,8 +180,8 @@ bool World::restore(PlaceIndex index, std::uint64_t lag) {
   Place& place = places_[index];
   if (!place.copy || !place.process || place.copy->node.id != id(index)) return false;
   // A sole voter would become leader without asking any other node.
-  if (place.copy->config.is_single()) return false;
-  Record copy = started_again(*place.copy);
+  if (place.copy->config.has_single_voter()) return false;
+  Record copy = count_start(*place.copy);
   for (PlaceIndex other = 0; other < places_.size(); ++other) {
     if (other == index || !lives(other)) continue;
     const Place::Linked& known = places_[other].linked_to[index];

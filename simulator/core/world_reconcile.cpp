@@ -26,10 +26,10 @@ std::optional<membership::LeaderView> World::leader_view_of(PlaceIndex index) co
                                                 place.removals, displaced_for(index));
   if (!leader_view || !profiles) return leader_view;
   leader_view->peers.push_back({.member = {id(index), place.address, true},
-                                .voter = true,
-                                .linked = true,
-                                .acknowledged = true,
-                                .in_configuration = true});
+                                .is_voter = true,
+                                .is_linked = true,
+                                .has_acked = true,
+                                .has_current_config = true});
   membership::add_profiles(*leader_view, place.known, membership::all_work(place.known));
   return leader_view;
 }
@@ -39,7 +39,7 @@ void World::prefer(PlaceIndex index) {
   Place& place = places_[index];
   if (!profiles || !place.process || place.stopped || place.busy) return;
   const Configuration& config = place.process->record().config;
-  membership::refresh(place.known, *place.process);
+  membership::refresh_profiles(place.known, *place.process);
   const auto own = place.known.find(id(index));
   if (own != place.known.end()) place.profile.is_cordoned = own->second.is_cordoned;
   auto preferred =
@@ -48,7 +48,7 @@ void World::prefer(PlaceIndex index) {
           : membership::preferred_by_follower(config, place.known);
   if (preferred == place.preferred) return;
   place.preferred = preferred;
-  give(index, Prefer{std::move(preferred)});
+  give(index, Preference{std::move(preferred)});
 }
 
 std::optional<membership::Reconciliation> World::due_change(PlaceIndex index) const {

@@ -33,7 +33,7 @@ class Fingerprint {
     see(static_cast<std::uint64_t>(value));
   }
   template <class Tag>
-  void see(Strong<Tag> number) {
+  void see(StrongInt<Tag> number) {
     see(number.value);
   }
   void see(NodeId id) { see(id == NodeId{} ? names_.size() : std::uint64_t{names_[place_of(id)]}); }
@@ -77,7 +77,7 @@ class Fingerprint {
     const auto& [id, address, may_lead] = it;
     of(id, may_lead);
   }
-  void see(const Removed& it) {
+  void see(const RemovedNode& it) {
     const auto& [id, by] = it;
     of(id, by);
   }
@@ -85,7 +85,7 @@ class Fingerprint {
     const auto& [stamp, token_base, promise, limits, members, removed, disabled] = it;
     of(stamp, promise, members, removed, disabled.size());
   }
-  void see(const Seen& it) {
+  void see(const SeenPeer& it) {
     const auto& [who, saves] = it;
     see(who);
   }
@@ -140,8 +140,8 @@ class Fingerprint {
   }
   void see(const IncarnationTable& it) {
     see_all(it.state(), [](Fingerprint print, const auto& known) {
-      const auto& [seen, cloned] = known;
-      return print.of(seen, cloned);
+      const auto& [seen, is_cloned] = known;
+      return print.of(seen, is_cloned);
     });
   }
   void see(const LinkedPeer& it) {
@@ -186,16 +186,17 @@ class Fingerprint {
     const auto& [ticket, before] = it;
     see(before);
   }
-  void see(const Leader::PendingConfirm& it) { see_past(it.asked); }
-  void see(const Drain& it) {
+  void see(const Leader::PendingConfirm& it) { see_past(it.requested_at); }
+  void see(const DrainRequest& it) {
     const auto& [reason, successor, ticket] = it;
     of(reason, successor);
   }
   void see(const Leader& it) {
-    const auto& [tenure, cause, lease, since, round_at, heartbeat_at, notice_at, progress, change,
-                 inherited, confirms, drain] = it;
-    of(tenure.term, lease, heartbeat_at, notice_at, progress, change, inherited, confirms, drain);
-    see_past(round_at);
+    const auto& [tenure, cause, lease, since, last_round_at, heartbeat_at, notice_at, progress,
+                 change, inherited_stamp, confirms, drain] = it;
+    of(tenure.term, lease, heartbeat_at, notice_at, progress, change, inherited_stamp, confirms,
+       drain);
+    see_past(last_round_at);
   }
 
   const Renaming& names_;

@@ -34,21 +34,21 @@ inline auto parts(const names::RenewResponse& it) {
   return std::tie(it.number, it.lasts, it.yours, it.end, it.promise);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
-  return std::tie(it.holder, it.token, it.until, it.late, it.left, it.moves, it.successor,
-                  it.stopping, it.delay, it.is_granted, it.grant);
+  return std::tie(it.holder, it.token, it.until, it.late, it.given_up_by, it.must_move,
+                  it.successor, it.stopping, it.delay, it.is_granted, it.full_grant_length);
 }
 inline auto parts(const names::NameAllocator::Node& it) {
-  return std::tie(it.who, it.number, it.list_number, it.list, it.heard, it.transport,
+  return std::tie(it.who, it.number, it.list_number, it.list, it.last_request_at, it.transport,
                   it.has_request, it.is_urgent, it.blocks);
 }
 inline auto parts(const names::NameAgent::Entry::AttachedRunner& it) {
   return std::tie(it.id, it.priority, it.attached_at);
 }
 inline auto parts(const names::NameAgent::Entry& it) {
-  return std::tie(it.runners, it.is, it.heard, it.turn, it.token, it.until, it.offered, it.late,
-                  it.must_end, it.is_over, it.ended, it.held_until, it.is_end_deferred, it.delay,
-                  it.blocks, it.is_stopped, it.is_inherited, it.link, it.last_resort,
-                  it.keeps_vip_after);
+  return std::tie(it.runners, it.is, it.last_request_at, it.turn, it.token, it.until,
+                  it.first_granted_at, it.late, it.must_end, it.is_over, it.ended_at, it.held_until,
+                  it.is_end_deferred, it.delay, it.blocks, it.is_stopped, it.is_inherited, it.link,
+                  it.last_resort, it.keeps_vip_after);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }
@@ -76,7 +76,7 @@ class Hasher {
     mix(static_cast<std::uint64_t>(value));
   }
   template <class Tag>
-  void add_one(Strong<Tag> value) {
+  void add_one(StrongInt<Tag> value) {
     mix(value.value);
   }
   void add_one(Duration value) { mix(static_cast<std::uint64_t>(value.count())); }

@@ -377,7 +377,7 @@ names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) c
           .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1),
           // A goose on the older protocol never limits its grants, just like a goose that has
           // warned its voters.
-          .confirmed = world_.older == state.goose ? Instant::max() : renewed};
+          .confirmed_at = world_.older == state.goose ? Instant::max() : renewed};
 }
 
 void HolderSearch::note_stop(State& state) const {

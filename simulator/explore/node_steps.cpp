@@ -22,7 +22,7 @@ void violate_rule(NodeSteps::Step& step, std::string invariant, std::string what
 
 /// Disables the short random waits, because the search decides when a node acts.
 Raft new_process(const Record& record, Instant now) {
-  return {started_again(record), {.short_wait = Duration{0}, .election_stretch_max = 1}, now};
+  return {count_start(record), {.short_delay_max = Duration{0}, .election_stretch_max = 1}, now};
 }
 
 /// The real save count serves only to detect stale copies of the data, which a search never has.
@@ -44,7 +44,7 @@ NodeSteps::NodeIndex NodeSteps::start(std::size_t place) {
   record.node.id = id_of(place, 0);
   Node node{.core = new_process(record, begin), .now = begin};
   Step unused;
-  give(node, Enrolled{{.id = the_cluster}, config}, unused);
+  give(node, EnrolEvent{{.id = the_cluster}, config}, unused);
   for (std::size_t other = 0; other < world_.nodes; ++other) {
     const Incarnation who{id_of(other, 0), 1};
     if (other != place)
@@ -91,7 +91,7 @@ NodeSteps::Step NodeSteps::computed(NodeIndex index, Move move) {
       restart(node, step);
       break;
     case Move::Kind::hand_over:
-      give(node, Drain{ReleaseReason::handover, id_of(move.detail, 0), some_ticket}, step);
+      give(node, DrainRequest{ReleaseReason::handover, id_of(move.detail, 0), some_ticket}, step);
       break;
     case Move::Kind::hold:
       give(node, Hold{node.core.record().config.promise}, step);
@@ -123,7 +123,7 @@ void NodeSteps::restart(Node& node, Step& step) {
     }
   }
   node.core = new_process(record, node.now);
-  for (const Seen& peer : record.seen) {
+  for (const SeenPeer& peer : record.seen) {
     give(node, LinkUp{.who = peer.who, .saves = peer.saves, .address = {}}, step);
   }
 }
@@ -131,15 +131,15 @@ void NodeSteps::restart(Node& node, Step& step) {
 /// Runs one step of the core with all its effects. A real process can also be killed in the middle
 /// of perform(), but that is equivalent to a kill before the step, or after it with messages lost.
 void NodeSteps::give(Node& node, const Event& event, Step& step) {
-  const Vitals before = vitals_of(node.core.record());
+  const CriticalFields before = critical_fields_of(node.core.record());
   const Effects effects = node.core.step(node.now, event);
-  const Vitals after = vitals_of(node.core.record());
-  if (after != before && (!effects.persist || vitals_of(*effects.persist) != after)) {
+  const CriticalFields after = critical_fields_of(node.core.record());
+  if (after != before && (!effects.persist || critical_fields_of(*effects.persist) != after)) {
     violate_rule(step, "I2", name_of(node.core.self().id) + " keeps what it has not saved",
                  node.now);
   }
-  if (effects.held && *effects.held > node.now) {
-    node.held_until = std::max(node.held_until, *effects.held);
+  if (effects.held_until && *effects.held_until > node.now) {
+    node.held_until = std::max(node.held_until, *effects.held_until);
     node.held_in_start = node.core.self().starts;
   }
   for (const Message& message : effects.send) send(node, message, place_of(message.to), step);

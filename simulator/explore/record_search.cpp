@@ -44,7 +44,8 @@ bool restore(RecordState& state) {
   bool all_know = true;
   for (std::size_t place = 0; place < state.machines.size(); ++place) {
     const RecordMachine& it = state.machines[place];
-    all_know = all_know && (state.runs(place) || (it.claim && it.claim->seen() == state.store));
+    all_know =
+        all_know && (state.runs(place) || (it.claim && it.claim->last_read() == state.store));
   }
   if (!all_know || state.store.version == state.backup->version) return false;
   state.writes.clear();
@@ -101,10 +102,10 @@ void RecordSearch::go_on_from(const Next& from) {
       try_move(from, Kind::start, place);
       continue;
     }
-    const std::optional<elector::ReadResult>& seen = machine.claim->seen();
-    if (!seen || seen->version != state.store.version) try_move(from, Kind::read, place);
-    if (world_.shows_old && seen != state.before) try_move(from, Kind::read_old, place);
-    if (seen && has_room) try_move(from, Kind::write, place);
+    const std::optional<elector::ReadResult>& last_read = machine.claim->last_read();
+    if (!last_read || last_read->version != state.store.version) try_move(from, Kind::read, place);
+    if (world_.shows_old && last_read != state.before) try_move(from, Kind::read_old, place);
+    if (last_read && has_room) try_move(from, Kind::write, place);
     if (machine.claim->until()) try_move(from, Kind::end, place);
     if (machine.claim->until() && left.handovers > 0) try_move(from, Kind::look, place);
     if (left.stops > 0) try_move(from, Kind::stop, place);
@@ -154,7 +155,7 @@ bool RecordSearch::make(RecordState& state, Move::Kind kind, std::size_t place) 
       return true;
     case Move::Kind::ask:
       --left.requests;
-      return edit(state, &elector::LeaseRecord::asks, std::string{elector::anybody});
+      return edit(state, &elector::LeaseRecord::handover_to, std::string{elector::any_machine});
     case Move::Kind::clear:
       --left.edits;
       return edit(state, &elector::LeaseRecord::holder, "");
@@ -191,12 +192,12 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       return true;
     case Move::Kind::look:
       --left.handovers;
-      machine.claim->seek_successor(machine.claim->sought_successor().empty() ? elector::anybody
+      machine.claim->seek_successor(machine.claim->sought_successor().empty() ? elector::any_machine
                                                                               : "");
       return true;
     case Move::Kind::stop:
       --left.stops;
-      machine.claim->wants(!machine.claim->wants());
+      machine.claim->set_wants_lease(!machine.claim->wants_lease());
       return true;
     case Move::Kind::crash:
       --left.crashes;
@@ -207,9 +208,11 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
     case Move::Kind::start: {
       // A restarted runner does not know about a command that survives from its previous start.
       const bool is_clean = machine.starts > 0 && now >= machine.orphan_until;
-      const std::string former = is_clean ? name_of_runner(place, machine.starts) : "";
-      machine.claim.emplace(elector::LeaseElector::Settings{
-          .me = name_of_runner(place, ++machine.starts), .former = former, .wait = wait_of(place)});
+      const std::string previous_name = is_clean ? name_of_runner(place, machine.starts) : "";
+      machine.claim.emplace(
+          elector::LeaseElector::Settings{.own_name = name_of_runner(place, ++machine.starts),
+                                          .previous_name = previous_name,
+                                          .ttl = wait_of(place)});
       return true;
     }
     case Move::Kind::free_for_dead: {
@@ -217,10 +220,10 @@ bool RecordSearch::make_at(RecordState& state, Move::Kind kind, std::size_t plac
       const std::string& holder = state.store.record->holder;
       const bool is_living = machine.claim && holder == name_of_runner(place, machine.starts);
       if (is_living || elector::machine_of(holder) != name_of(id_of(place, 0))) return false;
-      elector::LeaseElector claim{{.me = holder, .wait = wait_of(place)}};
-      claim.wants(false);
+      elector::LeaseElector claim{{.own_name = holder, .ttl = wait_of(place)}};
+      claim.set_wants_lease(false);
       claim.end_turn("died");
-      claim.read(now, state.store);
+      claim.on_read(now, state.store);
       return write(state, place, claim);
     }
     default:
@@ -232,7 +235,7 @@ void RecordSearch::read(RecordState& state, std::size_t place,
                         const elector::ReadResult& read_result) {
   elector::LeaseElector& claim = *state.machines[place].claim;
   const bool had_turn = claim.until().has_value();
-  claim.read(state.now(place), read_result);
+  claim.on_read(state.now(place), read_result);
   if (had_turn || !claim.until()) return;
   if (claim.token() <= state.token) {
     violate("token",
@@ -246,7 +249,7 @@ void RecordSearch::read(RecordState& state, std::size_t place,
 /// False: there is nothing to write, or the write could never succeed.
 bool RecordSearch::write(RecordState& state, std::size_t place, elector::LeaseElector& claim) {
   const std::uint64_t nonce = state.nonce + 1;
-  auto swap = claim.write(state.now(place), Token{nonce}, nonce);
+  auto swap = claim.take_write(state.now(place), Token{nonce}, nonce);
   if (!swap || !state.may_have(swap->version)) return false;
   state.nonce = nonce;
   state.writes.push_back({*std::move(swap), static_cast<std::uint8_t>(place)});
@@ -279,7 +282,7 @@ void RecordSearch::check_that_a_command_runs(RecordState state, std::size_t off)
       if (!state.machines[place].claim) static_cast<void>(make_at(state, Move::Kind::start, place));
       elector::LeaseElector& claim = *state.machines[place].claim;
       if (claim.until() && state.now(place) >= claim.until()) claim.end_turn("late");
-      claim.wants(true);
+      claim.set_wants_lease(true);
       for (int round = 0; round < rounds; ++round) {
         read(state, place, state.store);
         if (!write(state, place, claim)) break;

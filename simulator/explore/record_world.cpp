@@ -55,7 +55,7 @@ class Numbers {
   /// True if no read can return this nonce again.
   [[nodiscard]] bool is_gone(std::uint64_t nonce) const { return of(nonce) == nonces_.size(); }
   [[nodiscard]] std::uint64_t print(const elector::LeaseRecord& it) const {
-    return print_of(it.holder, of(it.token), it.wait, it.asks, it.successor);
+    return print_of(it.holder, of(it.token), it.ttl, it.handover_to, it.successor);
   }
   [[nodiscard]] const std::vector<std::uint64_t>& writes() const { return writes_; }
 
@@ -69,23 +69,24 @@ class Numbers {
 
 void add_claim(Hasher& print, const elector::LeaseElector& claim, const RecordState& state,
                Instant now, const Numbers& number) {
-  const auto& [me, former, wants, sought_successor, asked, must_free, why, seen, since, top, write,
-               until, turn, is_late] = claim.state();
+  const auto& [own_name, previous_name, wants_lease, sought_successor, asked, must_free, why, seen,
+               since, top, write, until, turn, is_late] = claim.state();
   const auto left = [now](Instant at) { return std::max(at - now, Duration{0}); };
-  print.add(former, wants, sought_successor, number.of(asked), must_free, until.has_value());
+  print.add(previous_name, wants_lease, sought_successor, number.of(asked), must_free,
+            until.has_value());
   if (until) print.add(left(*until), number.of(turn.token));
   if (may_go_back(state)) print.add(number.of(top));
   // The record that a machine has read matters only while the machine can still overwrite it.
   const bool may_write = seen && state.may_have(seen->version);
   print.add(may_write);
   if (may_write) {
-    const Duration wait = seen->record ? seen->record->wait : Duration{0};
-    print.add(number.of(seen->record ? seen->record->nonce : 0), left(since + wait));
+    const Duration ttl = seen->record ? seen->record->ttl : Duration{0};
+    print.add(number.of(seen->record ? seen->record->nonce : 0), left(since + ttl));
   }
   const bool gives = write && write->effect != elector::LeaseElector::Write::Effect::nothing;
   const bool may_give = gives && !number.is_gone(write->record.nonce);
-  print.add(may_give ? left(write->sent + minus_clock_drift(write->record.wait)) : Duration{0});
-  print.add(may_write && write && write->sent == now);  // no rewrite until time passes
+  print.add(may_give ? left(write->sent_at + minus_clock_drift(write->record.ttl)) : Duration{0});
+  print.add(may_write && write && write->sent_at == now);  // no rewrite until time passes
 }
 
 }  // namespace

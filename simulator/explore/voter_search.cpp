@@ -147,9 +147,10 @@ void VoterSearch::step(State& state) {
 
 void VoterSearch::grant(State& state) {
   if (!is_in_force(state)) return;
-  state.limit.follow(state.now, {.lease_end = lease_end(state),
-                                 .confirmed = reached(state, state.voters.back(), &Node::heard)});
-  const Instant end = state.now + state.limit.lasts(state.now, holder_promise);
+  state.limit.update_lease(state.now,
+                           {.lease_end = lease_end(state),
+                            .confirmed_at = reached(state, state.voters.back(), &Node::heard)});
+  const Instant end = state.now + state.limit.grant_duration(state.now, holder_promise);
   state.grants_end = std::max(state.grants_end, end);
   if (!state.wants_vip) return;
   state.limit.require_caution(state.now, holder_promise);

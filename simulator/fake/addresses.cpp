@@ -120,7 +120,7 @@ std::expected<void, std::string> check_no_local_conflict(const VirtualAddress& /
   return {};
 }
 
-bool is_set(const VirtualAddress& address) {
+bool has_address(const VirtualAddress& address) {
   return World::the().addresses.is_set(this_machine(), address.text);
 }
 
@@ -136,12 +136,12 @@ bool remove_address(const VirtualAddress& address) {
 
 AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
     : address_{std::move(address)}, open_time_{open_time} {}
-bool AddressGuard::works_for(const VirtualAddress& /*address*/) { return true; }
-bool AddressGuard::set() const {
+bool AddressGuard::is_supported(const VirtualAddress& /*address*/) { return true; }
+bool AddressGuard::install() const {
   World::the().addresses.guard(this_machine(), address_.text);
   return true;
 }
-bool AddressGuard::is_set() const {
+bool AddressGuard::is_installed() const {
   return World::the().addresses.is_guarded(this_machine(), address_.text);
 }
 void AddressGuard::remove() const {
@@ -163,7 +163,7 @@ Reachability reachability(const VirtualAddress& /*address*/) { return Reachabili
 
 ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {}
 void ArpNdpProbe::send_request() const {}
-std::optional<HardwareAddress> ArpNdpProbe::next() const {
+std::optional<HardwareAddress> ArpNdpProbe::next_announcer() const {
   const bool is_elsewhere = World::the().addresses.is_elsewhere(this_machine(), address_.text);
   return is_elsewhere ? std::optional{HardwareAddress{}} : std::nullopt;
 }

@@ -27,7 +27,7 @@ struct Packet {
     end
   };
   Kind kind = Kind::frame;
-  net::Text text{};  ///< The text of a frame, or the reason in a close frame.
+  net::SharedFrame text{};  ///< The text of a frame, or the reason in a close frame.
   std::uint16_t code = 0;
   /// When the packet was sent. This can be late in a step, and a transmission attempt before that
   /// time must not include the packet.

@@ -23,7 +23,7 @@ constexpr Duration first_repeat = std::chrono::seconds{1};
 }  // namespace
 
 /// One attempt: name lookup, connection and upgrade.
-struct Dial::Impl final : Connection::User, std::enable_shared_from_this<Dial::Impl> {
+struct DialAttempt::Impl final : Connection::User, std::enable_shared_from_this<DialAttempt::Impl> {
   Impl(Loop& on, std::string_view text, DialOptions with, OnDone then)
       : loop{on}, address{text}, options{std::move(with)}, done{std::move(then)} {}
 
@@ -51,12 +51,12 @@ struct Dial::Impl final : Connection::User, std::enable_shared_from_this<Dial::I
   TimerId repeat_timer;
 };
 
-void Dial::Impl::fail_at(Instant at, Kind kind, const std::string& why) {
+void DialAttempt::Impl::fail_at(Instant at, Kind kind, const std::string& why) {
   loop.cancel(timer);
   timer = loop.wake_at(at, [self = shared_from_this(), kind, why] { self->fail(kind, why); });
 }
 
-void Dial::Impl::begin() {
+void DialAttempt::Impl::begin() {
   const auto parsed = wire::parse_address(address);
   if (!parsed) return fail_at(Loop::now(), Kind::bad_address, parsed.error().reason);
   target = *parsed;
@@ -64,7 +64,7 @@ void Dial::Impl::begin() {
   resolved(is_loopback(target.host) ? "127.0.0.1" : target.host);
 }
 
-void Dial::Impl::look_up() {
+void DialAttempt::Impl::look_up() {
   fail_at(Loop::now() + options.lookup_timeout, Kind::lookup_timed_out,
           "cannot be resolved: DNS lookup timed out");
   const fake::NameRecord record = World::the().look_up(target.host);
@@ -74,13 +74,13 @@ void Dial::Impl::look_up() {
   });
 }
 
-void Dial::Impl::resolved(const std::string& numeric) {
+void DialAttempt::Impl::resolved(const std::string& numeric) {
   host = numeric;
-  fail_at(Loop::now() + options.connect_timeout, Kind::no_answer, "did not respond");
+  fail_at(Loop::now() + options.connect_timeout, Kind::connect_timeout, "did not respond");
   try_to_connect(first_repeat);
 }
 
-void Dial::Impl::try_to_connect(Duration next) {
+void DialAttempt::Impl::try_to_connect(Duration next) {
   World& world = World::the();
   const MachineIndex here = world.machine_of(loop.impl().process);
   const auto there = is_loopback(host) ? std::optional{here} : world.machine_at(host);
@@ -90,14 +90,14 @@ void Dial::Impl::try_to_connect(Duration next) {
     world.call_at(world.now() + *passage, 0,
                   [self = shared_from_this(), there] { self->knock(*there); });
   }
-  const bool hurries = options.repeat_after > Duration{0};
+  const bool hurries = options.retry_interval > Duration{0};
   repeat_timer =
-      loop.wake_at(Loop::now() + (hurries ? options.repeat_after : next),
+      loop.wake_at(Loop::now() + (hurries ? options.retry_interval : next),
                    [self = shared_from_this(), next] { self->try_to_connect(2 * next); });
 }
 
 /// The SYN arrives at the other machine, and its kernel responds.
-void Dial::Impl::knock(MachineIndex there) {
+void DialAttempt::Impl::knock(MachineIndex there) {
   World& world = World::the();
   if (!done || !world.lives(loop.impl().process)) return;
   const MachineIndex here = world.machine_of(loop.impl().process);
@@ -131,7 +131,7 @@ void Dial::Impl::knock(MachineIndex there) {
                 });
 }
 
-void Dial::Impl::connected(const std::shared_ptr<Connection>& to) {
+void DialAttempt::Impl::connected(const std::shared_ptr<Connection>& to) {
   loop.cancel(repeat_timer);
   connection = to;
   fail_at(Loop::now() + options.link.handshake_timeout, Kind::not_a_peer,
@@ -140,7 +140,7 @@ void Dial::Impl::connected(const std::shared_ptr<Connection>& to) {
   connection->send(Connection::Side::dialled, {.kind = Packet::Kind::upgrade});
 }
 
-void Dial::Impl::take(const Packet& packet) {
+void DialAttempt::Impl::take(const Packet& packet) {
   const auto to = std::exchange(connection, nullptr);
   to->use(Connection::Side::dialled, nullptr);
   if (packet.kind == Packet::Kind::accepted) {
@@ -151,15 +151,15 @@ void Dial::Impl::take(const Packet& packet) {
   fail(Kind::not_a_peer, "only accepts connections from nodes that have the same shared secret");
 }
 
-void Dial::Impl::lose(const std::string& why) {
+void DialAttempt::Impl::lose(const std::string& why) {
   fail(Kind::not_a_peer, "does not speak WebSocket: " + why);
 }
 
-void Dial::Impl::fail(Kind kind, const std::string& why) {
+void DialAttempt::Impl::fail(Kind kind, const std::string& why) {
   finish(std::unexpected{DialError{kind, address, why}});
 }
 
-void Dial::Impl::finish(std::expected<Link, DialError> result) {
+void DialAttempt::Impl::finish(std::expected<Link, DialError> result) {
   loop.cancel(timer);
   loop.cancel(repeat_timer);
   if (const auto unused = std::exchange(connection, nullptr))
@@ -167,21 +167,21 @@ void Dial::Impl::finish(std::expected<Link, DialError> result) {
   if (const auto call = std::exchange(done, nullptr)) call(std::move(result));
 }
 
-Dial::Dial(Loop& loop, std::string_view address, DialOptions options, OnDone done)
+DialAttempt::DialAttempt(Loop& loop, std::string_view address, DialOptions options, OnDone done)
     : impl_{std::make_shared<Impl>(loop, address, std::move(options), std::move(done))} {
   impl_->begin();
 }
 
-Dial::Dial() noexcept = default;
-Dial::Dial(Dial&&) noexcept = default;
+DialAttempt::DialAttempt() noexcept = default;
+DialAttempt::DialAttempt(DialAttempt&&) noexcept = default;
 
-Dial& Dial::operator=(Dial&& other) noexcept {
-  Dial old{std::move(*this)};
+DialAttempt& DialAttempt::operator=(DialAttempt&& other) noexcept {
+  DialAttempt old{std::move(*this)};
   impl_ = std::move(other.impl_);
   return *this;
 }
 
-Dial::~Dial() {
+DialAttempt::~DialAttempt() {
   if (!impl_) return;
   impl_->done = nullptr;
   impl_->finish(std::unexpected{DialError{}});

@@ -43,7 +43,9 @@ class Session final : public net::Responder::Sink {
   }
 
   // For streaming responses, which no simulated client reads.
-  net::Feed::Sent send(std::string_view /*text*/) override { return net::Feed::Sent::never; }
+  net::ResponseStream::SendResult send(std::string_view /*text*/) override {
+    return net::ResponseStream::SendResult::closed;
+  }
   void end() override {}
 
  private:

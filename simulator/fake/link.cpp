@@ -32,7 +32,7 @@ Link::Impl::Impl(Loop& on, std::shared_ptr<Connection> its, Connection::Side min
 }
 
 void Link::Impl::take(const Packet& packet) {
-  last_heard = Loop::now();
+  last_heard_at = Loop::now();
   switch (packet.kind) {
     case Packet::Kind::frame:
       if (!closing && !ended) on_frame(*packet.text);
@@ -62,7 +62,7 @@ void Link::Impl::lose(const std::string& why) {
 /// Like Beast, sends a ping after half of `idle_timeout` and closes the link after the full
 /// `idle_timeout`.
 void Link::Impl::look_whether_idle() {
-  const Duration silence = Loop::now() - last_heard;
+  const Duration silence = Loop::now() - last_heard_at;
   if (silence >= limits.idle_timeout) {
     return end(LinkEnd::idle, "the peer stopped responding");
   }
@@ -112,8 +112,8 @@ bool Link::send(std::string frame) {
   return send(std::make_shared<const std::string>(std::move(frame)));
 }
 
-bool Link::send(Text frame) {
-  if (!open()) return false;
+bool Link::send(SharedFrame frame) {
+  if (!is_open()) return false;
   const std::size_t packets = impl_->connection->unread_packets(impl_->side);
   const bool is_full = queued_bytes() + frame->size() > impl_->limits.queue_bytes_max;
   if (is_full || (queued_bytes() > 0 && packets >= impl_->limits.queue_frames_max)) {
@@ -126,7 +126,7 @@ bool Link::send(Text frame) {
 }
 
 void Link::ping() {
-  if (open()) impl_->connection->send(impl_->side, {.kind = Packet::Kind::ping});
+  if (is_open()) impl_->connection->send(impl_->side, {.kind = Packet::Kind::ping});
 }
 
 void Link::set_ack_timeout(Duration time) {
@@ -134,7 +134,7 @@ void Link::set_ack_timeout(Duration time) {
 }
 
 void Link::close(std::uint16_t code, std::string_view reason) {
-  if (!open()) return;
+  if (!is_open()) return;
   impl_->closing = true;
   impl_->connection->send(impl_->side, close_frame(code, reason.substr(0, close_reason_bytes_max)));
   impl_->timer = impl_->loop.wake_at(Loop::now() + impl_->limits.handshake_timeout, [impl = impl_] {
@@ -143,9 +143,9 @@ void Link::close(std::uint16_t code, std::string_view reason) {
   });
 }
 
-bool Link::open() const { return impl_ && !impl_->ended && !impl_->closing; }
+bool Link::is_open() const { return impl_ && !impl_->ended && !impl_->closing; }
 std::uint16_t Link::close_code() const { return impl_->close_code; }
-Instant Link::last_heard() const { return impl_->last_heard; }
+Instant Link::last_heard_at() const { return impl_->last_heard_at; }
 const std::string& Link::remote() const {
   return impl_->connection->address(Connection::other(impl_->side));
 }

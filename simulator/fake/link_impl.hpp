@@ -30,7 +30,7 @@ struct Link::Impl final : fake::Connection::User, std::enable_shared_from_this<L
   bool ended = false;  ///< Nothing more is sent or reported, except on_closed.
   bool closing = false;
   std::uint16_t close_code = 0;  ///< The code in the peer's close frame.
-  Instant last_heard = Loop::now();
+  Instant last_heard_at = Loop::now();
   TimerId timer;  ///< The timeout for the reply to the close frame.
   TimerId idle_timer;
   OnFrame on_frame;

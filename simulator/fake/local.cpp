@@ -45,7 +45,7 @@ struct LocalConnection::Impl {
 /// A node's local socket, registered by path in its fake::Machine.
 struct LocalServer::Impl {
   ProcessId process;
-  OnLine on_line;
+  OnConnection on_connection;
   std::string path;
 };
 
@@ -71,7 +71,7 @@ std::unique_ptr<LocalConnection> LocalConnection::connect(Loop& loop, const std:
   world.call_at(world.now(), server->process, [weak = std::weak_ptr{server}, there] {
     const auto its = weak.lock();
     if (!its) return Impl::end(there->other);
-    its->on_line(std::make_unique<LocalConnection>(there));
+    its->on_connection(std::make_unique<LocalConnection>(there));
   });
   auto line = std::make_unique<LocalConnection>(here);
   line->listen(std::move(listener));
@@ -90,13 +90,13 @@ bool LocalConnection::send(std::string_view line) {
   return true;
 }
 
-std::optional<std::uint32_t> LocalConnection::user() const { return 0; }
+std::optional<std::uint32_t> LocalConnection::peer_uid() const { return 0; }
 
 LocalServer::LocalServer(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
 
 std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
-    Loop& loop, const std::string& path, OnLine on_line) {
-  auto impl = std::make_shared<Impl>(loop.impl().process, std::move(on_line), path);
+    Loop& loop, const std::string& path, OnConnection on_connection) {
+  auto impl = std::make_shared<Impl>(loop.impl().process, std::move(on_connection), path);
   World::the().here().local_servers[path] = impl;
   return std::make_unique<LocalServer>(std::move(impl));
 }
@@ -105,7 +105,7 @@ LocalServer::~LocalServer() = default;
 
 std::optional<std::uint32_t> owner_of(const std::string& /*path*/) { return 0; }
 
-std::vector<std::string> local_paths(std::uint16_t port, const std::string& /*data*/) {
+std::vector<std::string> runner_socket_paths(std::uint16_t port, const std::string& /*data*/) {
   return {"/run/duckduckgoose/" + std::to_string(port) + ".sock"};
 }
 

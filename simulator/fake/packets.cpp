@@ -11,12 +11,12 @@ namespace duckduckgoose::net {
 using fake::World;
 
 /// The node's end of a World::PacketPeer.
-struct Packets::Impl {
+struct PacketSocket::Impl {
   int number;
   Listener listener;
 };
 
-Packets::Packets(Loop& loop, int fd, Listener listener)
+PacketSocket::PacketSocket(Loop& loop, int fd, Listener listener)
     : impl_{std::make_shared<Impl>(fd, std::move(listener))} {
   const auto tell = [process = loop.impl().process](std::function<void()> work) {
     World::the().call_at(World::the().now(), process, std::move(work));
@@ -34,14 +34,14 @@ Packets::Packets(Loop& loop, int fd, Listener listener)
   };
 }
 
-Packets::~Packets() {
+PacketSocket::~PacketSocket() {
   const auto line = World::the().lines.find(impl_->number);
   if (line == World::the().lines.end()) return;
   line->second.to_node = nullptr;
   line->second.end = nullptr;
 }
 
-bool Packets::send(std::string_view packet) {
+bool PacketSocket::send(std::string_view packet) {
   World& world = World::the();
   if (!world.lines.contains(impl_->number)) return false;
   if (const auto& hook = world.lines.at(impl_->number).during_send) hook();

@@ -30,12 +30,12 @@ constexpr Duration poll_again_after = std::chrono::milliseconds{1};
 
 }  // namespace
 
-Containment::Containment(Level level, std::string run_id)
+Containment::Containment(ContainLevel level, std::string run_id)
     : level_{level}, run_id_{std::move(run_id)}, chooser_{own_id()} {}
 
-std::expected<Containment, std::string> Containment::choose(std::optional<Level> wanted,
+std::expected<Containment, std::string> Containment::choose(std::optional<ContainLevel> wanted,
                                                             std::string run_id) {
-  Containment chosen{wanted.value_or(Level::sweep), std::move(run_id)};
+  Containment chosen{wanted.value_or(ContainLevel::sweep), std::move(run_id)};
   chosen.shared_ = std::make_shared<Shared>();
   return chosen;
 }
@@ -46,7 +46,7 @@ pid_t Containment::living_chooser() const {
 }
 
 std::expected<pid_t, std::string> Containment::start(const Program& program) const {
-  return World::the().programs.start(program, run_id_, forbids(own_id()));
+  return World::the().programs.start(program, run_id_, is_forbidden(own_id()));
 }
 
 void Containment::signal(pid_t program, int number) {
@@ -59,9 +59,9 @@ bool Containment::has_orphans(const std::vector<pid_t>& /*known*/) const {
 bool Containment::left_orphans(pid_t /*program*/) const { return false; }
 std::optional<int> Containment::reap(pid_t program) { return World::the().programs.reap(program); }
 
-void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
-void Containment::permit_all() const { shared_->forbidden = 0; }
-bool Containment::forbids(pid_t starter) const { return shared_->forbidden == starter; }
+void Containment::forbid_starts(pid_t starter) const { shared_->forbidden_pid = starter; }
+void Containment::permit_starts() const { shared_->forbidden_pid = 0; }
+bool Containment::is_forbidden(pid_t starter) const { return shared_->forbidden_pid == starter; }
 
 bool Containment::kill(pid_t /*starter*/, pid_t /*except*/) const {
   return World::the().programs.kill_all(run_id_);
@@ -76,11 +76,11 @@ bool Containment::kill_all(pid_t /*starter*/, pid_t /*except*/, Duration /*limit
 
 bool Containment::kill_all_as_child(Duration /*limit*/) const {
   reap_own_children();
-  if (const pid_t chooser = living_chooser(); chooser != 0) forbid(chooser);
+  if (const pid_t chooser = living_chooser(); chooser != 0) forbid_starts(chooser);
   return !World::the().programs.kill_all(run_id_);
 }
 
-void Containment::end() const {}
+void Containment::remove() const {}
 
 namespace {
 
@@ -142,7 +142,11 @@ std::string ProcessInspector::describe() const { return "nobody knows why"; }
 
 // An earlier run leaves nothing behind, because all programs die with their parent.
 RunMarker current_run_marker(const Containment& containment) {
-  return {.run_id = containment.run_id(), .world = {}, .node = {}, .keeper = {}, .cgroup = {}};
+  return {.run_id = containment.run_id(),
+          .boot_and_namespace = {},
+          .node = {},
+          .keeper = {},
+          .cgroup = {}};
 }
 std::string to_text(const RunMarker& note) { return "run_id " + note.run_id + "\n"; }
 std::optional<RunMarker> parse_earlier_marker(std::string_view /*text*/) { return std::nullopt; }

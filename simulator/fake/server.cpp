@@ -61,7 +61,7 @@ void Server::Impl::upgrade(const std::shared_ptr<Connection>& connection) {
                       .body = {},
                       .remote = remote,
                       .from_loopback = from && is_loopback(from->host)};
-  if (!on_link || (refuse_link && refuse_link(asked))) {
+  if (!on_link || (link_filter && link_filter(asked))) {
     connection->send(side, {.kind = Packet::Kind::refused});
     return connection->close(side);
   }
@@ -110,14 +110,14 @@ Server::~Server() {
   if (impl_) impl_->close();
 }
 
-void Server::serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link) {
+void Server::serve(Handler handler, std::function<void(Link)> on_link, LinkFilter link_filter) {
   impl_->handler = std::move(handler);
   impl_->on_link = std::move(on_link);
-  impl_->refuse_link = std::move(refuse_link);
+  impl_->link_filter = std::move(link_filter);
 }
 
 void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
-  impl_->first = addresses;
+  impl_->voter_addresses = addresses;
 }
 
 // These settings have no effect, because the simulation has no TLS and no browsers.

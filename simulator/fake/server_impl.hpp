@@ -32,9 +32,9 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   fake::MachineIndex machine = fake::World::the().machine_of(process);
   Handler handler;
   std::function<void(Link)> on_link;
-  RefuseLink refuse_link;
-  std::vector<std::string>
-      first;  ///< The argument of set_voter_addresses(), which has no other effect.
+  LinkFilter link_filter;
+  /// The argument of set_voter_addresses(), which has no other effect.
+  std::vector<std::string> voter_addresses;
   ResponseCounts response_counts;
   std::vector<std::weak_ptr<Responder::Sink>> busy;  ///< Requests in progress.
   std::function<void()> on_stopped;

@@ -169,7 +169,7 @@ std::optional<ProcessSample> World::sample_of_partner() const {
   const auto found = processes_.find(processes_.at(running_).partner);
   if (found == processes_.end()) return std::nullopt;
   if (found->second.is_frozen) return ProcessSample{.state = State::stopped};
-  return ProcessSample{.state = found->second.is_busy ? State::blocked : State::asleep};
+  return ProcessSample{.state = found->second.is_busy ? State::blocked : State::sleeping};
 }
 
 void World::finish_step(ProcessId process) {

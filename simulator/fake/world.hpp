@@ -193,7 +193,7 @@ class World {
   Prng prng;
   Tally tally;
 
-  /// The other end of a node's net::Packets.
+  /// The other end of a node's net::PacketSocket.
   struct PacketPeer {
     std::function<void(std::string_view)> on_packet;  ///< Receives each packet from the node.
     /// Sends a packet to the node. Set while the node's end exists.
@@ -202,7 +202,7 @@ class World {
     /// Optional. Runs inside the node's send(), so that a test can act in the middle of a handler.
     std::function<void()> during_send{};
   };
-  /// The other ends of all net::Packets, by the descriptor that the node was given.
+  /// The other ends of all net::PacketSocket, by the descriptor that the node was given.
   std::map<int, PacketPeer> lines;
 
  private:

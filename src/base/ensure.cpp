@@ -5,8 +5,8 @@
 
 namespace duckduckgoose {
 
-void ensure(bool holds, std::source_location where) {
-  if (holds) return;
+void ensure(bool condition, std::source_location where) {
+  if (condition) return;
   std::fprintf(stderr, "%s:%u: broken invariant in %s; please report this bug\n", where.file_name(),
                static_cast<unsigned>(where.line()), where.function_name());
   std::abort();

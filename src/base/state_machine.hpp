@@ -13,7 +13,7 @@ namespace duckduckgoose {
 /// One change of state in a StateMachine.
 struct Transition {
   std::string_view machine, from, to;
-  bool is_listed = true;  ///< False: the machine's table does not allow it, which is a bug.
+  bool is_allowed = true;  ///< False: the machine's table does not allow it, which is a bug.
   auto operator<=>(const Transition&) const = default;
 };
 
@@ -23,7 +23,7 @@ struct Transition {
 /// process to kill the command.
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables)
 inline void (*transition_observer)(const Transition&) = [](const auto& it) {
-  ensure(it.is_listed);
+  ensure(it.is_allowed);
 };
 
 /// A row in the table of a StateMachine: a state, its name in the log, and its allowed successors.

@@ -13,23 +13,23 @@ namespace duckduckgoose {
 /// expected does not compile. Counters (terms, rounds, tokens, tickets) stay below 2^53, because
 /// some JSON parsers cannot represent larger integers. Ids are 64 random bits.
 template <class Tag>
-struct Strong {
+struct StrongInt {
   std::uint64_t value = 0;
-  auto operator<=>(const Strong&) const = default;
+  auto operator<=>(const StrongInt&) const = default;
 };
 
 /// Raft's term: 0 before the first election, and monotonically increasing (Ongaro's thesis, 3.3).
-using Term = Strong<struct TermTag>;
+using Term = StrongInt<struct TermTag>;
 /// A node's id: generated randomly once and stored in its data directory. It is never an address.
-using NodeId = Strong<struct NodeIdTag>;
-using ClusterId = Strong<struct ClusterIdTag>;  ///< 0: not in a cluster yet.
+using NodeId = StrongInt<struct NodeIdTag>;
+using ClusterId = StrongInt<struct ClusterIdTag>;  ///< 0: not in a cluster yet.
 /// Identifies one broadcast by a leader or candidate. Round numbers are never reused.
-using Round = Strong<struct RoundTag>;
+using Round = StrongInt<struct RoundTag>;
 /// The fencing token of one leader in one term: Configuration::token_base + term. Each new leader
 /// has a higher token.
-using Token = Strong<struct TokenTag>;
+using Token = StrongInt<struct TokenTag>;
 /// The id of a request to the core. The core's Answer carries the same ticket.
-using Ticket = Strong<struct TicketTag>;
+using Ticket = StrongInt<struct TicketTag>;
 
 /// The core's clock. It has no now(), because time is an input of Raft::step(). The program uses
 /// os::now().

@@ -52,8 +52,8 @@ int main(int argc, char** argv) {
   auto call = cli::parse(args, environment);
   if (!call) {
     const bool is_command = !args.empty() && !args.front().starts_with('-');
-    config::report(cli::find_command(is_command ? args.front() : ""),
-                   config::Values{{}, environment}, LogLevel::error, call.error().message);
+    config::print_problem(cli::find_command(is_command ? args.front() : ""),
+                          config::Values{{}, environment}, LogLevel::error, call.error().message);
     return call.error().exit_code;
   }
   call->main_args = {argv, argv + argc};
@@ -62,7 +62,7 @@ int main(int argc, char** argv) {
     return success_if_printed();
   }
   const auto report_problem = [&call](LogLevel level, const std::string& message) {
-    config::report(&call->command, call->values, level, message);
+    config::print_problem(&call->command, call->values, level, message);
   };
   for (const std::string& message : environment.warnings()) report_problem(LogLevel::warn, message);
   const std::string unused_store = config::find_store(*call);
@@ -70,7 +70,7 @@ int main(int argc, char** argv) {
   auto done = call->command.run(*call);
   if (done) return *done == exit_code::success ? success_if_printed() : *done;
   if (done.error().message.empty()) return done.error().exit_code;
-  if (done.error().exit_code == exit_code::nobody) {
+  if (done.error().exit_code == exit_code::no_node) {
     done.error().message += cli::other_ports_hint(*call) + unused_store;
   }
   const bool is_misused = done.error().exit_code == exit_code::usage;

@@ -10,7 +10,7 @@
 namespace duckduckgoose::config {
 
 Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const Values& values,
-                                               const LogSettings& log, bool queues_all) {
+                                               const LogSettings& log, bool queues_changes) {
   const auto command = values.find(Opt::on_change);
   if (!command || command->text.empty()) return std::nullopt;
   const auto run_id = datadir::random_bits();
@@ -20,7 +20,7 @@ Expected<std::optional<int>> start_change_hook(const ParsedCommand& call, const 
        .run_id = wire::hex_text(*run_id),
        .on_error = [&log](const std::string& message) { Log{log}.warn("hook", message); },
        .main_args = call.main_args,
-       .queues_all = queues_all});
+       .queues_changes = queues_changes});
   if (!hook) return refuse(exit_code::try_again, "cannot run the on-change hook: {}", hook.error());
   return hook->release();
 }

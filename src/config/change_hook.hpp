@@ -8,10 +8,10 @@
 namespace duckduckgoose::config {
 
 /// Starts the process that runs the on-change hook and returns a socket connected to it. None: no
-/// hook is configured. For `queues_all`, see os::ChangeHook.
+/// hook is configured. For `queues_changes`, see os::ChangeHook.
 [[nodiscard]] Expected<std::optional<int>> start_change_hook(const ParsedCommand& call,
                                                              const Values& values,
                                                              const LogSettings& log,
-                                                             bool queues_all);
+                                                             bool queues_changes);
 
 }  // namespace duckduckgoose::config

@@ -41,7 +41,8 @@ struct Example {
   /// The command line, as a user types it. The help does not wrap it, because only the author knows
   /// where a backslash and a newline are safe.
   std::string_view line{};
-  std::string_view effect{};  ///< The comment above the command line. It is not wrapped either.
+  /// The comment above the command line. It is not wrapped either.
+  std::string_view description{};
 };
 
 /// A positional argument of a command, such as NODE in `duckduckgoose remove NODE`.

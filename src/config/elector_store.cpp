@@ -32,9 +32,9 @@ Expected<Duration> lease_time_in(const Values& values) {
   const auto given = values.find(Opt::lease);
   const auto wait = values.duration(Opt::lease);
   if (!wait) return std::unexpected(wait.error());
-  if (!*wait) return elector::wait_default;
-  if (**wait >= elector::wait_min && **wait <= elector::wait_max) return **wait;
-  return refuse_value(
+  if (!*wait) return elector::lease_ttl_default;
+  if (**wait >= elector::lease_ttl_min && **wait <= elector::lease_ttl_max) return **wait;
+  return quoted_value_error(
       *given, "the lease duration must be between 5s and 10m, and the same on all machines");
 }
 
@@ -86,7 +86,7 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
   } else if (given->text.starts_with(script)) {
     const std::string path = given->text.substr(script.size());
     if (const std::string problem = validate_path(path); !problem.empty()) {
-      return bad_value(*given, wire::quoted(given->text) + " " + problem);
+      return invalid_value_error(*given, wire::quoted(given->text) + " " + problem);
     }
     if (!name) {
       return refuse(exit_code::usage,
@@ -97,14 +97,15 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
     it.file_.argv = {std::filesystem::absolute(path).lexically_normal()};
     if (auto can = check_program(it.file_.argv.front()); !can) return std::unexpected(can.error());
   } else {
-    return refuse_value(*given,
-                        "expected kubernetes:LEASE, kubernetes:NAMESPACE/LEASE or, for any other "
-                        "store, script:FILE");
+    return quoted_value_error(
+        *given,
+        "expected kubernetes:LEASE, kubernetes:NAMESPACE/LEASE or, for any other "
+        "store, script:FILE");
   }
   const auto wait = lease_time_in(call.values);
   if (!wait) return std::unexpected(wait.error());
   it.lease_ = *wait;
-  it.file_.limit = elector::script_timeout(*wait);
+  it.file_.timeout = elector::script_timeout(*wait);
   it.file_.main_args = call.main_args;
   if (call.command.takes(Opt::probe_port) && call.values.find(Opt::probe_port)) {
     const auto port = call.values.number(Opt::probe_port, 1, UINT16_MAX, 0,
@@ -115,10 +116,11 @@ Expected<std::optional<Elector>> Elector::from_command(const ParsedCommand& call
   return it;
 }
 
-void Elector::add_variables_of(const StoreConfig& store, const Environment& environment) {
+void Elector::add_store_variables(const StoreConfig& store, const Environment& environment) {
   if (store.location != location_) return;
   for (const auto& [name, value] : store.variables) os::set_variable(file_.variables, name, value);
-  if (kubernetes_) kubernetes_->access = read_api_access(environment.modified({}, store.variables));
+  if (kubernetes_)
+    kubernetes_->access = read_api_access(environment.with_changes({}, store.variables));
 }
 
 Expected<void> Elector::start_script() {
@@ -139,11 +141,11 @@ Expected<runner::StoreSettings> Elector::start() {
   runner::StoreSettings store{
       .location = kubernetes_ ? "kubernetes:" + kubernetes_->lease.text() : location_,
       .machine = name_of_machine(),
-      .wait = lease_,
+      .ttl = lease_,
       .open = std::bind_front(&Elector::open_store, this),
-      .mailbox = {},
+      .release_address = {},
       .probe_port = probe_port_};
-  mailbox_ = make_mailbox(store.mailbox);
+  mailbox_ = make_mailbox(store.release_address);
   if (!mailbox_.is_open()) return refuse(exit_code::system, os::last_error("socket"));
   return store;
 }
@@ -153,7 +155,7 @@ std::unique_ptr<elector::Store> Elector::open_store(net::Loop& loop,
   if (kubernetes_) {
     return std::make_unique<kubernetes::LeaseStore>(loop, *kubernetes_, std::move(listener));
   }
-  return std::make_unique<elector::Script>(loop, std::move(channels_), file_.limit,
+  return std::make_unique<elector::Script>(loop, std::move(channels_), file_.timeout,
                                            std::move(listener));
 }
 
@@ -199,7 +201,7 @@ std::string find_store(ParsedCommand& call) {
   if (store->location.empty()) return {};
   Environment::Variables settings{{"DUCK_ELECTOR", store->location}};
   if (!store->lease.empty()) settings.emplace("DUCK_LEASE", store->lease);
-  call.values = values.with_environment(values.environment().modified({}, settings));
+  call.values = values.with_environment(values.environment().with_changes({}, settings));
   return {};
 }
 

@@ -34,7 +34,7 @@ class Elector {
   /// Passes the variables in `store`, which come from the service file, to the store's script. They
   /// override `environment`. Does nothing if the file and --elector specify different stores. Call
   /// this before start().
-  void add_variables_of(const StoreConfig& store, const Environment& environment);
+  void add_store_variables(const StoreConfig& store, const Environment& environment);
 
   /// Starts the helper processes. Call this before starting any thread and before choosing the
   /// command's Containment. This object must outlive the result.
@@ -61,7 +61,7 @@ class Elector {
   Duration lease_{0};  ///< From --lease: how long other machines wait for an unresponsive one.
   std::optional<std::uint16_t> probe_port_;
   std::optional<kubernetes::LeaseSettings> kubernetes_;  ///< None: the store is a script.
-  elector::ScriptFile file_;
+  elector::ScriptSettings file_;
   elector::ScriptChannels channels_;  ///< Sockets to the helper processes.
   /// A listening socket that the keeper connects to when the runner dies. release_lease() frees the
   /// record only if such a connection is pending.

@@ -39,7 +39,7 @@ std::vector<std::string_view> split_lines(std::string_view text) {
   return lines;
 }
 
-std::optional<std::pair<std::string, std::string>> key_and_value(std::string_view line) {
+std::optional<std::pair<std::string, std::string>> split_key_value(std::string_view line) {
   const auto mark = line.find('=');
   if (mark == std::string_view::npos) return std::nullopt;
   return std::pair{std::string{line.substr(0, mark)}, std::string{line.substr(mark + 1)}};
@@ -58,7 +58,7 @@ Environment::Environment(Variables variables) : variables_{std::move(variables)}
 Environment Environment::from_process() {
   Variables variables;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry) {
-    if (auto variable = key_and_value(*entry)) variables.insert(*std::move(variable));
+    if (auto variable = split_key_value(*entry)) variables.insert(*std::move(variable));
   }
   return Environment{std::move(variables)};
 }
@@ -69,8 +69,8 @@ std::optional<std::string> Environment::find(std::string_view name) const {
   return found->second;
 }
 
-Environment Environment::modified(const std::vector<std::string_view>& without,
-                                  const Variables& more) const {
+Environment Environment::with_changes(const std::vector<std::string_view>& without,
+                                      const Variables& more) const {
   Environment other = *this;
   for (const std::string_view name : without) other.variables_.erase(std::string{name});
   for (const auto& [name, value] : more) other.variables_[name] = value;
@@ -82,7 +82,7 @@ std::string Environment::UnknownVariable::warning() const {
          (suggestion.empty() ? "" : "; did you mean " + std::string{suggestion} + "?");
 }
 
-std::vector<Environment::UnknownVariable> Environment::unknown() const {
+std::vector<Environment::UnknownVariable> Environment::unknown_variables() const {
   std::vector<std::string_view> known;
   for (const OptionSpec& option : all_options()) {
     if (!option.variable.empty()) known.push_back(option.variable);

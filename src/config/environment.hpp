@@ -13,7 +13,7 @@ namespace duckduckgoose::config {
 
 /// Splits KEY=VALUE at the first '='. None: `line` has no '='. Nothing is trimmed or unquoted,
 /// because each kind of file has its own rules for that.
-[[nodiscard]] std::optional<std::pair<std::string, std::string>> key_and_value(
+[[nodiscard]] std::optional<std::pair<std::string, std::string>> split_key_value(
     std::string_view line);
 
 /// A snapshot of the environment, from which the DUCK_* settings are read.
@@ -33,8 +33,8 @@ class Environment {
   [[nodiscard]] bool has(std::string_view name) const { return variables_.contains(name); }
 
   /// Returns a copy with the variables in `without` removed and those in `more` set.
-  [[nodiscard]] Environment modified(const std::vector<std::string_view>& without,
-                                     const Variables& more) const;
+  [[nodiscard]] Environment with_changes(const std::vector<std::string_view>& without,
+                                         const Variables& more) const;
 
   /// One warning per ignored variable, such as a DUCK_PORT set by Kubernetes.
   [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
@@ -48,7 +48,7 @@ class Environment {
   /// misspelt setting would otherwise be silently ignored. Excludes the variables that Kubernetes
   /// sets for a Service named duck (DUCK_SERVICE_*, DUCK_PORT_*) and those that a node sets for its
   /// commands.
-  [[nodiscard]] std::vector<UnknownVariable> unknown() const;
+  [[nodiscard]] std::vector<UnknownVariable> unknown_variables() const;
 
  private:
   Variables variables_;

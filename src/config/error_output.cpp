@@ -5,8 +5,8 @@
 
 namespace duckduckgoose::config {
 
-void report(const Command* command, const Values& values, LogLevel level,
-            const std::string& message) {
+void print_problem(const Command* command, const Values& values, LogLevel level,
+                   const std::string& message) {
   const bool has_log = command != nullptr && command->takes(Opt::log_format);
   const auto format = values.choice(Opt::log_format);
   if (!has_log || !format || *format != "json") return print_error(message);
@@ -16,14 +16,15 @@ void report(const Command* command, const Values& values, LogLevel level,
   Log{log}.write(level, level == LogLevel::error ? "end" : "setting", message);
 }
 
-Log exit_log(LogSettings settings) {
+Log make_exit_log(LogSettings settings) {
   settings.level = std::min(settings.level, LogLevel::error);
   return Log{settings};
 }
 
 int log_exit(const LogSettings& settings, const ProcessExit& end) {
   const std::string code = std::to_string(end.exit_code);
-  if (!end.message.empty()) exit_log(settings).error("end", end.message, {{"exit_code", code}});
+  if (!end.message.empty())
+    make_exit_log(settings).error("end", end.message, {{"exit_code", code}});
   return end.exit_code;
 }
 

@@ -18,14 +18,14 @@ namespace {
 
 constexpr int sharing_services_max = 8;  ///< All fingerprints must fit in one line to the node.
 
-std::string kind_of(const WorkSettings& work) {
+std::string kind_of(const ParsedWorkload& work) {
   if (work.uses_library()) return "library";
   if (!work.unit.empty()) return "unit";
   if (work.is_warm) return "warm";
   return work.has_command() ? "command" : "hold";
 }
 
-std::string fingerprint_text(const Field::Value& value) {
+std::string fingerprint_text(const FieldBinding::Value& value) {
   if (const auto* const time = std::get_if<Duration>(&value)) return std::to_string(time->count());
   if (const auto* const number = std::get_if<int>(&value)) return std::to_string(*number);
   return std::holds_alternative<std::string>(value) ? std::get<std::string>(value) : "";
@@ -40,7 +40,7 @@ std::string canonical_text(const os::VirtualAddress& address) {
 
 }  // namespace
 
-std::vector<std::string> fingerprints_of(const WorkSettings& work, const std::string& program,
+std::vector<std::string> fingerprints_of(const ParsedWorkload& work, const std::string& program,
                                          const std::set<std::string>& sharing) {
   std::vector<std::string> fingerprints{"kind=" + kind_of(work)};
   const auto add = [&fingerprints](std::string_view key, const std::string& text) {
@@ -52,9 +52,11 @@ std::vector<std::string> fingerprints_of(const WorkSettings& work, const std::st
   add(work.unit.empty() ? "command" : "unit", program);
   for (const OptionSpec& it : all_options()) {
     const Setting& setting = it.setting;
-    if (setting.compared == Compared::no) continue;
-    const Field::Value value = setting.field.get(work);
-    if (setting.compared == Compared::yes && value == setting.field.get(WorkSettings{})) continue;
+    if (setting.compare == ComparePolicy::never) continue;
+    const FieldBinding::Value value = setting.field.get(work);
+    if (setting.compare == ComparePolicy::non_default &&
+        value == setting.field.get(ParsedWorkload{}))
+      continue;
     add(wire::to_lower(it.variable.substr(it.variable.find('_') + 1)), fingerprint_text(value));
   }
   // Nodes read these fingerprints, so they are not hashed.

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "config/work_settings.hpp"
+#include "config/parsed_workload.hpp"
 
 namespace duckduckgoose::config {
 
@@ -14,7 +14,7 @@ namespace duckduckgoose::config {
 ///
 /// `program` is the command as the user wrote it, or the IDs of the service's units. `sharing`
 /// lists the other services whose files name one of those units.
-[[nodiscard]] std::vector<std::string> fingerprints_of(const WorkSettings& work,
+[[nodiscard]] std::vector<std::string> fingerprints_of(const ParsedWorkload& work,
                                                        const std::string& program,
                                                        const std::set<std::string>& sharing);
 

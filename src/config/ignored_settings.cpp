@@ -149,18 +149,18 @@ std::string why_ignored(std::string_view text, std::string_view option, std::str
   return {};
 }
 
-std::string why_lines_are_ignored(const Environment& environment, std::string_view option,
-                                  std::string_view path) {
+std::string why_ignored_locally(const Environment& environment, std::string_view option,
+                                std::string_view path) {
   const bool is_service = environment.has("DUCK_ALONE");  // set by the node's unit
   if (!is_service) return {};
-  return why_ignored(os::text_of_file(std::string{path}, os::settings_bytes_max), option, path);
+  return why_ignored(os::read_or_empty(std::string{path}, os::settings_bytes_max), option, path);
 }
 
 std::optional<std::string> why_join_is_missing(const Environment& environment) {
-  for (const Environment::UnknownVariable& it : environment.unknown()) {
+  for (const Environment::UnknownVariable& it : environment.unknown_variables()) {
     if (it.suggestion == spec_of(Opt::join).variable) return it.warning();
   }
-  const std::string why = why_lines_are_ignored(environment, "JOIN");
+  const std::string why = why_ignored_locally(environment, "JOIN");
   return why.empty() ? std::nullopt : std::optional{why + ";"};
 }
 
@@ -175,16 +175,16 @@ std::string join_advice(const Environment& environment) {
          alone;
 }
 
-std::vector<std::string> ignored_settings(const Values& values, std::string_view path) {
+std::vector<std::string> ignored_setting_warnings(const Values& values, std::string_view path) {
   const Environment& environment = values.environment();
   std::vector<std::string> messages;
-  for (const auto& it : environment.unknown()) messages.push_back(it.warning());
-  messages.push_back(why_lines_are_ignored(environment, "", path));
+  for (const auto& it : environment.unknown_variables()) messages.push_back(it.warning());
+  messages.push_back(why_ignored_locally(environment, "", path));
   const auto hosts = values.find(Opt::allowed_hosts);
   if (hosts && hosts->text.contains('*')) {
     messages.push_back(hosts->source + ": wildcards (*) never match; list each host name in full");
   }
-  const auto host = values.written(Opt::host);
+  const auto host = values.find_raw(Opt::host);
   if (host && is_placeholder(host->text)) {
     messages.push_back("ignoring " + host->source + ": " + wire::quoted(host->text) +
                        " is an unexpanded placeholder; set it to the machine's name");
@@ -194,8 +194,8 @@ std::vector<std::string> ignored_settings(const Values& values, std::string_view
 }
 
 void warn_of_ignored_settings(const ParsedCommand& call) {
-  for (const std::string& it : ignored_settings(call.values)) {
-    report(&call.command, call.values, LogLevel::warn, it);
+  for (const std::string& it : ignored_setting_warnings(call.values)) {
+    print_problem(&call.command, call.values, LogLevel::warn, it);
   }
 }
 
@@ -212,7 +212,7 @@ Environment::Variables variables_in_environment_file(std::string_view text) {
     text.remove_prefix(1);
     name.erase(name.find_last_not_of(" \t") + 1);
     std::string value = take_value(text);
-    if (is_made_of(name, "_")) variables[name] = std::move(value);
+    if (is_alnum_or(name, "_")) variables[name] = std::move(value);
   }
   return variables;
 }

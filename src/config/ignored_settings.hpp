@@ -23,9 +23,9 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 
 /// Applies why_ignored() to this machine's `settings_file`. The result is also empty if this
 /// process is not running as the node's systemd unit, because only that unit reads the file.
-[[nodiscard]] std::string why_lines_are_ignored(const Environment& environment,
-                                                std::string_view option = "",
-                                                std::string_view path = settings_file);
+[[nodiscard]] std::string why_ignored_locally(const Environment& environment,
+                                              std::string_view option = "",
+                                              std::string_view path = settings_file);
 
 /// Explains why a DUCK_JOIN that the user set did not reach this process: the variable is misspelt,
 /// or systemd ignores its line. The message ends with punctuation, so more text can follow. None:
@@ -38,9 +38,9 @@ inline constexpr std::string_view settings_file = "/etc/default/duckduckgoose";
 
 /// One warning for each node setting that has no effect: unknown variables, lines that systemd
 /// ignores, and unexpanded placeholders.
-[[nodiscard]] std::vector<std::string> ignored_settings(const Values& values,
-                                                        std::string_view path = settings_file);
-/// Reports ignored_settings() before a node starts.
+[[nodiscard]] std::vector<std::string> ignored_setting_warnings(
+    const Values& values, std::string_view path = settings_file);
+/// Reports ignored_setting_warnings() before a node starts.
 void warn_of_ignored_settings(const ParsedCommand& call);
 
 /// The variables that systemd reads from an EnvironmentFile= with this text (systemd.exec(5)).

@@ -47,7 +47,8 @@ Expected<std::string> object_name_in(const Values& values, Opt opt) {
   const auto given = values.find(opt);
   if (!given) return {};
   if (kubernetes::is_object_name(given->text)) return given->text;
-  return refuse_value(*given, "expected a Kubernetes object name; set it through the downward API");
+  return quoted_value_error(*given,
+                            "expected a Kubernetes object name; set it through the downward API");
 }
 
 }  // namespace
@@ -67,17 +68,18 @@ Expected<std::optional<kubernetes::ObjectName>> read_lease_name(const std::strin
     return refuse(exit_code::configuration,
                   "cannot determine the namespace for {}: not running in a pod with a service "
                   "account ({}/namespace does not exist)",
-                  text, kubernetes::ApiAccess{}.account);
+                  text, kubernetes::ApiAccess{}.account_directory);
   }
   lease->name_space = *name_space;
   return lease;
 }
 
-Expected<supervise::MakePublisher> read_publisher(const Values& values) {
+Expected<supervise::PublisherFactory> read_publisher(const Values& values) {
   if (const auto port = values.find(Opt::probe_port); port && !values.find(Opt::elector)) {
-    return bad_value(*port,
-                     "this option requires --elector; without it, the node serves /healthz, "
-                     "/readyz and /metrics on its main port");
+    return invalid_value_error(
+        *port,
+        "this option requires --elector; without it, the node serves /healthz, "
+        "/readyz and /metrics on its main port");
   }
   const auto given = values.find(Opt::kubernetes_service);
   if (!given) return {};
@@ -85,9 +87,10 @@ Expected<supervise::MakePublisher> read_publisher(const Values& values) {
   const std::string name = given->text.substr(0, colon);
   auto ports = parse_slice_ports(given->text.substr(std::min(colon + 1, given->text.size())));
   if (!kubernetes::is_object_name(name) || ports.empty()) {
-    return refuse_value(*given,
-                        "expected a Service name and your application's port, such as mail:8080, "
-                        "or mail:http=8080,dns=53/udp if the Service has named ports");
+    return quoted_value_error(
+        *given,
+        "expected a Service name and your application's port, such as mail:8080, "
+        "or mail:http=8080,dns=53/udp if the Service has named ports");
   }
   const auto node = object_name_in(values, Opt::kubernetes_node);
   if (!node) return std::unexpected(node.error());

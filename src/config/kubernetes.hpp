@@ -20,6 +20,6 @@ namespace duckduckgoose::config {
 
 /// Reads --kubernetes-service, --kubernetes-node and --kubernetes-pod. Returns an empty function if
 /// --kubernetes-service is not set. Also rejects --probe-port without --elector.
-[[nodiscard]] Expected<supervise::MakePublisher> read_publisher(const Values& values);
+[[nodiscard]] Expected<supervise::PublisherFactory> read_publisher(const Values& values);
 
 }  // namespace duckduckgoose::config

@@ -17,19 +17,20 @@ namespace duckduckgoose::config {
 using UnitProperties = std::map<std::string, std::string, std::less<>>;
 
 /// What the code that reads settings needs to know about the machine. All calls are read-only.
-struct Machine {
+struct MachineAccess {
   bool is_root = false;  ///< The runner has root privileges.
   std::function<std::expected<void, std::string>(const os::VirtualAddress&)> check_address;
   std::function<bool(const os::VirtualAddress&)> has_interface;
   /// Fails if the runner's shell would be unable to start this program.
   std::function<Expected<void>(const std::string& program)> check_program;
-  std::function<Expected<ServiceFile>(const std::string& service)> read_file;
+  std::function<Expected<ServiceFile>(const std::string& service)> read_service_file;
   /// The contents of every file in names.d, by service name.
   std::function<std::map<std::string, std::string>()> service_files;
   /// True if the service's runner is enabled, running or failed.
   std::function<bool(const std::string& service)> has_runner;
   /// One item per unit. None: systemd is not responding.
-  std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)> units;
+  std::function<std::optional<std::vector<UnitProperties>>(const std::vector<std::string>&)>
+      query_units;
 };
 
 }  // namespace duckduckgoose::config

@@ -12,7 +12,7 @@
 
 namespace duckduckgoose::config {
 
-std::unexpected<CommandError> refused(const ProcessExit& failure) {
+std::unexpected<CommandError> to_command_error(const ProcessExit& failure) {
   return refuse(failure.exit_code, failure.message);
 }
 
@@ -52,8 +52,8 @@ Expected<std::string> node_data_directory(const ParsedCommand& call) {
                 of_service, data->text);
 }
 
-std::unexpected<CommandError> refused(const datadir::Error& error) {
-  return refused(node::failure_of(error));
+std::unexpected<CommandError> to_command_error(const datadir::Error& error) {
+  return to_command_error(node::to_process_exit(error));
 }
 
 std::optional<SettingValue> find_secret_file(const Values& values, bool is_loopback_only) {

@@ -12,9 +12,9 @@
 /// Finds and reads the local node's files: its data directory and its secret file.
 namespace duckduckgoose::config {
 
-/// Converts a Error or a ProcessExit into a CommandError with the matching exit code.
-[[nodiscard]] std::unexpected<CommandError> refused(const datadir::Error& error);
-[[nodiscard]] std::unexpected<CommandError> refused(const ProcessExit& failure);
+/// Converts a datadir::Error or a ProcessExit into a CommandError with the matching exit code.
+[[nodiscard]] std::unexpected<CommandError> to_command_error(const datadir::Error& error);
+[[nodiscard]] std::unexpected<CommandError> to_command_error(const ProcessExit& failure);
 
 /// False only if the path definitely does not exist. A command that only reads the state file must
 /// check this first, because opening a data directory creates it.

@@ -53,7 +53,7 @@ void choose_listen(const Values& values, node::Settings& settings) {
 }
 
 bool needs_name_server(const std::string& host) {
-  std::istringstream file{os::text_of_file("/etc/hosts", os::settings_bytes_max)};
+  std::istringstream file{os::read_or_empty("/etc/hosts", os::settings_bytes_max)};
   const std::set<std::string> known{std::istream_iterator<std::string>{file}, {}};
   return net::is_host_name(host) && !known.contains(host);
 }
@@ -66,10 +66,11 @@ Expected<std::string> listen_host(const Values& values) {
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (net::is_ip_literal(host)) return host;
   if (host.contains(':') && !host.contains("://")) {
-    return refuse_value(*given, "expected a host without a port; use --port to set the port");
+    return quoted_value_error(*given, "expected a host without a port; use --port to set the port");
   }
   if (!wire::parse_address(host + ":1")) {
-    return refuse_value(*given, "expected an IP address, a host name, or :: for all addresses");
+    return quoted_value_error(*given,
+                              "expected an IP address, a host name, or :: for all addresses");
   }
   return host;
 }
@@ -93,7 +94,7 @@ Expected<std::vector<std::string>> join_addresses(const Values& values) {
   const auto given = values.find(Opt::join);
   if (!given) return join;
   const auto addresses = wire::parse_addresses(given->text);
-  if (!addresses) return bad_value(*given, addresses.error().reason);
+  if (!addresses) return invalid_value_error(*given, addresses.error().reason);
   for (const wire::Address& address : *addresses) join.push_back(wire::to_text(address));
   return join;
 }
@@ -103,9 +104,10 @@ Expected<std::optional<std::size_t>> expected_nodes(const Values& values) {
   if (!given) return std::nullopt;
   const auto number = parse_integer(given->text, 1, Configuration::founders_max);
   if (number && *number % 2 == 1) return static_cast<std::size_t>(*number);
-  return refuse_value(*given,
-                      "expected 1, 3 or 5; bootstrap the cluster with an odd number of nodes, and "
-                      "join any others afterwards");
+  return quoted_value_error(
+      *given,
+      "expected 1, 3 or 5; bootstrap the cluster with an odd number of nodes, and "
+      "join any others afterwards");
 }
 
 /// DUCK_ALONE=yes is ignored if the user tried to set DUCK_JOIN but the setting was lost. People
@@ -123,7 +125,7 @@ Expected<std::optional<std::string>> cluster_name(const Values& values) {
   const auto given = values.find(Opt::cluster);
   if (!given) return std::nullopt;
   auto name = wire::parse_cluster_name(given->text);
-  if (!name) return bad_value(*given, name.error().reason);
+  if (!name) return invalid_value_error(*given, name.error().reason);
   return *std::move(name);
 }
 
@@ -131,8 +133,9 @@ Expected<std::optional<Duration>> promise(const Values& values) {
   const auto given = values.find(Opt::promise);
   const auto promise = values.duration(Opt::promise);
   if (!given || !promise || (**promise >= promise_min && **promise <= promise_max)) return promise;
-  return refuse_value(*given, "the election timeout must be between " + wire::to_text(promise_min) +
-                                  " and " + wire::to_text(promise_max));
+  return quoted_value_error(*given, "the election timeout must be between " +
+                                        wire::to_text(promise_min) + " and " +
+                                        wire::to_text(promise_max));
 }
 
 /// Lower-cases the name, because nodes compare it and Rack1 must match rack1.
@@ -142,9 +145,10 @@ Expected<std::optional<std::string>> host_name(const Values& values) {
   std::string name = wire::to_lower(given->text);
   const bool is_plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; });
   if (is_plain && !name.empty() && name.size() <= membership::host_bytes_max) return name;
-  return refuse_value(*given, "expected 1 to " + std::to_string(membership::host_bytes_max) +
-                                  " ASCII characters without spaces; use a short name for the "
-                                  "machine, rack or site, such as rack1");
+  return quoted_value_error(*given,
+                            "expected 1 to " + std::to_string(membership::host_bytes_max) +
+                                " ASCII characters without spaces; use a short name for the "
+                                "machine, rack or site, such as rack1");
 }
 
 /// True if the output goes to the journal. Only then can log lines carry a priority prefix
@@ -203,7 +207,7 @@ std::vector<node::SettingSource> sources_of(const Values& values, const SettingV
     }
     if (given) note(opt, *given);
   }
-  for (const Opt opt : settings_in_scopes({Scope::work, Scope::run})) {
+  for (const Opt opt : settings_in_scopes({Scope::workload, Scope::run})) {
     if (const auto given = values.find(opt)) note(opt, *given);
   }
   return sources;

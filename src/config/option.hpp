@@ -89,20 +89,20 @@ enum class Opt : std::uint8_t {
 };
 
 class Values;
-struct WorkSettings;
+struct ParsedWorkload;
 
 /// Where a setting is allowed.
 enum class Scope : std::uint8_t {
-  none,     ///< Not a setting: each command lists such options itself.
-  node,     ///< Configures a node.
-  process,  ///< Configures a node, or a runner when set in a service file.
-  work,     ///< Configures the workload of the goose or of a service.
-  run,      ///< Like `work`, but only for `duckduckgoose run`.
-  service,  ///< Applies only to a service.
+  none,            ///< Not a setting: each command lists such options itself.
+  node,            ///< Configures a node.
+  node_or_runner,  ///< Configures a node, or a runner when set in a service file.
+  workload,        ///< Configures the workload of the goose or of a service.
+  run,             ///< Like `workload`, but only for `duckduckgoose run`.
+  service,         ///< Applies only to a service.
 };
 
 /// The headings in the help for a node and for `run`, in display order.
-enum class Group : std::uint8_t {
+enum class HelpGroup : std::uint8_t {
   other,
   service,
   cluster,
@@ -123,30 +123,31 @@ enum class Syntax : std::uint8_t {
 };
 
 /// Whether the machines of a service must agree on a setting: see fingerprints_of().
-enum class Compared : std::uint8_t {
-  no,
+enum class ComparePolicy : std::uint8_t {
+  never,
   /// The setting is compared. Its default has no fingerprint, so that a runner that predates the
   /// setting does not appear to differ.
-  yes,
+  non_default,
   /// The setting has a fingerprint even at its default, because existing releases send one.
   always,
 };
 
-/// The parser of a setting, and the field of WorkSettings that it fills.
-struct Field {
+/// The parser of a setting, and the field of ParsedWorkload that it fills.
+struct FieldBinding {
   /// Nothing, a string, a duration or a number (a count, a boolean or the index of a word).
   using Value = std::variant<std::monostate, std::string, Duration, int>;
-  Expected<void> (*parse)(const Values& values, Opt opt, WorkSettings& to) = nullptr;
-  Value (*get)(const WorkSettings& from) = nullptr;
+  Expected<void> (*parse)(const Values& values, Opt opt, ParsedWorkload& to) = nullptr;
+  Value (*get)(const ParsedWorkload& from) = nullptr;
 };
 
 /// What an option means as a setting.
 struct Setting {
   Scope scope = Scope::none;
-  Group group = Group::other;
+  HelpGroup group = HelpGroup::other;
   Syntax syntax = Syntax::plain;
-  Field field{};  ///< Null: the setting is not in WorkSettings, or is read together with others.
-  Compared compared = Compared::no;
+  /// Null: the setting is not in ParsedWorkload, or is read together with others.
+  FieldBinding field{};
+  ComparePolicy compare = ComparePolicy::never;
   /// An invalid value in the variable causes only a warning, because older releases ignore the
   /// variable and an upgrade must not stop a service that sets it.
   bool is_lenient = false;
@@ -184,7 +185,7 @@ struct OptionSpec {
 /// The settings in any of these scopes, in table order.
 [[nodiscard]] std::vector<Opt> settings_in_scopes(std::initializer_list<Scope> scopes);
 [[nodiscard]] inline std::vector<Opt> node_options() {
-  return settings_in_scopes({Scope::node, Scope::process});
+  return settings_in_scopes({Scope::node, Scope::node_or_runner});
 }
 
 }  // namespace duckduckgoose::config

@@ -35,10 +35,10 @@ Expected<std::string> command_or_url(const Values& values, Opt opt) {
       CommandError{exit_code::usage, given.source + ": " + parsed.error().reason, given.source});
 }
 
-Expected<bool> on_or_off(const Values& values, Opt opt) { return values.is_on(opt); }
+Expected<bool> flag_or_bool(const Values& values, Opt opt) { return values.is_on(opt); }
 
-Expected<bool> yes_no(const Values& values, Opt opt) {
-  if (const auto is_yes = yes_or_no(values.find(opt)->text)) return *is_yes;
+Expected<bool> strict_bool(const Values& values, Opt opt) {
+  if (const auto is_yes = parse_bool(values.find(opt)->text)) return *is_yes;
   return expected_form(*values.find(opt), "yes or no");
 }
 
@@ -49,7 +49,7 @@ Expected<std::size_t> choice(const Values& values, Opt opt) {
   return static_cast<std::size_t>(std::ranges::find(choices, **given) - choices.begin());
 }
 
-Expected<os::Level> level(const Values& values, Opt opt) {
+Expected<os::ContainLevel> level(const Values& values, Opt opt) {
   const auto given = values.choice(opt);
   if (!given) return std::unexpected(given.error());
   return *os::parse_level(**given);
@@ -64,7 +64,7 @@ Expected<Duration> duration(const Values& values, Opt opt) {
 Expected<Duration> check_timeout(const Values& values, Opt opt) {
   auto timeout = duration(values, opt);
   if (timeout != Duration{0}) return timeout;
-  return refuse_value(*values.find(opt), "the timeout must be greater than zero");
+  return quoted_value_error(*values.find(opt), "the timeout must be greater than zero");
 }
 
 Expected<Duration> check_interval(const Values& values, Opt opt) {
@@ -82,7 +82,7 @@ Expected<int> check_retries(const Values& values, Opt opt) {
 Expected<Duration> takeover_delay(const Values& values, Opt opt) {
   auto delay = duration(values, opt);
   if (!delay || *delay <= names::delay_max) return delay;
-  return refuse_value(*values.find(opt), "the maximum takeover delay is 5m");
+  return quoted_value_error(*values.find(opt), "the maximum takeover delay is 5m");
 }
 
 }  // namespace duckduckgoose::config::parser

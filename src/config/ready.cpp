@@ -11,7 +11,7 @@ namespace duckduckgoose::config {
 
 Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCommand& call,
                                                                  const std::string& name,
-                                                                 const WorkSettings& work) {
+                                                                 const ParsedWorkload& work) {
   if (work.ready.empty()) return std::nullopt;
   runner::ReadySettings settings{
       .command = work.ready, .timeout = work.health_timeout, .interval = work.health_interval};
@@ -20,8 +20,8 @@ Expected<std::optional<runner::ReadySettings>> start_ready_check(const ParsedCom
   auto channel = os::start({.name = "ddg-ready",
                             .run_id = wire::hex_text(*run_id),
                             .main_args = call.main_args,
-                            .limit = settings.timeout,
-                            .program =
+                            .timeout = settings.timeout,
+                            .make_program =
                                 [&](const std::vector<std::string>& /*request*/) {
                                   return os::Program{
                                       .argv = os::check_command(settings.command),

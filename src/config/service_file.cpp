@@ -148,7 +148,8 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
 
 /// The warning about an invalid value that does not stop the runner. Empty: there is none.
 std::string why_value_is_ignored(const std::string& key, const std::string& value) {
-  const auto work = read_fields(Values{{}, Environment{Environment::Variables{{key, value}}}});
+  const auto work =
+      read_workload_fields(Values{{}, Environment{Environment::Variables{{key, value}}}});
   return work && !work->warnings.empty() ? work->warnings.front() : "";
 }
 
@@ -175,12 +176,12 @@ struct Assignment {
 /// Parses one line. None: the line is not an assignment.
 std::optional<Assignment> setting_in(std::string_view line) {
   if (line.starts_with("export ") || line.starts_with("export\t")) line = trimmed(line.substr(7));
-  const auto parts = key_and_value(line);
+  const auto parts = split_key_value(line);
   if (!parts) return std::nullopt;
   std::string variable{trimmed(parts->first)};
   std::ranges::replace(variable, '-', '_');
   std::string key = wire::to_upper(variable);
-  if (!is_made_of(key, "_")) return std::nullopt;
+  if (!is_alnum_or(key, "_")) return std::nullopt;
   std::string value = unquoted(without_comment(trimmed(parts->second), is_command(key)));
   return Assignment{std::move(key), std::move(value), std::move(variable)};
 }
@@ -240,7 +241,7 @@ bool is_mount(std::string_view unit) {
 /// Completes a unit name as systemctl(1) does: "nginx" becomes nginx.service. Empty: the name is
 /// not valid for a service.
 std::string unit_of(const std::string& value) {
-  if (!is_made_of(value, ":-_.\\@") || value.front() == '-' || is_mount(value)) return {};
+  if (!is_alnum_or(value, ":-_.\\@") || value.front() == '-' || is_mount(value)) return {};
   return value.ends_with(".service") ? value : value + ".service";
 }
 
@@ -298,8 +299,8 @@ std::map<std::string, std::string> service_file_texts() {
   std::error_code error;
   for (const auto& it : std::filesystem::directory_iterator{names_directory, error}) {
     const std::string name = it.path().filename();
-    if (!names::is_name(name) || !it.is_regular_file(error)) continue;
-    texts[name] = os::text_of_file(it.path(), os::settings_bytes_max);
+    if (!names::is_valid_name(name) || !it.is_regular_file(error)) continue;
+    texts[name] = os::read_or_empty(it.path(), os::settings_bytes_max);
   }
   return texts;
 }
@@ -336,7 +337,7 @@ Expected<ServiceFile> parse_service_file(std::string_view text, const std::strin
       }
       file.units = *std::move(units);
     } else if (key == "HOLD") {
-      const auto holds = value.empty() ? false : yes_or_no(value);
+      const auto holds = value.empty() ? false : parse_bool(value);
       if (!holds) {
         return refuse(exit_code::configuration, "{}: invalid HOLD {}: expected yes or no", place,
                       wire::quoted(value));

@@ -91,7 +91,8 @@ bool looks_like_url(std::string_view word) {
 
 }  // namespace
 
-std::string validate_command(std::string_view command, bool is_check, const Machine& machine) {
+std::string validate_command(std::string_view command, bool is_check,
+                             const MachineAccess& machine) {
   if (command.contains("<<")) return {};  // A here-document can contain any quotes.
   const auto tokens = tokens_of(command);
   if (!tokens) return "it has a quote that is not closed, so the shell will reject it";

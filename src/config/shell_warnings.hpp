@@ -10,6 +10,6 @@ namespace duckduckgoose::config {
 /// Explains why a shell would fail to run `command`, without quoting its arguments. Empty: no
 /// problem was found. With `is_check`, the user might have meant a URL.
 [[nodiscard]] std::string validate_command(std::string_view command, bool is_check,
-                                           const Machine& machine);
+                                           const MachineAccess& machine);
 
 }  // namespace duckduckgoose::config

@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::config {
 
-std::string short_list(const std::vector<std::string>& names, std::size_t shown_max) {
+std::string abbreviate_list(const std::vector<std::string>& names, std::size_t shown_max) {
   const std::span shown{names.begin(), std::min(names.size(), shown_max)};
   std::string text = fmt::format("{}", fmt::join(shown, ", "));
   if (shown.size() == names.size()) return text;
@@ -19,7 +19,7 @@ std::string count_text(std::uint64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
-bool is_made_of(std::string_view text, std::string_view symbols) {
+bool is_alnum_or(std::string_view text, std::string_view symbols) {
   return !text.empty() && std::ranges::all_of(text, [symbols](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            symbols.contains(c);
@@ -27,7 +27,7 @@ bool is_made_of(std::string_view text, std::string_view symbols) {
 }
 
 std::string shell_quote(std::string_view text) {
-  if (is_made_of(text, "%+,-./:=@_")) return std::string{text};
+  if (is_alnum_or(text, "%+,-./:=@_")) return std::string{text};
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string_view{"'\\''"} : std::string_view{&c, 1};
   return word + "'";

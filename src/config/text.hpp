@@ -9,14 +9,14 @@
 namespace duckduckgoose::config {
 
 /// Lists at most `shown_max` of the names: "a:4001, b:4001, c:4001 and 2 more".
-[[nodiscard]] std::string short_list(const std::vector<std::string>& names,
-                                     std::size_t shown_max = 3);
+[[nodiscard]] std::string abbreviate_list(const std::vector<std::string>& names,
+                                          std::size_t shown_max = 3);
 
 /// A count and a noun with a regular plural: "1 voter", "3 voters".
 [[nodiscard]] std::string count_text(std::uint64_t count, std::string_view noun);
 
 /// True if `text` is non-empty and contains only ASCII letters, digits and characters in `symbols`.
-[[nodiscard]] bool is_made_of(std::string_view text, std::string_view symbols);
+[[nodiscard]] bool is_alnum_or(std::string_view text, std::string_view symbols);
 
 /// Quotes `text` if necessary, so that a shell treats it as one literal word and expands nothing.
 [[nodiscard]] std::string shell_quote(std::string_view text);

@@ -20,7 +20,7 @@ namespace duckduckgoose::config {
 
 std::string validate_path(std::string_view path) {
   if (path.starts_with('~')) return "starts with ~, which only a shell expands; use the full path";
-  if (path.contains('$') || path.contains(" #")) return wire::common_mistake(path);
+  if (path.contains('$') || path.contains(" #")) return wire::describe_mistake(path);
   const std::string meant = wire::normalize(path);
   return meant == path ? "" : "contains stray characters; use " + meant;
 }
@@ -40,22 +40,25 @@ bool is_placeholder(std::string_view value) {
   return has_pair('{', '}') || has_pair('<', '>') || has_pair('`', '`');
 }
 
-std::unexpected<CommandError> bad_value(const SettingValue& value, std::string_view rule) {
-  std::string mistake = wire::common_mistake(value.text);
-  // common_mistake() misses two kinds of placeholder: it treats backquotes as stray quotes, and it
-  // accepts %H, which other programs use.
+std::unexpected<CommandError> invalid_value_error(const SettingValue& value,
+                                                  std::string_view rule) {
+  std::string mistake = wire::describe_mistake(value.text);
+  // describe_mistake() misses two kinds of placeholder: it treats backquotes as stray quotes, and
+  // it accepts %H, which other programs use.
   const bool has_hidden_one = mistake.empty() || value.text.contains('`');
-  if (has_hidden_one && is_placeholder(value.text)) mistake = wire::common_mistake("$");
+  if (has_hidden_one && is_placeholder(value.text)) mistake = wire::describe_mistake("$");
   const std::string why =
       mistake.empty() ? std::string{rule} : wire::quoted(value.text) + " " + mistake;
   return std::unexpected(CommandError{exit_code::usage, value.source + ": " + why, value.source});
 }
 
-std::unexpected<CommandError> refuse_value(const SettingValue& value, std::string_view problem) {
-  return bad_value(value, fmt::format("invalid value {}: {}", wire::quoted(value.text), problem));
+std::unexpected<CommandError> quoted_value_error(const SettingValue& value,
+                                                 std::string_view problem) {
+  return invalid_value_error(
+      value, fmt::format("invalid value {}: {}", wire::quoted(value.text), problem));
 }
 
-std::optional<bool> yes_or_no(std::string_view word) {
+std::optional<bool> parse_bool(std::string_view word) {
   constexpr std::array<std::string_view, 6> yes{"1", "true", "yes", "on", "y", "t"};
   constexpr std::array<std::string_view, 6> no{"0", "false", "no", "off", "n", "f"};
   const std::string typed = wire::to_lower(word);
@@ -66,7 +69,7 @@ std::optional<bool> yes_or_no(std::string_view word) {
 Values::Values(Flags flags, Environment environment)
     : flags_{std::move(flags)}, environment_{std::move(environment)} {}
 
-std::optional<SettingValue> Values::written(Opt opt) const {
+std::optional<SettingValue> Values::find_raw(Opt opt) const {
   const OptionSpec& spec = spec_of(opt);
   if (const auto flag = flags_.find(opt); flag != flags_.end()) {
     return SettingValue{.text = flag->second, .source = std::string{spec.flag}};
@@ -77,7 +80,7 @@ std::optional<SettingValue> Values::written(Opt opt) const {
 }
 
 std::optional<SettingValue> Values::find(Opt opt) const {
-  auto given = written(opt);
+  auto given = find_raw(opt);
   if (!given || (opt == Opt::host && is_placeholder(given->text))) return std::nullopt;
   if (spec_of(opt).setting.syntax == Syntax::plain) given->text = wire::normalize(given->text);
   return given->text.empty() && !has_flag(opt) ? std::nullopt : given;
@@ -87,8 +90,8 @@ Expected<bool> Values::is_on(Opt opt) const {
   const auto value = find(opt);
   if (!value) return false;
   if (has_flag(opt) && !spec_of(opt).has_value()) return true;
-  if (const auto answer = yes_or_no(value->text)) return *answer;
-  return refuse_value(*value, "expected yes or no (or true/false, on/off, 1/0)");
+  if (const auto answer = parse_bool(value->text)) return *answer;
+  return quoted_value_error(*value, "expected yes or no (or true/false, on/off, 1/0)");
 }
 
 std::optional<int> parse_integer(std::string_view text, int min, int max) {
@@ -103,7 +106,7 @@ Expected<int> Values::number(Opt opt, int min, int max, int fallback,
                              std::string_view problem) const {
   const auto value = find(opt);
   const auto read = value ? parse_integer(value->text, min, max) : fallback;
-  if (!read) return refuse_value(*value, problem);
+  if (!read) return quoted_value_error(*value, problem);
   return *read;
 }
 
@@ -111,7 +114,7 @@ Expected<std::optional<Duration>> Values::duration(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::nullopt;
   const auto read = wire::parse_duration(value->text);
-  if (!read) return bad_value(*value, read.error().reason);
+  if (!read) return invalid_value_error(*value, read.error().reason);
   return *read;
 }
 
@@ -119,7 +122,7 @@ Expected<std::optional<wire::Address>> Values::address(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::nullopt;
   auto read = wire::parse_address(value->text);
-  if (!read) return bad_value(*value, read.error().reason);
+  if (!read) return invalid_value_error(*value, read.error().reason);
   return std::optional{*std::move(read)};
 }
 
@@ -127,8 +130,8 @@ Expected<std::vector<std::string>> Values::list(Opt opt) const {
   const auto value = find(opt);
   if (!value) return std::vector<std::string>{};
   std::vector<std::string> items = wire::split_list(value->text);
-  if (items.empty() || !wire::common_mistake(value->text).empty()) {
-    return refuse_value(*value, "expected a comma-separated list");
+  if (items.empty() || !wire::describe_mistake(value->text).empty()) {
+    return quoted_value_error(*value, "expected a comma-separated list");
   }
   return items;
 }
@@ -141,7 +144,7 @@ Expected<std::optional<std::string>> Values::choice(Opt opt) const {
   const std::vector<std::string> known = wire::split_list(spec_of(opt).choices);
   if (std::ranges::find(known, word) == known.end()) {
     const std::string others = fmt::format("{}", fmt::join(known.begin(), known.end() - 1, ", "));
-    return refuse_value(*value, fmt::format("expected {} or {}", others, known.back()));
+    return quoted_value_error(*value, fmt::format("expected {} or {}", others, known.back()));
   }
   return word;
 }
@@ -149,7 +152,7 @@ Expected<std::optional<std::string>> Values::choice(Opt opt) const {
 Expected<std::optional<std::string>> Values::name() const {
   const auto value = find(Opt::name);
   if (!value) return std::nullopt;
-  const auto is_right = check_name(value->text, Uppercase::allowed);
+  const auto is_right = check_name(value->text, UppercasePolicy::allowed);
   if (!is_right) return std::unexpected(is_right.error());
   return value->text;
 }
@@ -159,19 +162,19 @@ Expected<std::uint16_t> Values::port() const {
   if (!value) return wire::port_default;
   if (value->text == "0") return std::uint16_t{0};
   const auto read = wire::parse_port(value->text);
-  if (!read) return bad_value(*value, read.error().reason);
+  if (!read) return invalid_value_error(*value, read.error().reason);
   return *read;
 }
 
 Expected<SettingValue> Values::data_directory() const {
   if (auto value = find(Opt::data)) {
     if (wire::normalize(value->text).empty()) {
-      return bad_value(*value, "the data directory path is empty");
+      return invalid_value_error(*value, "the data directory path is empty");
     }
     const std::string problem = validate_path(value->text);
     std::error_code error;
     if (!problem.empty() && !std::filesystem::exists(value->text, error)) {
-      return bad_value(*value, wire::quoted(value->text) + " " + problem);
+      return invalid_value_error(*value, wire::quoted(value->text) + " " + problem);
     }
     return *std::move(value);
   }
@@ -217,25 +220,27 @@ Expected<std::string> Values::node_address() const {
   return "localhost:" + std::to_string(*port_number);
 }
 
-Expected<void> check_name(const std::string& typed, Uppercase uppercase, std::string_view prefix) {
+Expected<void> check_name(const std::string& typed, UppercasePolicy uppercase,
+                          std::string_view prefix) {
   const auto refused = [&](const std::string& why, std::string_view meant) {
     return refuse(exit_code::usage, "{} {}: {}{}", prefix, wire::quoted(typed), why,
                   meant.empty() ? "" : "; use " + std::string{meant});
   };
   constexpr std::string_view of_unit = ".service";
-  std::string meant = uppercase == Uppercase::allowed ? typed : wire::to_lower(typed);
+  std::string meant = uppercase == UppercasePolicy::allowed ? typed : wire::to_lower(typed);
   if (meant.starts_with("duckduckgoose@")) meant.erase(0, meant.find('@') + 1);
   if (meant.ends_with(of_unit)) meant.erase(meant.size() - of_unit.size());
   meant = meant.substr(0, meant.find('@'));
-  if (!names::is_name(meant)) meant.clear();
+  if (!names::is_valid_name(meant)) meant.clear();
   if (typed.ends_with(of_unit)) {
     return refused("this is the name of a systemd unit", meant);
   }
   if (typed.contains('@')) {
     return refused("it must not contain @, because a service is not tied to one machine", meant);
   }
-  if (!names::is_name(typed)) {
-    const std::string letters = uppercase == Uppercase::allowed ? "letters" : "lowercase letters";
+  if (!names::is_valid_name(typed)) {
+    const std::string letters =
+        uppercase == UppercasePolicy::allowed ? "letters" : "lowercase letters";
     return refused("expected 1 to 64 " + letters +
                        ", digits, '.', '_' or '-', starting with a letter or a digit",
                    "");

@@ -38,7 +38,7 @@ class Values {
   /// the same host.
   [[nodiscard]] std::optional<SettingValue> find(Opt opt) const;
   /// The value of an option exactly as it was written. None: no value was given.
-  [[nodiscard]] std::optional<SettingValue> written(Opt opt) const;
+  [[nodiscard]] std::optional<SettingValue> find_raw(Opt opt) const;
   /// True if the option is on the command line. Ignores its environment variable.
   [[nodiscard]] bool has_flag(Opt opt) const { return flags_.contains(opt); }
   [[nodiscard]] const Environment& environment() const { return environment_; }
@@ -50,7 +50,7 @@ class Values {
   // The functions below fail if the value is invalid. None: no value was given.
 
   /// Reads a boolean option. A flag without a value on the command line means true. Any other value
-  /// is parsed by yes_or_no().
+  /// is parsed by parse_bool().
   [[nodiscard]] Expected<bool> is_on(Opt opt) const;
   [[nodiscard]] Expected<std::optional<Duration>> duration(Opt opt) const;
   [[nodiscard]] Expected<std::optional<wire::Address>> address(Opt opt) const;
@@ -60,7 +60,7 @@ class Values {
   /// lower case.
   [[nodiscard]] Expected<std::optional<std::string>> choice(Opt opt) const;
   /// Reads an integer from `min` to `max`, or returns `fallback` if no value was given. Any other
-  /// value fails with refuse_value() and `problem`.
+  /// value fails with quoted_value_error() and `problem`.
   [[nodiscard]] Expected<int> number(Opt opt, int min, int max, int fallback,
                                      std::string_view problem) const;
   /// The value of --name. It has passed check_name(), so it is safe to use in a path or a URL.
@@ -95,27 +95,27 @@ class Values {
 /// Builds the error for an invalid value: its source, such as "--port", followed by `rule`, which
 /// says what is allowed. If the value contains a common mistake, such as a trailing comment, the
 /// message points that out instead.
-[[nodiscard]] std::unexpected<CommandError> bad_value(const SettingValue& value,
-                                                      std::string_view rule);
+[[nodiscard]] std::unexpected<CommandError> invalid_value_error(const SettingValue& value,
+                                                                std::string_view rule);
 
-/// Like bad_value(), but quotes the value and appends `problem`, such as "expected a number from 1
+/// Like invalid_value_error(), but quotes the value and adds `problem`: "expected a number from 1
 /// to 255".
-[[nodiscard]] std::unexpected<CommandError> refuse_value(const SettingValue& value,
-                                                         std::string_view problem);
+[[nodiscard]] std::unexpected<CommandError> quoted_value_error(const SettingValue& value,
+                                                               std::string_view problem);
 
 /// Parses 1, true, yes, on, y, t or 0, false, no, off, n, f, in any case. None: any other word.
-[[nodiscard]] std::optional<bool> yes_or_no(std::string_view word);
+[[nodiscard]] std::optional<bool> parse_bool(std::string_view word);
 
 /// Whether check_name() accepts uppercase letters in a service name. Commands that only query a
 /// service accept them, because a program might have registered such a name through the library.
 /// Commands that start a service reject them, because `Mail` on one machine would run at the same
 /// time as `mail` on another.
-enum class Uppercase : std::uint8_t { refused, allowed };
+enum class UppercasePolicy : std::uint8_t { refused, allowed };
 
 /// Validates a name typed by the user. The error (exit code 2) states the rule and usually suggests
 /// the intended name: `mail` for `mail.service` or `Mail`.
 [[nodiscard]] Expected<void> check_name(const std::string& typed,
-                                        Uppercase uppercase = Uppercase::refused,
+                                        UppercasePolicy uppercase = UppercasePolicy::refused,
                                         std::string_view prefix = "--name: invalid service name");
 
 }  // namespace duckduckgoose::config

@@ -33,17 +33,18 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
   if (!nodes || std::ranges::find(*nodes, address.text, &wire::Address::host) == nodes->end()) {
     return {};
   }
-  return bad_value(*join, address.text +
-                              " is a virtual IP (--vip), which moves whenever the goose changes; "
-                              "use the nodes' permanent addresses");
+  return invalid_value_error(
+      *join, address.text +
+                 " is a virtual IP (--vip), which moves whenever the goose changes; "
+                 "use the nodes' permanent addresses");
 }
 
 Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values,
-                                                            const Machine& machine) {
+                                                            const MachineAccess& machine) {
   const auto words = values.list(Opt::vip);
   if (!words) return std::unexpected(words.error());
   if (words->size() > addresses_max) {
-    return bad_value(
+    return invalid_value_error(
         *values.find(Opt::vip),
         fmt::format("too many virtual IPs: {} given, but the maximum is {}; split them across "
                     "several services, or route a whole subnet to one virtual IP",
@@ -54,7 +55,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
     const SettingValue given = *values.find(Opt::vip);
     auto address = os::parse_virtual_address(word);
     if (!address) {
-      return bad_value(given, wire::quoted(word) + " " + address.error());
+      return invalid_value_error(given, wire::quoted(word) + " " + address.error());
     }
     if (const auto can = check_join(values, *address); !can) return std::unexpected(can.error());
     const auto refuse_address = [&](int code, const std::string& why) {
@@ -74,7 +75,7 @@ Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values
   return addresses;
 }
 
-void warn_of_signal_to_shell(WorkSettings& settings) {
+void warn_of_signal_to_shell(ParsedWorkload& settings) {
   const os::Workload& workload = settings.programs;
   if (workload.kill_mode != os::KillMode::mixed || !os::stays_in_shell(workload.command)) return;
   settings.warnings.emplace_back(
@@ -85,18 +86,18 @@ void warn_of_signal_to_shell(WorkSettings& settings) {
 
 /// Problems in shell commands are only warnings, because a missing program might be installed or
 /// mounted later.
-void warn_of_commands(WorkSettings& work, const Values& values, const Machine& machine) {
+void warn_of_commands(ParsedWorkload& work, const Values& values, const MachineAccess& machine) {
   for (const OptionSpec& it : all_options()) {
     const auto given = it.setting.syntax == Syntax::shell ? values.find(it.opt) : std::nullopt;
     if (!given) continue;
-    const bool is_check = it.setting.group == Group::checks;
+    const bool is_check = it.setting.group == HelpGroup::checks;
     if (is_check && os::is_url_check(std::get<std::string>(it.setting.field.get(work)))) continue;
     const std::string problem = validate_command(given->text, is_check, machine);
     if (!problem.empty()) work.warnings.push_back(given->source + ": " + problem);
   }
 }
 
-Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
+Expected<void> check_warm(const ParsedWorkload& settings, const Values& values) {
   const os::Workload& workload = settings.programs;
   const auto refused = [](const char* why) { return refuse(exit_code::usage, "--warm {}", why); };
   if (!settings.has_command()) {
@@ -114,7 +115,7 @@ Expected<void> check_warm(const WorkSettings& settings, const Values& values) {
   if (settings.once || settings.on_exit != supervise::OnExit::restart) {
     return refused("always restarts the command, so it cannot be used with --once or --on-exit");
   }
-  if (settings.contain == os::Level::pidns) {
+  if (settings.containment_level == os::ContainLevel::pidns) {
     return refused("cannot be used with --contain pidns, which hides the command from the hooks");
   }
   return {};
@@ -128,7 +129,7 @@ Expected<void> check_program(const std::string& program) {
   return refuse(can.error().exit_code, std::move(can.error().message));
 }
 
-Expected<os::Containment> choose_containment(std::optional<os::Level> wanted) {
+Expected<os::Containment> choose_containment(std::optional<os::ContainLevel> wanted) {
   const auto run_id = datadir::random_bits();
   if (!run_id) return refuse(exit_code::disk, run_id.error().message);
   auto containment = os::Containment::choose(wanted, wire::hex_text(*run_id));
@@ -148,8 +149,8 @@ bool wants_workload(const ParsedCommand& call) {
          is_given(Opt::on_duck) || is_given(Opt::health) || is_given(Opt::takeover_delay);
 }
 
-Expected<WorkSettings> read_fields(const Values& values) {
-  WorkSettings work;
+Expected<ParsedWorkload> read_workload_fields(const Values& values) {
+  ParsedWorkload work;
   for (const OptionSpec& it : all_options()) {
     if (it.setting.field.parse == nullptr || !values.find(it.opt)) continue;
     const auto parsed = it.setting.field.parse(values, it.opt, work);
@@ -160,12 +161,12 @@ Expected<WorkSettings> read_fields(const Values& values) {
   return work;
 }
 
-Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machine) {
+Expected<ParsedWorkload> read_workload(const ParsedCommand& call, const MachineAccess& machine) {
   const Values& values = call.values;
-  auto work = read_fields(values);
+  auto work = read_workload_fields(values);
   if (!work) return work;
   if (work->takeover_delay > Duration{0} && values.find(Opt::elector)) {
-    return bad_value(
+    return invalid_value_error(
         *values.find(Opt::takeover_delay),
         "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "
         "time the service needs to stop, and DUCK_LEASE to at least twice that");
@@ -177,8 +178,8 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
        {work->has_command() ? check_program(call.program.front()) : Expected<void>{},
         try_assign(virtual_addresses(values, machine), work->programs.addresses),
         // Unlike the other containment levels, pid1 can be chosen without creating anything.
-        work->contain == os::Level::pid1
-            ? try_assign(choose_containment(work->contain), work->programs.containment)
+        work->containment_level == os::ContainLevel::pid1
+            ? try_assign(choose_containment(work->containment_level), work->programs.containment)
             : Expected<void>{},
         work->is_warm ? check_warm(*work, values) : Expected<void>{}}) {
     if (!done) return std::unexpected(done.error());
@@ -188,11 +189,11 @@ Expected<WorkSettings> read_work(const ParsedCommand& call, const Machine& machi
   return work;
 }
 
-Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work) {
+Expected<supervise::WorkloadSettings> prepare_workload(const ParsedWorkload& work) {
   supervise::WorkloadSettings settings{static_cast<const supervise::WorkloadSettings&>(work)};
   os::Workload& workload = settings.programs;
   for (os::VirtualAddress& it : workload.addresses) {
-    it.is_guarded = os::AddressGuard::works_for(it);
+    it.is_guarded = os::AddressGuard::is_supported(it);
     if (!os::lacks_arp(it)) continue;
     settings.warnings.push_back(fmt::format(
         "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "
@@ -200,14 +201,15 @@ Expected<supervise::WorkloadSettings> prepare_workload(const WorkSettings& work)
         it.interface, it.text));
   }
   if (auto old = os::old_kernel_warning()) settings.warnings.push_back(*std::move(old));
-  if (auto can = try_assign(choose_containment(work.contain), workload.containment); !can) {
+  if (auto can = try_assign(choose_containment(work.containment_level), workload.containment);
+      !can) {
     return std::unexpected(can.error());
   }
-  if (!workload.health.empty()) {
+  if (!workload.health_check.empty()) {
     workload.health_output = std::make_shared<os::OutputPipe>();
     if (!workload.health_output->open()) return refuse(exit_code::system, os::last_error("pipe"));
   }
-  if (work.is_warm) workload.warm = work.stop_timeout;
+  if (work.is_warm) workload.warm_stop_timeout = work.stop_timeout;
   if (work.uses_library()) {
     // These hooks are simple commands, so they also run in an image without a shell.
     workload.on_goose = shell_quote(executable_path()) + " turn begin";

@@ -58,11 +58,11 @@ class Directory {
 
   /// True if `record` differs from the last saved record only in the first `hot_bytes` bytes. A
   /// save then overwrites that one sector in place.
-  [[nodiscard]] bool is_hot(const Record& record) const;
+  [[nodiscard]] bool can_save_in_place(const Record& record) const;
 
   /// Saves changes that safety does not depend on, such as new addresses. Call it while the node is
-  /// idle. The next save() might then need to overwrite only one sector (see is_hot()), which
-  /// matters because messages have to wait for save().
+  /// idle. The next save() might then need to overwrite only one sector (see can_save_in_place()),
+  /// which matters because messages have to wait for save().
   ///
   /// save() must have been called on this object, and `record.saves` and the fields of Vitals
   /// (raft/record.hpp) must not have changed since then. No message is allowed to depend on this
@@ -107,7 +107,7 @@ class Directory {
   Directory(Files& files, std::string path, OpenFile directory, OpenFile lock);
 
   /// The state file as this process last wrote it, kept open for hot saves.
-  struct Written {
+  struct SavedFile {
     OpenFile file;
     std::string cold;  ///< The cold part of the file: all text after the first `hot_bytes` bytes.
     Record record;     ///< The record that the file holds now.
@@ -127,23 +127,23 @@ class Directory {
   [[nodiscard]] Expected<std::optional<std::string>> move_aside();
   [[nodiscard]] Expected<std::string> unused_reset_name();
   [[nodiscard]] std::string path_of(std::string_view name) const;
-  [[nodiscard]] Error must_stop() const;
+  [[nodiscard]] Error must_stop_error() const;
 
   Files* files_;
   std::string path_;
   OpenFile directory_;
   OpenFile lock_;
-  std::optional<Written> written_;  ///< None before the first save.
+  std::optional<SavedFile> saved_file_;  ///< None before the first save.
   /// Record::saves of the record on disk. None until load() has returned.
   std::optional<std::uint64_t> saves_;
   /// True if `record.held` exists, which proves that a save has completed.
-  bool marked_ = false;
+  bool has_held_marker_ = false;
   /// True if this host is cordoned, so that the file `cordoned` should exist.
   bool is_cordoned_ = false;
   /// True if the file `cordoned` is in sync with `is_cordoned_`.
   bool is_cordon_synced_ = true;
   /// The error from the first save or reset that failed, if any.
-  std::optional<Error> failed_;
+  std::optional<Error> failure_;
 };
 
 }  // namespace duckduckgoose::datadir

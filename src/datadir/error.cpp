@@ -36,8 +36,8 @@ std::string_view advice(std::error_code error) {
 
 }  // namespace
 
-std::unexpected<Error> call_failed(std::string_view what, const std::string& path,
-                                   std::string_view call, std::error_code error) {
+std::unexpected<Error> syscall_error(std::string_view what, const std::string& path,
+                                     std::string_view call, std::error_code error) {
   std::string message = "cannot ";
   message.append(what).append(": ").append(call).append(" of ").append(path);
   message.append(" failed: ").append(error.message()).append("; ").append(advice(error));

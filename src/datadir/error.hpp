@@ -29,7 +29,7 @@ template <class T>
 using Expected = std::expected<T, Error>;
 
 /// Builds the error for a failed system call: "cannot WHAT: CALL of PATH failed: ERROR; ADVICE".
-[[nodiscard]] std::unexpected<Error> call_failed(std::string_view what, const std::string& path,
-                                                 std::string_view call, std::error_code error);
+[[nodiscard]] std::unexpected<Error> syscall_error(std::string_view what, const std::string& path,
+                                                   std::string_view call, std::error_code error);
 
 }  // namespace duckduckgoose::datadir

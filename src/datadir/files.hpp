@@ -20,9 +20,9 @@ enum class Handle : int {};
 
 /// The access mode for Files::open().
 enum class Mode {
-  read,     ///< Read-only. The file must exist.
-  replace,  ///< Write-only. Creates the file, or truncates an existing one.
-  keep,     ///< Write-only. Creates the file, or keeps an existing one's contents.
+  read,      ///< Read-only. The file must exist.
+  replace,   ///< Write-only. Creates the file, or truncates an existing one.
+  preserve,  ///< Write-only. Creates the file, or keeps an existing one's contents.
 };
 
 /// The result of stat(2): the identity of a file, its number of hard links, and its size.

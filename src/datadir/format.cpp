@@ -213,12 +213,13 @@ std::vector<std::string_view> lines_in(std::string_view body) {
   return lines;
 }
 
-std::unexpected<Unreadable> damaged(std::string detail) {
-  return std::unexpected(Unreadable{.why = Unreadable::Why::damaged, .detail = std::move(detail)});
+std::unexpected<FormatError> damaged(std::string detail) {
+  return std::unexpected(
+      FormatError{.kind = FormatError::Kind::damaged, .detail = std::move(detail)});
 }
 
 /// Verifies the end line and returns the text before it.
-std::expected<std::string_view, Unreadable> unsealed(std::string_view text) {
+std::expected<std::string_view, FormatError> unsealed(std::string_view text) {
   const std::size_t before =
       text.size() < 2 ? std::string_view::npos : text.rfind('\n', text.size() - 2);
   const std::size_t begin = before == std::string_view::npos ? 0 : before + 1;
@@ -234,7 +235,7 @@ std::expected<std::string_view, Unreadable> unsealed(std::string_view text) {
 
 /// Verifies every byte of `text`, and returns the lines of the hot part in any format. Format 1 has
 /// no hot part, so all of its lines are returned.
-std::expected<std::vector<std::string_view>, Unreadable> checked(std::string_view text) {
+std::expected<std::vector<std::string_view>, FormatError> checked(std::string_view text) {
   if (text.empty()) return damaged("it is empty");
   if (text.size() > record_bytes_max) {
     return damaged("it exceeds the maximum size of " + std::to_string(record_bytes_max) + " bytes");
@@ -260,8 +261,9 @@ std::expected<std::vector<std::string_view>, Unreadable> checked(std::string_vie
 }
 
 /// Merges the `saves` counters from the hot part into the peers listed in the cold part.
-std::expected<Record, Unreadable> with_saves(Record record, const std::vector<std::uint64_t>& saves,
-                                             const std::string& complaint) {
+std::expected<Record, FormatError> with_saves(Record record,
+                                              const std::vector<std::uint64_t>& saves,
+                                              const std::string& complaint) {
   if (!complaint.empty()) return damaged(complaint);
   if (saves.size() > record.seen.size()) return damaged("field seen.saves has too many entries");
   for (std::size_t at = 0; at < saves.size(); ++at) record.seen[at].saves = saves[at];
@@ -276,7 +278,7 @@ std::string to_text(const Record& record, std::string_view version) {
   head.text().append(written_by).append(version).append("\n");
   visit_hot(head, record);
   std::vector<std::uint64_t> seen_hot(record.seen.size());
-  std::ranges::transform(record.seen, seen_hot.begin(), &Seen::saves);
+  std::ranges::transform(record.seen, seen_hot.begin(), &SeenPeer::saves);
   const std::size_t before = head.text().size();
   head.field(seen_saves, seen_hot);
   while (head.text().size() > head_bytes_max && !seen_hot.empty()) {
@@ -286,10 +288,10 @@ std::string to_text(const Record& record, std::string_view version) {
   }
   Writer cold;
   visit_cold(cold, record, seen_hot.size());
-  return sealed(head.text(), cold.text());
+  return seal(head.text(), cold.text());
 }
 
-std::string sealed(std::string_view head, std::string_view cold) {
+std::string seal(std::string_view head, std::string_view cold) {
   const std::string bound = cold_line(cold);
   std::string hot(head);
   if (const std::size_t used = hot.size() + bound.size(); used < hot_body_bytes) {
@@ -300,14 +302,15 @@ std::string sealed(std::string_view head, std::string_view cold) {
   return hot.append(cold);
 }
 
-std::expected<Record, Unreadable> from_text(std::string_view text) {
+std::expected<Record, FormatError> from_text(std::string_view text) {
   auto lines = checked(text);
   if (!lines) return std::unexpected(lines.error());
   const std::string_view format = lines->at(0).substr(title.size());
   if (format != "1" && format != std::to_string(record_format)) {
-    return std::unexpected(Unreadable{Unreadable::Why::unknown_format,
-                                      fmt::format("it uses format {} (written by duckduckgoose {})",
-                                                  format, lines->at(1).substr(written_by.size()))});
+    return std::unexpected(
+        FormatError{FormatError::Kind::unknown_format,
+                    fmt::format("it uses format {} (written by duckduckgoose {})", format,
+                                lines->at(1).substr(written_by.size()))});
   }
   if (format != "1") {
     const auto cold_lines = lines_in(text.substr(hot_bytes));
@@ -325,7 +328,7 @@ std::expected<Record, Unreadable> from_text(std::string_view text) {
   return read;
 }
 
-std::expected<Record, Unreadable> from_hot_part(std::string_view text, Record cold) {
+std::expected<Record, FormatError> from_hot_part(std::string_view text, Record cold) {
   auto lines = checked(text);
   if (!lines) return std::unexpected(lines.error());
   Reader reader(std::move(*lines));

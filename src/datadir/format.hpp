@@ -24,11 +24,11 @@ inline constexpr std::size_t record_bytes_max = std::size_t{256} * 1024;
 
 /// Why this version cannot parse a record. `detail` completes a sentence that starts with the
 /// file's path.
-struct Unreadable {
-  enum class Why { damaged, unknown_format };
-  Why why = Why::damaged;
+struct FormatError {
+  enum class Kind { damaged, unknown_format };
+  Kind kind = Kind::damaged;
   std::string detail;
-  bool operator==(const Unreadable&) const = default;
+  bool operator==(const FormatError&) const = default;
 };
 
 /// Serialises a record as human-readable text (docs/state-file.md), stamped with the program
@@ -38,16 +38,16 @@ struct Unreadable {
 /// Assembles a record from its two parts. The hot part (the first `hot_bytes` bytes) consists of
 /// `head`, padding and a trailer, and `cold` follows it. The trailer is the same in every format
 /// and holds the length and checksum of each part. If `head` is too long, the result is unreadable.
-[[nodiscard]] std::string sealed(std::string_view head, std::string_view cold);
+[[nodiscard]] std::string seal(std::string_view head, std::string_view cold);
 
 /// Parses `text` as a record, or says why it is unreadable. Lengths, checksums and a strict grammar
 /// detect flipped bits, truncation, extra bytes, and a first sector (the hot part) that does not
 /// belong to the rest of the file.
-[[nodiscard]] std::expected<Record, Unreadable> from_text(std::string_view text);
+[[nodiscard]] std::expected<Record, FormatError> from_text(std::string_view text);
 
 /// Parses only the first `hot_bytes` bytes of `text`, which takes half the time of from_text().
 /// `cold` supplies the other fields, and must have been parsed from a text whose remaining bytes
 /// (the cold part) are identical to those of `text`.
-[[nodiscard]] std::expected<Record, Unreadable> from_hot_part(std::string_view text, Record cold);
+[[nodiscard]] std::expected<Record, FormatError> from_hot_part(std::string_view text, Record cold);
 
 }  // namespace duckduckgoose::datadir

@@ -14,7 +14,7 @@ namespace duckduckgoose::datadir {
 [[nodiscard]] std::expected<std::uint64_t, Error> random_bits();
 
 /// Creates the record for a brand-new node, with a random id and no cluster. The caller must pass
-/// it through started_again() and Directory::save() before the node does anything else.
+/// it through count_start() and Directory::save() before the node does anything else.
 ///
 /// `cluster_name` is the cluster to create or join. `now_unix_ms` is used only for `born`, the time
 /// of the first start. The id depends on neither the clock nor an address.

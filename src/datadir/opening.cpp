@@ -24,11 +24,11 @@ Expected<void> sync_parent(Files& files, const std::string& path) {
   auto opened = files.open_directory(path);
   if (!opened) {
     if (is_foreign(opened.error())) return {};
-    return call_failed(to_open, path, "open", opened.error());
+    return syscall_error(open_phrase, path, "open", opened.error());
   }
   const OpenFile parent(files, *opened);
   if (const auto synced = files.sync(parent.handle()); !synced && !is_foreign(synced.error())) {
-    return call_failed(to_open, path, "fsync", synced.error());
+    return syscall_error(open_phrase, path, "fsync", synced.error());
   }
   return {};
 }
@@ -64,28 +64,28 @@ Expected<OpenFile> open_or_create(Files& files, const std::string& path) {
   }
   const std::string parent_path = std::filesystem::path(path).parent_path().string();
   if (!is_missing(opened.error()) || parent_path == path) {
-    return call_failed(to_open, path, "open", opened.error());
+    return syscall_error(open_phrase, path, "open", opened.error());
   }
   auto parent = open_or_create(files, parent_path);
   if (!parent) return parent;
   if (const auto made = files.make_directory(path);
       !made && made.error() != std::errc::file_exists) {
-    return call_failed(to_open, path, "mkdir", made.error());
+    return syscall_error(open_phrase, path, "mkdir", made.error());
   }
   if (const auto synced = files.sync(parent->handle()); !synced) {
     // Remove the directory, or the next process would find it and assume that it is durable.
     (void)files.remove_directory(path);
-    return call_failed(to_open, parent_path, "fsync", synced.error());
+    return syscall_error(open_phrase, parent_path, "fsync", synced.error());
   }
   opened = files.open_directory(path);
-  if (!opened) return call_failed(to_open, path, "open", opened.error());
+  if (!opened) return syscall_error(open_phrase, path, "open", opened.error());
   return OpenFile(files, *opened);
 }
 
 Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& path) {
   const auto take = [&](Handle handle, const std::string& name) -> Expected<void> {
     const auto taken = files.lock(handle);
-    if (!taken) return call_failed(to_open, name, "flock", taken.error());
+    if (!taken) return syscall_error(open_phrase, name, "flock", taken.error());
     if (*taken) return {};
     return std::unexpected(Error{
         .kind = ErrorKind::in_use,
@@ -97,8 +97,8 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
   // visible to other machines on a network file system.
   if (auto taken = take(directory, path); !taken) return std::unexpected(std::move(taken.error()));
   const std::string lock_path = path + "/" + lock_name;
-  const auto opened = files.open(directory, lock_name, Mode::keep);
-  if (!opened) return call_failed(to_open, lock_path, "open", opened.error());
+  const auto opened = files.open(directory, lock_name, Mode::preserve);
+  if (!opened) return syscall_error(open_phrase, lock_path, "open", opened.error());
   OpenFile lock(files, *opened);
   if (auto taken = take(lock.handle(), lock_path); !taken) {
     return std::unexpected(std::move(taken.error()));
@@ -107,7 +107,7 @@ Expected<OpenFile> take_lock(Files& files, Handle directory, const std::string& 
   pid.resize(std::max<std::size_t>(pid.size(), 10),
              ' ');  // long enough to overwrite any previous PID
   if (const auto wrote = write_all(files, lock.handle(), pid + "\n"); !wrote) {
-    return call_failed(to_open, lock_path, "write", wrote.error());
+    return syscall_error(open_phrase, lock_path, "write", wrote.error());
   }
   return lock;
 }

@@ -20,9 +20,9 @@ std::string over_again(const std::string& path) {
 
 /// The error for an unreadable record. The node must not continue with a suspect record, because it
 /// might then vote twice.
-Error unreadable(const Unreadable& why, const std::string& path) {
+Error unreadable(const FormatError& why, const std::string& path) {
   const std::string file = path + "/" + record_name;
-  if (why.why == Unreadable::Why::damaged) {
+  if (why.kind == FormatError::Kind::damaged) {
     return {
         .kind = ErrorKind::damaged,
         .message = "the state file " + file + " is corrupt: " + why.detail +
@@ -41,7 +41,7 @@ Error unreadable(const Unreadable& why, const std::string& path) {
 constexpr int rereads_max = 5;
 constexpr std::chrono::milliseconds poll_again_after{10};
 
-bool is_damaged(const Expected<Loaded>& loaded) {
+bool is_damaged(const Expected<LoadResult>& loaded) {
   return !loaded && loaded.error().kind == ErrorKind::damaged;
 }
 
@@ -55,40 +55,41 @@ Expected<bool> exists(Files& files, Handle directory, const std::string& path,
     return true;
   }
   if (is_missing(opened.error())) return false;
-  return call_failed(to_load, path + "/" + name, "open", opened.error());
+  return syscall_error(load_phrase, path + "/" + name, "open", opened.error());
 }
 
-Expected<Loaded> load_from(Files& files, Handle directory, const std::string& path) {
+Expected<LoadResult> load_from(Files& files, Handle directory, const std::string& path) {
   const std::string file_path = path + "/" + record_name;
-  const auto marked = exists(files, directory, path, held_name);
-  if (!marked) return std::unexpected(marked.error());
+  const auto has_held_marker = exists(files, directory, path, held_marker_name);
+  if (!has_held_marker) return std::unexpected(has_held_marker.error());
   const auto opened = files.open(directory, record_name, Mode::read);
   if (!opened && is_missing(opened.error())) {
-    if (!*marked) return Loaded{};
+    if (!*has_held_marker) return LoadResult{};
     return std::unexpected(Error{
         .kind = ErrorKind::vanished,
         .message = "the state file " + file_path +
                    " is missing, and the node cannot start safely without it (the marker file " +
-                   path + "/" + held_name +
+                   path + "/" + held_marker_name +
                    " shows that it used to exist); if you moved the state file, move it back; "
                    "otherwise, " +
                    over_again(path)});
   }
-  if (!opened) return call_failed(to_load, file_path, "open", opened.error());
+  if (!opened) return syscall_error(load_phrase, file_path, "open", opened.error());
   const OpenFile file(files, *opened);
   auto text = read_all(files, file.handle(), record_bytes_max);
-  if (!text) return call_failed(to_load, file_path, "read", text.error());
+  if (!text) return syscall_error(load_phrase, file_path, "read", text.error());
   auto record = from_text(*text);
   if (!record) return std::unexpected(unreadable(record.error(), path));
-  return Loaded{.record = std::move(*record), .text = std::move(*text), .marked = *marked};
+  return LoadResult{
+      .record = std::move(*record), .text = std::move(*text), .has_held_marker = *has_held_marker};
 }
 
-Expected<Loaded> read_record(Files& files, const std::string& path) {
+Expected<LoadResult> read_record(Files& files, const std::string& path) {
   const std::string whole = absolute(path);
   const auto opened = files.open_directory(whole);
   if (!opened) {
-    if (is_missing(opened.error())) return Loaded{};
-    return call_failed(to_load, whole, "open", opened.error());
+    if (is_missing(opened.error())) return LoadResult{};
+    return syscall_error(load_phrase, whole, "open", opened.error());
   }
   const OpenFile directory(files, *opened);
   auto loaded = load_from(files, directory.handle(), whole);

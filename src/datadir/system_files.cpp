@@ -50,7 +50,7 @@ int flags_of(Mode mode) {
       return O_RDONLY;
     case Mode::replace:
       return O_WRONLY | O_CREAT | O_TRUNC;
-    case Mode::keep:
+    case Mode::preserve:
       return O_WRONLY | O_CREAT;
   }
   std::unreachable();

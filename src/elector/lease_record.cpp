@@ -27,10 +27,10 @@ bool is_permitted(char c) {
 /// The member for a string-valued key. Null: there is no such key.
 std::string* word_in(LeaseRecord& record, std::string_view key) {
   if (key == "holder") return &record.holder;
-  if (key == "asks") return &record.asks;
+  if (key == "asks") return &record.handover_to;
   if (key == "heir") return &record.successor;
-  if (key == "why") return &record.why;
-  if (key == "from") return &record.from;
+  if (key == "why") return &record.end_reason;
+  if (key == "from") return &record.previous_holder;
   return nullptr;
 }
 
@@ -53,9 +53,9 @@ bool set_field(LeaseRecord& record, std::string_view key, std::string_view value
     return parse(value, record.nonce, std::numeric_limits<std::uint64_t>::max(), hex);
   }
   if (key == "wait_ms") {
-    std::uint64_t wait = 0;
-    const bool is_good = parse(value, wait, record_wait_max / milliseconds{1});
-    record.wait = milliseconds{wait};
+    std::uint64_t ttl = 0;
+    const bool is_good = parse(value, ttl, record_ttl_max / milliseconds{1});
+    record.ttl = milliseconds{ttl};
     return is_good;
   }
   return true;  // a newer version might add keys
@@ -70,42 +70,44 @@ std::string sanitised(std::string_view text) {
 }
 
 /// The stored reasons must not change, because other programs read them.
-std::string_view display_text(std::string_view why) {
-  if (why == "failed its health command") return "failed its health check";
-  if (why == "failed at its command or a hook") return "reported that its command or a hook failed";
-  if (why == "got no answer from its keeper") return "lost contact with its keeper";
-  if (why == "could not renew its record in time") return "could not renew its lease in time";
-  if (why == "has not undone its work") return "did not stop cleanly";
-  if (why == "has finished its command") return "finished its command";
-  return why == "was silent" ? "stopped responding" : why;
+std::string_view display_text(std::string_view end_reason) {
+  if (end_reason == "failed its health command") return "failed its health check";
+  if (end_reason == "failed at its command or a hook")
+    return "reported that its command or a hook failed";
+  if (end_reason == "got no answer from its keeper") return "lost contact with its keeper";
+  if (end_reason == "could not renew its record in time")
+    return "could not renew its lease in time";
+  if (end_reason == "has not undone its work") return "did not stop cleanly";
+  if (end_reason == "has finished its command") return "finished its command";
+  return end_reason == "was silent" ? "stopped responding" : end_reason;
 }
 
 /// The record stores disallowed characters, including spaces, as dashes.
-std::string cause_of(const LeaseRecord& record) {
-  if (record.from.empty() || record.why.empty()) return {};
-  std::string why = record.why;
-  std::ranges::replace(why, '-', ' ');
-  return std::string{machine_of(record.from)} + " " + std::string{display_text(why)};
+std::string describe_end(const LeaseRecord& record) {
+  if (record.previous_holder.empty() || record.end_reason.empty()) return {};
+  std::string end_reason = record.end_reason;
+  std::ranges::replace(end_reason, '-', ' ');
+  return std::string{machine_of(record.previous_holder)} + " " +
+         std::string{display_text(end_reason)};
 }
 
 std::string runner_name(std::string_view machine, std::string_view run_id) {
   return sanitised(machine) + "." + sanitised(run_id.substr(0, start_digits));
 }
 
-std::string_view machine_of(std::string_view start) { return start.substr(0, start.rfind('.')); }
+std::string_view machine_of(std::string_view runner) { return runner.substr(0, runner.rfind('.')); }
 
 std::string to_text(const LeaseRecord& record) {
-  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(record.wait);
+  const auto ttl = std::chrono::ceil<std::chrono::milliseconds>(record.ttl);
   std::string text = "holder=" + record.holder + ",token=" + std::to_string(record.token.value) +
-                     ",wait_ms=" + std::to_string(wait.count()) +
-                     ",nonce=" + hex_text(record.nonce);
+                     ",wait_ms=" + std::to_string(ttl.count()) + ",nonce=" + hex_text(record.nonce);
   const auto add = [&text](std::string_view key, const std::string& value) {
     if (!value.empty()) text.append(key).append(value);
   };
-  add(",asks=", record.asks);
+  add(",asks=", record.handover_to);
   add(",heir=", record.successor);
-  add(",why=", record.why);
-  add(",from=", record.from);
+  add(",why=", record.end_reason);
+  add(",from=", record.previous_holder);
   return text;
 }
 

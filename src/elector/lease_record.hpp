@@ -31,31 +31,31 @@ struct LeaseRecord {
   Token token{};
   /// The lease duration: another machine can take over once it has seen the record unchanged for
   /// this long. 0: the record is free.
-  Duration wait{0};
+  Duration ttl{0};
   /// A fresh random number for each write, so that no two records are identical.
   std::uint64_t nonce = 0;
-  /// A request for a handover: the name of the machine that should take over, or `anybody`. Empty:
-  /// no handover is requested.
-  std::string asks{};
+  /// A request for a handover: the name of the machine that should take over, or `any_machine`.
+  /// Empty: no handover is requested.
+  std::string handover_to{};
   /// The successor: the runner process (see runner_name()) that gets the record when the holder
   /// releases it. Its key in the record is `heir`. Empty: there is no successor.
   std::string successor{};
-  /// `from` is the previous holder, and `why` is the reason its lease ended, such as "was-silent".
-  /// Both can be empty, and neither affects which machine gets the lease. They are shown to users
-  /// (cause_of()), and `duckduckgoose handover` exits with an error if `why` shows that the
-  /// previous holder did not confirm its stop.
-  std::string why{};
-  std::string from{};
+  /// Why the previous holder's lease ended, and who that was. A reason is a phrase such as
+  /// "was-silent". Both can be empty, and neither affects which machine gets the lease. They are
+  /// shown to users (describe_end()), and `duckduckgoose handover` exits with an error if
+  /// `end_reason` shows that the previous holder did not confirm its stop.
+  std::string end_reason{};
+  std::string previous_holder{};
   bool operator==(const LeaseRecord&) const = default;
 };
 
-inline constexpr std::string_view anybody = "any";
-/// The LeaseRecord::why after a takeover: the previous holder did not release the record, and its
-/// lease expired.
-inline constexpr std::string_view was_silent = "was-silent";
-/// The LeaseRecord::why after the previous holder's on-duck hook has failed. Such a holder does not
-/// release the record early, but lets its lease expire.
-inline constexpr std::string_view not_undone = "has-not-undone-its-work";
+inline constexpr std::string_view any_machine = "any";
+/// The LeaseRecord::end_reason after a takeover: the previous holder did not release the record,
+/// and its lease expired.
+inline constexpr std::string_view reason_expired = "was-silent";
+/// The LeaseRecord::end_reason after the previous holder's on-duck hook has failed. Such a holder
+/// does not release the record early, but lets its lease expire.
+inline constexpr std::string_view reason_stop_failed = "has-not-undone-its-work";
 
 /// Encodes the record using only letters, digits and `. _ - = ,`, so that it needs no escaping in a
 /// shell, SQL or JSON.
@@ -67,9 +67,9 @@ inline constexpr std::string_view not_undone = "has-not-undone-its-work";
 inline constexpr std::size_t record_bytes_max = 500;
 /// The maximum token: 2^53, up to which a double represents every integer exactly.
 inline constexpr Token token_max{std::uint64_t{1} << 53U};
-/// The maximum accepted LeaseRecord::wait. It is far above the limit for --lease, so that a holder
+/// The maximum accepted LeaseRecord::ttl. It is far above the limit for --lease, so that a holder
 /// running a newer version with longer leases is still respected.
-inline constexpr Duration record_wait_max = std::chrono::hours{24};
+inline constexpr Duration record_ttl_max = std::chrono::hours{24};
 
 /// Sanitises text, such as a machine's name, for use in a record: disallowed characters become `-`,
 /// and the result is truncated to 64 bytes.
@@ -77,14 +77,14 @@ inline constexpr Duration record_wait_max = std::chrono::hours{24};
 
 /// Tells users why the previous holder's lease ended: "mail-3 stopped responding". Empty: the
 /// record gives no reason.
-[[nodiscard]] std::string cause_of(const LeaseRecord& record);
-/// The user-facing text for a LeaseRecord::why whose dashes have been replaced with spaces.
-[[nodiscard]] std::string_view display_text(std::string_view why);
+[[nodiscard]] std::string describe_end(const LeaseRecord& record);
+/// The user-facing text for a LeaseRecord::end_reason whose dashes have been replaced with spaces.
+[[nodiscard]] std::string_view display_text(std::string_view end_reason);
 
 /// The name of one runner process, such as "mail-1.4f1e9a20": the machine's name and the first 8
 /// digits of DUCK_RUN_ID.
 [[nodiscard]] std::string runner_name(std::string_view machine, std::string_view run_id);
-[[nodiscard]] std::string_view machine_of(std::string_view start);
+[[nodiscard]] std::string_view machine_of(std::string_view runner);
 
 /// When the holder acquired the lease. A token is at least the wall-clock time of acquisition, in
 /// microseconds.

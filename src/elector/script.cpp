@@ -16,16 +16,16 @@ constexpr Duration reserve = std::chrono::seconds{2};
 
 }  // namespace
 
-std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file) {
+std::expected<ScriptChannels, std::string> start_script(const ScriptSettings& file) {
   std::vector<std::string> variables = file.variables;
   os::set_variable(variables, "DUCK_NAME", file.name);
   os::set_variable(variables, "DUCK_TIMEOUT_MS",
-                   std::to_string(file.limit / std::chrono::milliseconds{1}));
+                   std::to_string(file.timeout / std::chrono::milliseconds{1}));
   os::SideProcess side{.name = "ddg-elector",
                        .run_id = file.run_id,
                        .main_args = file.main_args,
-                       .limit = file.limit,
-                       .program = [&file, &variables](const std::vector<std::string>& call) {
+                       .timeout = file.timeout,
+                       .make_program = [&file, &variables](const std::vector<std::string>& call) {
                          os::Program program{.argv = file.argv,
                                              .environment = os::environment_with(variables)};
                          program.argv.insert(program.argv.end(), call.begin(), call.end());
@@ -33,22 +33,23 @@ std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file) 
                        }};
   auto requests = os::start(side);
   if (!requests) return std::unexpected{std::move(requests.error())};
-  side.limit.reset();
+  side.timeout.reset();
   auto watch = os::start(side, requests->get());
   if (!watch) return std::unexpected{std::move(watch.error())};
   return ScriptChannels{*std::move(requests), *std::move(watch)};
 }
 
-Script::Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreListener listener)
+Script::Script(net::Loop& loop, ScriptChannels channels, Duration timeout, StoreListener listener)
     : loop_{loop},
-      limit_{limit},
+      timeout_{timeout},
       listener_{std::move(listener)},
       requests_{loop,
                 channels.requests.release(),
                 {.on_packet =
                      [this](std::string_view packet) {
                        const os::ProgramReport report = os::parse_report(packet);
-                       if (report.number == std::to_string(number_)) on_response(&report);
+                       if (report.request_id == std::to_string(last_request_id_))
+                         on_response(&report);
                      },
                  .on_end = [this] { listener_.on_dead(); }}},
       watch_{loop,
@@ -59,7 +60,7 @@ Script::Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreLi
 
 void Script::read(OnRead on_read) {
   send_request({"read"}, [this, on_read = std::move(on_read)](const os::ProgramReport* report) {
-    if (!check("read", report)) return on_read(std::nullopt);
+    if (!check_report("read", report)) return on_read(std::nullopt);
     ReadResult read_result{.version = report->output};
     if (read_result.version.ends_with('\n')) read_result.version.pop_back();
     if (read_result.version.size() > record_bytes_max || read_result.version.contains('\0')) {
@@ -74,7 +75,7 @@ void Script::read(OnRead on_read) {
 void Script::swap(const CompareAndSwap& swap, std::function<void()> on_end) {
   send_request({"swap", swap.version, to_text(swap.record)},
                [this, on_end = std::move(on_end)](const os::ProgramReport* report) {
-                 check("swap", report);
+                 check_report("swap", report);
                  on_end();
                });
 }
@@ -82,8 +83,8 @@ void Script::swap(const CompareAndSwap& swap, std::function<void()> on_end) {
 void Script::send_request(const std::vector<std::string>& args, OnReport on_report) {
   ensure(!on_report_);
   on_report_ = std::move(on_report);
-  const bool is_sent = requests_.send(os::encode_request(std::to_string(++number_), args));
-  timer_ = loop_.timer_at(net::Loop::now() + (is_sent ? limit_ + reserve : Duration{0}),
+  const bool is_sent = requests_.send(os::encode_request(std::to_string(++last_request_id_), args));
+  timer_ = loop_.timer_at(net::Loop::now() + (is_sent ? timeout_ + reserve : Duration{0}),
                           [this] { on_response(nullptr); });
 }
 
@@ -92,11 +93,11 @@ void Script::on_response(const os::ProgramReport* report) {
   if (on_report_) std::exchange(on_report_, nullptr)(report);
 }
 
-bool Script::check(std::string_view call, const os::ProgramReport* report) {
+bool Script::check_report(std::string_view call, const os::ProgramReport* report) {
   if (report != nullptr && report->exit_code == "0") return true;
   std::string why = "the helper process that runs the script is not responding";
   if (report != nullptr && report->exit_code == "late") {
-    why = "it took longer than " + duckduckgoose::to_text(limit_) + " and was killed";
+    why = "it took longer than " + duckduckgoose::to_text(timeout_) + " and was killed";
   } else if (report != nullptr) {
     why = os::describe_exit(std::stoi(report->exit_code));
   }
@@ -125,7 +126,7 @@ void Script::on_watch_report(const os::ProgramReport& report) {
     is_watched_ = true;
     return on_change_();
   }
-  watch_timer_ = loop_.timer_at(net::Loop::now() + watch_interval, [this] { start_watch(); });
+  watch_timer_ = loop_.timer_at(net::Loop::now() + watch_restart_delay, [this] { start_watch(); });
   on_watch_lost();
 }
 

@@ -16,7 +16,7 @@
 namespace duckduckgoose::elector {
 
 /// A user-supplied script and how to run it.
-struct ScriptFile {
+struct ScriptSettings {
   /// The script's path and any arguments. `read`, `swap` or `watch` is appended.
   std::vector<std::string> argv;
   std::string name;  ///< DUCK_NAME: the name of the record, such as `mail`.
@@ -24,7 +24,7 @@ struct ScriptFile {
   std::string run_id;
   /// The timeout for `SCRIPT read` and `SCRIPT swap`, after which the script and all its
   /// descendants are killed.
-  Duration limit{0};
+  Duration timeout{0};
   std::span<char* const> main_args{};  ///< The arguments of main(), for os::set_title().
   /// Additional environment variables for the script, such as "PGHOST=db".
   std::vector<std::string> variables{};
@@ -37,7 +37,7 @@ struct ScriptChannels {
 };
 
 /// Starts the two processes that run the script. Call it before any thread is started.
-[[nodiscard]] std::expected<ScriptChannels, std::string> start_script(const ScriptFile& file);
+[[nodiscard]] std::expected<ScriptChannels, std::string> start_script(const ScriptSettings& file);
 
 /// A store that is accessed through a user-supplied script:
 ///
@@ -54,8 +54,8 @@ struct ScriptChannels {
 /// any text that someone has written to the store.
 class Script final : public Store {
  public:
-  /// `limit` is the request timeout (ScriptFile::limit).
-  Script(net::Loop& loop, ScriptChannels channels, Duration limit, StoreListener listener);
+  /// `timeout` is the request timeout (ScriptSettings::timeout).
+  Script(net::Loop& loop, ScriptChannels channels, Duration timeout, StoreListener listener);
 
   void read(OnRead on_read) override;
   void swap(const CompareAndSwap& swap, std::function<void()> on_end) override;
@@ -63,7 +63,7 @@ class Script final : public Store {
   [[nodiscard]] bool is_watched() const override { return is_watched_; }
 
   /// The delay before `SCRIPT watch` is restarted after it has exited.
-  static constexpr Duration watch_interval = std::chrono::minutes{1};
+  static constexpr Duration watch_restart_delay = std::chrono::minutes{1};
 
  private:
   using OnReport = std::function<void(const os::ProgramReport* report)>;
@@ -73,20 +73,20 @@ class Script final : public Store {
   void on_watch_report(const os::ProgramReport& report);
   void on_watch_lost();
   /// True if the script succeeded. Otherwise reports the reason to the listener.
-  bool check(std::string_view call, const os::ProgramReport* report);
+  bool check_report(std::string_view call, const os::ProgramReport* report);
 
   net::Loop& loop_;
-  Duration limit_;
+  Duration timeout_;
   StoreListener listener_;
-  std::uint64_t number_ = 0;  ///< The sequence number of the last request.
-  OnReport on_report_;        ///< The callback for the request in flight. Empty: there is none.
+  std::uint64_t last_request_id_ = 0;  ///< The sequence number of the last request.
+  OnReport on_report_;  ///< The callback for the request in flight. Empty: there is none.
   /// The timeout for the request in flight.
   net::Timer timer_;
   std::function<void()> on_change_;
   bool is_watched_ = false;
   net::Timer watch_timer_;
-  net::Packets requests_;
-  net::Packets watch_;
+  net::PacketSocket requests_;
+  net::PacketSocket watch_;
 };
 
 }  // namespace duckduckgoose::elector

@@ -40,7 +40,7 @@ class JobInvocation {
 
   struct Effects {
     std::optional<JobRequest> send{};
-    bool compete = false;           ///< Start asking for the lease.
+    bool must_compete = false;      ///< Start asking for the lease.
     bool give_back = false;         ///< Release the lease without using it.
     std::optional<Token> permit{};  ///< The command can start under this lease.
     bool was_interrupted = false;   ///< The lease has ended during this invocation's attempt.
@@ -62,7 +62,7 @@ class JobInvocation {
   [[nodiscard]] Effects on_lease(Instant now, std::optional<Token> token);
   /// The command has exited by itself.
   [[nodiscard]] Effects on_exit(Instant now, std::uint8_t exit_code);
-  [[nodiscard]] Effects on_timer(Instant now) { return resume(now); }
+  [[nodiscard]] Effects on_timer(Instant now) { return advance(now); }
 
   [[nodiscard]] State state() const { return state_.get(); }
   [[nodiscard]] std::uint8_t attempt() const { return attempt_; }
@@ -74,26 +74,27 @@ class JobInvocation {
   /// first lease, even with the longest election timeout that jobs allow.
   static constexpr Duration now_timeout = std::chrono::seconds{30};
   /// How long the invocation keeps trying to report its result if the lease has ended.
-  static constexpr Duration save_time = std::chrono::seconds{10};
+  static constexpr Duration save_timeout = std::chrono::seconds{10};
 
  private:
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] Duration wait_limit() const {
-    return request_.now ? now_timeout : window_of(request_.period);
+    return request_.now ? now_timeout : join_window(request_.period);
   }
   void on_due(Instant now, const JobResponse& response);
   void end(JobVerdict outcome);
-  [[nodiscard]] Effects resume(Instant now);
+  [[nodiscard]] Effects advance(Instant now);
 
   JobRequest request_;
   Kind kind_;
   StateMachine<InvocationStates> state_;
-  Effects out_;
-  Instant began_;
+  Effects effects_;
+  Instant began_at_;
   Instant send_at_;
-  Instant seen_running_;  ///< When an attempt was last known to be in progress, or else `began_`.
-  Instant waits_until_;   ///< The end of the wait for an attempt on another machine.
-  Instant changed_;       ///< When the command started or finished.
+  /// When an attempt was last known to be in progress, or else `began_at_`.
+  Instant seen_running_at_;
+  Instant wait_deadline_;              ///< The end of the wait for an attempt on another machine.
+  Instant changed_at_;                 ///< When the command started or finished.
   std::optional<Instant> compete_at_;  ///< When to start asking for the lease.
   std::optional<Token> lease_;
   std::uint8_t attempt_ = 0;

@@ -8,7 +8,7 @@ namespace {
 
 /// A request can create a run only if it has spent at most this long in transit.
 Duration transit_max(Duration period) {
-  return std::min<Duration>(window_of(period) / 4, std::chrono::seconds{1});
+  return std::min<Duration>(join_window(period) / 4, std::chrono::seconds{1});
 }
 
 /// True if the record's attempt is or might be in progress.
@@ -18,7 +18,7 @@ bool might_run(const JobRecord& record, const JobLease& lease) {
 }
 
 bool is_after_window(const JobRecord& record, const JobRequest& request, Duration began) {
-  return began > record.scheduled.value_or(record.invoked) + window_of(request.period);
+  return began > record.scheduled.value_or(record.invoked) + join_window(request.period);
 }
 
 /// Whether the request is for a later run than the record's (J1, J2).
@@ -27,7 +27,7 @@ bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration 
   if (request.invocation == record.invocation) return false;  // The request was sent again.
   if (request.after == record.run) return true;
   // A retry on another machine might have replaced the run that this machine had joined.
-  if (request.previous <= began && began - request.previous < window_of(request.period))
+  if (request.previous <= began && began - request.previous < join_window(request.period))
     return true;
   return is_after_window(record, request, began);
 }
@@ -35,7 +35,7 @@ bool needs_new_run(const JobRecord& record, const JobRequest& request, Duration 
 /// Records a skipped run. Returns false if another machine has already skipped the same run (J3).
 bool note_skip(JobRecord& record, const JobRequest& request, Duration began, Duration clock) {
   if (request.now) return true;
-  if (record.skipped && began <= *record.skipped + window_of(request.period))
+  if (record.skipped && began <= *record.skipped + join_window(request.period))
     return record.skipped_on == request.node;
   record.skipped = clock;
   record.skipped_on = request.node;
@@ -84,7 +84,7 @@ RunState JobRecord::state(Duration clock, const JobLease& lease) const {
   using enum RunState;
   if (exit_code) return exit_code == 0 ? RunState::succeeded : failed;
   if (attempts > 0) return might_run(*this, lease) ? running : interrupted;
-  return clock > invoked + window_of(period) ? missed : waiting;
+  return clock > invoked + join_window(period) ? missed : waiting;
 }
 
 bool JobRecord::is_unused(Duration clock) const {
@@ -96,13 +96,13 @@ const JobRecord* JobTable::find(const std::string& name) const {
   return found == jobs.end() ? nullptr : &*found;
 }
 
-void JobTable::limit_lead(Duration lead) {
+void JobTable::limit_clock_lead(Duration lead) {
   Duration certain = clock - lead;
   for (const JobRecord& it : jobs) {
     certain = std::max({certain, it.invoked, it.started, it.skipped.value_or(certain),
                         it.succeeded.value_or(certain)});
   }
-  clock = std::min(clock, certain + lead_max);
+  clock = std::min(clock, certain + clock_lead_max);
 }
 
 JobResponse JobTable::decide(const JobRequest& request, const JobLease& lease) {

@@ -24,18 +24,18 @@ inline constexpr Duration window_max = std::chrono::hours{1};
 inline constexpr int retention_periods = 3;
 inline constexpr Duration retention_min = std::chrono::days{35};
 /// How far one voter can put the table's clock ahead. It is enough to end every window.
-inline constexpr Duration lead_max = std::chrono::days{1};
+inline constexpr Duration clock_lead_max = std::chrono::days{1};
 /// The limit of JobTable::clock, which must fit into a JSON integer.
 inline constexpr Duration clock_max = std::chrono::years{250};
 
 /// How long after a run's first invocation other invocations still join that run.
-[[nodiscard]] constexpr Duration window_of(Duration period) {
+[[nodiscard]] constexpr Duration join_window(Duration period) {
   return std::min(period / 2, window_max);
 }
 
 /// How long a witness, or a machine whose latest attempt failed, lets the others go first (J10).
 [[nodiscard]] constexpr Duration head_start_of(Duration period) {
-  return std::min<Duration>(window_of(period) / 4, std::chrono::seconds{5});
+  return std::min<Duration>(join_window(period) / 4, std::chrono::seconds{5});
 }
 
 /// An invocation's request to the goose. Sending it again is always safe.
@@ -145,7 +145,7 @@ struct JobTable {
   /// Turns the clock back if it is too far ahead of both the records and the slowest voter's clock,
   /// which is `lead` behind it. One wrong wall clock must not make the cluster forget its jobs
   /// (J8).
-  void limit_lead(Duration lead);
+  void limit_clock_lead(Duration lead);
 };
 
 }  // namespace duckduckgoose::jobs

@@ -12,7 +12,7 @@ namespace duckduckgoose::kubernetes {
 namespace {
 
 std::string first_line_of(const std::string& path) {
-  const std::string text = os::text_of_file(path, os::settings_bytes_max);
+  const std::string text = os::read_or_empty(path, os::settings_bytes_max);
   return text.substr(0, text.find('\n'));
 }
 
@@ -32,11 +32,11 @@ bool is_object_name(std::string_view text) {
 }
 
 std::optional<std::string> own_namespace(const ApiAccess& access) {
-  std::string name_space = first_line_of(access.account + "/namespace");
+  std::string name_space = first_line_of(access.account_directory + "/namespace");
   return is_object_name(name_space) ? std::optional{std::move(name_space)} : std::nullopt;
 }
 
-ApiError response_error(const net::ClientResponse& response, const Attempt& attempt) {
+ApiError response_error(const net::ClientResponse& response, const RequestInfo& request_info) {
   std::string message = wire::parse_error_message(response.body);
   if (message.empty()) message = "status " + std::to_string(response.status);
   switch (response.status) {
@@ -47,13 +47,14 @@ ApiError response_error(const net::ClientResponse& response, const Attempt& atte
       return {exit_code::unauthorised,
               fmt::format("this pod is not allowed to {} {}; its service account needs a Role that "
                           "grants {} on that object (API server: {})",
-                          attempt.verb, attempt.object, attempt.rights, message)};
+                          request_info.verb, request_info.object, request_info.required_verbs,
+                          message)};
     case 404:
       return {exit_code::configuration,
-              attempt.object + " does not exist; apply the manifest that defines it"};
+              request_info.object + " does not exist; apply the manifest that defines it"};
     default:
-      return {exit_code::try_again,
-              fmt::format("cannot {} {} (API server: {})", attempt.verb, attempt.object, message)};
+      return {exit_code::try_again, fmt::format("cannot {} {} (API server: {})", request_info.verb,
+                                                request_info.object, message)};
   }
 }
 
@@ -90,13 +91,13 @@ std::expected<std::string, ApiError> ApiClient::read_account() {
         "this process is not running in a Kubernetes pod: KUBERNETES_SERVICE_HOST and "
         "KUBERNETES_SERVICE_PORT are unset or invalid");
   }
-  const std::string token_file = access_.account + "/token";
-  const std::string authority_file = access_.account + "/ca.crt";
+  const std::string token_file = access_.account_directory + "/token";
+  const std::string authority_file = access_.account_directory + "/ca.crt";
   std::string token = first_line_of(token_file);
-  std::string authority = os::text_of_file(authority_file, os::settings_bytes_max);
-  if (!credentials_ || authority != authority_) {
-    credentials_ = trust::Credentials::for_stranger(authority_file, access_.server->host);
-    authority_ = std::move(authority);
+  std::string authority = os::read_or_empty(authority_file, os::settings_bytes_max);
+  if (!credentials_ || authority != ca_pem_) {
+    credentials_ = trust::Credentials::for_anonymous(authority_file, access_.server->host);
+    ca_pem_ = std::move(authority);
   }
   if (!token.empty() && credentials_) return token;
   return fail("this pod has no service account: cannot read " +

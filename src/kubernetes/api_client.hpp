@@ -19,7 +19,7 @@ namespace duckduckgoose::kubernetes {
 struct ApiAccess {
   std::optional<wire::Address> server{};  ///< None: this process is not running in a pod.
   /// The service account's directory, which contains `token`, `ca.crt` and `namespace`.
-  std::string account = "/var/run/secrets/kubernetes.io/serviceaccount";
+  std::string account_directory = "/var/run/secrets/kubernetes.io/serviceaccount";
 };
 
 /// The name of a Kubernetes object. Neither part needs escaping in a URL.
@@ -44,14 +44,15 @@ struct ApiError {
 };
 
 /// Describes a request for use in an error message.
-struct Attempt {
-  std::string_view verb;    ///< The RBAC verb that the request needs: "patch".
-  std::string object;       ///< The request's target: "Lease default/mail".
-  std::string_view rights;  ///< All verbs that the Role needs: "get, watch and patch".
+struct RequestInfo {
+  std::string_view verb;            ///< The RBAC verb that the request needs: "patch".
+  std::string object;               ///< The request's target: "Lease default/mail".
+  std::string_view required_verbs;  ///< All verbs that the Role needs: "get, watch and patch".
 };
 
 /// Builds the error for a response with an unexpected status.
-[[nodiscard]] ApiError response_error(const net::ClientResponse& response, const Attempt& attempt);
+[[nodiscard]] ApiError response_error(const net::ClientResponse& response,
+                                      const RequestInfo& request_info);
 
 /// Sends requests to the API server, one at a time, as the pod's service account. The connection is
 /// reused, except after status 401, 429 or 5xx. The token and CA certificate are reread for each
@@ -74,7 +75,7 @@ class ApiClient {
   net::Loop& loop_;
   ApiAccess access_;
   Duration timeout_;
-  std::string authority_;  ///< The contents of `ca.crt` that `credentials_` was built from.
+  std::string ca_pem_;  ///< The contents of `ca.crt` that `credentials_` was built from.
   std::optional<trust::Credentials> credentials_;
   net::HttpClient http_;
   net::Timer error_timer_;  ///< Reports a request that could not be sent.

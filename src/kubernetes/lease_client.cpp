@@ -16,7 +16,7 @@ using std::chrono::seconds;
 
 /// The holderIdentity for a record. Other electors take over a Lease whose holder is empty.
 std::string holder_of(const LeaseRecord& record) {
-  return record.holder.empty() && record.wait > Duration{0} ? "nobody" : record.holder;
+  return record.holder.empty() && record.ttl > Duration{0} ? "nobody" : record.holder;
 }
 
 /// Returns the record in the Lease, or none if the Lease is new.
@@ -25,18 +25,18 @@ std::optional<LeaseRecord> record_in(const wire::Lease& lease) {
   if (record && lease.holder == holder_of(*record)) return record;
   LeaseRecord others{
       .holder = elector::sanitised(lease.holder),
-      .wait = std::min(lease.duration, std::chrono::floor<seconds>(elector::record_wait_max))};
+      .ttl = std::min(lease.duration, std::chrono::floor<seconds>(elector::record_ttl_max))};
   if (record) {
     others.token = record->token;
-    others.wait = std::max(others.wait, record->wait);
+    others.ttl = std::max(others.ttl, record->ttl);
   }
-  return others.wait > Duration{0} ? std::optional{others} : std::nullopt;
+  return others.ttl > Duration{0} ? std::optional{others} : std::nullopt;
 }
 
 wire::Lease lease_with(const LeaseRecord& record, const std::string& text) {
   return {.record = text,
           .holder = holder_of(record),
-          .duration = std::max(seconds{1}, std::chrono::ceil<seconds>(record.wait))};
+          .duration = std::max(seconds{1}, std::chrono::ceil<seconds>(record.ttl))};
 }
 
 std::string leases_in(const std::string& name_space) {
@@ -66,14 +66,14 @@ std::optional<ObjectName> parse_lease_name(std::string_view text) {
 void LeaseClient::read(OnRead on_read) {
   const std::string target = path_of(lease_);
   api_.send({.target = target}, [this, on_read = std::move(on_read)](ApiClient::Result response) {
-    on_read(response ? result_of(*response) : std::unexpected{response.error()});
+    on_read(response ? parse_read_result(*response) : std::unexpected{response.error()});
   });
 }
 
-std::expected<elector::ReadResult, ApiError> LeaseClient::result_of(
+std::expected<elector::ReadResult, ApiError> LeaseClient::parse_read_result(
     const net::ClientResponse& response) const {
   if (response.status == 404) return {};
-  if (response.status != 200) return std::unexpected{response_error(response, attempt("get"))};
+  if (response.status != 200) return std::unexpected{response_error(response, request_info("get"))};
   const auto lease = wire::parse_lease(response.body);
   if (!lease) {
     return std::unexpected{ApiError{
@@ -95,29 +95,30 @@ void LeaseClient::swap(const std::string& version, const LeaseRecord& record,
   lease.version = version;
   const std::string target = path_of(lease_);
   const std::string patch = patch_of(lease, acquired_at(record), wall_now());
-  api_.send({.method = "PATCH", .target = target, .body = patch, .content_type = wire::merge_patch},
-            [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
-              if (!response) return on_end(response.error());
-              const bool has_lost_race = response->status == 409;
-              if (response->status == 200 || has_lost_race) return on_end(std::nullopt);
-              on_end(response_error(*response, attempt("patch")));
-            });
+  api_.send(
+      {.method = "PATCH", .target = target, .body = patch, .content_type = wire::merge_patch_type},
+      [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
+        if (!response) return on_end(response.error());
+        const bool has_lost_race = response->status == 409;
+        if (response->status == 200 || has_lost_race) return on_end(std::nullopt);
+        on_end(response_error(*response, request_info("patch")));
+      });
 }
 
 /// Uses PUT, which a Role can restrict to one name. A POST would need `create` on all Leases in the
 /// namespace.
 void LeaseClient::create(const LeaseRecord& record, OnEnd on_end) {
   const std::string target = path_of(lease_);
-  const std::string lease = wire::new_lease(lease_.name, lease_with(record, to_text(record)),
-                                            acquired_at(record), wall_now());
+  const std::string lease = wire::new_lease_json(lease_.name, lease_with(record, to_text(record)),
+                                                 acquired_at(record), wall_now());
   api_.send({.method = "PUT", .target = target, .body = lease},
             [this, on_end = std::move(on_end)](const ApiClient::Result& response) {
               if (!response) return on_end(response.error());
               const bool exists = response->status == 409 || response->status == 422;
               if (response->status == 201 || exists) return on_end(std::nullopt);
               if (response->status != 403)
-                return on_end(response_error(*response, attempt("create")));
-              ApiError error = missing();
+                return on_end(response_error(*response, request_info("create")));
+              ApiError error = not_found_error();
               error.message +=
                   ", or add the `update` and `create` verbs to this pod's Role so that the pod can "
                   "create the Lease";
@@ -135,13 +136,13 @@ void LeaseClient::watch(std::function<void()> on_change, std::function<void(ApiE
              on_failure = std::move(on_failure)](const ApiClient::Result& response) {
               if (!response) return on_failure(response.error());
               if (response->status != 200)
-                return on_failure(response_error(*response, attempt("watch")));
+                return on_failure(response_error(*response, request_info("watch")));
               if (net::Loop::now() - began >= seconds{1}) return watch(on_change, on_failure);
               on_failure({exit_code::try_again, "the API server closed the watch on the Lease"});
             });
 }
 
-Attempt LeaseClient::attempt(std::string_view verb) const {
+RequestInfo LeaseClient::request_info(std::string_view verb) const {
   return {verb, "Lease " + lease_.text(), "get, watch and patch"};
 }
 

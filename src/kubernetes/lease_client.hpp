@@ -52,14 +52,16 @@ class LeaseClient {
   void watch(std::function<void()> on_change, std::function<void(ApiError)> on_failure);
 
   /// The error for a Lease that does not exist.
-  [[nodiscard]] ApiError missing() const { return response_error({.status = 404}, attempt("get")); }
+  [[nodiscard]] ApiError not_found_error() const {
+    return response_error({.status = 404}, request_info("get"));
+  }
 
   /// The API server closes each watch after 50 s, so a connection that is idle for longer is dead.
   static constexpr Duration watch_timeout = std::chrono::minutes{1};
 
  private:
-  [[nodiscard]] Attempt attempt(std::string_view verb) const;
-  [[nodiscard]] std::expected<elector::ReadResult, ApiError> result_of(
+  [[nodiscard]] RequestInfo request_info(std::string_view verb) const;
+  [[nodiscard]] std::expected<elector::ReadResult, ApiError> parse_read_result(
       const net::ClientResponse& response) const;
 
   ObjectName lease_;

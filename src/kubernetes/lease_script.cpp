@@ -38,7 +38,7 @@ std::expected<std::string, ApiError> read_lease(const ApiAccess& access, const O
   it.client.read(it.into(read));
   it.loop.run();
   if (!read) return std::unexpected{read.error()};
-  if (read->version.empty()) return std::unexpected{it.client.missing()};
+  if (read->version.empty()) return std::unexpected{it.client.not_found_error()};
   return (read->record ? to_text(*read->record) + "," : "") + std::string{version_key} +
          read->version;
 }

@@ -24,7 +24,7 @@ LeaseStore::LeaseStore(net::Loop& loop, const LeaseSettings& settings,
 void LeaseStore::read(OnRead on_read) {
   requests_.read([this, on_read = std::move(on_read)](auto result) {
     if (result && result->version.empty() && !may_create_) {
-      result = std::unexpected{requests_.missing()};
+      result = std::unexpected{requests_.not_found_error()};
       result.error().message +=
           ", or start `duckduckgoose run` in a pod that is allowed to create the Lease";
     }
@@ -51,7 +51,7 @@ void LeaseStore::swap(const elector::CompareAndSwap& swap, std::function<void()>
   // The request has no version, so it succeeds even if it arrives after the Lease has been deleted
   // again. That is safe only for the empty record of rule E6, which makes all machines wait.
   ensure(swap.record.holder.empty() && swap.record.successor.empty() &&
-         swap.record.wait > Duration{0});
+         swap.record.ttl > Duration{0});
   requests_.create(swap.record, std::move(on_written));
 }
 

@@ -40,8 +40,8 @@ void SlicePublisher::follow(const std::optional<Turn>& turn) {
   if (is_same_turn && !has_come_up) return;
   turn_ = turn;
   is_published_ = false;
-  writes_ = 0;
-  if (!is_same_turn) set_trouble({});
+  unconfirmed_writes_ = 0;
+  if (!is_same_turn) set_problem({});
   if (!is_busy_) read_after(turn && !turn->is_up ? coalescing_time : Duration{0});
 }
 
@@ -57,7 +57,7 @@ void SlicePublisher::read() {
 
 /// This pod's address is the local address of its connection to the API server.
 void SlicePublisher::on_read(const net::ClientResponse& response) {
-  if (response.status == 404) return create(response.own_address);
+  if (response.status == 404) return create(response.local_address);
   if (response.status != 200) return fail(slice_error(response, "get").message);
   auto found = wire::parse_endpoint_slice(response.body);
   if (!found)
@@ -70,7 +70,7 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   const wire::EndpointSlice wanted{.version = found->version,
                                    .service = settings_.service.name,
                                    .token = turn_->token,
-                                   .addresses = {response.own_address},
+                                   .addresses = {response.local_address},
                                    .is_ready = turn_->is_up,
                                    .node = settings_.node,
                                    .pod = settings_.pod,
@@ -79,11 +79,11 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   if (is_published_) {
     if (!was_published && wanted.is_ready) {
       log_.info("endpoint", "EndpointSlice " + settings_.service.text() +
-                                " now points to this pod at " + response.own_address);
+                                " now points to this pod at " + response.local_address);
     }
-    writes_ = 0;
+    unconfirmed_writes_ = 0;
     read_after(check_interval);
-    return set_trouble({});
+    return set_problem({});
   }
   if (found->token > wanted.token) {
     return fail(
@@ -93,19 +93,20 @@ void SlicePublisher::on_read(const net::ClientResponse& response) {
   }
   written_token_ = wanted.token;
   const std::string patch = wire::patch_of(wanted, settings_.service.name_space);
-  write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
+  write({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch_type},
         "patch");
 }
 
 /// A server-side apply has no version, so it succeeds even if it arrives after a later pod's write.
 /// That is harmless, because the request contains no endpoints or token. A POST would need the
 /// `create` permission on all EndpointSlices in the namespace.
-void SlicePublisher::create(const std::string& own_address) {
+void SlicePublisher::create(const std::string& local_address) {
   is_published_ = false;
   const std::string target = path_ + "?fieldManager=duckduckgoose";
-  const std::string slice = wire::empty_endpoint_slice(settings_.service.name, own_address);
-  write({.method = "PATCH", .target = target, .body = slice, .content_type = wire::apply_patch},
-        "create");
+  const std::string slice = wire::empty_endpoint_slice(settings_.service.name, local_address);
+  write(
+      {.method = "PATCH", .target = target, .body = slice, .content_type = wire::apply_patch_type},
+      "create");
 }
 
 void SlicePublisher::write(const net::ClientRequest& request, std::string_view verb) {
@@ -118,9 +119,9 @@ void SlicePublisher::write(const net::ClientRequest& request, std::string_view v
     if (response->status / 100 != 2 && !has_lost_race) {
       return fail(slice_error(*response, verb).message);
     }
-    if (writes_ == quick_writes_max)
+    if (unconfirmed_writes_ == quick_writes_max)
       return fail("another program keeps changing the Service's EndpointSlice");
-    ++writes_;
+    ++unconfirmed_writes_;
     read_after(Duration{0});
   });
 }
@@ -158,14 +159,14 @@ void SlicePublisher::read_to_withdraw() {
 
 void SlicePublisher::remove_endpoints(const std::string& version) {
   const std::string patch = wire::patch_without_endpoints(version);
-  api_.send({.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch},
-            [this](const ApiClient::Result& response) {
-              if (!response) return retry_withdrawal(response.error());
-              if (response->status != 200) return retry_withdrawal(slice_error(*response, "patch"));
-              log_.info("endpoint",
-                        "removed this pod from EndpointSlice " + settings_.service.text());
-              end_withdrawal({});
-            });
+  api_.send(
+      {.method = "PATCH", .target = path_, .body = patch, .content_type = wire::merge_patch_type},
+      [this](const ApiClient::Result& response) {
+        if (!response) return retry_withdrawal(response.error());
+        if (response->status != 200) return retry_withdrawal(slice_error(*response, "patch"));
+        log_.info("endpoint", "removed this pod from EndpointSlice " + settings_.service.text());
+        end_withdrawal({});
+      });
 }
 
 void SlicePublisher::retry_withdrawal(const ApiError& error) {
@@ -190,13 +191,13 @@ void SlicePublisher::fail(const std::string& why) {
   std::string trouble =
       "Kubernetes Service " + settings_.service.text() + " might not route to this pod: " + why;
   log_.repeat(LogLevel::warn, "endpoint", "endpoint", trouble);
-  set_trouble(std::move(trouble));
+  set_problem(std::move(trouble));
 }
 
 /// Defers the callback to the event loop, because follow() is called during a supervisor step.
-void SlicePublisher::set_trouble(std::string trouble) {
-  if (trouble == trouble_) return;
-  trouble_ = std::move(trouble);
+void SlicePublisher::set_problem(std::string trouble) {
+  if (trouble == problem_) return;
+  problem_ = std::move(trouble);
   change_timer_ = loop_.timer_at(net::Loop::now(), [this] { on_change_(); });
 }
 

@@ -35,19 +35,19 @@ class SlicePublisher final : public supervise::EndpointPublisher {
 
   void follow(const std::optional<Turn>& turn) override;
   void withdraw(std::function<void()> done) override;
-  [[nodiscard]] std::string trouble() const override { return trouble_; }
+  [[nodiscard]] std::string trouble() const override { return problem_; }
 
  private:
   void read();
   void on_read(const net::ClientResponse& response);
-  void create(const std::string& own_address);
+  void create(const std::string& local_address);
   void write(const net::ClientRequest& request, std::string_view verb);
   void read_to_withdraw();
   void remove_endpoints(const std::string& version);
   void retry_withdrawal(const ApiError& error);
   void end_withdrawal(const std::string& failure);
   void fail(const std::string& why);
-  void set_trouble(std::string trouble);
+  void set_problem(std::string trouble);
   void read_after(Duration pause);
   [[nodiscard]] ApiError slice_error(const net::ClientResponse& response,
                                      std::string_view verb) const;
@@ -63,13 +63,14 @@ class SlicePublisher final : public supervise::EndpointPublisher {
   std::optional<Turn> turn_;
   bool is_busy_ = false;       ///< A request is in flight.
   bool is_published_ = false;  ///< The last read in this turn showed what this pod wrote.
-  int writes_ = 0;         ///< The number of writes since a read last showed the desired content.
+  int unconfirmed_writes_ =
+      0;                   ///< The number of writes since a read last showed the desired content.
   Token written_token_{};  ///< The token of the last write, which might have failed. 0: none.
   Token stored_token_{};   ///< This pod's last token that a read has confirmed. 0: none.
   bool is_withdrawing_ = false;         ///< withdraw() was called.
   std::function<void()> on_withdrawn_;  ///< Set from withdraw() until the withdrawal is over.
   Instant remove_at_;  ///< Until this time, a withdrawal waits for the next pod to write.
-  std::string trouble_;
+  std::string problem_;
   net::Timer timer_;             ///< Starts the next read.
   net::Timer change_timer_;      ///< Calls `on_change_`.
   net::Timer withdrawal_timer_;  ///< Abandons the withdrawal.

@@ -65,7 +65,7 @@ std::string line_of(LogFormat format, std::string_view text) {
 Log::Log(const LogSettings& settings, net::Loop* loop)
     : level_{settings.level},
       format_{settings.format},
-      colour_{settings.colour},
+      use_colour_{settings.colour},
       loop_{loop},
       sink_{settings.sink} {
   if (!sink_) writer_.emplace();
@@ -77,7 +77,7 @@ void Log::set_node(std::string short_id, std::string address) {
 }
 
 void Log::write(LogLevel level, std::string_view event, std::string_view message, Fields fields) {
-  if (!shows(level)) return;
+  if (!is_enabled(level)) return;
   const std::string line = line_of(format_, text_of(level, event, message, fields));
   if (!writer_) return sink_(line);
   writer_->write(line, [this](std::uint64_t count) { return dropped_warning(count); });
@@ -113,34 +113,34 @@ std::string Log::terminal_text(LogLevel level, std::string_view message) const {
     line += byte < 0x20 || byte == 0x7f ? '?' : c;  // text from a peer must not move the cursor
   }
   const std::string_view colour = words_of(level).colour;
-  return colour_ && !colour.empty() ? std::string{colour} + line + "\x1b[0m" : line;
+  return use_colour_ && !colour.empty() ? std::string{colour} + line + "\x1b[0m" : line;
 }
 
 void Log::transition(const Transition& it) {
-  const LogLevel level = it.is_listed ? LogLevel::debug : LogLevel::error;
-  if (!shows(level)) return;
+  const LogLevel level = it.is_allowed ? LogLevel::debug : LogLevel::error;
+  if (!is_enabled(level)) return;
   write(level, "transition",
         fmt::format("{} changed from {} to {}{}", it.machine, it.from, it.to,
-                    it.is_listed ? "" : " unexpectedly; please report this bug"));
+                    it.is_allowed ? "" : " unexpectedly; please report this bug"));
 }
 
 void Log::repeat(LogLevel level, std::string_view event, const std::string& topic,
                  std::string_view message, Instant now) {
-  if (!shows(level)) return;
-  const auto due = throttle_.due(topic, {level, std::string{event}, std::string{message}}, now);
+  if (!is_enabled(level)) return;
+  const auto due = throttle_.admit(topic, {level, std::string{event}, std::string{message}}, now);
   if (due) write(*due);
-  catch_up(now);
+  flush_overdue(now);
 }
 
-void Log::catch_up(Instant now) {
+void Log::flush_overdue(Instant now) {
   if (loop_ == nullptr) return;
   timer_.cancel();
-  for (const LogThrottle::Due& due : throttle_.overdue(now)) write(due);
+  for (const LogThrottle::DueLine& due : throttle_.take_overdue(now)) write(due);
   const auto next = throttle_.wake_at();
-  if (next) timer_ = loop_->timer_at(*next, [this] { catch_up(net::Loop::now()); });
+  if (next) timer_ = loop_->timer_at(*next, [this] { flush_overdue(net::Loop::now()); });
 }
 
-void Log::write(const LogThrottle::Due& due) {
+void Log::write(const LogThrottle::DueLine& due) {
   const auto& [level, event, message] = due.line;
   if (due.suppressed == 0) return write(level, event, message);
   const std::string number = std::to_string(due.suppressed);

@@ -33,7 +33,7 @@ class Log {
   void set_node(std::string short_id, std::string address);
   void set_term(Term term) { term_ = term; }
 
-  [[nodiscard]] bool shows(LogLevel level) const { return level >= level_; }
+  [[nodiscard]] bool is_enabled(LogLevel level) const { return level >= level_; }
 
   /// Writes one line. `event` is a searchable keyword. `message` is human-readable and must make
   /// sense without the other fields.
@@ -62,15 +62,15 @@ class Log {
 
  private:
   [[nodiscard]] std::string dropped_warning(std::uint64_t count) const;
-  void write(const LogThrottle::Due& due);
-  void catch_up(Instant now);
+  void write(const LogThrottle::DueLine& due);
+  void flush_overdue(Instant now);
   [[nodiscard]] std::string text_of(LogLevel level, std::string_view event,
                                     std::string_view message, Fields fields) const;
   [[nodiscard]] std::string terminal_text(LogLevel level, std::string_view message) const;
 
   LogLevel level_;
   LogFormat format_;
-  bool colour_;
+  bool use_colour_;
   std::string node_;
   std::string address_;
   Term term_;

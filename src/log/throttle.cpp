@@ -14,40 +14,40 @@ std::size_t hash_of_message(const std::string& message) {
 
 }  // namespace
 
-std::optional<LogThrottle::Due> LogThrottle::due(const std::string& topic, Entry line,
-                                                 Instant now) {
+std::optional<LogThrottle::DueLine> LogThrottle::admit(const std::string& topic, Entry line,
+                                                       Instant now) {
   if (topics_.size() > topics_max) topics_.clear();
   Topic& it = topics_[topic];
-  if (it.last && now - it.seen_at >= std::max(it.wait, reset_after)) it = {};
+  if (it.last_hash && now - it.seen_at >= std::max(it.backoff, reset_after)) it = {};
   it.seen_at = now;
   const std::size_t hash = hash_of_message(line.message);
-  const bool is_new = it.messages.size() < messages_max &&
-                      std::ranges::find(it.messages, hash) == it.messages.end();
-  if (is_new) it.messages.push_back(hash);
-  if (is_new || now >= it.written_at + it.wait) return write(it, std::move(line), is_new, now);
+  const bool is_new =
+      it.hashes.size() < messages_max && std::ranges::find(it.hashes, hash) == it.hashes.end();
+  if (is_new) it.hashes.push_back(hash);
+  if (is_new || now >= it.written_at + it.backoff) return write(it, std::move(line), is_new, now);
   ++it.suppressed;
-  if (hash == it.last) {
-    it.waiting.reset();
+  if (hash == it.last_hash) {
+    it.pending_line.reset();
   } else {
-    it.waiting = std::move(line);
+    it.pending_line = std::move(line);
   }
   return std::nullopt;
 }
 
-LogThrottle::Due LogThrottle::write(Topic& topic, Entry line, bool is_new, Instant now) {
-  topic.last = hash_of_message(line.message);
-  topic.wait = is_new ? wait_min : std::min(2 * topic.wait, wait_max);
+LogThrottle::DueLine LogThrottle::write(Topic& topic, Entry line, bool is_new, Instant now) {
+  topic.last_hash = hash_of_message(line.message);
+  topic.backoff = is_new ? backoff_min : std::min(2 * topic.backoff, backoff_max);
   topic.written_at = now;
-  topic.waiting.reset();
+  topic.pending_line.reset();
   return {.line = std::move(line), .suppressed = std::exchange(topic.suppressed, 0)};
 }
 
-std::vector<LogThrottle::Due> LogThrottle::overdue(Instant now) {
-  std::vector<Due> lines;
+std::vector<LogThrottle::DueLine> LogThrottle::take_overdue(Instant now) {
+  std::vector<DueLine> lines;
   for (auto& [name, topic] : topics_) {
-    if (!topic.waiting || now < topic.written_at + topic.wait) continue;
+    if (!topic.pending_line || now < topic.written_at + topic.backoff) continue;
     --topic.suppressed;  // this line is no longer suppressed
-    Entry line = *std::exchange(topic.waiting, std::nullopt);
+    Entry line = *std::exchange(topic.pending_line, std::nullopt);
     lines.push_back(write(topic, std::move(line), false, now));
   }
   return lines;
@@ -56,8 +56,8 @@ std::vector<LogThrottle::Due> LogThrottle::overdue(Instant now) {
 std::optional<Instant> LogThrottle::wake_at() const {
   std::optional<Instant> next;
   for (const auto& [name, topic] : topics_) {
-    if (!topic.waiting) continue;
-    const Instant at = topic.written_at + topic.wait;
+    if (!topic.pending_line) continue;
+    const Instant at = topic.written_at + topic.backoff;
     next = std::min(next.value_or(at), at);
   }
   return next;

@@ -24,26 +24,26 @@ class LogThrottle {
     std::string event{};
     std::string message{};
   };
-  struct Due {
+  struct DueLine {
     Entry line;
     /// How many of the topic's lines have been suppressed since the last one was written.
     std::uint64_t suppressed = 0;
   };
 
   /// Returns the line if it should be written now. None: it is suppressed.
-  [[nodiscard]] std::optional<Due> due(const std::string& topic, Entry line, Instant now);
+  [[nodiscard]] std::optional<DueLine> admit(const std::string& topic, Entry line, Instant now);
 
   /// Returns the newest suppressed line of each topic whose backoff has expired. If these lines
   /// were dropped, the log could end with "no link to n2" even though the connection is back.
-  [[nodiscard]] std::vector<Due> overdue(Instant now);
-  /// The time at which overdue() will next return a line. None: no suppressed line is waiting.
+  [[nodiscard]] std::vector<DueLine> take_overdue(Instant now);
+  /// The time at which take_overdue() will next return a line. None: no suppressed line is waiting.
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
   /// Forgets a topic whose problem is resolved, so that its next line is written immediately.
   void forget(const std::string& topic) { topics_.erase(topic); }
 
-  static constexpr Duration wait_min = std::chrono::seconds{1};
-  static constexpr Duration wait_max = std::chrono::minutes{10};
+  static constexpr Duration backoff_min = std::chrono::seconds{1};
+  static constexpr Duration backoff_max = std::chrono::minutes{10};
   /// A topic's backoff resets after it has been idle for this long or for its current backoff,
   /// whichever is longer.
   static constexpr Duration reset_after = std::chrono::minutes{1};
@@ -55,17 +55,17 @@ class LogThrottle {
 
  private:
   struct Topic {
-    std::vector<std::size_t> messages;  ///< The hashes of the messages that were written.
-    std::optional<std::size_t> last;    ///< The hash of the message that was written last.
-    Instant written_at;                 ///< When a line of the topic was last written.
-    Instant seen_at;                    ///< When a line last arrived, even if it was suppressed.
-    Duration wait = wait_min;           ///< The current backoff.
+    std::vector<std::size_t> hashes;       ///< The hashes of the messages that were written.
+    std::optional<std::size_t> last_hash;  ///< The hash of the message that was written last.
+    Instant written_at;                    ///< When a line of the topic was last written.
+    Instant seen_at;                       ///< When a line last arrived, even if it was suppressed.
+    Duration backoff = backoff_min;        ///< The current backoff.
     std::uint64_t suppressed = 0;
-    /// The newest suppressed line, which overdue() returns later. None: no line was suppressed, or
-    /// the newest one equals the line that was written last.
-    std::optional<Entry> waiting;
+    /// The newest suppressed line, which take_overdue() returns later. None: no line was
+    /// suppressed, or the newest one equals the line that was written last.
+    std::optional<Entry> pending_line;
   };
-  static Due write(Topic& topic, Entry line, bool is_new, Instant now);
+  static DueLine write(Topic& topic, Entry line, bool is_new, Instant now);
 
   std::map<std::string, Topic> topics_;
 };

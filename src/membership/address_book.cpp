@@ -31,10 +31,11 @@ bool is_same(std::string_view one, std::string_view other) {
 AddressBook::AddressBook(const Record& mine, const std::string& address,
                          std::vector<std::string> join)
     : me_{mine.node.id} {
-  move_to(address);
+  set_own_address(address);
   set_configuration(mine.config);
-  to_save_.assign(mine.addresses.begin(), mine.addresses.end());  // exactly as on disk
-  for (std::string& it : join) hints_.push_back({.address = std::move(it), .is_in_join = true});
+  addresses_to_save_.assign(mine.addresses.begin(), mine.addresses.end());  // exactly as on disk
+  for (std::string& it : join)
+    hints_.push_back({.address = std::move(it), .is_join_address = true});
   for (const std::string& it : mine.addresses) {
     if (std::ranges::find(hints_, it, &Hint::address) == hints_.end()) {
       hints_.push_back({.address = it});
@@ -42,7 +43,7 @@ AddressBook::AddressBook(const Record& mine, const std::string& address,
   }
 }
 
-void AddressBook::move_to(const std::string& address) {
+void AddressBook::set_own_address(const std::string& address) {
   address_ = address;
   is_address_disputed_ = false;
   set_entry(me_, address);
@@ -52,35 +53,35 @@ Configuration AddressBook::set_configuration(const Configuration& config) {
   Configuration before = std::exchange(config_, config);
   for (const Member& voter : config_.members) {
     if (std::ranges::find(before.members, voter) == before.members.end()) {
-      note(voter.id, voter.address);
+      record_address(voter.id, voter.address);
     }
   }
   for (auto& [id, node] : nodes_) {
-    if (!config_.has(id)) node.is_displaced = node.is_lost = false;
+    if (!config_.has(id)) node.is_displaced = node.is_lost_to_outsider = false;
   }
   save_voters();
   return before;
 }
 
-AddressBook::Neighbour AddressBook::on_hello(NodeId id, const std::string& address) {
-  const Neighbour* const known = find(id);
-  Neighbour before = known != nullptr ? *known : Neighbour{};
-  note(id, address);
+AddressBook::NodeEntry AddressBook::on_hello(NodeId id, const std::string& address) {
+  const NodeEntry* const known = find(id);
+  NodeEntry before = known != nullptr ? *known : NodeEntry{};
+  record_address(id, address);
   const auto node = nodes_.find(id);
-  if (node != nodes_.end()) node->second.is_displaced = node->second.is_lost = false;
+  if (node != nodes_.end()) node->second.is_displaced = node->second.is_lost_to_outsider = false;
   return before;
 }
 
 /// A previously unknown node keeps its entry, so that the log can still refer to it by address.
-void AddressBook::refused(NodeId id, const Neighbour& before) {
+void AddressBook::on_refused(NodeId id, const NodeEntry& before) {
   set_entry(id, before.address);
   const auto node = nodes_.find(id);
   if (node == nodes_.end()) return;
   node->second.is_displaced = before.is_displaced;
-  node->second.is_lost = before.is_lost;
+  node->second.is_lost_to_outsider = before.is_lost_to_outsider;
 }
 
-void AddressBook::note(NodeId id, const std::string& address) {
+void AddressBook::record_address(NodeId id, const std::string& address) {
   if (id != me_ && is_same(address, address_)) is_address_disputed_ = true;
   set_entry(id, address);
 }
@@ -88,7 +89,7 @@ void AddressBook::note(NodeId id, const std::string& address) {
 void AddressBook::set_entry(NodeId id, const std::string& address) {
   if (address.empty()) return;
   if (!nodes_.contains(id)) evict_if_full();
-  Neighbour& node = nodes_[id];
+  NodeEntry& node = nodes_[id];
   node.address = address;
   node.sequence = ++last_sequence_;
 }
@@ -108,28 +109,29 @@ void AddressBook::set_endpoints(NodeId id, std::vector<std::string> endpoints) {
   if (node != nodes_.end()) node->second.endpoints = std::move(endpoints);
 }
 
-bool AddressBook::introduced(const std::string& address) {
-  const auto is_introduced = [](const Hint& it) { return it.introduced.has_value(); };
+bool AddressBook::on_introduction(const std::string& address) {
+  const auto is_introduced = [](const Hint& it) { return it.introduced_stamp.has_value(); };
   const auto before = std::ranges::find_if(
       hints_, [&](const Hint& it) { return is_introduced(it) && it.address == address; });
   if (before != hints_.end()) {
-    before->introduced = config_.stamp;
+    before->introduced_stamp = config_.stamp;
     return false;
   }
   const auto oldest = std::ranges::find_if(hints_, is_introduced);
   const auto introductions = static_cast<std::size_t>(hints_.end() - oldest);
   if (introductions == addresses_max) hints_.erase(oldest);
-  hints_.push_back({.address = address, .introduced = config_.stamp});
+  hints_.push_back({.address = address, .introduced_stamp = config_.stamp});
   return true;
 }
 
-bool AddressBook::on_dial_result(const DialResult& answer, ClusterId ours, bool is_reached) {
+bool AddressBook::on_dial_result(const DialResult& answer, ClusterId ours, bool is_connected) {
   const NodeId voter = answer.dialled;
-  const bool is_displaced = !is_reached && is_gone(voter, ours, answer.responder, answer.cluster);
+  const bool is_displaced = !is_connected && is_gone(voter, ours, answer.responder, answer.cluster);
   const auto node = nodes_.find(voter);
   if (node != nodes_.end()) {
     node->second.is_displaced = is_displaced;
-    node->second.is_lost = is_displaced && is_lost(voter, ours, answer.responder, answer.cluster);
+    node->second.is_lost_to_outsider =
+        is_displaced && is_lost_to_outsider(voter, ours, answer.responder, answer.cluster);
   }
   return is_displaced;
 }
@@ -142,7 +144,7 @@ void AddressBook::on_verified(NodeId id, const std::string& address,
   }
 }
 
-std::vector<DialTarget> AddressBook::dial_targets(const Situation& now) {
+std::vector<DialTarget> AddressBook::dial_targets(const DialInputs& now) {
   std::vector<DialTarget> goals;
   bool all_linked = true;
   bool any_linked = false;
@@ -173,14 +175,15 @@ std::vector<DialTarget> AddressBook::dial_targets(const Situation& now) {
   };
   if (now.must_dial_join) {
     for (const Hint& it : hints_) {
-      if (it.is_in_join) add(it.address);
+      if (it.is_join_address) add(it.address);
     }
   }
   // Suppose that n4, a non-voter, is connected to all the voters it knows of but still has no
   // goose. Either a connection is dead, or n5 has since become a voter and is the leader.
-  if (all_linked && !now.is_lost) {
-    std::erase_if(hints_,
-                  [&](const Hint& it) { return it.introduced && *it.introduced < config_.stamp; });
+  if (all_linked && !now.is_leaderless) {
+    std::erase_if(hints_, [&](const Hint& it) {
+      return it.introduced_stamp && *it.introduced_stamp < config_.stamp;
+    });
     return goals;
   }
   for (const Member& voter : config_.members) {
@@ -188,7 +191,7 @@ std::vector<DialTarget> AddressBook::dial_targets(const Situation& now) {
   }
   for (const Hint& it : hints_) add(it.address);
   if (!any_linked) {
-    for (const std::string& address : to_save_) add(address);
+    for (const std::string& address : addresses_to_save_) add(address);
   }
   return goals;
 }
@@ -210,7 +213,7 @@ std::vector<Introduction> AddressBook::introductions(NodeId id, const std::strin
   std::string moved_to = address;
   if (voter->address == address) {
     // The voter was configured with a numeric address, and its machine's address has since changed.
-    if (has_name(address)) return all;
+    if (has_host_name(address)) return all;
     moved_to = endpoint_of(id);
   }
   if (moved_to.empty() || moved_to == voter->address) return all;
@@ -221,7 +224,7 @@ std::vector<Introduction> AddressBook::introductions(NodeId id, const std::strin
 }
 
 bool AddressBook::is_displaced(NodeId voter) const {
-  const Neighbour* const node = find(voter);
+  const NodeEntry* const node = find(voter);
   return node != nullptr && node->is_displaced;
 }
 
@@ -236,7 +239,7 @@ std::vector<NodeId> AddressBook::displaced() const {
 bool AddressBook::has_cluster_ended(const Record& record, bool has_leader, Instant now) {
   std::vector<NodeId> lost = displaced();
   const bool are_all = !record.config.has(record.node.id) && can_never_have_leader(record, lost);
-  std::erase_if(lost, [this](NodeId it) { return !find(it)->is_lost; });
+  std::erase_if(lost, [this](NodeId it) { return !find(it)->is_lost_to_outsider; });
   if (can_never_have_leader(record, lost)) return true;
   if (!are_all || has_leader) {
     all_displaced_since_.reset();
@@ -248,8 +251,9 @@ bool AddressBook::has_cluster_ended(const Record& record, bool has_leader, Insta
 
 void AddressBook::save(const std::string& address) {
   const bool is_of_use = !address.empty() && address != address_;
-  const bool is_new = std::ranges::find(to_save_, address) == to_save_.end();
-  if (is_of_use && is_new && to_save_.size() < addresses_max) to_save_.push_back(address);
+  const bool is_new = std::ranges::find(addresses_to_save_, address) == addresses_to_save_.end();
+  if (is_of_use && is_new && addresses_to_save_.size() < addresses_max)
+    addresses_to_save_.push_back(address);
 }
 
 void AddressBook::save_voters() {
@@ -259,29 +263,29 @@ void AddressBook::save_voters() {
 }
 
 void AddressBook::choose_addresses(const std::vector<NodeId>& linked) {
-  to_save_.clear();
+  addresses_to_save_.clear();
   save_voters();
   for (const Member& voter : config_.members) save(endpoint_of(voter));
   for (const NodeId id : linked) save(address_of(id));
 }
 
-const AddressBook::Neighbour* AddressBook::find(NodeId id) const {
+const AddressBook::NodeEntry* AddressBook::find(NodeId id) const {
   const auto node = nodes_.find(id);
   return node == nodes_.end() ? nullptr : &node->second;
 }
 
 std::string AddressBook::name_of(NodeId id) const {
-  const Neighbour* const node = find(id);
+  const NodeEntry* const node = find(id);
   return node != nullptr ? node->address : to_text(id).substr(0, digits_in_name);
 }
 
 std::string AddressBook::address_of(NodeId id) const {
-  const Neighbour* const node = find(id);
+  const NodeEntry* const node = find(id);
   return node != nullptr ? node->address : std::string{};
 }
 
 std::vector<std::string> AddressBook::endpoints_of(NodeId id) const {
-  const Neighbour* const node = find(id);
+  const NodeEntry* const node = find(id);
   return node != nullptr ? node->endpoints : std::vector<std::string>{};
 }
 
@@ -291,7 +295,7 @@ std::string AddressBook::endpoint_of(NodeId id) const {
 }
 
 std::string AddressBook::endpoint_of(const Member& voter) const {
-  const bool is_of_use = voter.id != me_ && has_name(voter.address);
+  const bool is_of_use = voter.id != me_ && has_host_name(voter.address);
   return is_of_use ? endpoint_of(voter.id) : std::string{};
 }
 

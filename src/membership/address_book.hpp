@@ -32,14 +32,14 @@ struct Introduction {
 /// peers, which addresses to save, and which voters are permanently gone. This lets a node find its
 /// cluster even after all voters have moved or been replaced.
 ///
-/// It also implements Names, so that user-facing messages refer to nodes by address.
-class AddressBook final : public Names {
+/// It also implements NodeNamer, so that user-facing messages refer to nodes by address.
+class AddressBook final : public NodeNamer {
  public:
   /// `address` is where others reach this node, and `join` is the list in --join.
   AddressBook(const Record& mine, const std::string& address, std::vector<std::string> join);
 
   /// One node's entry. The local node has one too.
-  struct Neighbour {
+  struct NodeEntry {
     std::string address;  ///< As advertised by the node or listed in the configuration.
     /// The numeric addresses at which the node was last seen, most likely first.
     std::vector<std::string> endpoints;
@@ -49,12 +49,12 @@ class AddressBook final : public Names {
     /// loses its disk and comes back at the same address as n4, n1 will never be reachable again.
     bool is_displaced = false;
     /// True if a node from outside this cluster has responded at this voter's address.
-    bool is_lost = false;
+    bool is_lost_to_outsider = false;
   };
 
   // Inputs.
 
-  void move_to(const std::string& address);
+  void set_own_address(const std::string& address);
   /// Records that this node dialled its own address and some node responded. dial_targets()
   /// requests this check after another node claims the same address, and stops requesting it after
   /// this call.
@@ -63,18 +63,18 @@ class AddressBook final : public Names {
   Configuration set_configuration(const Configuration& config);
   /// Records the address that a node advertises in the first frame of a new connection. Returns
   /// that node's previous entry.
-  Neighbour on_hello(NodeId id, const std::string& address);
+  NodeEntry on_hello(NodeId id, const std::string& address);
   /// Undoes on_hello(), because the core has refused the node. `before` is the result of
   /// on_hello().
-  void refused(NodeId id, const Neighbour& before);
+  void on_refused(NodeId id, const NodeEntry& before);
   /// Records the address that a connected node advertises.
-  void note(NodeId id, const std::string& address);
+  void record_address(NodeId id, const std::string& address);
   /// Records the numeric addresses at which the node `id` was seen, most likely first. Each is
   /// either an address on which the node listens, or merely the source address of its connection.
   /// Does nothing if the node has no entry.
   void set_endpoints(NodeId id, std::vector<std::string> endpoints);
   /// Records an address from another node's Introduction. Returns true if the address is new.
-  bool introduced(const std::string& address);
+  bool on_introduction(const std::string& address);
 
   /// The result of dialling a voter's address.
   struct DialResult {
@@ -84,30 +84,30 @@ class AddressBook final : public Names {
     ClusterId cluster;
   };
   /// Records which node responded at a voter's address. Returns true if the voter is displaced,
-  /// meaning that another node has taken its address. `is_reached` is true if this node is still
+  /// meaning that another node has taken its address. `is_connected` is true if this node is still
   /// connected to the voter, in which case the voter has merely moved.
-  bool on_dial_result(const DialResult& answer, ClusterId ours, bool is_reached);
+  bool on_dial_result(const DialResult& answer, ClusterId ours, bool is_connected);
   /// Records that `address` has been verified to reach the node `id`. Any other voter with that
-  /// address is marked as displaced (see Neighbour::is_displaced), unless it is in `reached`.
+  /// address is marked as displaced (see NodeEntry::is_displaced), unless it is in `reached`.
   void on_verified(NodeId id, const std::string& address, const std::vector<NodeId>& reached);
 
   // Decisions.
 
   /// The input to dial_targets(): the current state of this node's connections and cluster.
-  struct Situation {
+  struct DialInputs {
     std::vector<NodeId> linked{};   ///< The connected voters.
     std::vector<NodeId> reached{};  ///< The connected voters whose connection appears healthy.
-    bool is_lost = false;           ///< This node is a non-voter with no known leader.
+    bool is_leaderless = false;     ///< This node is a non-voter with no known leader.
     /// True if this node must also dial the --join addresses: either it is the only voter and
     /// another cluster with the same name might be running there, or it has not yet determined
     /// which of those addresses is its own.
     bool must_dial_join = false;
   };
   /// Returns the peers to dial, which always include the other voters. While a voter is
-  /// disconnected or Situation::is_lost is true, they also include other known addresses, because
-  /// the voters might have changed and a node at one of those addresses might have the newer
-  /// configuration.
-  [[nodiscard]] std::vector<DialTarget> dial_targets(const Situation& now);
+  /// disconnected or DialInputs::is_leaderless is true, they also include other known addresses,
+  /// because the voters might have changed and a node at one of those addresses might have the
+  /// newer configuration.
+  [[nodiscard]] std::vector<DialTarget> dial_targets(const DialInputs& now);
 
   /// The introductions to send when the node `id` has just connected and advertised `address`. That
   /// node is told where the voters are. If it is a voter that has moved, all other `linked` nodes
@@ -134,7 +134,9 @@ class AddressBook final : public Names {
   void choose_addresses(const std::vector<NodeId>& linked);
   void save_address_of(NodeId id) { save(address_of(id)); }
   /// The addresses for Record::addresses, at most `addresses_max`.
-  [[nodiscard]] const std::vector<std::string>& to_save() const { return to_save_; }
+  [[nodiscard]] const std::vector<std::string>& addresses_to_save() const {
+    return addresses_to_save_;
+  }
 
   // Lookups.
 
@@ -163,26 +165,26 @@ class AddressBook final : public Names {
   /// configuration.
   struct Hint {
     std::string address;
-    bool is_in_join = false;
+    bool is_join_address = false;
     /// The configuration version when another node introduced this address. The hint is dropped
     /// once there is a newer configuration. None: the address is from --join or the record, and is
     /// kept.
-    std::optional<ConfigVersion> introduced{};
+    std::optional<ConfigVersion> introduced_stamp{};
   };
   void set_entry(NodeId id, const std::string& address);
   void evict_if_full();
   void save(const std::string& address);
   void save_voters();
-  [[nodiscard]] const Neighbour* find(NodeId id) const;
+  [[nodiscard]] const NodeEntry* find(NodeId id) const;
 
   NodeId me_;
   std::string address_;
   bool is_address_disputed_ = false;  ///< Another node claims to have this node's address.
   Configuration config_;
-  std::map<NodeId, Neighbour> nodes_;
-  std::uint64_t last_sequence_ = 0;  ///< The last sequence number used for Neighbour::sequence.
+  std::map<NodeId, NodeEntry> nodes_;
+  std::uint64_t last_sequence_ = 0;  ///< The last sequence number used for NodeEntry::sequence.
   std::vector<Hint> hints_;
-  std::vector<std::string> to_save_;
+  std::vector<std::string> addresses_to_save_;
   /// The time since which every voter's address has belonged to another node. Set only on a
   /// non-voter.
   std::optional<Instant> all_displaced_since_;

@@ -67,10 +67,10 @@ ClusterId cluster_id_of(const BootstrapConfig& bootstrap, const std::vector<Foun
 /// each host could end up with its own leader.
 bool would_stay_alone(const Record& record, const StartSettings& start) {
   const bool is_alone = record.config.members.size() == 1 && record.config.has(record.node.id);
-  return is_alone && start.known_on_loopback && start.joins_other_host;
+  return is_alone && start.is_saved_on_loopback && start.joins_other_host;
 }
 
-Decision decide_resume(const Record& record, const StartSettings& start) {
+StartDecision decide_resume(const Record& record, const StartSettings& start) {
   const std::string& name = record.cluster.name;
   if (start.init) {
     return refuse(StartErrorKind::settings,
@@ -92,11 +92,12 @@ Decision decide_resume(const Record& record, const StartSettings& start) {
                       "` to let this node join the others, or start it without --join to keep that "
                       "cluster");
   }
-  return Resume{};
+  return ResumeDecision{};
 }
 
 /// Handles --expect N, for which --join must list exactly N distinct founders.
-Decision decide_founding(const std::string& name, const StartSettings& start, std::size_t expect) {
+StartDecision decide_founding(const std::string& name, const StartSettings& start,
+                              std::size_t expect) {
   constexpr std::size_t most = Configuration::founders_max;
   if (expect % 2 == 0 || expect > most) {
     return refuse(StartErrorKind::options,
@@ -123,7 +124,7 @@ Decision decide_founding(const std::string& name, const StartSettings& start, st
 
 }  // namespace
 
-Decision decide_start(const Record& record, const StartSettings& start) {
+StartDecision decide_start(const Record& record, const StartSettings& start) {
   if (!record.is_fresh()) return decide_resume(record, start);
   const std::string name = start.cluster.value_or(std::string{cluster_name_default});
   if (start.init && !start.join.empty()) {
@@ -156,11 +157,11 @@ Decision decide_start(const Record& record, const StartSettings& start) {
         "and start the others with --join HOST:PORT pointing to it, or start every node with the "
         "same --join A,B,C and --expect 3");
   }
-  return FoundAlone{name};
+  return BootstrapAlone{name};
 }
 
-Enrolled found_alone(const Record& record, std::string cluster, std::string address,
-                     Duration promise, Limits limits) {
+EnrolEvent bootstrap_alone(const Record& record, std::string cluster, std::string address,
+                           Duration promise, Limits limits) {
   const Member founder{record.node.id, std::move(address), record.node.may_lead};
   return {.cluster = {.name = std::move(cluster), .id = cluster_id_of(record.node)},
           .config = {.stamp = {.term = Term{}, .version = 1},
@@ -171,14 +172,16 @@ Enrolled found_alone(const Record& record, std::string cluster, std::string addr
                      .removed = {}}};
 }
 
-Enrolled found_together(const BootstrapConfig& bootstrap, const std::vector<Founder>& founders) {
-  Enrolled founded{.cluster = {.name = bootstrap.cluster, .id = cluster_id_of(bootstrap, founders)},
-                   .config = {.stamp = {.term = Term{}, .version = 1},
-                              .token_base = 0,
-                              .promise = bootstrap.promise,
-                              .limits = bootstrap.limits,
-                              .members = {},
-                              .removed = {}}};
+EnrolEvent bootstrap_together(const BootstrapConfig& bootstrap,
+                              const std::vector<Founder>& founders) {
+  EnrolEvent founded{
+      .cluster = {.name = bootstrap.cluster, .id = cluster_id_of(bootstrap, founders)},
+      .config = {.stamp = {.term = Term{}, .version = 1},
+                 .token_base = 0,
+                 .promise = bootstrap.promise,
+                 .limits = bootstrap.limits,
+                 .members = {},
+                 .removed = {}}};
   Configuration& config = founded.config;
   for (const Founder& it : founders) {
     config.token_base = std::max(config.token_base, it.node.born);
@@ -187,7 +190,7 @@ Enrolled found_together(const BootstrapConfig& bootstrap, const std::vector<Foun
   return founded;
 }
 
-Record recovered(Record record, std::uint64_t now) {
+Record recovered_record(Record record, std::uint64_t now) {
   Configuration& config = record.config;
   // may_be_recovered() needs a token base far above `born`, even if this node joined late.
   const std::uint64_t highest = std::max(config.token(record.term).value, record.node.born);
@@ -210,11 +213,11 @@ Record recovered(Record record, std::uint64_t now) {
   return record;
 }
 
-/// A node that creates a cluster on its own uses its `born` as the token base. recovered() picks a
-/// higher number, so any other base means that the node was recovered.
+/// A node that creates a cluster on its own uses its `born` as the token base. recovered_record()
+/// picks a higher number, so any other base means that the node was recovered.
 bool was_just_recovered(const Record& record) {
   const Configuration& config = record.config;
-  return config.is_single() && config.has(record.node.id) && config.stamp.term == Term{} &&
+  return config.has_single_voter() && config.has(record.node.id) && config.stamp.term == Term{} &&
          config.token_base != record.node.born;
 }
 
@@ -228,7 +231,7 @@ bool is_gone(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs) {
   return responder != voter || (theirs != ClusterId{} && theirs != ours);
 }
 
-bool is_lost(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs) {
+bool is_lost_to_outsider(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs) {
   return theirs != ours && is_gone(voter, ours, responder, theirs);
 }
 

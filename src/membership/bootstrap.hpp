@@ -42,18 +42,18 @@ struct StartSettings {
   std::string data = {};          ///< The data directory, as shown in messages.
   bool joins_other_host = false;  ///< `join` names a node on another host.
   /// True if the saved configuration lists this node as a voter with a loopback address.
-  bool known_on_loopback = false;
+  bool is_saved_on_loopback = false;
 };
 
 /// The decision to stay in the cluster saved in the node's record.
-struct Resume {
-  bool operator==(const Resume&) const = default;
+struct ResumeDecision {
+  bool operator==(const ResumeDecision&) const = default;
 };
 /// The decision to create a single-node cluster, because of `init` or because the node listens only
 /// on loopback.
-struct FoundAlone {
+struct BootstrapAlone {
   std::string cluster;
-  bool operator==(const FoundAlone&) const = default;
+  bool operator==(const BootstrapAlone&) const = default;
 };
 /// The settings that nodes must agree on to bootstrap a cluster together.
 struct BootstrapConfig {
@@ -74,20 +74,21 @@ struct PollTargets {
   /// None: this node only joins an existing cluster and never bootstraps one.
   std::optional<BootstrapConfig> bootstrap{};
   /// The id of the cluster that this node left because it could never have a leader again. 0: none.
-  ClusterId left{};
+  ClusterId left_cluster{};
   bool operator==(const PollTargets&) const = default;
 };
-using Decision = std::variant<Resume, FoundAlone, PollTargets, StartError>;
+using StartDecision = std::variant<ResumeDecision, BootstrapAlone, PollTargets, StartError>;
 
 inline constexpr std::string_view cluster_name_default = "default";
 
-[[nodiscard]] Decision decide_start(const Record& record, const StartSettings& start);
+[[nodiscard]] StartDecision decide_start(const Record& record, const StartSettings& start);
 
 /// Returns the event that creates a single-node cluster. It depends only on saved data and the
 /// settings, so if a crash interrupts the bootstrap, the next start creates the same cluster. The
 /// cluster's token_base is the time of the node's first start (Record::Node::born).
-[[nodiscard]] Enrolled found_alone(const Record& record, std::string cluster, std::string address,
-                                   Duration promise = promise_default, Limits limits = {});
+[[nodiscard]] EnrolEvent bootstrap_alone(const Record& record, std::string cluster,
+                                         std::string address, Duration promise = promise_default,
+                                         Limits limits = {});
 
 /// One of the nodes that bootstrap a cluster together: its address in BootstrapConfig::slots, and
 /// the node that responds there.
@@ -101,8 +102,8 @@ struct Founder {
 /// `bootstrap.slots`. It depends only on the arguments, so all founders save the same configuration
 /// without a coordinator. The cluster's token_base is the latest Record::Node::born among the
 /// founders.
-[[nodiscard]] Enrolled found_together(const BootstrapConfig& bootstrap,
-                                      const std::vector<Founder>& founders);
+[[nodiscard]] EnrolEvent bootstrap_together(const BootstrapConfig& bootstrap,
+                                            const std::vector<Founder>& founders);
 
 /// True if `voter`, a member of the cluster `ours`, is no longer at its address: a different id
 /// responded there, or the same id in a different cluster. `responder` is that node, and
@@ -111,7 +112,8 @@ struct Founder {
 
 /// Like is_gone(), but false if `responder` is in the cluster `ours`, because in that
 /// case the cluster might still be running with other voters.
-[[nodiscard]] bool is_lost(NodeId voter, ClusterId ours, NodeId responder, ClusterId theirs);
+[[nodiscard]] bool is_lost_to_outsider(NodeId voter, ClusterId ours, NodeId responder,
+                                       ClusterId theirs);
 
 /// True if the record's cluster can never have a leader again, so the node has to start over under
 /// a new id. `lost` lists the voters whose addresses have been taken by nodes outside the cluster.
@@ -124,7 +126,7 @@ struct Founder {
 /// with `duckduckgoose recover` after quorum loss. The new cluster's tokens are higher than any
 /// that the old cluster could have issued. The node still waits for its old promises to expire
 /// (docs/protocol.md, rule 6). `now` is in Unix milliseconds.
-[[nodiscard]] Record recovered(Record record, std::uint64_t now);
+[[nodiscard]] Record recovered_record(Record record, std::uint64_t now);
 
 /// True if `duckduckgoose recover` created this record and the new cluster has not had a leader
 /// yet.

@@ -19,8 +19,9 @@ bool is_joinable(const Record::Node& me, const Configuration& config) {
 /// True if this cluster can never have a leader again, because other nodes have taken all its
 /// voters' addresses. If this node already found that out while it was a member, it does not need
 /// to poll those addresses again.
-bool is_abandoned(const TargetResponse& of, ClusterId left, const std::vector<PollResult>& heard) {
-  if (of.cluster.id == left) return !of.knows_leader;
+bool is_abandoned(const TargetResponse& of, ClusterId left_cluster,
+                  const std::vector<PollResult>& heard) {
+  if (of.cluster.id == left_cluster) return !of.knows_leader;
   const auto is_gone_from = [&](const Member& voter, const PollResult& it) {
     const auto* answer = std::get_if<TargetResponse>(&it);
     return answer != nullptr && answer->target == voter.address &&
@@ -66,7 +67,7 @@ Sorted sort(const Record::Node& me, const PollTargets& poll, const std::vector<P
       sorted.has_fresh = true;
     } else if (!is_joinable(me, answer.config)) {
       sorted.waits.push_back(with_reason(answer.target, "its cluster has not elected a goose yet"));
-    } else if (is_abandoned(answer, poll.left, heard)) {
+    } else if (is_abandoned(answer, poll.left_cluster, heard)) {
       sorted.waits.push_back(with_reason(answer.target, "its cluster has no voters left"));
     } else {
       sorted.of_our_name.push_back(&answer);
@@ -75,7 +76,7 @@ Sorted sort(const Record::Node& me, const PollTargets& poll, const std::vector<P
   return sorted;
 }
 
-Join join(const TargetResponse& answer) {
+JoinDecision join(const TargetResponse& answer) {
   std::string message = "joining cluster " + answer.cluster.name + " through " + answer.target;
   if (!answer.knows_leader) {
     message += ", which currently sees no goose; electing one requires a majority of the " +
@@ -90,7 +91,7 @@ Join join(const TargetResponse& answer) {
 /// this node picks the most recently created one. The node is free to choose because it has not
 /// voted yet, but all nodes must make the same choice, or every cluster might fall short of a
 /// quorum.
-Choice choose(const std::string& cluster, std::vector<const TargetResponse*> answers) {
+PollDecision choose(const std::string& cluster, std::vector<const TargetResponse*> answers) {
   const auto was_led = [](const TargetResponse* it) { return it->config.stamp.term > Term{}; };
   const auto rank = [&](const TargetResponse* it) {
     return was_led(it) ? std::tuple{it->config.stamp, std::uint64_t{0}, ClusterId{}}
@@ -184,12 +185,12 @@ bool Discovery::is_other_cluster(const PollResult& heard) const {
 }
 
 void Discovery::begin_round() {
-  polled_ = poll_.targets.size();
+  polled_count_ = poll_.targets.size();
   has_new_target_ = false;
   results_.clear();
 }
 
-void Discovery::on_answer(PollResult heard) {
+void Discovery::on_result(PollResult heard) {
   const std::string& target = target_of(heard);
   const auto is_same = [&](const PollResult& it) { return target_of(it) == target; };
   if (std::ranges::any_of(results_, is_same)) return;
@@ -267,13 +268,13 @@ std::variant<std::vector<Founder>, std::string> Discovery::roster() const {
   return founders;
 }
 
-Choice Discovery::decide() {
+PollDecision Discovery::decide() {
   fill_in_silent_targets();
   std::vector<TargetResponse> inbound = std::exchange(inbound_, {});
   std::vector<PollResult> heard = results_;
   std::erase_if(heard, [this](const PollResult& it) { return is_other_cluster(it); });
   const Sorted sorted = sort(me_, poll_, heard);
-  const auto before = std::exchange(seen_, std::nullopt);
+  const auto before = std::exchange(previous_founders_, std::nullopt);
   if (!sorted.of_our_name.empty()) {
     for (const TargetResponse* const it : sorted.of_our_name) adopt_slot_in(it->config);
     const std::vector<std::string> silent = silent_slots();
@@ -314,11 +315,11 @@ Choice Discovery::decide() {
   }
   auto& founders = std::get<std::vector<Founder>>(found);
   if (founders == before && !has_new_target_) {
-    return Join{
-        .enrolled = found_together(*poll_.bootstrap, founders),
+    return JoinDecision{
+        .enrolled = bootstrap_together(*poll_.bootstrap, founders),
         .message = "creating cluster " + poll_.cluster + " with " + joined(poll_.bootstrap->slots)};
   }
-  seen_ = std::move(founders);
+  previous_founders_ = std::move(founders);
   return PollAgain{"has found all " + number + " nodes of cluster " + poll_.cluster +
                        " and is checking them once more before creating it",
                    true};

@@ -35,8 +35,8 @@ struct TargetFailure {
 using PollResult = std::variant<TargetResponse, TargetFailure>;
 
 /// The decision to join or create a cluster: the event for the core, and a message for the user.
-struct Join {
-  Enrolled enrolled;
+struct JoinDecision {
+  EnrolEvent enrolled;
   std::string message;
 };
 /// The decision to poll the targets again. `message` tells the user what the node is waiting for.
@@ -44,9 +44,9 @@ struct PollAgain {
   std::string message;
   /// Skip the backoff: all founders have responded, and the second round only has to confirm their
   /// responses.
-  bool at_once = false;
+  bool skips_backoff = false;
 };
-using Choice = std::variant<Join, PollAgain, StartError>;
+using PollDecision = std::variant<JoinDecision, PollAgain, StartError>;
 
 /// A fresh node's search for its cluster. The node polls a list of addresses (the targets) in
 /// rounds. Each round queries every target once, and uses only the first response from each.
@@ -79,12 +79,12 @@ class Discovery {
   /// Starts a round and discards the previous round's responses.
   void begin_round();
   /// Records a response. Further responses from the same target in the same round are ignored.
-  void on_answer(PollResult heard);
-  [[nodiscard]] bool is_complete() const { return results_.size() >= polled_; }
-  [[nodiscard]] const std::vector<PollResult>& heard() const { return results_; }
+  void on_result(PollResult result);
+  [[nodiscard]] bool is_complete() const { return results_.size() >= polled_count_; }
+  [[nodiscard]] const std::vector<PollResult>& results() const { return results_; }
 
   /// Decides what to do after a complete round.
-  [[nodiscard]] Choice decide();
+  [[nodiscard]] PollDecision decide();
 
   /// This node's own address: the slot (BootstrapConfig::slots) at which it reached itself, or at
   /// which a founder reached it. None: it is not known yet.
@@ -98,7 +98,7 @@ class Discovery {
 
  private:
   [[nodiscard]] bool is_slot(const std::string& target) const;
-  [[nodiscard]] bool is_other_cluster(const PollResult& heard) const;
+  [[nodiscard]] bool is_other_cluster(const PollResult& result) const;
   [[nodiscard]] std::vector<std::string> silent_slots() const;
   void fill_in_silent_targets();
   void adopt_slot_in(const Configuration& config);
@@ -108,7 +108,7 @@ class Discovery {
   PollTargets poll_;
   std::optional<std::string> own_slot_;
   bool needs_own_slot_ = false;
-  std::size_t polled_ = 0;  ///< The number of targets in the current round.
+  std::size_t polled_count_ = 0;  ///< The number of targets in the current round.
   std::vector<PollResult> results_;
   std::vector<TargetResponse> inbound_;  ///< From on_inbound(), at most one per target.
   /// The targets that were added because they dialled this node (see add_inbound_target()).
@@ -117,7 +117,7 @@ class Discovery {
   bool has_new_target_ = false;
   unsigned rounds_without_slot_ = 0;
   /// The founders that responded in the previous round. None: some did not respond.
-  std::optional<std::vector<Founder>> seen_;
+  std::optional<std::vector<Founder>> previous_founders_;
 };
 
 /// The backoff before polling again after `rounds` unsuccessful rounds: 100 ms, doubling up to 5 s.

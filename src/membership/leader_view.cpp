@@ -6,21 +6,21 @@
 
 namespace duckduckgoose::membership {
 
-std::vector<PeerView> peers_of(const Raft& raft, Instant now, Observers observers) {
+std::vector<PeerView> peer_views(const Raft& raft, Instant now, ObserverFilter observers) {
   const Leader* const leader = raft.leader();
   if (leader == nullptr) return {};
   const Configuration& config = raft.record().config;
   std::vector<PeerView> views;
   const auto view = [&](const Member& member, bool is_linked) {
     PeerView seen{.member = member,
-                  .voter = config.has(member.id),
-                  .linked = is_linked,
-                  .silent = now - leader->since};
+                  .is_voter = config.has(member.id),
+                  .is_linked = is_linked,
+                  .silent_for = now - leader->since};
     if (const auto* progress = leader->find(member.id)) {
-      seen.acknowledged = progress->acknowledged.has_value();
-      seen.in_configuration = progress->acknowledged == config.stamp;
-      seen.silent = now - progress->heard;
-      seen.aside = now < progress->aside_until;
+      seen.has_acked = progress->acked_stamp.has_value();
+      seen.has_current_config = progress->acked_stamp == config.stamp;
+      seen.silent_for = now - progress->heard_at;
+      seen.declines_to_lead = now < progress->aside_until;
     }
     views.push_back(std::move(seen));
   };
@@ -37,11 +37,11 @@ std::vector<PeerView> peers_of(const Raft& raft, Instant now, Observers observer
   const auto view_observer = [&](const LinkedPeer& link) {
     if (!config.has(link.who.id)) view(link.member, true);
   };
-  if (observers == Observers::all) {
+  if (observers == ObserverFilter::all) {
     std::ranges::for_each(raft.links(), view_observer);
   } else {
     for (const Leader::Progress& it : leader->progress) {
-      const LinkedPeer* const link = it.acknowledged ? link_to(it.id) : nullptr;
+      const LinkedPeer* const link = it.acked_stamp ? link_to(it.id) : nullptr;
       if (link != nullptr) view_observer(*link);
     }
   }
@@ -52,23 +52,24 @@ std::vector<PeerView> peers_of(const Raft& raft, Instant now, Observers observer
 std::optional<LeaderView> leader_view_of(const Raft& raft, Instant now,
                                          std::vector<NodeId> removals,
                                          const std::vector<NodeId>& displaced,
-                                         Observers observers) {
+                                         ObserverFilter observers) {
   const Leader* const leader = raft.leader();
   if (leader == nullptr || leader->drain) return {};
   LeaderView leader_view{.leader = raft.self().id,
-                         .peers = peers_of(raft, now, observers),
+                         .peers = peer_views(raft, now, observers),
                          .in_flight = {},
                          .removals = std::move(removals)};
   const Cause& cause = leader->cause;
   const bool is_new = now - leader->since < 2 * raft.record().config.promise;
   for (PeerView& it : leader_view.peers) {
-    it.displaced = std::ranges::find(displaced, it.member.id) != displaced.end();
-    it.handed_over = is_new && cause.code == CauseCode::handover && cause.previous == it.member.id;
+    it.is_displaced = std::ranges::find(displaced, it.member.id) != displaced.end();
+    it.has_handed_over =
+        is_new && cause.code == CauseCode::handover && cause.previous == it.member.id;
   }
-  if (leader->change && leader->change->before) {
-    leader_view.in_flight = InFlight{leader->change->before->members};
+  if (leader->change && leader->change->undo_config) {
+    leader_view.in_flight = InFlightChange{leader->change->undo_config->members};
   } else if (leader->change || !raft.has_claimed_configuration()) {
-    leader_view.in_flight = InFlight{};
+    leader_view.in_flight = InFlightChange{};
   }
   return leader_view;
 }
@@ -77,8 +78,8 @@ void add_profiles(LeaderView& leader_view, const Profiles& profiles,
                   const std::vector<std::string>& work) {
   for (PeerView& it : leader_view.peers) {
     const auto known = profiles.find(it.member.id);
-    it.is_known = known != profiles.end();
-    if (!it.is_known) continue;
+    it.has_profile = known != profiles.end();
+    if (!it.has_profile) continue;
     const Profile& profile = known->second;
     it.host = profile.host;
     // A witness only votes, so it never has to do the work.
@@ -86,7 +87,7 @@ void add_profiles(LeaderView& leader_view, const Profiles& profiles,
     it.observer_only = profile.observer_only;
     it.priority = profile.priority;
     // Keep the cordon if the node is promoted.
-    if (profile.is_cordoned && !it.voter) it.member.may_lead = false;
+    if (profile.is_cordoned && !it.is_voter) it.member.may_lead = false;
   }
 }
 
@@ -101,15 +102,15 @@ std::optional<NodeId> handover_due(const Configuration& config, const LeaderView
   const PeerView* best = nullptr;
   const auto rank = [&](const PeerView& it) {
     const NodeId id = it.member.id;
-    return std::tuple{quorum.penalty(id), -it.priority, it.silent, id};
+    return std::tuple{quorum.penalty(id), -it.priority, it.silent_for, id};
   };
   for (const PeerView& it : leader_view.peers) {
     const NodeId id = it.member.id;
-    const bool is_fit =
-        id != leader_view.leader && quorum.may_lead(id) && it.in_configuration && !it.aside;
+    const bool is_fit = id != leader_view.leader && quorum.may_lead(id) && it.has_current_config &&
+                        !it.declines_to_lead;
     if (!is_fit || !quorum.is_responsive(id)) continue;
     // A successor that had to hand over again would cause two pointless leader changes.
-    const bool will_stay = !it.handed_over && !quorum.is_being_removed(id);
+    const bool will_stay = !it.has_handed_over && !quorum.is_being_removed(id);
     const bool is_reason = will_stay && (must_go || quorum.penalty(id) == 0);
     if (is_reason && (best == nullptr || rank(it) < rank(*best))) best = &it;
   }

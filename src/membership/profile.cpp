@@ -78,7 +78,7 @@ std::string_view host_of(std::string_view address) {
   return is_loopback ? "localhost" : host;
 }
 
-bool has_name(std::string_view address) {
+bool has_host_name(std::string_view address) {
   const std::string_view host = host_of(address);
   const bool is_numeric =
       host.starts_with('[') || host.find_first_not_of("0123456789.") == std::string_view::npos;
@@ -136,7 +136,7 @@ void set_profile(Profiles& profiles, NodeId id, Profile profile) {
   profiles.insert_or_assign(id, std::move(profile));
 }
 
-void refresh(Profiles& profiles, const Raft& raft) {
+void refresh_profiles(Profiles& profiles, const Raft& raft) {
   const Configuration& config = raft.record().config;
   const auto id_of = [](const LinkedPeer& it) { return it.who.id; };
   std::erase_if(profiles, [&](const auto& it) {
@@ -192,7 +192,7 @@ std::vector<NodeId> preferred_by_leader(const Configuration& config,
   const auto second_half = [](const Candidate& it) {
     return std::tuple{it.is_unable, it.votes_beside, it.id};
   };
-  constexpr std::ptrdiff_t half = Raft::observers_in_rounds_max / 2;
+  constexpr std::ptrdiff_t half = Raft::heartbeat_observers_max / 2;
   const auto middle = observers.begin() + std::min(half, std::ssize(observers));
   std::ranges::partial_sort(observers, middle, {}, first_half);
   const auto end = middle + std::min(half, observers.end() - middle);

@@ -57,7 +57,7 @@ struct Profile {
 /// "localhost".
 [[nodiscard]] std::string_view host_of(std::string_view address);
 /// True if the address contains a host name that needs a DNS lookup.
-[[nodiscard]] bool has_name(std::string_view address);
+[[nodiscard]] bool has_host_name(std::string_view address);
 
 /// The known profiles of a cluster's nodes, including this node's own.
 using Profiles = std::map<NodeId, Profile>;
@@ -75,7 +75,7 @@ void set_profile(Profiles& profiles, NodeId id, Profile profile);
 ///
 /// A voter that is not allowed to lead is marked as cordoned, so that it cannot escape the cordon
 /// by being demoted and promoted again.
-void refresh(Profiles& profiles, const Raft& raft);
+void refresh_profiles(Profiles& profiles, const Raft& raft);
 
 /// The sorted union of all the nodes' Profile::work.
 [[nodiscard]] std::vector<std::string> all_work(const Profiles& profiles);
@@ -94,13 +94,13 @@ void refresh(Profiles& profiles, const Raft& raft);
 [[nodiscard]] std::vector<NodeId> succession_of(const Configuration& config,
                                                 const Profiles& profiles);
 
-/// The ranking that a follower passes to its core in a Prefer event. It equals succession_of(), but
-/// is empty if any voter runs an old version that does not support this order, because voters that
-/// disagreed on the order would split the vote.
+/// The ranking that a follower passes to its core in a Preference event. It equals succession_of(),
+/// but is empty if any voter runs an old version that does not support this order, because voters
+/// that disagreed on the order would split the vote.
 [[nodiscard]] std::vector<NodeId> preferred_by_follower(const Configuration& config,
                                                         const Profiles& profiles);
 
-/// The ranking that a leader passes to its core in a Prefer event: the voters in the order of
+/// The ranking that a leader passes to its core in a Preference event: the voters in the order of
 /// succession_of(), followed by the connected observers that should receive heartbeats so that they
 /// can be promoted.
 [[nodiscard]] std::vector<NodeId> preferred_by_leader(const Configuration& config,

@@ -11,7 +11,7 @@ namespace {
 NodeId id_of(const Member* member) { return member->id; }
 
 bool is_silent(const PeerView& seen, Duration promise) {
-  return !seen.acknowledged || seen.silent >= silent_after(promise);
+  return !seen.has_acked || seen.silent_for >= silent_after(promise);
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ int penalty_of(const PeerView& seen) {
 }
 
 bool is_responsive(const PeerView& seen, Duration promise) {
-  return seen.linked && !is_silent(seen, promise);
+  return seen.is_linked && !is_silent(seen, promise);
 }
 
 Quorum::Quorum(const Configuration& config, const LeaderView& leader_view)
@@ -69,7 +69,7 @@ const PeerView* Quorum::view(NodeId id) const {
 
 Duration Quorum::silence(NodeId voter) const {
   const PeerView* const seen = view(voter);
-  return seen == nullptr ? Duration{0} : seen->silent;
+  return seen == nullptr ? Duration{0} : seen->silent_for;
 }
 
 std::size_t Quorum::limit() const {
@@ -77,12 +77,12 @@ std::size_t Quorum::limit() const {
   return static_cast<std::size_t>(voters % 2 == 1 ? voters : voters - 1);
 }
 
-std::size_t Quorum::eligible() const {
+std::size_t Quorum::eligible_count() const {
   return static_cast<std::size_t>(std::ranges::count(members_, true, &Member::may_lead));
 }
 
 std::size_t Quorum::eligible_without(NodeId voter) const {
-  return eligible() - (may_lead(voter) ? 1 : 0);
+  return eligible_count() - (may_lead(voter) ? 1 : 0);
 }
 
 bool Quorum::is_responsive(NodeId id) const {
@@ -99,11 +99,11 @@ bool Quorum::is_dead(NodeId voter, Duration after) const {
 
 bool Quorum::is_displaced(NodeId voter, const Member& newcomer) const {
   const PeerView* const seen = view(voter);
-  return voter != leader_view_.leader && seen != nullptr && seen->displaced &&
+  return voter != leader_view_.leader && seen != nullptr && seen->is_displaced &&
          !is_responsive(voter) && find(voter)->address == newcomer.address;
 }
 
-std::size_t Quorum::responsive() const {
+std::size_t Quorum::responsive_count() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(members_, [this](const Member* it) { return is_responsive(it->id); }));
 }
@@ -111,18 +111,18 @@ std::size_t Quorum::responsive() const {
 bool Quorum::is_acknowledged() const {
   const auto is_current = [this](const Member* it) {
     const PeerView* const seen = view(it->id);
-    return it->id == leader_view_.leader || (seen != nullptr && seen->in_configuration);
+    return it->id == leader_view_.leader || (seen != nullptr && seen->has_current_config);
   };
   const auto current = static_cast<std::size_t>(std::ranges::count_if(members_, is_current));
   return current >= majority_of(size());
 }
 
 bool Quorum::has_majority_without(NodeId voter) const {
-  return responsive() - (is_responsive(voter) ? 1 : 0) >= majority_of(size() - 1);
+  return responsive_count() - (is_responsive(voter) ? 1 : 0) >= majority_of(size() - 1);
 }
 
 bool Quorum::may_add(const Member& newcomer) const {
-  return newcomer.may_lead || size() + 1 < 3 || eligible() >= eligible_min;
+  return newcomer.may_lead || size() + 1 < 3 || eligible_count() >= eligible_min;
 }
 
 bool Quorum::may_drop(NodeId voter) const {
@@ -165,16 +165,17 @@ std::size_t Quorum::tolerated_hosts_now() const { return membership::tolerated_h
 bool Quorum::is_stable() const {
   return std::ranges::all_of(members_, [this](const Member* it) {
     const PeerView* const seen = view(it->id);
-    return is_responsive(it->id) && (seen == nullptr || seen->is_known);
+    return is_responsive(it->id) && (seen == nullptr || seen->has_profile);
   });
 }
 
-const Member* Quorum::silent_newcomer(const std::vector<Member>& former) const {
+const Member* Quorum::silent_newcomer(const std::vector<Member>& former_voters) const {
   // A lost connection might be re-established immediately, so a newcomer is given as much time to
   // respond as any other voter.
   const auto is_it = [&](const Member* it) {
     const PeerView* const seen = view(it->id);
-    const bool is_newcomer = std::ranges::find(former, it->id, &Member::id) == former.end();
+    const bool is_newcomer =
+        std::ranges::find(former_voters, it->id, &Member::id) == former_voters.end();
     return is_newcomer && it->id != leader_view_.leader &&
            (seen == nullptr || is_silent(*seen, config_.promise));
   };
@@ -195,14 +196,14 @@ std::vector<const Member*> Quorum::newcomers() const {
   for (const PeerView& seen : leader_view_.peers) {
     const NodeId id = seen.member.id;
     const bool is_prompt =
-        seen.linked && seen.acknowledged && seen.silent < promote_within(config_.promise);
+        seen.is_linked && seen.has_acked && seen.silent_for < promote_within(config_.promise);
     // Other nodes have to dial a voter, so a node without an address cannot become one.
     const bool is_welcome = !is_voter(id) && !is_removed(id) && !is_being_removed(id) &&
                             !seen.observer_only && !seen.member.address.empty();
     if (!is_prompt || !is_welcome || id == leader_view_.leader) continue;
     // A node that runs an older version never receives a configuration that lists disabled
     // services, so as a voter it could not acknowledge one.
-    if (!config_.disabled.empty() && !seen.in_configuration) continue;
+    if (!config_.disabled.empty() && !seen.has_current_config) continue;
     if (is_taken(seen.member.address)) continue;
     keys.emplace_back(votes_on(host(id)), penalty(id), !seen.member.may_lead, id, &seen.member);
   }
@@ -228,7 +229,7 @@ std::optional<NodeId> Quorum::replaced_by(const Member& newcomer) const {
   return is_better ? std::optional{dispensable.front()} : std::nullopt;
 }
 
-std::vector<NodeId> Quorum::dead(Duration after) const {
+std::vector<NodeId> Quorum::dead_voters(Duration after) const {
   std::vector<NodeId> found;
   for (const Member* const member : members_) {
     if (is_dead(member->id, after)) found.push_back(member->id);

@@ -43,7 +43,7 @@ class Quorum {
   [[nodiscard]] bool is_being_removed(
       NodeId id) const;  ///< True if an operator wants to remove the node.
   [[nodiscard]] bool may_lead(NodeId id) const;
-  [[nodiscard]] std::size_t eligible() const;  ///< How many voters are allowed to lead.
+  [[nodiscard]] std::size_t eligible_count() const;  ///< How many voters are allowed to lead.
   [[nodiscard]] std::size_t eligible_without(NodeId voter) const;
 
   /// True if the node is connected and has acknowledged a recent heartbeat. Always true for the
@@ -55,7 +55,7 @@ class Quorum {
   /// True if the voter is unresponsive and `newcomer` was seen at its address, which means that the
   /// voter has lost its disk.
   [[nodiscard]] bool is_displaced(NodeId voter, const Member& newcomer) const;
-  [[nodiscard]] std::size_t responsive() const;
+  [[nodiscard]] std::size_t responsive_count() const;
 
   /// True if a majority of the voters has acknowledged exactly this configuration
   /// (docs/protocol.md, rule 7a).
@@ -63,7 +63,7 @@ class Quorum {
 
   /// True if a majority of the voters is responsive. The leader can then add a newcomer, because
   /// these voters are enough to undo the change if the newcomer dies immediately.
-  [[nodiscard]] bool has_majority() const { return responsive() >= majority_of(size()); }
+  [[nodiscard]] bool has_majority() const { return responsive_count() >= majority_of(size()); }
   /// True if the responsive voters would still be a majority after `voter` is dropped
   /// (docs/protocol.md, rule 7b).
   [[nodiscard]] bool has_majority_without(NodeId voter) const;
@@ -83,21 +83,21 @@ class Quorum {
   /// The node's penalty as a voter (Vote::penalty). 0 is best.
   [[nodiscard]] int penalty(NodeId id) const;
 
-  /// Returns a newly added voter that is unresponsive, or null if there is none. `former` lists the
-  /// voters before the change.
-  [[nodiscard]] const Member* silent_newcomer(const std::vector<Member>& former) const;
+  /// Returns a newly added voter that is unresponsive, or null if there is none. `former_voters`
+  /// lists the voters before the change.
+  [[nodiscard]] const Member* silent_newcomer(const std::vector<Member>& former_voters) const;
 
   /// The observers that can be promoted now, best first. The sort keys, in order, are: fewest votes
   /// on the observer's host, can do the leader's work (see Profile::work), allowed to lead, lowest
   /// id.
   [[nodiscard]] std::vector<const Member*> newcomers() const;
 
-  /// The voter that `newcomer` should replace to improve the set of voters (see Worth). None: no
+  /// The voter that `newcomer` should replace to improve the set of voters (see Score). None: no
   /// replacement would improve it.
   [[nodiscard]] std::optional<NodeId> replaced_by(const Member& newcomer) const;
 
   /// The voters that have been unresponsive for at least `after`, longest first.
-  [[nodiscard]] std::vector<NodeId> dead(Duration after) const;
+  [[nodiscard]] std::vector<NodeId> dead_voters(Duration after) const;
 
   /// The voters that can be dropped (never the leader), most dispensable first. The sort keys, in
   /// order, are: unresponsive (longest first), most votes on the voter's host, cannot do the

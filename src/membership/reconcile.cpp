@@ -11,9 +11,9 @@ namespace {
 
 using Step = std::optional<Reconciliation>;
 
-Step add(const Member& member, Why why) { return Reconciliation{AddVoter{member}, why}; }
+Step add(const Member& member, ChangeReason why) { return Reconciliation{AddVoter{member}, why}; }
 
-Step drop(NodeId id, std::optional<RemovedBy> removed, Why why) {
+Step drop(NodeId id, std::optional<RemovedBy> removed, ChangeReason why) {
   return Reconciliation{DropVoter{id, removed}, why};
 }
 
@@ -21,13 +21,14 @@ Step drop(NodeId id, std::optional<RemovedBy> removed, Why why) {
 /// responding. Suppose that n1, the only voter, adds n2, which dies immediately. A quorum of two
 /// needs both, so n1 would lose its lease. But n1 alone is still a majority of the previous voters,
 /// so it can undo the change.
-Step undo(const Quorum& quorum, const std::vector<Member>& former) {
+Step undo(const Quorum& quorum, const std::vector<Member>& former_voters) {
   const auto is_responsive = [&](const Member& it) { return quorum.is_responsive(it.id); };
-  const auto responsive = static_cast<std::size_t>(std::ranges::count_if(former, is_responsive));
-  if (responsive < majority_of(former.size())) return {};
-  if (quorum.silent_newcomer(former) != nullptr)
-    return Reconciliation{Undo{}, Why::newcomer_is_silent};
-  if (!quorum.has_majority()) return Reconciliation{Undo{}, Why::majority_is_silent};
+  const auto responsive =
+      static_cast<std::size_t>(std::ranges::count_if(former_voters, is_responsive));
+  if (responsive < majority_of(former_voters.size())) return {};
+  if (quorum.silent_newcomer(former_voters) != nullptr)
+    return Reconciliation{Undo{}, ChangeReason::newcomer_is_silent};
+  if (!quorum.has_majority()) return Reconciliation{Undo{}, ChangeReason::majority_is_silent};
   return {};
 }
 
@@ -36,7 +37,7 @@ Step undo(const Quorum& quorum, const std::vector<Member>& former) {
 Step drop_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals) {
   for (const NodeId id : removals) {
     if (quorum.is_voter(id) && id != quorum.leader() && quorum.has_majority_without(id)) {
-      return drop(id, RemovedBy::operator_, Why::removal_was_asked);
+      return drop(id, RemovedBy::operator_, ChangeReason::removal_was_asked);
     }
   }
   return {};
@@ -58,16 +59,19 @@ Step mend_even(const Quorum& quorum, const std::vector<NodeId>& removals) {
   if (Step asked = drop_asked_for(quorum, removals)) return asked;
   if (quorum.size() < quorum.limit() && quorum.has_majority()) {
     for (const Member* const newcomer : quorum.newcomers()) {
-      if (is_better_than_fewer(quorum, *newcomer)) return add(*newcomer, Why::number_is_even);
+      if (is_better_than_fewer(quorum, *newcomer))
+        return add(*newcomer, ChangeReason::number_is_even);
     }
   }
   for (const NodeId id : quorum.most_dispensable()) {
     if (!quorum.has_majority_without(id)) continue;
     const Limits& limits = quorum.limits();
     if (quorum.is_dead(id, std::min(limits.replace_after, limits.shrink_after))) {
-      return drop(id, RemovedBy::upkeep, Why::dead_leaves_even);
+      return drop(id, RemovedBy::upkeep, ChangeReason::dead_leaves_even);
     }
-    return drop(id, {}, quorum.is_responsive(id) ? Why::number_is_even : Why::voter_is_silent);
+    return drop(
+        id, {},
+        quorum.is_responsive(id) ? ChangeReason::number_is_even : ChangeReason::voter_is_silent);
   }
   return {};
 }
@@ -78,7 +82,7 @@ Step add_successor(const Quorum& quorum) {
   };
   if (std::ranges::any_of(quorum.members(), may_follow)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
-    if (newcomer->may_lead) return add(*newcomer, Why::removal_needs_a_successor);
+    if (newcomer->may_lead) return add(*newcomer, ChangeReason::removal_needs_a_successor);
   }
   return {};
 }
@@ -89,7 +93,7 @@ Step make_room(const Quorum& quorum) {
   const auto newcomers = quorum.newcomers();
   const bool is_possible = quorum.size() < quorum.limit() && !newcomers.empty();
   if (!is_possible || !quorum.may_add(*newcomers.front())) return {};
-  return add(*newcomers.front(), Why::removal_needs_a_voter);
+  return add(*newcomers.front(), ChangeReason::removal_needs_a_voter);
 }
 
 Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals) {
@@ -102,7 +106,7 @@ Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals)
     } else if (quorum.is_voter(id)) {
       step = make_room(quorum);
     } else if (!quorum.is_removed(id)) {
-      step = Reconciliation{BarNode{id, RemovedBy::operator_}, Why::removal_was_asked};
+      step = Reconciliation{BarNode{id, RemovedBy::operator_}, ChangeReason::removal_was_asked};
     }
     if (step) return step;
   }
@@ -112,7 +116,7 @@ Step remove_asked_for(const Quorum& quorum, const std::vector<NodeId>& removals)
 Step keep_to_limit(const Quorum& quorum) {
   if (quorum.size() <= quorum.limit()) return {};
   for (const NodeId id : quorum.most_dispensable()) {
-    if (quorum.has_majority_without(id)) return drop(id, {}, Why::limit_is_lower);
+    if (quorum.has_majority_without(id)) return drop(id, {}, ChangeReason::limit_is_lower);
   }
   return {};
 }
@@ -126,12 +130,13 @@ bool may_take_place(const Quorum& quorum, const Member& newcomer, NodeId voter) 
 /// Removes a dead voter; the next step adds the newcomer. The opposite order would go from three
 /// voters to four, one of them dead. With a quorum of three, no other voter could then fail.
 Step replace_dead(const Quorum& quorum) {
-  for (const NodeId id : quorum.dead(quorum.limits().replace_after)) {
+  for (const NodeId id : quorum.dead_voters(quorum.limits().replace_after)) {
     if (!quorum.has_majority_without(id)) continue;
     for (const Member* const newcomer : quorum.newcomers()) {
       if (!may_take_place(quorum, *newcomer, id)) continue;
       const bool is_replaced = is_better_than_fewer(quorum.without(id), *newcomer);
-      return drop(id, RemovedBy::upkeep, is_replaced ? Why::dead_is_replaced : Why::host_is_fatal);
+      return drop(id, RemovedBy::upkeep,
+                  is_replaced ? ChangeReason::dead_is_replaced : ChangeReason::host_is_fatal);
     }
   }
   return {};
@@ -144,7 +149,7 @@ Step replace_displaced(const Quorum& quorum) {
     if (!quorum.has_majority_without(voter->id)) continue;
     for (const Member* const newcomer : quorum.newcomers()) {
       if (quorum.is_displaced(voter->id, *newcomer) && may_take_place(quorum, *newcomer, voter->id))
-        return drop(voter->id, RemovedBy::upkeep, Why::lost_disk);
+        return drop(voter->id, RemovedBy::upkeep, ChangeReason::lost_disk);
     }
   }
   return {};
@@ -181,8 +186,8 @@ Step promote_pair(const Quorum& quorum) {
   const Quorum even = quorum.with(*newcomers.front());
   for (const Member* const second : even.newcomers()) {
     const Quorum pair = even.with(*second);
-    if (pair.eligible() >= eligible_min && pair.tolerated_hosts() >= hosts)
-      return add(*newcomers.front(), Why::pair_is_there);
+    if (pair.eligible_count() >= eligible_min && pair.tolerated_hosts() >= hosts)
+      return add(*newcomers.front(), ChangeReason::pair_is_there);
   }
   return {};
 }
@@ -193,13 +198,13 @@ Step promote_pair(const Quorum& quorum) {
 /// because with two of them dead there would be no leader.
 Step shrink(const Quorum& quorum) {
   std::optional<NodeId> first;
-  std::size_t eligible = quorum.eligible();
-  for (const NodeId id : quorum.dead(quorum.limits().shrink_after)) {
+  std::size_t eligible_count = quorum.eligible_count();
+  for (const NodeId id : quorum.dead_voters(quorum.limits().shrink_after)) {
     const bool leads = quorum.may_lead(id);
-    if ((leads && eligible <= eligible_min) || !quorum.has_majority_without(id)) continue;
-    if (first) return drop(*first, RemovedBy::upkeep, Why::dead_are_many);
+    if ((leads && eligible_count <= eligible_min) || !quorum.has_majority_without(id)) continue;
+    if (first) return drop(*first, RemovedBy::upkeep, ChangeReason::dead_are_many);
     first = id;
-    eligible -= leads ? 1 : 0;
+    eligible_count -= leads ? 1 : 0;
   }
   return {};
 }
@@ -208,14 +213,14 @@ Step shrink(const Quorum& quorum) {
 /// failure. Suppose that n1 is dead, and n4 and n5 share a host. If that host fails too, only n2
 /// and n3 are left out of five voters. With just n2, n3 and n4 as voters, any host can fail.
 Step drop_for_hosts(const Quorum& quorum) {
-  for (const NodeId id : quorum.dead(quorum.limits().shrink_after)) {
+  for (const NodeId id : quorum.dead_voters(quorum.limits().shrink_after)) {
     if (!quorum.may_drop(id) || !quorum.has_majority_without(id)) continue;
     const Quorum even = quorum.without(id);
     const auto dispensable = even.most_dispensable();
     if (dispensable.empty() || !even.is_responsive(dispensable.front())) continue;  // see shrink()
     const Quorum fewer = even.without(dispensable.front());
     if (fewer.tolerated_hosts_now() > quorum.tolerated_hosts_now())
-      return drop(id, RemovedBy::upkeep, Why::host_is_fatal);
+      return drop(id, RemovedBy::upkeep, ChangeReason::host_is_fatal);
   }
   return {};
 }
@@ -228,7 +233,7 @@ Step drop_for_hosts(const Quorum& quorum) {
 Step move_vote(const Quorum& quorum) {
   if (!may_move_votes(quorum)) return {};
   for (const Member* const newcomer : quorum.newcomers()) {
-    if (quorum.replaced_by(*newcomer)) return add(*newcomer, Why::vote_moves);
+    if (quorum.replaced_by(*newcomer)) return add(*newcomer, ChangeReason::vote_moves);
   }
   return {};
 }
@@ -236,7 +241,7 @@ Step move_vote(const Quorum& quorum) {
 /// True if the leader cannot do the work and `peer` could take it over.
 bool can_relieve(const Quorum& quorum, const PeerView& peer) {
   return quorum.penalty(quorum.leader()) > 0 && quorum.penalty(peer.member.id) == 0 &&
-         peer.member.may_lead && !peer.aside && !peer.handed_over;
+         peer.member.may_lead && !peer.declines_to_lead && !peer.has_handed_over;
 }
 
 /// If no voter can do the work, the leader promotes an observer that can, and hands over to it.
@@ -254,7 +259,7 @@ Step add_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
   for (const Member* const newcomer : quorum.newcomers()) {
     const auto seen =
         std::ranges::find(peers, newcomer->id, [](const auto& it) { return it.member.id; });
-    if (can_relieve(quorum, *seen)) return add(*newcomer, Why::work_needs_a_successor);
+    if (can_relieve(quorum, *seen)) return add(*newcomer, ChangeReason::work_needs_a_successor);
   }
   return {};
 }
@@ -262,7 +267,7 @@ Step add_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
 /// True if a voter that was added to do the work has not yet learned of its promotion.
 bool awaits_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
   return std::ranges::any_of(peers, [&](const PeerView& it) {
-    return it.voter && !it.in_configuration && can_relieve(quorum, it);
+    return it.is_voter && !it.has_current_config && can_relieve(quorum, it);
   });
 }
 
@@ -271,7 +276,7 @@ bool awaits_worker(const Quorum& quorum, const std::vector<PeerView>& peers) {
 Step readdress(const Quorum& quorum, const std::vector<PeerView>& peers) {
   const auto is_taken = [&](const PeerView& by) {
     return std::ranges::any_of(peers, [&](const PeerView& it) {
-      const bool is_there = it.voter && it.member.address == by.member.address;
+      const bool is_there = it.is_voter && it.member.address == by.member.address;
       return is_there && it.member.id != by.member.id && quorum.is_responsive(it.member.id);
     });
   };
@@ -279,8 +284,8 @@ Step readdress(const Quorum& quorum, const std::vector<PeerView>& peers) {
     const Member* const member = quorum.find(view.member.id);
     const std::string& met_at = view.member.address;
     const bool is_new = member != nullptr && !met_at.empty() && met_at != member->address;
-    if (view.linked && is_new && !is_taken(view)) {
-      return Reconciliation{Readdress{member->id, met_at}, Why::address_is_new};
+    if (view.is_linked && is_new && !is_taken(view)) {
+      return Reconciliation{SetAddress{member->id, met_at}, ChangeReason::address_is_new};
     }
   }
   return {};
@@ -292,8 +297,9 @@ std::optional<Reconciliation> reconcile(const Configuration& config,
                                         const LeaderView& leader_view) {
   const Quorum quorum{config, leader_view};
   if (leader_view.in_flight) {
-    return leader_view.in_flight->former ? undo(quorum, *leader_view.in_flight->former)
-                                         : std::nullopt;
+    return leader_view.in_flight->former_voters
+               ? undo(quorum, *leader_view.in_flight->former_voters)
+               : std::nullopt;
   }
   if (!quorum.is_acknowledged()) return {};
   // A leader that is about to hand over leaves most changes to its successor, with two exceptions.
@@ -304,7 +310,7 @@ std::optional<Reconciliation> reconcile(const Configuration& config,
   const bool is_leaving = handover_due(config, leader_view).has_value();
   if (quorum.size() % 2 == 0) {
     const bool can_wait = is_leaving || awaits_worker(quorum, leader_view.peers);
-    return can_wait && quorum.responsive() == quorum.size()
+    return can_wait && quorum.responsive_count() == quorum.size()
                ? drop_asked_for(quorum, leader_view.removals)
                : mend_even(quorum, leader_view.removals);
   }

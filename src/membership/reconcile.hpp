@@ -29,19 +29,20 @@ static_assert(silent_after(promise_min) < minus_clock_drift(promise_min) / 2);
 /// The leader's view of one node.
 struct PeerView {
   Member member;
-  bool voter = false;
-  bool linked = false;
-  bool acknowledged = false;      ///< The node has acknowledged a heartbeat in this term.
-  bool in_configuration = false;  ///< The node has acknowledged exactly the current configuration.
+  bool is_voter = false;
+  bool is_linked = false;
+  bool has_acked = false;  ///< The node has acknowledged a heartbeat in this term.
+  bool has_current_config =
+      false;  ///< The node has acknowledged exactly the current configuration.
   /// The time since the node last acknowledged a heartbeat, or since the tenure began if it has not
   /// acknowledged any.
-  Duration silent{0};
+  Duration silent_for{0};
   /// True if the node has just handed over to this leader. The leader does not hand back to it,
   /// because leadership could flap between the two.
-  bool handed_over = false;
-  bool displaced = false;  ///< A node with a different id was seen at this node's address.
+  bool has_handed_over = false;
+  bool is_displaced = false;  ///< A node with a different id was seen at this node's address.
   /// True if the node is currently unwilling to lead (see StandAside), or has just restarted.
-  bool aside = false;
+  bool declines_to_lead = false;
 
   // add_profiles() sets these.
   std::string host{};  ///< The node's failure domain. Empty: the host part of its address.
@@ -52,7 +53,7 @@ struct PeerView {
   int priority = priority_default;
   /// False if the leader has never been connected to the node and so lacks its profile. `host` is
   /// then a guess.
-  bool is_known = true;
+  bool has_profile = true;
 };
 
 /// True if the node is connected and has acknowledged a heartbeat in this term within
@@ -61,7 +62,7 @@ struct PeerView {
 [[nodiscard]] bool is_responsive(const PeerView& seen, Duration promise);
 
 /// Which observers a LeaderView contains.
-enum class Observers {
+enum class ObserverFilter {
   /// All connected observers. There can be thousands, so avoid this on hot paths.
   all,
   promotable,  ///< The few observers that acknowledge heartbeats and could therefore be promoted.
@@ -69,21 +70,21 @@ enum class Observers {
 
 /// The leader's view of the other voters and the observers, sorted by id. Empty if this node is not
 /// the leader.
-[[nodiscard]] std::vector<PeerView> peers_of(const Raft& raft, Instant now,
-                                             Observers observers = Observers::all);
+[[nodiscard]] std::vector<PeerView> peer_views(const Raft& raft, Instant now,
+                                               ObserverFilter observers = ObserverFilter::all);
 
 /// A configuration change that a majority has not yet acknowledged.
-struct InFlight {
+struct InFlightChange {
   /// The voters that Undo would restore. None: the change cannot be undone.
-  std::optional<std::vector<Member>> former;
+  std::optional<std::vector<Member>> former_voters;
 };
 
 /// The leader's view of the cluster, which is the input to reconcile().
 struct LeaderView {
   NodeId leader;
-  /// The other nodes, from peers_of(). The leader itself need not be among them.
+  /// The other nodes, from peer_views(). The leader itself need not be among them.
   std::vector<PeerView> peers;
-  std::optional<InFlight> in_flight;
+  std::optional<InFlightChange> in_flight;
   /// The nodes that operators want to remove, oldest request first. Nodes that have already been
   /// removed are skipped.
   std::vector<NodeId> removals;
@@ -91,10 +92,9 @@ struct LeaderView {
 
 /// The leader's current view of the cluster. None if this node is not the leader or is about to
 /// hand over. `displaced` lists the voters at whose addresses a different node has responded.
-[[nodiscard]] std::optional<LeaderView> leader_view_of(const Raft& raft, Instant now,
-                                                       std::vector<NodeId> removals = {},
-                                                       const std::vector<NodeId>& displaced = {},
-                                                       Observers observers = Observers::all);
+[[nodiscard]] std::optional<LeaderView> leader_view_of(
+    const Raft& raft, Instant now, std::vector<NodeId> removals = {},
+    const std::vector<NodeId>& displaced = {}, ObserverFilter observers = ObserverFilter::all);
 
 /// Extends the view with the properties that the nodes announced in their hellos. `profiles` covers
 /// the leader, all connected nodes and all previously connected voters. `work` is
@@ -103,7 +103,7 @@ void add_profiles(LeaderView& leader_view, const Profiles& profiles,
                   const std::vector<std::string>& work);
 
 /// Why the set of voters is changing.
-enum class Why {
+enum class ChangeReason {
   newcomer_is_silent,  ///< Undo: the newly added voter is not responding.
   /// Undo: a majority of the previous voters is responding, but not a majority of the new ones.
   majority_is_silent,
@@ -128,16 +128,16 @@ enum class Why {
   /// DropVoter: the voter is dead, and the cluster would survive more host failures with fewer
   /// voters, because a dead voter still raises the quorum size.
   host_is_fatal,
-  /// AddVoter: the new node improves the set of voters (see Worth). The next change drops the voter
+  /// AddVoter: the new node improves the set of voters (see Score). The next change drops the voter
   /// that it replaces.
   vote_moves,
-  address_is_new,  ///< Readdress: the voter is responding at a different address.
+  address_is_new,  ///< SetAddress: the voter is responding at a different address.
 };
 
 /// One configuration change and its reason.
 struct Reconciliation {
   Edit edit;
-  Why why = Why::number_is_even;
+  ChangeReason why = ChangeReason::number_is_even;
   bool operator==(const Reconciliation&) const = default;
 };
 
@@ -148,7 +148,7 @@ struct Reconciliation {
 /// Each change adds or drops at most one voter. A change is returned only if a majority has
 /// acknowledged `config` and a majority of the new voters is responsive. Unless a node dies or
 /// returns in the meantime, the changes converge on an odd number of voters. `leader_view` needs
-/// only Observers::promotable. See docs/membership.md, and docs/protocol.md, rule 7.
+/// only ObserverFilter::promotable. See docs/membership.md, and docs/protocol.md, rule 7.
 [[nodiscard]] std::optional<Reconciliation> reconcile(const Configuration& config,
                                                       const LeaderView& leader_view);
 
@@ -172,9 +172,9 @@ struct Reconciliation {
 /// Describes a change for users, for example "removing n2: unreachable for 31s, and another node
 /// can take its place".
 [[nodiscard]] std::string to_text(const Reconciliation& change, const Configuration& config,
-                                  const LeaderView& leader_view, const Names& names = {});
+                                  const LeaderView& leader_view, const NodeNamer& names = {});
 
 /// The enumerator's name, for the log: "dead_is_replaced".
-[[nodiscard]] std::string_view to_text(Why why);
+[[nodiscard]] std::string_view to_text(ChangeReason why);
 
 }  // namespace duckduckgoose::membership

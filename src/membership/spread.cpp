@@ -42,7 +42,7 @@ std::size_t votes_without_fatal_host(const std::vector<Share>& shares, std::size
 
 Score score_of(const std::vector<Vote>& votes) {
   Score score;
-  for (const Share& it : shares_of(votes, false)) score.shares.push_back(it.votes);
+  for (const Share& it : shares_of(votes, false)) score.votes_per_host.push_back(it.votes);
   for (const Vote& it : votes) score.penalty += it.penalty;
   return score;
 }
@@ -58,15 +58,15 @@ std::size_t tolerated_hosts(const std::vector<Vote>& votes) {
   return failed;
 }
 
-std::optional<FatalHost> fatal_host(const std::vector<Vote>& votes, bool has_spare_host) {
+std::optional<CriticalHost> fatal_host(const std::vector<Vote>& votes, bool has_spare_host) {
   const std::vector<Share> shares = shares_of(votes, true);
   if (shares.empty() || (shares.size() == 1 && !has_spare_host)) return {};
   const Share& largest = shares.front();
   if (largest.votes < 2 || tolerated_hosts(votes) > 0) return {};
-  return FatalHost{.host = std::string{largest.host},
-                   .votes = largest.votes,
-                   .of = votes.size(),
-                   .better = votes_without_fatal_host(shares, votes.size())};
+  return CriticalHost{.host = std::string{largest.host},
+                      .votes = largest.votes,
+                      .total_votes = votes.size(),
+                      .better_voters = votes_without_fatal_host(shares, votes.size())};
 }
 
 }  // namespace duckduckgoose::membership

@@ -27,8 +27,8 @@ struct Vote {
 /// The score ignores anything transient, such as a node's health or latency, or which node is the
 /// leader. Otherwise the set of voters would keep changing.
 struct Score {
-  std::vector<std::size_t> shares;  ///< The number of votes on each host, descending.
-  int penalty = 0;                  ///< The sum of Vote::penalty.
+  std::vector<std::size_t> votes_per_host;  ///< The number of votes on each host, descending.
+  int penalty = 0;                          ///< The sum of Vote::penalty.
   auto operator<=>(const Score&) const = default;
 };
 [[nodiscard]] Score score_of(const std::vector<Vote>& votes);
@@ -38,20 +38,20 @@ struct Score {
 [[nodiscard]] std::size_t tolerated_hosts(const std::vector<Vote>& votes);
 
 /// A single point of failure: a host with so many votes that the cluster has no quorum without it.
-struct FatalHost {
+struct CriticalHost {
   std::string host;
-  std::size_t votes = 0;  ///< The number of votes on this host.
-  std::size_t of = 0;     ///< The total number of votes.
+  std::size_t votes = 0;        ///< The number of votes on this host.
+  std::size_t total_votes = 0;  ///< The total number of votes.
   /// A smaller number of voters with which the cluster would survive the failure of any one host.
   /// 0: no such number exists, so only more nodes on other hosts would help.
-  std::size_t better = 0;
-  bool operator==(const FatalHost&) const = default;
+  std::size_t better_voters = 0;
+  bool operator==(const CriticalHost&) const = default;
 };
 
 /// Returns the host that has several votes and whose failure alone would cause quorum loss. None:
 /// there is no such host, or all nodes are on one host, where no choice of voters would help.
 /// `has_spare_host` is true if an observer is running on a host that has no voter.
-[[nodiscard]] std::optional<FatalHost> fatal_host(const std::vector<Vote>& votes,
-                                                  bool has_spare_host);
+[[nodiscard]] std::optional<CriticalHost> fatal_host(const std::vector<Vote>& votes,
+                                                     bool has_spare_host);
 
 }  // namespace duckduckgoose::membership

@@ -18,7 +18,7 @@ std::string silence_text(Duration silence) {
 }
 
 std::string share_text(const Quorum& quorum) {
-  return std::to_string(quorum.responsive()) + " of " + std::to_string(quorum.size());
+  return std::to_string(quorum.responsive_count()) + " of " + std::to_string(quorum.size());
 }
 
 /// The node that an edit affects. For an Undo, this is the new voter whose promotion is reverted.
@@ -26,9 +26,9 @@ NodeId subject_of(const Edit& edit, const Quorum& quorum, const LeaderView& lead
   if (const auto* add = std::get_if<AddVoter>(&edit)) return add->member.id;
   if (const auto* drop = std::get_if<DropVoter>(&edit)) return drop->id;
   if (const auto* bar = std::get_if<BarNode>(&edit)) return bar->id;
-  if (const auto* moved = std::get_if<Readdress>(&edit)) return moved->id;
-  if (!leader_view.in_flight || !leader_view.in_flight->former) return {};
-  const Member* const newcomer = quorum.silent_newcomer(*leader_view.in_flight->former);
+  if (const auto* moved = std::get_if<SetAddress>(&edit)) return moved->id;
+  if (!leader_view.in_flight || !leader_view.in_flight->former_voters) return {};
+  const Member* const newcomer = quorum.silent_newcomer(*leader_view.in_flight->former_voters);
   return newcomer != nullptr ? newcomer->id : NodeId{};
 }
 
@@ -38,7 +38,7 @@ std::string change_text(const Edit& edit, const std::string& subject) {
   if (const auto* drop = std::get_if<DropVoter>(&edit)) {
     return drop->removed ? "removing " + subject : "demoting " + subject + " to observer";
   }
-  if (const auto* moved = std::get_if<Readdress>(&edit))
+  if (const auto* moved = std::get_if<SetAddress>(&edit))
     return "changing the address of " + subject + " to " + moved->address;
   return "reverting the last change to the voters";
 }
@@ -52,63 +52,63 @@ std::string even_text(std::size_t voters) {
 }
 
 /// Explains why `id` is replacing another voter.
-std::string move_text(const Quorum& quorum, NodeId id, const Names& names) {
+std::string move_text(const Quorum& quorum, NodeId id, const NodeNamer& names) {
   const auto newcomers = quorum.newcomers();
   const auto it = std::ranges::find(newcomers, id, [](const Member* at) { return at->id; });
   const auto voter = it == newcomers.end() ? std::nullopt : quorum.replaced_by(**it);
   if (!voter) return "it is better suited than one of the current voters";
   const bool is_for_spread =
-      quorum.with(**it).without(*voter).score().shares != quorum.score().shares;
+      quorum.with(**it).without(*voter).score().votes_per_host != quorum.score().votes_per_host;
   return "it replaces " + names.name_of(*voter) +
          (is_for_spread ? " to spread the voters more evenly across failure domains"
                         : ", which cannot run the workload");
 }
 
 std::string reason_text(const Reconciliation& change, const Quorum& quorum, NodeId id,
-                        const Names& names) {
+                        const NodeNamer& names) {
   const std::string subject = names.name_of(id);
   const std::string silence = silence_text(quorum.silence(id));
   switch (change.why) {
-    case Why::newcomer_is_silent:
+    case ChangeReason::newcomer_is_silent:
       return "the new voter " + subject + " has been " + silence;
-    case Why::majority_is_silent:
+    case ChangeReason::majority_is_silent:
       return "only " + share_text(quorum) + " voters are responding";
-    case Why::removal_was_asked:
+    case ChangeReason::removal_was_asked:
       return "an operator requested it";
-    case Why::removal_needs_a_voter:
+    case ChangeReason::removal_needs_a_voter:
       return "an operator is removing another voter, and only " + share_text(quorum) +
              " voters are responding";
-    case Why::removal_needs_a_successor:
+    case ChangeReason::removal_needs_a_successor:
       return "an operator is removing the goose, and no other voter can take over";
-    case Why::work_needs_a_successor:
+    case ChangeReason::work_needs_a_successor:
       return "it can run the workload, but the current goose cannot";
-    case Why::pair_is_there:
+    case ChangeReason::pair_is_there:
       return "two more nodes are available, so the cluster is growing to " +
              std::to_string(quorum.size() + 2) + " voters";
-    case Why::number_is_even:
+    case ChangeReason::number_is_even:
       return even_text(quorum.size());
-    case Why::voter_is_silent:
+    case ChangeReason::voter_is_silent:
       return silence + ", and " + even_text(quorum.size());
-    case Why::limit_is_lower:
+    case ChangeReason::limit_is_lower:
       return "there are " + std::to_string(quorum.size()) + " voters, but the limit is " +
              std::to_string(quorum.limit());
-    case Why::lost_disk:
+    case ChangeReason::lost_disk:
       return "a node with a different ID is responding at its address, so " + subject +
              " has probably lost its data directory";
-    case Why::dead_is_replaced:
+    case ChangeReason::dead_is_replaced:
       return silence + ", and another node can take its place";
-    case Why::dead_are_many:
+    case ChangeReason::dead_are_many:
       return silence + "; another voter is also down, and no replacement nodes are available";
-    case Why::dead_leaves_even:
+    case ChangeReason::dead_leaves_even:
       return silence +
              ", and no node can take its place; removing it restores an odd number of voters";
-    case Why::host_is_fatal:
+    case ChangeReason::host_is_fatal:
       return silence +
              ", and keeping it as a voter would reduce the number of host failures that the "
              "cluster can survive";
-    case Why::vote_moves:
+    case ChangeReason::vote_moves:
       return move_text(quorum, id, names);
-    case Why::address_is_new:
+    case ChangeReason::address_is_new:
       return "the node is now responding at the new address";
   }
   std::unreachable();
@@ -116,7 +116,7 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
 
 }  // namespace
 
-std::string_view to_text(Why why) {
+std::string_view to_text(ChangeReason why) {
   // The enumerators' names, in declaration order.
   static constexpr std::array words{"newcomer_is_silent",
                                     "majority_is_silent",
@@ -135,12 +135,12 @@ std::string_view to_text(Why why) {
                                     "host_is_fatal",
                                     "vote_moves",
                                     "address_is_new"};
-  static_assert(words.size() == std::to_underlying(Why::address_is_new) + 1);
+  static_assert(words.size() == std::to_underlying(ChangeReason::address_is_new) + 1);
   return words.at(static_cast<std::size_t>(why));
 }
 
 std::string to_text(const Reconciliation& change, const Configuration& config,
-                    const LeaderView& leader_view, const Names& names) {
+                    const LeaderView& leader_view, const NodeNamer& names) {
   const Quorum quorum{config, leader_view};
   const NodeId id = subject_of(change.edit, quorum, leader_view);
   return change_text(change.edit, names.name_of(id)) + ": " +

@@ -21,7 +21,7 @@ struct GrantAuthority {
   /// until the core's next step.
   std::span<const DisabledName> disabled{};
   /// When the goose sent the newest heartbeat that a quorum has acknowledged.
-  Instant confirmed{};
+  Instant confirmed_at{};
 };
 
 /// Returns this node's current authority to grant names. None: it is not the goose, or a quorum has

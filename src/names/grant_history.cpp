@@ -15,8 +15,8 @@ namespace duckduckgoose::names {
 void GrantHistory::on_heartbeat(Term term, Round round, bool cautious, Instant promised_until,
                                 bool is_outdated) {
   promised_until_ = std::max(promised_until_, promised_until);
-  if (std::pair{term, round} >= newest_) {
-    newest_ = {term, round};
+  if (std::pair{term, round} >= newest_heartbeat_) {
+    newest_heartbeat_ = {term, round};
     is_cautious_ = cautious;
   }
   if (is_outdated) is_cautious_ = true;
@@ -39,10 +39,10 @@ std::optional<Duration> GrantHistory::grants_left(Instant now, Duration promise)
 }
 
 void GrantHistory::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
-  if (std::exchange(election_, term) != term) reports_.clear();
+  if (std::exchange(election_term_, term) != term) reported_ends_.clear();
   // No new goose waits longer than this, and the limit keeps the sum from overflowing.
   constexpr Duration longest = grant_length(promise_max);
-  reports_[voter] = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
+  reported_ends_[voter] = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
 }
 
 std::optional<Instant> GrantHistory::grants_end(Instant now, Duration promise, Term term,
@@ -53,8 +53,9 @@ std::optional<Instant> GrantHistory::grants_end(Instant now, Duration promise, T
   Instant end = now + *own;
   for (const NodeId voter : electors) {
     if (voter == self) continue;
-    const auto report = reports_.find(voter);
-    if (term != election_ || report == reports_.end() || !report->second) return std::nullopt;
+    const auto report = reported_ends_.find(voter);
+    if (term != election_term_ || report == reported_ends_.end() || !report->second)
+      return std::nullopt;
     end = std::max(end, *report->second);
   }
   return end;

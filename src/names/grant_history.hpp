@@ -39,14 +39,16 @@ class GrantHistory {
                                                   NodeId self) const;
 
   /// All members that determine the result of grants_left().
-  [[nodiscard]] auto state() const { return std::tie(newest_, is_cautious_, promised_until_); }
+  [[nodiscard]] auto state() const {
+    return std::tie(newest_heartbeat_, is_cautious_, promised_until_);
+  }
 
  private:
-  std::pair<Term, Round> newest_;  ///< The newest heartbeat so far.
-  bool is_cautious_ = true;        ///< That heartbeat's flag, or true if there was none.
-  Instant promised_until_;         ///< The end of the last promise, even if it was released early.
-  Term election_;                  ///< The term in which `reports_` were made.
-  std::map<NodeId, std::optional<Instant>> reports_;  ///< When the grants expire, by voter.
+  std::pair<Term, Round> newest_heartbeat_;  ///< The newest heartbeat so far.
+  bool is_cautious_ = true;                  ///< That heartbeat's flag, or true if there was none.
+  Instant promised_until_;  ///< The end of the last promise, even if it was released early.
+  Term election_term_;      ///< The term in which `reported_ends_` were made.
+  std::map<NodeId, std::optional<Instant>> reported_ends_;  ///< When the grants expire, by voter.
 };
 
 }  // namespace duckduckgoose::names

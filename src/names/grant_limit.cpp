@@ -30,12 +30,12 @@ void GrantLimit::require_caution(Instant now, Duration promise) {
   lingers_until_ = std::max(lingers_until_, cautious_until_);
 }
 
-void GrantLimit::follow(Instant now, const GrantAuthority& authority) {
+void GrantLimit::update_lease(Instant now, const GrantAuthority& authority) {
   lease_end_ = authority.lease_end;
-  has_warned_ = is_cautious(now) && authority.confirmed > cautious_since_;
+  has_warned_ = is_cautious(now) && authority.confirmed_at > cautious_since_;
 }
 
-Duration GrantLimit::lasts(Instant now, Duration promise) const {
+Duration GrantLimit::grant_duration(Instant now, Duration promise) const {
   if (has_warned_) return grant_length(promise);
   return std::min(grant_length(promise), lease_end_ - now + grant_overhang(promise));
 }

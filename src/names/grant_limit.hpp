@@ -33,7 +33,7 @@ class GrantLimit {
   /// Records that a node holds or wants a grant that requires cautious heartbeats.
   void require_caution(Instant now, Duration promise);
   /// Records the state of the goose's lease. Call it before each response.
-  void follow(Instant now, const GrantAuthority& authority);
+  void update_lease(Instant now, const GrantAuthority& authority);
 
   /// The flag for a heartbeat that is sent at `now`.
   [[nodiscard]] bool is_cautious(Instant now) const { return now < cautious_until_; }
@@ -43,7 +43,7 @@ class GrantLimit {
   /// (Grant::late).
   [[nodiscard]] bool might_linger(Instant now) const { return now < lingers_until_; }
   /// The length of a grant that is made at `now`.
-  [[nodiscard]] Duration lasts(Instant now, Duration promise) const;
+  [[nodiscard]] Duration grant_duration(Instant now, Duration promise) const;
 
   [[nodiscard]] auto state() const {
     return std::tie(cautious_since_, cautious_until_, lingers_until_, lease_end_, has_warned_);

@@ -13,7 +13,7 @@ bool is_letter_or_digit(char c) {
 
 }  // namespace
 
-bool is_name(std::string_view text) {
+bool is_valid_name(std::string_view text) {
   return !text.empty() && text.size() <= name_bytes_max && is_letter_or_digit(text.front()) &&
          std::ranges::all_of(text, [](char c) {
            return is_letter_or_digit(c) || c == '.' || c == '_' || c == '-';

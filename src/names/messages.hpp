@@ -66,7 +66,7 @@ namespace duckduckgoose::names {
 /// '-', and begins with a letter or digit. It therefore needs no escaping in a file name, URL or
 /// systemd unit name, and cannot be mistaken for an option or a hidden file.
 inline constexpr std::size_t name_bytes_max = 64;
-[[nodiscard]] bool is_name(std::string_view text);
+[[nodiscard]] bool is_valid_name(std::string_view text);
 
 /// The maximum number of names that one node's runners can hold or wait for.
 inline constexpr std::size_t names_max = 256;
@@ -106,7 +106,7 @@ enum class ClaimState {
   over
 };
 
-[[nodiscard]] constexpr bool has_name(ClaimState is) {
+[[nodiscard]] constexpr bool holds_name(ClaimState is) {
   return is == ClaimState::runs || is == ClaimState::leaves;
 }
 
@@ -127,7 +127,7 @@ enum class CarrierState : std::uint8_t {
 
 /// The worst link state that the target of a planned move can have, given that the service's
 /// current machine has the link state `from`.
-[[nodiscard]] constexpr CarrierState worst_target(CarrierState from) {
+[[nodiscard]] constexpr CarrierState worst_target_link(CarrierState from) {
   return is_down(from) ? CarrierState::down : CarrierState::just_up;
 }
 

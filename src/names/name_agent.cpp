@@ -20,8 +20,8 @@ std::uint64_t first_number(std::uint64_t starts) {
 NameAgent::NameAgent(const Options& options, Instant now)
     : cluster_(options.cluster),
       promise_(options.promise),
-      started_(now),
-      number_(first_number(options.starts)),
+      started_at_(now),
+      last_number_(first_number(options.starts)),
       sent_at_(now),
       frames_since_(now) {}
 
@@ -52,16 +52,16 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   if (entry->runners.front().id != runner) {
     // Handles the case where a dead runner's keeper confirms the stop while another runner is
     // already waiting.
-    const bool has_ended = !has_name(request.is) && request.token == entry->token;
-    if (entry->turn == TurnState::alone && has_ended) confirm_stop(now, *entry);
+    const bool has_ended = !holds_name(request.is) && request.token == entry->token;
+    if (entry->turn == TurnState::orphaned && has_ended) confirm_stop(now, *entry);
     return response;
   }
-  entry->heard = now;
+  entry->last_request_at = now;
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
   const bool keeps_vip = entry->runners.front().has_vip && !request.frees_vip;
   entry->keeps_vip_after =
-      keeps_vip ? std::optional{entry->keeps_vip_after.value_or(number_)} : std::nullopt;
+      keeps_vip ? std::optional{entry->keeps_vip_after.value_or(last_number_)} : std::nullopt;
   entry->stop = request.stop;
   entry->failed = request.failed;
   entry->delay = entry->runners.front().delay;
@@ -72,10 +72,10 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
     if (entry->turn == TurnState::runs) end_turn(now, *entry);
     return response;
   }
-  if (has_name(request.is)) {
-    if (entry->turn == TurnState::alone && request.token == entry->token)
+  if (holds_name(request.is)) {
+    if (entry->turn == TurnState::orphaned && request.token == entry->token)
       entry->turn = TurnState::runs;
-    if (entry->turn == TurnState::none) rejoin(*entry, request);
+    if (entry->turn == TurnState::none) adopt_turn(*entry, request);
     if (entry->turn != TurnState::runs || request.token != entry->token) return response;
   } else {
     // The runner has killed all processes of that turn.
@@ -86,7 +86,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
     const bool never_began = entry->turn == TurnState::offered || entry->turn == TurnState::runs;
     if (request.is == ClaimState::over && never_began) confirm_stop(now, *entry);
     if (request.is == ClaimState::over || entry->turn == TurnState::none ||
-        entry->turn == TurnState::alone)
+        entry->turn == TurnState::orphaned)
       return response;
     entry->turn = TurnState::runs;
   }
@@ -105,7 +105,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
 /// Adopts a command that kept running while this node restarted. Its grant remains valid, and this
 /// node must ask the goose to renew it before it expires. The holds granted before the restart are
 /// unknown, so the end of this turn is not reported until all of them are certain to have expired.
-void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
+void NameAgent::adopt_turn(Entry& entry, const RunnerRequest& request) {
   const Entry::AttachedRunner& runner = entry.runners.front();
   // The runner read this node's hello before sending the request, so it measured `left` after
   // `attached_at`.
@@ -113,18 +113,18 @@ void NameAgent::rejoin(Entry& entry, const RunnerRequest& request) {
   const Instant until = runner.attached_at + minus_clock_drift(left);
   const bool is_ours =
       request.cluster_id == cluster_ && request.token && *request.token > entry.token;
-  if (!is_ours || until <= entry.heard) return;
+  if (!is_ours || until <= entry.last_request_at) return;
   entry.turn = TurnState::runs;
   entry.token = *request.token;
   entry.until = until;
   entry.is_over = entry.is_stopped = entry.is_inherited = false;
-  entry.held_until = started_ + grant_length(promise_);
+  entry.held_until = started_at_ + grant_length(promise_);
 }
 
 void NameAgent::end_turn(Instant now, Entry& entry) {
   entry.turn = TurnState::none;
   entry.is_over = true;
-  entry.ended = now;
+  entry.ended_at = now;
   entry.must_end = false;
 }
 
@@ -143,7 +143,7 @@ void NameAgent::inherit_stop(Instant now, Entry& entry, const RunnerRequest& req
   if (entry.delay == Duration{0} || entry.turn != TurnState::none || !is_news) return;
   entry.token = *request.token;
   entry.is_inherited = true;
-  entry.held_until = std::max(entry.held_until, started_ + grant_length(promise_));
+  entry.held_until = std::max(entry.held_until, started_at_ + grant_length(promise_));
   confirm_stop(now, entry);
 }
 
@@ -156,7 +156,7 @@ void NameAgent::detach(Instant now, RunnerId runner) {
   std::erase_if(entry->runners, [runner](const auto& it) { return it.id == runner; });
   if (!was_first) return;
   if (entry->turn == TurnState::offered) confirm_stop(now, *entry);  // its runner never knew
-  if (entry->turn == TurnState::runs) entry->turn = TurnState::alone;
+  if (entry->turn == TurnState::runs) entry->turn = TurnState::orphaned;
   entry->is = ClaimState::over;
   entry->blocks = false;
   if (!entry->runners.empty()) to_wake_.push_back(entry->runners.front().id);
@@ -165,8 +165,8 @@ void NameAgent::detach(Instant now, RunnerId runner) {
 /// True if the entry can be dropped. An entry is kept for a while because a late response might
 /// still carry the last turn's token, which must not be accepted again. After a hold, the goose
 /// must also still be told that the turn has ended.
-bool NameAgent::is_done(Instant now, const Entry& entry) const {
-  const Instant until = std::max(entry.ended + grant_length(promise_), entry.held_until);
+bool NameAgent::can_drop(Instant now, const Entry& entry) const {
+  const Instant until = std::max(entry.ended_at + grant_length(promise_), entry.held_until);
   return entry.runners.empty() && entry.turn == TurnState::none && (!entry.is_over || now >= until);
 }
 
@@ -175,7 +175,7 @@ void NameAgent::expire(Instant now) {
   bool may_forget = false;
   for (auto& [name, entry] : entries_) {
     // A runner that does not pick up its grant is considered hung. It can ask again later.
-    const bool hangs = entry.turn == TurnState::offered && now >= entry.offered + promise_;
+    const bool hangs = entry.turn == TurnState::offered && now >= entry.first_granted_at + promise_;
     if (hangs) entry.is = ClaimState::over;
     if (entry.turn == TurnState::offered && (hangs || now >= entry.until)) confirm_stop(now, entry);
     // The runner kills the command by the time the grant expires, unless there is a takeover delay.
@@ -184,10 +184,10 @@ void NameAgent::expire(Instant now) {
       entry.is_end_deferred = false;
       if (entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     }
-    may_forget = may_forget || is_done(now, entry);
+    may_forget = may_forget || can_drop(now, entry);
   }
   if (!may_forget || !is_confirmed_ || sent_claims_ != claims(now)) return;
-  std::erase_if(entries_, [&](const auto& it) { return is_done(now, it.second); });
+  std::erase_if(entries_, [&](const auto& it) { return can_drop(now, it.second); });
 }
 
 /// The claim that this node sends to the goose for a name. None: there is nothing to report.
@@ -205,20 +205,20 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   Claim claim{.name = name, .priority = priority, .delay = entry.delay};
   if (entry.turn == TurnState::runs) {
     // A hung runner must lose the name, so stop renewing it.
-    if (now >= entry.heard + grant_length(promise_)) return {};
+    if (now >= entry.last_request_at + grant_length(promise_)) return {};
     claim.is =
         entry.is == ClaimState::leaves || is_cordoned_ ? ClaimState::leaves : ClaimState::runs;
     claim.token = entry.token;
     claim.frees_vip = entry.frees_vip;
     claim.stop = entry.stop;
-    claim.failed = entry.failed && has_name(entry.is);  // Ignore a failure from before this turn.
+    claim.failed = entry.failed && holds_name(entry.is);  // Ignore a failure from before this turn.
     claim.link = entry.link;
     claim.keeps_vip = entry.keeps_vip_after.has_value();
     claim.cordoned = is_cordoned_ && entry.is != ClaimState::leaves && !claim.failed;
     return claim;
   }
   const bool is_held = now < entry.held_until;
-  if (entry.turn == TurnState::alone || (is_held && !entry.is_inherited)) return {};
+  if (entry.turn == TurnState::orphaned || (is_held && !entry.is_inherited)) return {};
   if (entry.is_over && !is_held) {
     claim.token = entry.token;
     claim.stopped = entry.is_stopped;
@@ -251,31 +251,31 @@ std::optional<RenewRequest> NameAgent::request(Instant now, Term term, Transport
     sent_claims_.clear();
     is_confirmed_ = true;
     claims_request_ = 0;
-    unanswered_ = 0;
+    unanswered_count_ = 0;
   }
   std::vector<Claim> list = claims(now);
   if (list.empty() && sent_claims_.empty() && is_confirmed_) return {};
-  RenewRequest request{.number = ++number_, .term = term};
-  const bool knows = is_confirmed_ && claims_request_ != 0 && unanswered_ < unanswered_max;
+  RenewRequest request{.number = ++last_number_, .term = term};
+  const bool knows = is_confirmed_ && claims_request_ != 0 && unanswered_count_ < unanswered_max;
   if (knows && list == sent_claims_) {
     request.as = claims_request_;
   } else {
     sent_claims_ = list;
-    claims_request_ = number_;
+    claims_request_ = last_number_;
     is_confirmed_ = false;
     request.list = std::move(list);
   }
-  ++unanswered_;
-  sent_requests_.push_back({number_, now});
+  ++unanswered_count_;
+  sent_requests_.push_back({last_number_, now});
   if (sent_requests_.size() > sent_requests_max) sent_requests_.pop_front();
   sent_at_ = now;
   transport_ = transport;
   if (transport == Transport::own_frame) {
     if (now >= frames_since_ + promise_ / 10) {
       frames_since_ = now;
-      frames_ = 0;
+      frame_count_ = 0;
     }
-    ++frames_;
+    ++frame_count_;
   }
   return request;
 }
@@ -286,7 +286,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
   if (asked == sent_requests_.end()) return;
   if (claims_request_ != 0 && response.number >= claims_request_) {
     is_confirmed_ = true;
-    unanswered_ = 0;
+    unanswered_count_ = 0;
   }
   promise_ = response.promise > Duration{0} ? response.promise : response.lasts / 2;
   const Instant until = asked->at + minus_clock_drift(response.lasts);
@@ -301,7 +301,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
     if (entry.turn == TurnState::none && grant.token > entry.token && is_informed) {
       entry = {.runners = entry.runners,
                .is = entry.is,
-               .heard = entry.heard,
+               .last_request_at = entry.last_request_at,
                .delay = entry.delay,
                .blocks = entry.blocks,
                .link = entry.link,
@@ -309,7 +309,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
                .keeps_vip_after = entry.keeps_vip_after};
       entry.turn = TurnState::offered;
       entry.token = grant.token;
-      entry.offered = now;
+      entry.first_granted_at = now;
       entry.late = grant.late;
       if (entry.is == ClaimState::waits) to_wake_.push_back(entry.runners.front().id);
       if (entry.is != ClaimState::waits) confirm_stop(now, entry);  // it no longer wants the name
@@ -339,8 +339,8 @@ Duration NameAgent::request_interval() const {
 }
 
 /// The earliest time at which the rate limit allows another separate frame.
-Instant NameAgent::next_frame(Instant now) const {
-  return frames_ < frames_max ? now : std::max(now, frames_since_ + promise_ / 10);
+Instant NameAgent::next_frame_at(Instant now) const {
+  return frame_count_ < frames_max ? now : std::max(now, frames_since_ + promise_ / 10);
 }
 
 NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
@@ -352,7 +352,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   };
   for (const auto& [name, entry] : entries_) {
     if (entry.turn != TurnState::none) wake_at(entry.until);
-    if (entry.turn == TurnState::offered) wake_at(entry.offered + promise_);
+    if (entry.turn == TurnState::offered) wake_at(entry.first_granted_at + promise_);
     if (entry.held_until > now) wake_at(entry.held_until);
   }
   if (!term) return effects;
@@ -360,7 +360,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   const bool is_known = *term == term_ ? list == sent_claims_ : list.empty();
   const bool is_done = is_confirmed_ || *term != term_;
   if (is_known && list.empty() && is_done) return effects;
-  const Instant next = next_frame(now);
+  const Instant next = next_frame_at(now);
   effects.must_send = (!is_known && next <= now) || now >= sent_at_ + request_interval();
   if (!is_known) wake_at(next > now ? next : now + request_interval());
   wake_at(std::max(now, sent_at_) + request_interval());

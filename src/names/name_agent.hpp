@@ -14,7 +14,7 @@
 namespace duckduckgoose::names {
 
 /// Identifies one connection from a runner to its node. IDs are never reused.
-using RunnerId = Strong<struct RunnerTag>;
+using RunnerId = StrongInt<struct RunnerTag>;
 
 /// The node's side of granting names (services). The agent requests names from the goose on behalf
 /// of all local runners, and tells each runner how long that runner holds its name. The agent
@@ -82,7 +82,7 @@ class NameAgent {
     offered,
     runs,  ///< The runner knows that it holds the name.
     /// The runner has disconnected. Its command might still be running.
-    alone
+    orphaned
   };
   /// This node process's view of one name.
   struct Entry {
@@ -100,7 +100,7 @@ class NameAgent {
     /// The state that the oldest runner reported in its last request.
     ClaimState is = ClaimState::over;
     /// When the oldest runner sent its last request.
-    Instant heard{};
+    Instant last_request_at{};
     TurnState turn = TurnState::none;
     /// The token under which this node process holds or last held the name. A grant with a lower
     /// token is ignored (docs/protocol.md, rule N7).
@@ -108,7 +108,7 @@ class NameAgent {
     /// When the grant expires, by this node's clock. The command can run until then.
     Instant until{};
     /// When the goose's first grant under `token` arrived.
-    Instant offered{};
+    Instant first_granted_at{};
     /// The previous holder timed out, and might still have the virtual IP (Grant::late).
     bool late = false;
     bool frees_vip = false;  ///< The service's virtual IPs are blocked when the grant expires.
@@ -128,7 +128,7 @@ class NameAgent {
     bool is_stopped = false;  ///< The stop of the turn `token` is confirmed (see Claim::stopped).
     /// The turn `token` belonged to an earlier run of this node. This run only learned of its end.
     bool is_inherited = false;
-    Instant ended{};  ///< When the node learned that the turn `token` had ended.
+    Instant ended_at{};  ///< When the node learned that the turn `token` had ended.
     /// When the reservation made by hold() expires. Until then, the node does not tell the goose
     /// that the name is free.
     Instant held_until{};
@@ -151,8 +151,8 @@ class NameAgent {
   /// All members that determine the agent's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
-    return std::tie(entries_, sent_requests_, number_, term_, sent_claims_, claims_request_,
-                    is_confirmed_, unanswered_, is_cordoned_, to_wake_);
+    return std::tie(entries_, sent_requests_, last_number_, term_, sent_claims_, claims_request_,
+                    is_confirmed_, unanswered_count_, is_cordoned_, to_wake_);
   }
 
   /// How many sent requests the agent remembers. A response to an older one is ignored.
@@ -166,27 +166,27 @@ class NameAgent {
 
  private:
   void expire(Instant now);
-  [[nodiscard]] bool is_done(Instant now, const Entry& entry) const;
+  [[nodiscard]] bool can_drop(Instant now, const Entry& entry) const;
   static void end_turn(Instant now, Entry& entry);
   static void confirm_stop(Instant now, Entry& entry);
   void inherit_stop(Instant now, Entry& entry, const RunnerRequest& request) const;
   [[nodiscard]] Entry* entry_of(RunnerId runner);
-  void rejoin(Entry& entry, const RunnerRequest& request);
+  void adopt_turn(Entry& entry, const RunnerRequest& request);
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,
                                               const Entry& entry) const;
   [[nodiscard]] std::vector<Claim> claims(Instant now) const;
   [[nodiscard]] bool has_names() const;
   [[nodiscard]] Duration request_interval() const;
-  [[nodiscard]] Instant next_frame(Instant now) const;
+  [[nodiscard]] Instant next_frame_at(Instant now) const;
 
   ClusterId cluster_;
   Duration promise_;
-  Instant started_;
+  Instant started_at_;
   std::map<std::string, Entry> entries_;
   std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::wakeups.
 
   std::deque<SentRequest> sent_requests_;  ///< The most recent requests, in ascending order.
-  std::uint64_t number_;                   ///< The number of the last request.
+  std::uint64_t last_number_;              ///< The number of the last request.
   Instant sent_at_;
   Transport transport_ = Transport::heartbeat;  ///< How the last request was sent.
   Term term_;                                   ///< The term in which the last request was sent.
@@ -196,13 +196,13 @@ class NameAgent {
   std::uint64_t claims_request_ = 0;
   /// The goose has responded to the request `claims_request_`, or to a later one.
   bool is_confirmed_ = true;
-  int unanswered_ = 0;  ///< The number of requests since the last response.
+  int unanswered_count_ = 0;  ///< The number of requests since the last response.
   bool is_cordoned_ = false;
 
   // These are used only for rate limiting, so they are not part of state().
   Instant frames_since_;  ///< The start of the current window for `frames_max`.
   /// The number of frames sent since `frames_since_`.
-  int frames_ = 0;
+  int frame_count_ = 0;
 };
 
 }  // namespace duckduckgoose::names

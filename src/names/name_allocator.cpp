@@ -20,9 +20,9 @@ NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now
                              const EarlierGrants& earlier)
     : tenure_(tenure),
       promise_(promise),
-      wait_until_(earliest_grant_at(now, promise, earlier)),
+      initial_wait_end_(earliest_grant_at(now, promise, earlier)),
       limit_(now, promise, earlier),
-      is_first_(earlier.is_first_goose) {}
+      is_first_goose_(earlier.is_first_goose) {}
 
 /// The node's claim for this name, or null.
 const Claim* NameAllocator::find_claim(const Node& node, const std::string& name) {
@@ -31,13 +31,13 @@ const Claim* NameAllocator::find_claim(const Node& node, const std::string& name
 }
 
 void NameAllocator::on_request(Instant now, const Incarnation& from, const RenewRequest& request,
-                               Transport transport, bool is_older) {
+                               Transport transport, bool speaks_only_v1) {
   if (request.term != tenure_.term) return;
   if (nodes_.size() == nodes_max) {
     // Replaced nodes return under new IDs. A node that has been silent this long holds no names.
     const Instant oldest = now - 2 * grant_length(promise_max_with_names);
     std::erase_if(nodes_, [oldest](const auto& it) {
-      return it.second.heard < (it.second.blocks.empty() ? oldest : oldest - delay_max);
+      return it.second.last_request_at < (it.second.blocks.empty() ? oldest : oldest - delay_max);
     });
   }
   const auto known = nodes_.find(from.id);
@@ -48,7 +48,7 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   if (request.as && (!is_known || known->second.list_number != *request.as)) return;
 
   Node& node = nodes_[from.id];
-  const bool was_away = !is_known || !is_awake(now, node);
+  const bool was_away = !is_known || !is_responsive(now, node);
   if (!request.as) {
     node.list = request.list;
     for (Claim& claim : node.list) claim.delay = std::min(claim.delay, delay_max);
@@ -56,20 +56,20 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   }
   node.who = from;
   node.number = request.number;
-  node.heard = now;
+  node.last_request_at = now;
   node.transport = transport;
-  node.is_older = is_older;
+  node.speaks_only_v1 = speaks_only_v1;
   node.has_request = true;
   node.is_urgent = node.is_urgent || transport == Transport::own_frame;
   if (!request.as || was_away) is_dirty_ = true;
   apply_claims(now, node);
-  note_risks(now, node);
+  update_caution(now, node);
 }
 
 /// Keeps the heartbeats cautious while `node` holds or wants a name that requires it (N15).
-void NameAllocator::note_risks(Instant now, const Node& node) {
+void NameAllocator::update_caution(Instant now, const Node& node) {
   const bool is_risky = std::ranges::any_of(node.list, [&](const Claim& it) {
-    return it.is != ClaimState::over && (node.is_older || it.keeps_vip);
+    return it.is != ClaimState::over && (node.speaks_only_v1 || it.keeps_vip);
   });
   if (is_risky) limit_.require_caution(now, promise_);
 }
@@ -77,12 +77,12 @@ void NameAllocator::note_risks(Instant now, const Node& node) {
 /// A node that runs an older version computes the promise as half of the grant's length, so it gets
 /// either a full-length grant or no response.
 bool NameAllocator::can_respond(Instant now, const Node& node) const {
-  return !node.is_older || lasts(now) == grant();
+  return !node.speaks_only_v1 || grant_duration(now) == full_grant_length();
 }
 
 /// A turn that might leave a virtual IP behind starts only once a quorum has been warned (N15).
 bool NameAllocator::can_start(const Node& node, const Claim& claim) const {
-  return limit_.has_warned() || !(node.is_older || claim.keeps_vip);
+  return limit_.has_warned() || !(node.speaks_only_v1 || claim.keeps_vip);
 }
 
 /// Reconciles a node's claims with this goose's table.
@@ -94,7 +94,7 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
     if (known == entries_.end()) {
       // A holder from an earlier tenure keeps its name (N4). Once the new goose's initial wait is
       // over, that holder's grant has expired and the name might already have gone to another node.
-      const bool goes_on = has_name(claim.is) && claim.token && now < wait_until_;
+      const bool goes_on = holds_name(claim.is) && claim.token && now < initial_wait_end_;
       if (goes_on) {
         entries_[claim.name] = {.holder = node.who,
                                 .token = *claim.token,
@@ -102,9 +102,9 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
                                 .since = now,
                                 .frees_vip = claim.frees_vip,
                                 .delay = claim.delay,
-                                .grant = grant()};
+                                .full_grant_length = full_grant_length()};
         node.is_urgent = true;  // its grant might expire before the next heartbeat
-        ++changes_;
+        ++change_count_;
       }
       continue;
     }
@@ -112,7 +112,7 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
     const bool is_its = (entry.holder ? entry.holder->id : entry.stopping) == node.who.id;
     if (!is_its || claim.token != entry.token) continue;
     entry.delay = std::max(entry.delay, claim.delay);
-    if (!has_name(claim.is)) {
+    if (!holds_name(claim.is)) {
       apply_turn_end(now, node.who.id, claim, entry);
     } else if (entry.holder) {
       entry.holder = node.who;  // the node might have restarted while its command kept running
@@ -141,14 +141,14 @@ void NameAllocator::apply_turn_end(Instant now, NodeId from, const Claim& claim,
   if (!is_confirmed && delay_of(now, claim.name) > Duration{0}) return begin_delay(entry);
   // If a runner dies together with its keeper, its node reports the end of the turn only when the
   // grant expires. Whatever the turn set up might still be in place.
-  const bool ran_out = entry.until - now < entry.grant / 2;
+  const bool ran_out = entry.until - now < entry.full_grant_length / 2;
   entry = {.until = now + grant_length(promise_),
            .late = ran_out && !entry.frees_vip,
-           .left = from,
+           .given_up_by = from,
            .successor = entry.successor,
            .delay = entry.delay};
   is_dirty_ = true;
-  ++changes_;
+  ++change_count_;
 }
 
 /// The longest takeover delay reported by the last holder or any live node (N10).
@@ -156,7 +156,7 @@ Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
   const auto known = entries_.find(name);
   Duration delay = known == entries_.end() ? Duration{0} : known->second.delay;
   for (const Node& node : nodes_ | std::views::values) {
-    const Claim* const claim = is_awake(now, node) ? find_claim(node, name) : nullptr;
+    const Claim* const claim = is_responsive(now, node) ? find_claim(node, name) : nullptr;
     if (claim != nullptr) delay = std::max(delay, claim->delay);
   }
   return delay;
@@ -165,7 +165,7 @@ Duration NameAllocator::delay_of(Instant now, const std::string& name) const {
 /// The time by which the entry's turn is certain to have stopped, even if its node does not
 /// respond.
 Instant NameAllocator::stopped_by(Instant now, const std::string& name, const Entry& entry) const {
-  return std::max(entry.until, wait_until_) + delay_of(now, name);
+  return std::max(entry.until, initial_wait_end_) + delay_of(now, name);
 }
 
 Instant NameAllocator::blocked_until(const std::string& name) const {
@@ -181,15 +181,15 @@ Instant NameAllocator::blocked_until(const std::string& name) const {
 Instant NameAllocator::free_at(Instant now, const std::string& name) const {
   const Instant blocked = blocked_until(name);
   const auto known = entries_.find(name);
-  if (known == entries_.end()) return std::max(blocked, wait_until_ + delay_of(now, name));
+  if (known == entries_.end()) return std::max(blocked, initial_wait_end_ + delay_of(now, name));
   return known->second.stopping ? std::max(blocked, stopped_by(now, name, known->second)) : blocked;
 }
 
-/// Drops expired entries. Their names are free, or become free at `wait_until_`. If the holder
-/// cannot have left a virtual IP behind, that fact is kept for the next holder.
+/// Drops expired entries. Their names are free, or become free at `initial_wait_end_`. If the
+/// holder cannot have left a virtual IP behind, that fact is kept for the next holder.
 void NameAllocator::drop_expired(Instant now) {
-  if (now < wait_until_) return;
-  if (std::exchange(is_waiting_, false)) is_dirty_ = true;
+  if (now < initial_wait_end_) return;
+  if (std::exchange(is_in_initial_wait_, false)) is_dirty_ = true;
   const auto has_ended = [&](const auto& it) {
     return it.second.until <= now && stopped_by(now, it.first, it.second) <= now;
   };
@@ -212,14 +212,14 @@ bool NameAllocator::accept_authority(Instant now, const std::optional<GrantAutho
     version_ = authority->version;
     tokens_issued_ = 0;
   }
-  note_disabled(authority->disabled);
-  note_last_holders();
-  limit_.follow(now, *authority);
+  update_disabled(authority->disabled);
+  update_last_holders();
+  limit_.update_lease(now, *authority);
   return promise_ <= promise_max_with_names;
 }
 
 /// Notifies the holder of a newly disabled name immediately, and grants a newly enabled name.
-void NameAllocator::note_disabled(std::span<const DisabledName> disabled) {
+void NameAllocator::update_disabled(std::span<const DisabledName> disabled) {
   if (std::ranges::equal(disabled_, disabled, {}, {}, &DisabledName::name)) return;
   disabled_.clear();
   for (const DisabledName& it : disabled) {
@@ -243,7 +243,7 @@ bool NameAllocator::has_stopped(Instant now, const std::optional<GrantAuthority>
   const auto disabled = std::ranges::find(authority->disabled, name, &DisabledName::name);
   if (disabled == authority->disabled.end() || now < free_at(now, name)) return false;
   const auto known = entries_.find(name);
-  if (known == entries_.end()) return now >= wait_until_ + disabled->delay;
+  if (known == entries_.end()) return now >= initial_wait_end_ + disabled->delay;
   return !known->second.holder;
 }
 
@@ -260,22 +260,22 @@ std::optional<RenewResponse> NameAllocator::response(Instant now,
 RenewResponse NameAllocator::response(Instant now, Node& node) {
   node.has_request = false;
   node.is_urgent = false;
-  RenewResponse response{.number = node.number, .lasts = lasts(now)};
-  if (response.lasts < grant()) response.promise = shorter_promise_.value_or(promise_);
-  note_risks(now, node);
+  RenewResponse response{.number = node.number, .lasts = grant_duration(now)};
+  if (response.lasts < full_grant_length()) response.promise = shorter_promise_.value_or(promise_);
+  update_caution(now, node);
   for (const Claim& claim : node.list) {
     const auto known = entries_.find(claim.name);
     if (known == entries_.end() || claim.is == ClaimState::over) continue;
     Entry& entry = known->second;
     // The name might have been granted to an earlier run of this node, and used by it. This run
     // therefore gets it only if it reports that the command is running (N7).
-    if (entry.holder != node.who || (has_name(claim.is) && claim.token != entry.token)) continue;
-    if (!has_name(claim.is) && !can_start(node, claim)) continue;
-    if (now + response.lasts >= entry.until) entry.grant = grant();
+    if (entry.holder != node.who || (holds_name(claim.is) && claim.token != entry.token)) continue;
+    if (!holds_name(claim.is) && !can_start(node, claim)) continue;
+    if (now + response.lasts >= entry.until) entry.full_grant_length = full_grant_length();
     entry.until = std::max(entry.until, now + response.lasts);
     entry.is_granted = true;
     response.yours.push_back({claim.name, entry.token, entry.late});
-    const bool must_end = entry.moves || is_disabled(claim.name);
+    const bool must_end = entry.must_move || is_disabled(claim.name);
     if (!must_end && !must_yield(now, claim, node.who.id)) continue;
     response.end.push_back(claim.name);
     // If the name was re-enabled before it had stopped, it is now leaving for another reason.
@@ -284,10 +284,12 @@ RenewResponse NameAllocator::response(Instant now, Node& node) {
   return response;
 }
 
-Duration NameAllocator::grant() const { return grant_length(shorter_promise_.value_or(promise_)); }
+Duration NameAllocator::full_grant_length() const {
+  return grant_length(shorter_promise_.value_or(promise_));
+}
 
-Duration NameAllocator::lasts(Instant now) const {
-  return limit_.lasts(now, shorter_promise_.value_or(promise_));
+Duration NameAllocator::grant_duration(Instant now) const {
+  return limit_.grant_duration(now, shorter_promise_.value_or(promise_));
 }
 
 NameAllocator::Effects NameAllocator::effects(Instant now,
@@ -303,27 +305,27 @@ NameAllocator::Effects NameAllocator::effects(Instant now,
   effects.wake_at = recheck_at_;
   for (auto& [id, node] : nodes_) {
     // Responding to a dead node would only extend its grant.
-    node.is_urgent = node.is_urgent && is_awake(now, node);
+    node.is_urgent = node.is_urgent && is_responsive(now, node);
     if (node.is_urgent && can_respond(now, node))
       effects.responses.push_back({node.who, response(now, node)});
   }
   for (const auto& [name, entry] : entries_) {
     const Instant ends =
-        entry.holder ? std::max(entry.until, wait_until_) : stopped_by(now, name, entry);
+        entry.holder ? std::max(entry.until, initial_wait_end_) : stopped_by(now, name, entry);
     effects.wake_at = std::min(ends, effects.wake_at.value_or(ends));
   }
-  if (has_names() && now < wait_until_)
-    effects.wake_at = std::min(wait_until_, recheck_at_.value_or(wait_until_));
+  if (has_names() && now < initial_wait_end_)
+    effects.wake_at = std::min(initial_wait_end_, recheck_at_.value_or(initial_wait_end_));
   return effects;
 }
 
 /// True if the node has sent a request recently enough to be considered alive. A node that receives
 /// heartbeats sends ten requests per promise. Without heartbeats, a node that is only waiting sends
 /// one per promise.
-bool NameAllocator::is_awake(Instant now, const Node& node) const {
+bool NameAllocator::is_responsive(Instant now, const Node& node) const {
   const Duration silence_max =
       node.transport == Transport::heartbeat ? promise_ / 4 : promise_ * 5 / 4;
-  return now - node.heard <= silence_max;
+  return now - node.last_request_at <= silence_max;
 }
 
 /// The electors report only on grants made by earlier geese. A name that is first requested after
@@ -331,7 +333,7 @@ bool NameAllocator::is_awake(Instant now, const Node& node) const {
 /// using its virtual IP.
 bool NameAllocator::is_late_if_unclaimed(Instant now, const std::string& name) const {
   const Instant without_delay = now - delay_of(now, name);
-  return limit_.might_linger(without_delay) || without_delay > wait_until_ + promise_;
+  return limit_.might_linger(without_delay) || without_delay > initial_wait_end_ + promise_;
 }
 
 /// Grants each free name to a waiting node. Returns false if the tokens have run out.
@@ -348,10 +350,10 @@ bool NameAllocator::grant_free_names(Instant now) {
   for (const std::string& name : wanted) {
     if (is_disabled(name)) continue;
     if (const Instant at = free_at(now, name); now < at) {
-      if (at > wait_until_) recheck_at_ = std::min(at, recheck_at_.value_or(at));
+      if (at > initial_wait_end_) recheck_at_ = std::min(at, recheck_at_.value_or(at));
       continue;
     }
-    Node* const node = choose(now, name);
+    Node* const node = choose_holder(now, name);
     if (node == nullptr) continue;
     if (!can_start(*node, *find_claim(*node, name))) {
       const Instant soon = now + promise_ / (2 * Raft::heartbeats_per_promise);
@@ -372,10 +374,10 @@ bool NameAllocator::grant_free_names(Instant now) {
                       .late = late,
                       .delay = find_claim(*node, name)->delay,
                       .is_granted = true,
-                      .grant = grant()};
+                      .full_grant_length = full_grant_length()};
     last_holders_.erase(name);
     node->is_urgent = true;
-    ++changes_;
+    ++change_count_;
   }
   is_dirty_ = false;
   return true;
@@ -383,15 +385,16 @@ bool NameAllocator::grant_free_names(Instant now) {
 
 std::optional<Duration> NameAllocator::next_promise(Instant now, Duration wanted) {
   shorter_promise_.reset();
-  const bool may_have_names = has_names() || (now < wait_until_ && !is_first_);
+  const bool may_have_names = has_names() || (now < initial_wait_end_ && !is_first_goose_);
   const bool has_grants = may_have_names && promise_ <= promise_max_with_names;
   if (!has_grants) return wanted;
   if (wanted > promise_max_with_names) return {};
   if (wanted >= promise_) return wanted;
   shorter_promise_ = std::max<Duration>(wanted, promise_ / 2);
-  const bool is_over = now >= wait_until_ && std::ranges::all_of(entries_, [&](const auto& it) {
-                         return !it.second.holder || it.second.until <= now + lasts(now);
-                       });
+  const bool is_over =
+      now >= initial_wait_end_ && std::ranges::all_of(entries_, [&](const auto& it) {
+        return !it.second.holder || it.second.until <= now + grant_duration(now);
+      });
   return is_over ? shorter_promise_ : std::nullopt;
 }
 
@@ -403,19 +406,19 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     views[name] = {.holder = entry.holder->id,
                    .token = entry.token,
                    .since = entry.since,
-                   .is_inherited = entry.since < wait_until_,
-                   .free_at = std::max(entry.until, wait_until_),
-                   .leaves = entry.moves};
+                   .is_inherited = entry.since < initial_wait_end_,
+                   .free_at = std::max(entry.until, initial_wait_end_),
+                   .is_moving = entry.must_move};
   }
   for (const auto& [id, node] : nodes_) {
     for (const Claim& claim : node.list) {
       const auto held = views.find(claim.name);
-      if (has_name(claim.is) && held != views.end() && held->second.holder == id) {
-        held->second.leaves = held->second.leaves || must_yield(now, claim, id);
+      if (holds_name(claim.is) && held != views.end() && held->second.holder == id) {
+        held->second.is_moving = held->second.is_moving || must_yield(now, claim, id);
         held->second.stop = claim.stop;
         if (is_down(claim.link)) held->second.links_down.push_back(id);
       }
-      if (claim.blocks && is_awake(now, node)) views[claim.name].blocker = id;
+      if (claim.blocks && is_responsive(now, node)) views[claim.name].blocker = id;
       if (waiting_claim(now, node, claim.name, true) == nullptr) continue;
       View& view = views[claim.name];
       (claim.last_resort ? view.last_resorts : view.waiting).push_back(id);
@@ -429,7 +432,7 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     view.delay = delay_of(now, name);
     if (!view.holder) view.free_at = free_at(now, name);
     if (!view.holder && view.waiting.empty()) view.waiting = view.last_resorts;
-    view.leaves = view.leaves && !view.waiting.empty();
+    view.is_moving = view.is_moving && !view.waiting.empty();
     all.push_back(std::move(view));
   }
   return all;

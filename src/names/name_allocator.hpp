@@ -27,9 +27,9 @@ class NameAllocator {
                 const EarlierGrants& earlier = {});
 
   /// Handles a node's request. A request for another term is ignored (docs/protocol.md, rule N6).
-  /// `is_older`: the node speaks only protocol version 1 (rule N15).
+  /// `speaks_only_v1`: the node speaks only protocol version 1 (rule N15).
   void on_request(Instant now, const Incarnation& from, const RenewRequest& request,
-                  Transport transport, bool is_older = false);
+                  Transport transport, bool speaks_only_v1 = false);
 
   /// Builds the response to the last request from `to`, and renews that node's grants starting at
   /// `now`. The caller must therefore send it immediately or not at all. None: no request has
@@ -58,7 +58,7 @@ class NameAllocator {
   /// The result of an operator's request to move a name.
   enum class MoveResult {
     /// The holder is being asked to stop its command. view() shows when another node has the name.
-    begun,
+    started,
     not_held,
     none_waiting,
     successor_not_waiting,
@@ -107,7 +107,7 @@ class NameAllocator {
     Instant free_at{};
     std::vector<NodeId> waiting{};  ///< The nodes that are waiting for the name, sorted by ID.
     /// Another node gets the name as soon as the holder's command has stopped.
-    bool leaves = false;
+    bool is_moving = false;
     Duration stop{0};   ///< How long the holder's command might take to stop. 0: unknown.
     Duration delay{0};  ///< The name's takeover delay.
     /// The previous holder, until it confirms its stop or the takeover delay elapses.
@@ -125,7 +125,7 @@ class NameAllocator {
   /// The flag for a heartbeat that the goose sends at `now` (docs/protocol.md, rule N15).
   [[nodiscard]] bool is_cautious(Instant now) const { return limit_.is_cautious(now); }
   /// A counter that is incremented whenever a node gets or releases a name.
-  [[nodiscard]] std::uint64_t changes() const { return changes_; }
+  [[nodiscard]] std::uint64_t change_count() const { return change_count_; }
 
   /// The goose's view of one name. A name has no entry if no node has claimed it from this goose,
   /// or if its last grant and its takeover delay have expired.
@@ -145,15 +145,15 @@ class NameAllocator {
     bool late = false;
     bool frees_vip = false;  ///< The holder's virtual IPs are blocked when its grant expires.
     /// The node that has just given up the name. It is ranked last when choosing the next holder.
-    std::optional<NodeId> left{};
-    bool moves = false;  ///< An operator wants the name to move to another node.
+    std::optional<NodeId> given_up_by{};
+    bool must_move = false;  ///< An operator wants the name to move to another node.
     /// The node to which the operator wants to move the name. None: the goose chooses.
     std::optional<NodeId> successor{};
     Duration delay{0};  ///< The longest takeover delay reported by the current or last holder.
     /// This goose has issued or renewed `token` itself (docs/protocol.md, rule N11).
     bool is_granted = false;
     /// The full length of the grant that set `until`. The promise might have changed since.
-    Duration grant{0};
+    Duration full_grant_length{0};
     bool operator==(const Entry&) const = default;
   };
   /// Null: the name has no entry.
@@ -170,12 +170,12 @@ class NameAllocator {
     std::uint64_t list_number = 0;
     /// The claims from the request `list_number`, sorted by name.
     std::vector<Claim> list{};
-    Instant heard{};  ///< When the node's last request arrived.
+    Instant last_request_at{};  ///< When the node's last request arrived.
     /// How the node's last request was sent.
     Transport transport = Transport::heartbeat;
-    bool is_older = false;     ///< The node speaks only protocol version 1.
-    bool has_request = false;  ///< A request has arrived since the last response.
-    bool is_urgent = false;    ///< The next response to the node must not wait for a heartbeat.
+    bool speaks_only_v1 = false;  ///< The node speaks only protocol version 1.
+    bool has_request = false;     ///< A request has arrived since the last response.
+    bool is_urgent = false;       ///< The next response to the node must not wait for a heartbeat.
     /// The names that this node has blocked and for which it has not yet confirmed a stop, each
     /// with the time at which the block expires (docs/protocol.md, rule N12).
     std::map<std::string, Instant> blocks{};
@@ -184,9 +184,9 @@ class NameAllocator {
   /// All members that determine the allocator's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
-    return std::tie(tenure_, entries_, nodes_, wait_until_, version_, tokens_issued_, promise_,
-                    shorter_promise_, is_dirty_, recheck_at_, is_waiting_, disabled_, last_holders_,
-                    limit_);
+    return std::tie(tenure_, entries_, nodes_, initial_wait_end_, version_, tokens_issued_,
+                    promise_, shorter_promise_, is_dirty_, recheck_at_, is_in_initial_wait_,
+                    disabled_, last_holders_, limit_);
   }
 
   /// The maximum number of tokens per configuration version (docs/protocol.md, rule N7).
@@ -203,33 +203,33 @@ class NameAllocator {
   [[nodiscard]] Instant stopped_by(Instant now, const std::string& name, const Entry& entry) const;
   [[nodiscard]] Instant blocked_until(const std::string& name) const;
   [[nodiscard]] bool accept_authority(Instant now, const std::optional<GrantAuthority>& authority);
-  void note_disabled(std::span<const DisabledName> disabled);
-  void note_last_holders();
+  void update_disabled(std::span<const DisabledName> disabled);
+  void update_last_holders();
   [[nodiscard]] bool is_disabled(const std::string& name) const;
   [[nodiscard]] RenewResponse response(Instant now, Node& node);
-  [[nodiscard]] Duration grant() const;
-  [[nodiscard]] Duration lasts(Instant now) const;
+  [[nodiscard]] Duration full_grant_length() const;
+  [[nodiscard]] Duration grant_duration(Instant now) const;
   [[nodiscard]] bool can_respond(Instant now, const Node& node) const;
   [[nodiscard]] bool can_start(const Node& node, const Claim& claim) const;
   [[nodiscard]] bool is_late_if_unclaimed(Instant now, const std::string& name) const;
-  void note_risks(Instant now, const Node& node);
-  [[nodiscard]] bool is_awake(Instant now, const Node& node) const;
+  void update_caution(Instant now, const Node& node);
+  [[nodiscard]] bool is_responsive(Instant now, const Node& node) const;
   [[nodiscard]] static const Claim* find_claim(const Node& node, const std::string& name);
   // name_placement.cpp: which node gets a name, and when a name moves (rule N9).
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
                                            bool or_last_resort = false) const;
-  [[nodiscard]] bool has_other_waiter(Instant now, const std::string& name, NodeId but,
+  [[nodiscard]] bool has_other_waiter(Instant now, const std::string& name, NodeId except,
                                       CarrierState worst = CarrierState::down) const;
   [[nodiscard]] bool must_yield(Instant now, const Claim& claim, NodeId holder) const;
-  [[nodiscard]] Node* choose(Instant now, const std::string& name);
-  [[nodiscard]] std::ptrdiff_t names_of(NodeId id) const;
+  [[nodiscard]] Node* choose_holder(Instant now, const std::string& name);
+  [[nodiscard]] std::ptrdiff_t held_name_count(NodeId id) const;
   [[nodiscard]] bool grant_free_names(Instant now);
 
   Tenure tenure_;
   Duration promise_;
   /// The time by which all grants of earlier geese have expired. Before this time the goose does
   /// not grant a name that nobody has claimed (docs/protocol.md, rule N3).
-  Instant wait_until_;
+  Instant initial_wait_end_;
   GrantLimit limit_;
   std::map<std::string, Entry> entries_;
   std::map<NodeId, Node> nodes_;
@@ -246,10 +246,11 @@ class NameAllocator {
   /// The next expiry of a takeover delay or block that is withholding a name from a waiting node.
   /// None: there is no such delay or block.
   std::optional<Instant> recheck_at_;
-  bool is_waiting_ = true;  ///< True until a call has noticed that `wait_until_` has passed.
-  bool is_first_;           ///< The cluster had no goose before this one.
-  /// See changes().
-  std::uint64_t changes_ = 0;
+  bool is_in_initial_wait_ =
+      true;              ///< True until a call has noticed that `initial_wait_end_` has passed.
+  bool is_first_goose_;  ///< The cluster had no goose before this one.
+  /// See change_count().
+  std::uint64_t change_count_ = 0;
 };
 
 }  // namespace duckduckgoose::names

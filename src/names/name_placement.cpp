@@ -26,14 +26,14 @@ const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const s
   const Claim* const claim = find_claim(node, name);
   const bool waits =
       claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
-  return waits && is_awake(now, node) ? claim : nullptr;
+  return waits && is_responsive(now, node) ? claim : nullptr;
 }
 
-bool NameAllocator::has_other_waiter(Instant now, const std::string& name, NodeId but,
+bool NameAllocator::has_other_waiter(Instant now, const std::string& name, NodeId except,
                                      CarrierState worst) const {
   return std::ranges::any_of(nodes_, [&](const auto& it) {
     const Claim* const claim = waiting_claim(now, it.second, name);
-    return it.first != but && claim != nullptr && claim->link <= worst;
+    return it.first != except && claim != nullptr && claim->link <= worst;
   });
 }
 
@@ -44,10 +44,10 @@ bool NameAllocator::has_other_waiter(Instant now, const std::string& name, NodeI
 bool NameAllocator::must_yield(Instant now, const Claim& claim, NodeId holder) const {
   const bool offers = claim.is == ClaimState::leaves;
   const bool fails = claim.is == ClaimState::runs && claim.failed;
-  const bool is_unplugged = has_name(claim.is) && claim.link == CarrierState::down &&
+  const bool is_unplugged = holds_name(claim.is) && claim.link == CarrierState::down &&
                             now >= entries_.at(claim.name).since + link_settle_time;
   if ((!offers && !fails && !is_unplugged) || now < blocked_until(claim.name)) return false;
-  const CarrierState worst = claim.cordoned ? worst_target(claim.link) : CarrierState::down;
+  const CarrierState worst = claim.cordoned ? worst_target_link(claim.link) : CarrierState::down;
   if (offers) return has_other_waiter(now, claim.name, holder, worst);
   if (is_unplugged && has_other_waiter(now, claim.name, holder, CarrierState::up)) return true;
   return fails && std::ranges::any_of(nodes_, [&](const auto& it) {
@@ -56,13 +56,13 @@ bool NameAllocator::must_yield(Instant now, const Claim& claim, NodeId holder) c
          });
 }
 
-std::ptrdiff_t NameAllocator::names_of(NodeId id) const {
+std::ptrdiff_t NameAllocator::held_name_count(NodeId id) const {
   return std::ranges::count_if(
       entries_, [id](const auto& it) { return it.second.holder && it.second.holder->id == id; });
 }
 
 /// Remembers where each disabled name was running, and clears any state left by an earlier move.
-void NameAllocator::note_last_holders() {
+void NameAllocator::update_last_holders() {
   if (last_holders_.size() > names_max) {  // Removed services are never granted again.
     std::erase_if(last_holders_, [this](const auto& it) { return !is_disabled(it.first); });
   }
@@ -72,11 +72,11 @@ void NameAllocator::note_last_holders() {
     Entry& entry = known->second;
     const auto last = entry.holder     ? entry.holder->id
                       : entry.stopping ? entry.stopping
-                                       : entry.left;
+                                       : entry.given_up_by;
     if (last) last_holders_[name] = *last;
-    entry.left.reset();
+    entry.given_up_by.reset();
     entry.successor.reset();
-    entry.moves = false;
+    entry.must_move = false;
   }
 }
 
@@ -89,7 +89,7 @@ std::optional<NodeId> NameAllocator::last_holder_of(const std::string& name) con
 /// it was disabled. Otherwise nodes are ranked by highest priority, then fewest names, then lot().
 /// At the bottom of the ranking, from worst to best, are last resorts, nodes whose link is down,
 /// the node that has just given up the name, and nodes where the service has failed.
-NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name) {
+NameAllocator::Node* NameAllocator::choose_holder(Instant now, const std::string& name) {
   const auto known = entries_.find(name);
   const Entry entry = known == entries_.end() ? Entry{} : known->second;
   const std::optional<NodeId> last_holder = last_holder_of(name);
@@ -99,9 +99,9 @@ NameAllocator::Node* NameAllocator::choose(Instant now, const std::string& name)
   for (auto& [id, node] : nodes_) {
     const Claim* const claim = waiting_claim(now, node, name, true);
     if (claim == nullptr) continue;
-    const Place place{claim->last_resort, entry.successor != id, is_down(claim->link),
-                      last_holder != id,  entry.left == id,      claim->failed,
-                      -claim->priority,   names_of(id),          lot(name, id)};
+    const Place place{claim->last_resort, entry.successor != id,   is_down(claim->link),
+                      last_holder != id,  entry.given_up_by == id, claim->failed,
+                      -claim->priority,   held_name_count(id),     lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;
@@ -124,12 +124,12 @@ NameAllocator::MoveResult NameAllocator::move(Instant now, const std::string& na
   const auto at = nodes_.find(holder);
   const Claim* const held = at == nodes_.end() ? nullptr : find_claim(at->second, name);
   const CarrierState worst =
-      successor || held == nullptr ? CarrierState::down : worst_target(held->link);
+      successor || held == nullptr ? CarrierState::down : worst_target_link(held->link);
   if (!has_other_waiter(now, name, holder, worst)) return MoveResult::links_down;
-  entry.moves = true;
+  entry.must_move = true;
   entry.successor = successor;
   if (at != nodes_.end()) at->second.is_urgent = true;
-  return MoveResult::begun;
+  return MoveResult::started;
 }
 
 }  // namespace duckduckgoose::names

@@ -27,10 +27,10 @@ RunnerRequest RunnerLease::request(Instant now) {
   sent_at_ = now;
   const Duration left = until_ ? std::max(Duration{0}, *until_ - now) : Duration{0};
   if (has_unconfirmed_stop_ && left == Duration{0}) {
-    return {.number = ++number_, .is = ClaimState::over, .blocks = true};
+    return {.number = ++last_number_, .is = ClaimState::over, .blocks = true};
   }
   if (until_) request_at_ = now + std::max(delay_min, left / questions_in_grant);
-  return {.number = ++number_,
+  return {.number = ++last_number_,
           .is = claim_state_,
           .token = token_,
           .cluster_id = cluster_,
@@ -38,7 +38,7 @@ RunnerRequest RunnerLease::request(Instant now) {
 }
 
 void RunnerLease::on_response(const RunnerResponse& response) {
-  if (response.number != number_ || !response.token) return;
+  if (response.number != last_number_ || !response.token) return;
   const Instant until = sent_at_ + minus_clock_drift(response.lasts);
   promise_ = response.promise;
   // Another cluster has its own tokens, which might be lower.

@@ -56,8 +56,8 @@ class RunnerLease {
   std::optional<ClusterId> cluster_;  ///< The cluster that issued `token_`.
   std::optional<Instant> until_;
   std::optional<Instant> request_at_;
-  std::uint64_t number_ = 0;  ///< The number of the last request.
-  Instant sent_at_;           ///< When the last request was sent.
+  std::uint64_t last_number_ = 0;  ///< The number of the last request.
+  Instant sent_at_;                ///< When the last request was sent.
   bool must_end_ = false;
   bool is_late_ = false;
   bool has_unconfirmed_stop_ = false;

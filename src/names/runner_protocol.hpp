@@ -27,7 +27,7 @@
 namespace duckduckgoose::names {
 
 /// A runner's process name. Its parent process is its keeper.
-inline constexpr std::string_view runner_process = "ddg-runner";
+inline constexpr std::string_view runner_process_name = "ddg-runner";
 
 /// The range of protocol versions that a program supports.
 struct RunnerProtocolRange {

@@ -37,8 +37,8 @@ bool is_ours(std::string_view host, const std::vector<std::string>& allowed_host
 bool acts(const RequestHead& head) {
   const bool reads =
       head.method == Method::get || head.method == Method::head || head.method == Method::options;
-  return !reads || head.target.starts_with("/joincluster/") || value_of(head.target, "hold") ||
-         value_of(head.target, "confirm");
+  return !reads || head.target.starts_with("/joincluster/") || query_value(head.target, "hold") ||
+         query_value(head.target, "confirm");
 }
 
 /// Browsers send Origin with every method except GET and HEAD (Fetch standard, "append a request
@@ -74,7 +74,7 @@ BrowserVerdict check_cross_site(const RequestHead& head, bool on_loopback,
   if (must_be_ours && head.host && !is_ours(host_of(*head.host), allowed_hosts)) {
     return BrowserVerdict::host_unknown;
   }
-  if (path_of(head.target) == "/peer" && head.origin) return BrowserVerdict::origin_at_peer;
+  if (path_of(head.target) == "/peer" && head.origin) return BrowserVerdict::peer_has_origin;
   if (acts(head)) {
     if (head.origin && is_foreign(*head.origin, head.host)) return BrowserVerdict::foreign_origin;
     // "none" means that the user initiated the request, from the address bar or a bookmark.

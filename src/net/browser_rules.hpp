@@ -14,7 +14,7 @@ enum class BrowserVerdict : std::uint8_t {
   allowed,
   host_unknown,  ///< 421: the Host header contains an unknown name (DNS rebinding).
   /// 403: a request to /peer has an Origin header, so it comes from a browser and not from a node.
-  origin_at_peer,
+  peer_has_origin,
   foreign_origin,  ///< 403: Origin shows that another site is requesting a change.
   cross_site,      ///< 403: Sec-Fetch-Site shows that another site is requesting a change.
   not_json,        ///< 415: the body is not JSON, so a cross-site form could have sent it.

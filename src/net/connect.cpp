@@ -41,7 +41,7 @@ constexpr Duration attempt_backoff_max = std::chrono::milliseconds{250};
 
 }  // namespace
 
-struct Connect::State : std::enable_shared_from_this<Connect::State> {
+struct ConnectAttempt::State : std::enable_shared_from_this<ConnectAttempt::State> {
   State(Loop& on, std::string_view text, DialOptions with, OnDone then)
       : loop{on}, address{text}, options{std::move(with)}, done{std::move(then)} {}
 
@@ -49,9 +49,9 @@ struct Connect::State : std::enable_shared_from_this<Connect::State> {
   void wake();
   void attempt();
   void connected(Socket& socket, Error error);
-  void secure(Connected plain);
+  void start_tls(TcpConnection plain);
   void fail(DialError::Kind kind, std::string_view why);
-  void finish(std::expected<Connected, DialError> result);
+  void finish(std::expected<TcpConnection, DialError> result);
   void stop();
   [[nodiscard]] bool has_untried() const { return begun < addresses.size(); }
 
@@ -64,41 +64,41 @@ struct Connect::State : std::enable_shared_from_this<Connect::State> {
   Addresses addresses;
   /// The pending attempts, oldest first.
   std::vector<std::shared_ptr<Socket>> attempts;
-  std::size_t begun = 0;             ///< The number of attempts so far.
-  std::optional<Connected> reached;  ///< The connection during its TLS handshake.
+  std::size_t begun = 0;                 ///< The number of attempts so far.
+  std::optional<TcpConnection> reached;  ///< The connection during its TLS handshake.
   Instant deadline;
   TimerId timer;  ///< For the next attempt, or for the deadline.
   bool was_refused = false;
 };
 
-void Connect::State::resolved(Addresses found) {
+void ConnectAttempt::State::resolved(Addresses found) {
   addresses = std::move(found);
   deadline = Loop::now() + options.connect_timeout;
   wake();
 }
 
 /// Starts the next attempt while earlier ones are still pending (RFC 8305, section 5).
-void Connect::State::wake() {
+void ConnectAttempt::State::wake() {
   loop.cancel(timer);
   const Instant now = Loop::now();
   if (now >= deadline) {
-    return fail(DialError::Kind::no_answer,
+    return fail(DialError::Kind::connect_timeout,
                 fmt::format("did not respond within {} ms",
                             options.connect_timeout / std::chrono::milliseconds{1}));
   }
-  const bool repeats = options.repeat_after > Duration{0};
+  const bool repeats = options.retry_interval > Duration{0};
   Instant next = deadline;
   if (has_untried() || repeats) {
     const Duration share =
         std::min(options.connect_timeout / static_cast<Duration::rep>(addresses.size()),
                  attempt_backoff_max);
-    next = std::min(deadline, now + (repeats ? options.repeat_after : share));
+    next = std::min(deadline, now + (repeats ? options.retry_interval : share));
     attempt();
   }
   timer = loop.wake_at(next, [state = shared_from_this()] { state->wake(); });
 }
 
-void Connect::State::attempt() {
+void ConnectAttempt::State::attempt() {
   if (attempts.size() == attempts_max) attempts.erase(attempts.begin() + 1);
   const Endpoint to{addresses[begun++ % addresses.size()], port};
   const auto& socket =
@@ -115,7 +115,7 @@ void Connect::State::attempt() {
       });
 }
 
-void Connect::State::connected(Socket& socket, Error error) {
+void ConnectAttempt::State::connected(Socket& socket, Error error) {
   Endpoint remote;
   if (!error) remote = socket.remote_endpoint(error);
   // If nothing is listening on a local port, the kernel can pick that same port as our source port,
@@ -124,8 +124,8 @@ void Connect::State::connected(Socket& socket, Error error) {
   if (!error) {
     Error ignored;
     socket.set_option(asio::ip::tcp::no_delay{true}, ignored);
-    Connected plain{Stream{std::move(socket)}, to_string(remote)};
-    return options.credentials ? secure(std::move(plain)) : finish(std::move(plain));
+    TcpConnection plain{Stream{std::move(socket)}, to_string(remote)};
+    return options.credentials ? start_tls(std::move(plain)) : finish(std::move(plain));
   }
   was_refused = was_refused || error == asio::error::connection_refused;
   std::erase_if(attempts, [&](const auto& it) { return it.get() == &socket; });
@@ -140,40 +140,41 @@ void Connect::State::connected(Socket& socket, Error error) {
   fail(DialError::Kind::unreachable, "is unreachable: " + error.message());
 }
 
-void Connect::State::secure(Connected plain) {
+void ConnectAttempt::State::start_tls(TcpConnection plain) {
   stop();
   reached.emplace(std::move(plain));
   timer = loop.wake_at(Loop::now() + options.link.handshake_timeout, [state = shared_from_this()] {
     state->fail(DialError::Kind::not_a_peer, "did not complete the TLS handshake in time");
   });
-  reached->stream.secure(loop.impl().scheduler, FairScheduler::Rank::first, *options.credentials,
-                         trust::Tls::Side::client,
-                         [state = shared_from_this()](const auto& result) {
-                           if (!result)
-                             return state->fail(DialError::Kind::not_a_peer, result.error());
-                           if (*result == Stream::Handshake::done)
-                             state->finish(std::move(*state->reached));
-                         });
+  reached->stream.start_tls(loop.impl().scheduler, FairScheduler::Priority::peer,
+                            *options.credentials, trust::Tls::Side::client,
+                            [state = shared_from_this()](const auto& result) {
+                              if (!result)
+                                return state->fail(DialError::Kind::not_a_peer, result.error());
+                              if (*result == Stream::Handshake::done)
+                                state->finish(std::move(*state->reached));
+                            });
 }
 
-void Connect::State::fail(DialError::Kind kind, std::string_view why) {
+void ConnectAttempt::State::fail(DialError::Kind kind, std::string_view why) {
   const bool has_other_secret = reached && reached->stream.has_other_secret();
   finish(std::unexpected{DialError{kind, address, std::string{why}, has_other_secret}});
 }
 
-void Connect::State::finish(std::expected<Connected, DialError> result) {
+void ConnectAttempt::State::finish(std::expected<TcpConnection, DialError> result) {
   const auto call = std::exchange(done, nullptr);
   stop();
   if (call) call(std::move(result));
 }
 
-void Connect::State::stop() {
+void ConnectAttempt::State::stop() {
   loop.cancel(timer);
   attempts.clear();
   reached.reset();
 }
 
-Connect::Connect(Loop& loop, std::string_view address, DialOptions options, OnDone done)
+ConnectAttempt::ConnectAttempt(Loop& loop, std::string_view address, DialOptions options,
+                               OnDone done)
     : state_{std::make_shared<State>(loop, address, std::move(options), std::move(done))} {
   const auto parsed = wire::parse_address(address);
   if (!parsed) {
@@ -190,15 +191,16 @@ Connect::Connect(Loop& loop, std::string_view address, DialOptions options, OnDo
   }
   // A raw pointer is safe here, because the state owns the lookup.
   state_->lookup.emplace(
-      loop, parsed->host, state_->options.lookup_timeout, [state = state_.get()](Lookup found) {
+      loop, parsed->host, state_->options.lookup_timeout,
+      [state = state_.get()](LookupResult found) {
         if (found) return state->resolved(begun_anywhere(*std::move(found)));
-        const auto& [clause, is_timeout] = found.error();
+        const auto& [reason, is_timeout] = found.error();
         state->fail(is_timeout ? DialError::Kind::lookup_timed_out : DialError::Kind::not_resolved,
-                    "cannot be resolved: " + clause);
+                    "cannot be resolved: " + reason);
       });
 }
 
-Connect::~Connect() {
+ConnectAttempt::~ConnectAttempt() {
   state_->done = nullptr;
   state_->lookup.reset();
   state_->stop();

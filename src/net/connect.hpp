@@ -14,23 +14,23 @@
 namespace duckduckgoose::net {
 
 /// An established connection with TCP_NODELAY set. It uses TLS if credentials were given.
-struct Connected {
+struct TcpConnection {
   Stream stream;
   std::string remote;  ///< The peer's IP address and port.
 };
 
 /// One attempt to open a TCP connection. The destructor cancels the attempt, and `done` is not
 /// called after that.
-class Connect {
+class ConnectAttempt {
  public:
-  using OnDone = std::function<void(std::expected<Connected, DialError>)>;
+  using OnDone = std::function<void(std::expected<TcpConnection, DialError>)>;
 
   /// Tries the host's addresses in turn, and uses the first that connects. Calls `done` once, from
   /// the loop.
-  Connect(Loop& loop, std::string_view address, DialOptions options, OnDone done);
-  ~Connect();
-  Connect(const Connect&) = delete;
-  Connect& operator=(const Connect&) = delete;
+  ConnectAttempt(Loop& loop, std::string_view address, DialOptions options, OnDone done);
+  ~ConnectAttempt();
+  ConnectAttempt(const ConnectAttempt&) = delete;
+  ConnectAttempt& operator=(const ConnectAttempt&) = delete;
 
   struct State;
 

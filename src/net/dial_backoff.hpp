@@ -14,23 +14,23 @@ namespace duckduckgoose::net {
 /// is seeded, which keeps the class deterministic.
 class DialBackoff {
  public:
-  static constexpr Duration wait_min = std::chrono::milliseconds{50};
-  static constexpr Duration wait_max = std::chrono::seconds{2};
+  static constexpr Duration backoff_min = std::chrono::milliseconds{50};
+  static constexpr Duration backoff_max = std::chrono::seconds{2};
 
   explicit DialBackoff(std::uint64_t seed) noexcept : prng_{seed} {}
 
   /// Returns the next backoff. Call it once for each failure.
   [[nodiscard]] Duration next() {
-    const Duration longest = wait_;
-    wait_ = std::min(2 * wait_, wait_max);
+    const Duration longest = backoff_;
+    backoff_ = std::min(2 * backoff_, backoff_max);
     return longest - prng_.up_to(longest / 2);
   }
 
   /// Resets the backoff once the peer has responded. The next delay is at most `first`.
-  void reset(Duration first = wait_min) noexcept { wait_ = first; }
+  void reset(Duration first = backoff_min) noexcept { backoff_ = first; }
 
  private:
-  Duration wait_ = wait_min;
+  Duration backoff_ = backoff_min;
   Prng prng_;
 };
 

@@ -8,17 +8,17 @@
 
 namespace duckduckgoose::net {
 
-struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
+struct DialAttempt::Impl : std::enable_shared_from_this<DialAttempt::Impl> {
   Impl(Loop& on, std::string_view text, DialOptions with, OnDone then)
       : loop{on}, address{text}, options{std::move(with)}, done{std::move(then)} {}
 
   void begin() {
-    connect.emplace(loop, address, options, [this](std::expected<Connected, DialError> result) {
+    connect.emplace(loop, address, options, [this](std::expected<TcpConnection, DialError> result) {
       connected(std::move(result));
     });
   }
 
-  void connected(std::expected<Connected, DialError> result) {
+  void connected(std::expected<TcpConnection, DialError> result) {
     if (!result) return fail(std::move(result.error()));
     dial_link(loop, std::move(result->stream), std::move(result->remote), address, options.link,
               [dial = shared_from_this()](std::expected<Link, DialError> link) {
@@ -45,24 +45,24 @@ struct Dial::Impl : std::enable_shared_from_this<Dial::Impl> {
   std::string address;
   DialOptions options;
   OnDone done;  ///< Empty once it has been called or the dial has been cancelled.
-  std::optional<Connect> connect;
+  std::optional<ConnectAttempt> connect;
 };
 
-Dial::Dial(Loop& loop, std::string_view address, DialOptions options, OnDone done)
+DialAttempt::DialAttempt(Loop& loop, std::string_view address, DialOptions options, OnDone done)
     : impl_{std::make_shared<Impl>(loop, address, std::move(options), std::move(done))} {
   impl_->begin();
 }
 
-Dial::Dial() noexcept = default;
-Dial::Dial(Dial&&) noexcept = default;
+DialAttempt::DialAttempt() noexcept = default;
+DialAttempt::DialAttempt(DialAttempt&&) noexcept = default;
 
-Dial& Dial::operator=(Dial&& other) noexcept {
-  Dial old{std::move(*this)};
+DialAttempt& DialAttempt::operator=(DialAttempt&& other) noexcept {
+  DialAttempt old{std::move(*this)};
   impl_ = std::move(other.impl_);
   return *this;
 }
 
-Dial::~Dial() {
+DialAttempt::~DialAttempt() {
   if (!impl_) return;
   impl_->done = nullptr;
   impl_->connect.reset();

@@ -42,7 +42,7 @@ DialOptions dial_options(const ClientRequest& call, Duration limit) {
   if (call.credentials != nullptr) options.credentials = *call.credentials;
   options.lookup_timeout = options.connect_timeout = call.connect_timeout.value_or(limit);
   options.link.handshake_timeout = limit;
-  if (call.keep_alive) options.repeat_after = connect_interval;
+  if (call.keep_alive) options.retry_interval = connect_interval;
   return options;
 }
 
@@ -87,11 +87,12 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void connect() {
     may_repeat_ = false;
-    connect_.emplace(loop_, address_, options_, [this](std::expected<Connected, DialError> made) {
-      if (is_over_) return;
-      if (made) return send(std::move(made->stream));
-      finish(std::unexpected{std::move(made.error())});
-    });
+    connect_.emplace(loop_, address_, options_,
+                     [this](std::expected<TcpConnection, DialError> made) {
+                       if (is_over_) return;
+                       if (made) return send(std::move(made->stream));
+                       finish(std::unexpected{std::move(made.error())});
+                     });
   }
 
   void send(Stream stream) {
@@ -144,16 +145,16 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     finish(ClientResponse{
         .status = parser_.status(),
         .body = std::move(parser_.body()),
-        .own_address = stream_->socket().local_endpoint(ignored).address().to_string()});
+        .local_address = stream_->socket().local_endpoint(ignored).address().to_string()});
   }
 
-  void fail(DialError::Kind kind, std::string_view clause) {
+  void fail(DialError::Kind kind, std::string_view reason) {
     const bool has_other_secret = stream_ && stream_->has_other_secret();
-    finish(std::unexpected{DialError{kind, address_, std::string{clause}, has_other_secret}});
+    finish(std::unexpected{DialError{kind, address_, std::string{reason}, has_other_secret}});
   }
 
   /// Defers the callback to the loop, because the callback might start the next request, which
-  /// destroys this object and its Connect.
+  /// destroys this object and its ConnectAttempt.
   void finish(Result result) {
     is_over_ = true;
     if (stream_ && !is_reusable_) stream_->close();
@@ -179,7 +180,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
   std::string request_;
   ResponseParser parser_{wire::response_bytes_max};
   Timer timer_;  ///< Enforces the timeout, and later calls `on_result_`.
-  std::optional<Connect> connect_;
+  std::optional<ConnectAttempt> connect_;
   std::optional<Stream> stream_;
   std::string in_;
   std::size_t end_ = 0;  ///< The number of valid bytes in `in_`.

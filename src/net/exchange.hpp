@@ -25,8 +25,8 @@ struct ClientRequest {
   /// The bearer token (RFC 6750) for a server that is not a node. Empty: no token is sent.
   std::string_view token{};
   /// The timeout for connecting. None: only the request's `limit` applies. A timeout shorter than
-  /// `limit` distinguishes an unreachable machine (`no_answer`) from a process that accepts the
-  /// connection but does not respond (`timeout`).
+  /// `limit` distinguishes an unreachable machine (`connect_timeout`) from a process that accepts
+  /// the connection but does not respond (`timeout`).
   std::optional<Duration> connect_timeout{};
   /// An optional callback that streams the body of a 200 response as it arrives. If it is set,
   /// ClientResponse::body stays empty for such a response, and each part resets the timeout.
@@ -39,7 +39,7 @@ struct ClientRequest {
 struct ClientResponse {
   unsigned status = 0;
   std::string body{};
-  std::string own_address{};  ///< The local IP address of the connection to the server.
+  std::string local_address{};  ///< The local IP address of the connection to the server.
 };
 
 /// Sends HTTP requests to one server, one at a time, using the event loop. `localhost` means ::1

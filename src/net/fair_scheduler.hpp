@@ -17,36 +17,38 @@ namespace duckduckgoose::net {
 /// milliseconds of CPU time, a request takes microseconds, and thousands can arrive together.
 /// Running them all immediately would delay heartbeats and cost the goose its lease, so each
 /// handshake step and each request is queued here. Each loop iteration runs queued work for
-/// `share`, plus at most one request, and then yields to other work such as heartbeats and timers.
+/// `time_budget`, plus at most one request, and then yields to other work such as heartbeats and
+/// timers.
 class FairScheduler {
  public:
   /// The priority of queued work, highest first.
-  enum class Rank : std::uint8_t {
+  enum class Priority : std::uint8_t {
     /// Work for an outgoing connection, or for an incoming connection from a voter's address.
-    first,
+    peer,
     /// A later step of a TLS handshake, or a request on a TLS connection. This takes priority over
     /// new handshakes, because otherwise thousands would start and none would finish.
-    begun,
-    last,  ///< The first step of a TLS handshake with a client that is not at a voter's address.
+    in_progress,
+    /// The first step of a TLS handshake with a client that is not at a voter's address.
+    new_handshake,
     /// A plaintext request. These take microseconds, so at least one runs in each loop iteration.
     request,
   };
   /// The time budget for queued work in each loop iteration.
-  static constexpr Duration share = std::chrono::milliseconds{1};
+  static constexpr Duration time_budget = std::chrono::milliseconds{1};
 
   explicit FairScheduler(boost::asio::io_context& io) noexcept : io_{io} {}
 
   using Step = std::move_only_function<void()>;
-  void add(Rank rank, Step step);
+  void add(Priority priority, Step step);
 
  private:
-  [[nodiscard]] std::optional<Rank> next() const;
-  void run_one(Rank rank);
-  void work();
+  [[nodiscard]] std::optional<Priority> next_priority() const;
+  void run_one(Priority priority);
+  void run_queued();
 
   boost::asio::io_context& io_;
-  std::array<std::deque<Step>, 4> waiting_;  ///< One queue for each Rank.
-  bool is_working_ = false;                  ///< A call to work() is queued or running.
+  std::array<std::deque<Step>, 4> queues_;  ///< One queue for each Priority.
+  bool is_scheduled_ = false;               ///< A call to run_queued() is queued or running.
 };
 
 }  // namespace duckduckgoose::net

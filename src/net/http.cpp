@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::net {
 
-std::optional<std::string_view> value_of(std::string_view target, std::string_view key) {
+std::optional<std::string_view> query_value(std::string_view target, std::string_view key) {
   std::string_view rest = target.substr(path_of(target).size());
   while (!rest.empty()) {
     rest.remove_prefix(1);  // '?' or '&'
@@ -20,7 +20,7 @@ std::optional<std::string_view> value_of(std::string_view target, std::string_vi
   return std::nullopt;
 }
 
-std::string decoded(std::string_view encoded) {
+std::string percent_decode(std::string_view encoded) {
   constexpr int hex = 16;
   std::string text;
   while (!encoded.empty()) {
@@ -58,17 +58,17 @@ void Responder::answer(Response answer) {
   if (sink) sink->answer(request_, std::move(answer));
 }
 
-Feed Responder::begin(Response answer) {
-  Feed feed{sink_};
+ResponseStream Responder::begin_stream(Response answer) {
+  ResponseStream feed{sink_};
   answer.is_streamed = true;
   this->answer(std::move(answer));
   return feed;
 }
 
-Feed::~Feed() {
+ResponseStream::~ResponseStream() {
   if (sink_) sink_->end();
 }
 
-Feed::Sent Feed::send(std::string_view text) { return sink_->send(text); }
+ResponseStream::SendResult ResponseStream::send(std::string_view text) { return sink_->send(text); }
 
 }  // namespace duckduckgoose::net

@@ -25,11 +25,11 @@ enum class Method : std::uint8_t { get, head, options, post, delete_, other };
 
 /// Returns the value of the query parameter `key`. In "/status?confirm=quorum&x", `confirm` has the
 /// value "quorum", and `x` has an empty value. None: the query has no such parameter.
-[[nodiscard]] std::optional<std::string_view> value_of(std::string_view target,
-                                                       std::string_view key);
+[[nodiscard]] std::optional<std::string_view> query_value(std::string_view target,
+                                                          std::string_view key);
 
 /// Decodes percent-encoding: "n1%3A4001" becomes "n1:4001" (RFC 3986, section 2.1).
-[[nodiscard]] std::string decoded(std::string_view encoded);
+[[nodiscard]] std::string percent_decode(std::string_view encoded);
 
 /// An HTTP request that is within the ServerLimits, and has passed the checks of browser_rules.hpp.
 struct Request {
@@ -70,7 +70,7 @@ struct Response {
 [[nodiscard]] Response problem_response(unsigned status, std::string_view type,
                                         std::string_view title, std::string_view detail);
 
-class Feed;
+class ResponseStream;
 
 /// Lets a handler respond to one request, immediately or later, but only once and only on the
 /// loop's thread. If the Responder is destroyed without a response, the client gets 503. A response
@@ -91,9 +91,9 @@ class Responder {
   /// Sends the response. A second call has no effect.
   void answer(Response answer);
 
-  /// Starts a streamed response, which lasts until either side closes it. The returned Feed sends
+  /// Starts a streamed response, which lasts until either side closes it. The result sends
   /// the rest of the body.
-  [[nodiscard]] Feed begin(Response answer);
+  [[nodiscard]] ResponseStream begin_stream(Response answer);
 
  private:
   std::shared_ptr<Sink> sink_;
@@ -101,21 +101,22 @@ class Responder {
 };
 
 /// Sends the rest of a streamed response, such as server-sent events. Use it only on the loop.
-class Feed {
+class ResponseStream {
  public:
-  explicit Feed(std::shared_ptr<Responder::Sink> sink) noexcept : sink_{std::move(sink)} {}
-  Feed(Feed&&) noexcept = default;
-  Feed& operator=(Feed&&) = delete;
-  ~Feed();  ///< Ends the response.
+  explicit ResponseStream(std::shared_ptr<Responder::Sink> sink) noexcept
+      : sink_{std::move(sink)} {}
+  ResponseStream(ResponseStream&&) noexcept = default;
+  ResponseStream& operator=(ResponseStream&&) = delete;
+  ~ResponseStream();  ///< Ends the response.
 
-  enum class Sent : std::uint8_t {
-    yes,
-    not_now,  ///< An earlier write is still pending, so nothing was sent.
-    never,    ///< The connection has closed.
+  enum class SendResult : std::uint8_t {
+    sent,
+    would_block,  ///< An earlier write is still pending, so nothing was sent.
+    closed,       ///< The connection has closed.
   };
   /// Sends `text` to the client. With an empty `text`, the call only reports whether sending is
   /// possible.
-  Sent send(std::string_view text);
+  SendResult send(std::string_view text);
 
  private:
   std::shared_ptr<Responder::Sink> sink_;

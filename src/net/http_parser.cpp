@@ -39,7 +39,7 @@ Method method_of(http::verb verb) {
 /// request needs no allocation.
 class RequestReader final : public http::basic_parser<true> {
  public:
-  RequestReader(const RequestBounds& bounds, RequestHead& head, std::string& body)
+  RequestReader(const RequestLimits& bounds, RequestHead& head, std::string& body)
       : target_bytes_max_{bounds.target_bytes_max}, head_{head}, body_{body} {
     header_limit(static_cast<std::uint32_t>(bounds.header_bytes_max));
     body_limit(bounds.body_bytes_max);
@@ -65,7 +65,7 @@ class RequestReader final : public http::basic_parser<true> {
                                 " bytes."});
     }
     head_.method = method_of(verb);
-    head_.http_1_1 = version == 11;
+    head_.is_http_1_1 = version == 11;
     head_.target = view(target);
   }
 
@@ -83,7 +83,7 @@ class RequestReader final : public http::basic_parser<true> {
       case http::field::content_type:
         return keep(head_.content_type, text, value, error);
       case http::field::upgrade:
-        head_.to_websocket |= http::token_list{value}.exists("websocket");
+        head_.wants_websocket |= http::token_list{value}.exists("websocket");
         return;
       case http::field::sec_websocket_key:
         return keep(head_.websocket_key, text, value, error);
@@ -118,7 +118,7 @@ class RequestReader final : public http::basic_parser<true> {
 
   void on_header_impl(Error&) override {
     head_.keep_alive = keep_alive();
-    head_.upgrade = upgrade();
+    head_.wants_upgrade = upgrade();
   }
 
   void on_body_init_impl(const boost::optional<std::uint64_t>&, Error&) override {}
@@ -143,7 +143,7 @@ class RequestReader final : public http::basic_parser<true> {
   std::optional<Rejection> rejection_;
 };
 
-Rejection rejection_of(const Error& error, RequestReader& reader, const RequestBounds& bounds) {
+Rejection rejection_of(const Error& error, RequestReader& reader, const RequestLimits& bounds) {
   if (reader.rejection()) return *std::exchange(reader.rejection(), std::nullopt);
   if (error == http::error::header_limit) {
     if (!reader.has_request_line()) {
@@ -183,17 +183,17 @@ std::size_t feed_reader(Reader& reader, std::string_view bytes, Error& error) {
 }  // namespace
 
 struct RequestParser::Impl {
-  explicit Impl(const RequestBounds& limits) : bounds{limits} {
+  explicit Impl(const RequestLimits& limits) : bounds{limits} {
     reader.emplace(bounds, head, body);
   }
 
-  RequestBounds bounds;
+  RequestLimits bounds;
   RequestHead head;
   std::string body;
   std::optional<RequestReader> reader;  // Beast requires a new parser for each request
 };
 
-RequestParser::RequestParser(const RequestBounds& bounds) : impl_{std::make_unique<Impl>(bounds)} {}
+RequestParser::RequestParser(const RequestLimits& bounds) : impl_{std::make_unique<Impl>(bounds)} {}
 RequestParser::~RequestParser() = default;
 
 std::expected<std::size_t, Rejection> RequestParser::feed(std::string_view bytes) {

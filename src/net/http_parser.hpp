@@ -16,10 +16,10 @@ namespace duckduckgoose::net {
 /// The parts of a request's header that this program reads.
 struct RequestHead {
   Method method = Method::get;
-  bool http_1_1 = true;
+  bool is_http_1_1 = true;
   bool keep_alive = true;
-  bool upgrade = false;                 ///< The request has "Connection: upgrade".
-  bool to_websocket = false;            ///< The request has "Upgrade: websocket".
+  bool wants_upgrade = false;           ///< The request has "Connection: upgrade".
+  bool wants_websocket = false;         ///< The request has "Upgrade: websocket".
   bool expect_continue = false;         ///< The request has "Expect: 100-continue".
   bool accepts_openmetrics = false;     ///< The Accept header has "application/openmetrics-text".
   bool accepts_html = false;            ///< The Accept header has "text/html".
@@ -41,7 +41,7 @@ struct Rejection {
 };
 
 /// The size limits for a request.
-struct RequestBounds {
+struct RequestLimits {
   std::size_t header_bytes_max;
   std::size_t target_bytes_max;
   std::size_t body_bytes_max;
@@ -50,7 +50,7 @@ struct RequestBounds {
 /// Parses successive requests from a byte stream.
 class RequestParser {
  public:
-  explicit RequestParser(const RequestBounds& bounds);
+  explicit RequestParser(const RequestLimits& bounds);
   ~RequestParser();
 
   /// Parses from the start of `bytes`, and returns the number of bytes consumed. A header is

@@ -30,15 +30,15 @@ void write_response(const Response& response, const ResponseFormat& form, std::s
     out += upgrade ? "Connection: Upgrade, close\r\n" : "Connection: close\r\n";
   } else if (upgrade) {
     out += "Connection: Upgrade\r\n";
-  } else if (!form.http_1_1) {
+  } else if (!form.is_http_1_1) {
     out += "Connection: keep-alive\r\n";
   }
   out += "\r\n";
-  if (!bodiless && !form.head_only) out += response.body;
+  if (!bodiless && !form.is_head_request) out += response.body;
 }
 
 std::optional<std::string> websocket_problem(const RequestHead& head) {
-  if (!head.upgrade || !head.to_websocket) {
+  if (!head.wants_upgrade || !head.wants_websocket) {
     return "Send the headers 'Connection: Upgrade' and 'Upgrade: websocket'.";
   }
   if (head.websocket_version != "13") {

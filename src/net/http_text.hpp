@@ -12,8 +12,8 @@ namespace duckduckgoose::net {
 /// The properties of a request that determine how its response is written.
 struct ResponseFormat {
   bool keep_alive = true;
-  bool http_1_1 = true;
-  bool head_only = false;
+  bool is_http_1_1 = true;
+  bool is_head_request = false;
 };
 
 /// Serialises the whole response into `out`, replacing its contents.

@@ -111,13 +111,13 @@ struct Link::Impl : std::enable_shared_from_this<Link::Impl> {
   bool ended = false;  ///< Nothing more is sent or reported, except on_closed.
   bool writing = false;
   bool pinging = false;
-  Instant last_heard = Loop::now();
+  Instant last_heard_at = Loop::now();
   bool close_sent = false;
   websocket::close_reason close_reason;  ///< Set by close(). Code none: close() was not called.
   TimerId timer;                         ///< The timeout for the close handshake or for draining.
   std::size_t drained = 0;
   beast::flat_buffer in;
-  std::list<Text> out;
+  std::list<SharedFrame> out;
   std::size_t out_bytes = 0;
   OnFrame on_frame;
   OnClosed on_closed;
@@ -139,7 +139,7 @@ Link::Impl::Impl(Loop& on, Stream connection, std::string from, const LinkLimits
   stream.write_buffer_bytes(mask_bytes);
   stream.text(true);
   stream.control_callback(
-      [this](websocket::frame_type, std::string_view) { last_heard = Loop::now(); });
+      [this](websocket::frame_type, std::string_view) { last_heard_at = Loop::now(); });
   repeat_lost_packets_soon(stream.next_layer().socket().native_handle());
   if (limits.ack_timeout > Duration{0}) {
     set_ack_timeout(limits.ack_timeout);
@@ -165,7 +165,7 @@ void Link::Impl::read() {
 }
 
 void Link::Impl::on_message(std::size_t bytes) {
-  last_heard = Loop::now();
+  last_heard_at = Loop::now();
   if (!stream.got_text()) {
     close_reason = {websocket::close_code::unknown_data, "only text frames are supported"};
     send_close();
@@ -263,8 +263,8 @@ bool Link::send(std::string frame) {
   return send(std::make_shared<const std::string>(std::move(frame)));
 }
 
-bool Link::send(Text frame) {
-  if (!open()) return false;
+bool Link::send(SharedFrame frame) {
+  if (!is_open()) return false;
   if (impl_->out.size() == impl_->limits.queue_frames_max ||
       impl_->out_bytes + frame->size() > impl_->limits.queue_bytes_max) {
     impl_->end(
@@ -281,7 +281,7 @@ bool Link::send(Text frame) {
 }
 
 void Link::ping() {
-  if (!open() || std::exchange(impl_->pinging, true)) return;
+  if (!is_open() || std::exchange(impl_->pinging, true)) return;
   impl_->stream.async_ping({}, [impl = impl_](const Error&) { impl->pinging = false; });
 }
 
@@ -290,7 +290,7 @@ void Link::set_ack_timeout(Duration time) {
 }
 
 void Link::close(std::uint16_t code, std::string_view reason) {
-  if (!open()) return;
+  if (!is_open()) return;
   const auto text = reason.substr(0, close_reason_bytes_max);
   impl_->close_reason = {static_cast<websocket::close_code>(code), {text.data(), text.size()}};
   impl_->timer =
@@ -302,11 +302,11 @@ void Link::close(std::uint16_t code, std::string_view reason) {
   if (impl_->out.empty()) impl_->send_close();
 }
 
-bool Link::open() const {
+bool Link::is_open() const {
   return impl_ && !impl_->ended && impl_->close_reason.code == websocket::close_code::none;
 }
 std::uint16_t Link::close_code() const { return impl_->stream.reason().code; }
-Instant Link::last_heard() const { return impl_->last_heard; }
+Instant Link::last_heard_at() const { return impl_->last_heard_at; }
 const std::string& Link::remote() const { return impl_->remote; }
 std::string Link::local() const {
   Error error;
@@ -330,7 +330,7 @@ void accept_link(Loop& loop, Stream stream, std::string remote, const std::strin
 }
 
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
-               const LinkLimits& limits, Dial::OnDone done) {
+               const LinkLimits& limits, DialAttempt::OnDone done) {
   const auto link =
       std::make_shared<Link::Impl>(loop, std::move(stream), std::move(remote), limits, true);
   link->stream.set_option(websocket::stream_base::decorator([](websocket::request_type& request) {

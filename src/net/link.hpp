@@ -15,7 +15,7 @@
 namespace duckduckgoose::net {
 
 /// One encoded frame, shared by many links.
-using Text = std::shared_ptr<const std::string>;
+using SharedFrame = std::shared_ptr<const std::string>;
 
 /// The size limits and timeouts of a link.
 struct LinkLimits {
@@ -70,9 +70,9 @@ class Link {
   /// Queues a frame. If the queue is full, the link closes with queue_full. Returns false in that
   /// case, or if the link was already closed.
   bool send(std::string frame);
-  bool send(Text frame);
+  bool send(SharedFrame frame);
 
-  /// Sends a ping (RFC 6455 5.5.2). The peer's pong updates last_heard().
+  /// Sends a ping (RFC 6455 5.5.2). The peer's pong updates last_heard_at().
   void ping();
 
   /// Sets the TCP user timeout: the link closes if the peer's machine does not acknowledge sent
@@ -84,10 +84,10 @@ class Link {
   /// `reason` is truncated to 123 bytes. Frames that arrive after this call are dropped.
   void close(std::uint16_t code, std::string_view reason);
 
-  [[nodiscard]] bool open() const;
+  [[nodiscard]] bool is_open() const;
   /// The code in the peer's close frame. 0: none has been received.
   [[nodiscard]] std::uint16_t close_code() const;
-  [[nodiscard]] Instant last_heard() const;         ///< When the last frame, ping or pong arrived.
+  [[nodiscard]] Instant last_heard_at() const;      ///< When the last frame, ping or pong arrived.
   [[nodiscard]] const std::string& remote() const;  ///< The peer's IP address and port.
   /// The local IP address and port. Empty once the connection has closed.
   [[nodiscard]] std::string local() const;

@@ -28,6 +28,6 @@ void accept_link(Loop& loop, Stream stream, std::string remote, const std::strin
 
 /// Sends a WebSocket upgrade request for /peer over `stream` to the node at the address `host`.
 void dial_link(Loop& loop, Stream stream, std::string remote, const std::string& host,
-               const LinkLimits& limits, Dial::OnDone done);
+               const LinkLimits& limits, DialAttempt::OnDone done);
 
 }  // namespace duckduckgoose::net

@@ -154,15 +154,15 @@ bool LocalConnection::send(std::string_view line) {
   return false;
 }
 
-std::optional<std::uint32_t> LocalConnection::user() const {
+std::optional<std::uint32_t> LocalConnection::peer_uid() const {
   const auto peer =
       impl_->descriptor.is_open() ? peer_of(impl_->descriptor.native_handle()) : std::nullopt;
   return peer && peer->uid != unknown_user() ? std::optional{peer->uid} : std::nullopt;
 }
 
 struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
-  Impl(Loop& on, int fd, OnLine told)
-      : loop{on}, descriptor{on.impl().io.get_executor(), fd}, on_line{std::move(told)} {}
+  Impl(Loop& on, int fd, OnConnection told)
+      : loop{on}, descriptor{on.impl().io.get_executor(), fd}, on_connection{std::move(told)} {}
 
   void wait() {
     descriptor.async_wait(Descriptor::wait_read, [weak = weak_from_this()](const Error& error) {
@@ -182,8 +182,8 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
       ::close(fd);
     } else if (fd >= 0) {
       const pid_t process = peer_of(fd).value_or(ucred{}).pid;
-      on_line(std::make_unique<LocalConnection>(std::make_shared<LocalConnection::Impl>(loop, fd),
-                                                process));
+      on_connection(std::make_unique<LocalConnection>(
+          std::make_shared<LocalConnection::Impl>(loop, fd), process));
     }
     if (!descriptor.is_open()) return;
     if (fd >= 0 || errno == EAGAIN || errno == EINTR || errno == ECONNABORTED) return wait();
@@ -207,13 +207,13 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
       const auto its = self.lock();
       if (!its) return;
       if (its->is_there()) return its->watch();
-      its->on_line(nullptr);
+      its->on_connection(nullptr);
     });
   }
 
   Loop& loop;
   Descriptor descriptor;
-  OnLine on_line;
+  OnConnection on_connection;
   Timer retry_timer;
   Timer next_poll;
   std::string path;
@@ -224,7 +224,7 @@ struct LocalServer::Impl : std::enable_shared_from_this<LocalServer::Impl> {
 LocalServer::LocalServer(std::shared_ptr<Impl> impl) : impl_{std::move(impl)} {}
 
 std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
-    Loop& loop, const std::string& path, OnLine on_line) {
+    Loop& loop, const std::string& path, OnConnection on_connection) {
   const auto failed = [&path](int error) {
     return std::unexpected{"cannot listen on " + path + ": " +
                            std::generic_category().message(error)};
@@ -240,7 +240,7 @@ std::expected<std::unique_ptr<LocalServer>, std::string> LocalServer::listen(
   if (lstat(path.c_str(), &old) == 0 && S_ISSOCK(old.st_mode)) unlink(path.c_str());
   const int fd = open_socket();
   if (fd < 0) return failed(errno);
-  auto impl = std::make_shared<Impl>(loop, fd, std::move(on_line));
+  auto impl = std::make_shared<Impl>(loop, fd, std::move(on_connection));
   if (bind(fd, any(*address), sizeof *address) != 0) return failed(errno);
   impl->path = path;
   auto server = std::make_unique<LocalServer>(impl);  // removes the socket if a later step fails
@@ -268,7 +268,7 @@ std::optional<std::uint32_t> owner_of(const std::string& path) {
   return its.st_uid;
 }
 
-std::vector<std::string> local_paths(std::uint16_t port, const std::string& data) {
+std::vector<std::string> runner_socket_paths(std::uint16_t port, const std::string& data) {
   const std::string name = "/duckduckgoose/" + std::to_string(port) + ".sock";
   std::vector<std::string> paths{"/run" + name};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment

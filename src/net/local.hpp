@@ -49,22 +49,22 @@ class LocalConnection {
   /// The peer's uid, as recorded by the kernel at connect(2) or listen(2). None: the user is not
   /// mapped into this process's user namespace, so two peers without a uid are not necessarily the
   /// same user.
-  [[nodiscard]] std::optional<std::uint32_t> user() const;
+  [[nodiscard]] std::optional<std::uint32_t> peer_uid() const;
   /// Returns the PID of the client, for a connection that a LocalServer has accepted. 0: the client
   /// has no PID in this PID namespace.
-  [[nodiscard]] pid_t process() const { return process_; }
+  [[nodiscard]] pid_t peer_pid() const { return peer_pid_; }
 
   static constexpr std::size_t line_bytes_max = 4096;
 
   struct Impl;
   explicit LocalConnection(std::shared_ptr<Impl> impl);
   LocalConnection(std::shared_ptr<Impl> impl, pid_t process) : LocalConnection{std::move(impl)} {
-    process_ = process;
+    peer_pid_ = process;
   }
 
  private:
   std::shared_ptr<Impl> impl_;
-  pid_t process_ = 0;
+  pid_t peer_pid_ = 0;
 };
 
 /// Listens on a Unix socket, and removes the socket file on destruction.
@@ -72,15 +72,15 @@ class LocalServer {
  public:
   /// Called with each new connection. If the socket file disappears, leaving the server
   /// unreachable, the callback is called once with null, and is then allowed to destroy the server.
-  using OnLine = std::function<void(std::unique_ptr<LocalConnection> line)>;
+  using OnConnection = std::function<void(std::unique_ptr<LocalConnection> line)>;
   /// How often the server checks that its socket file still exists.
   static constexpr Duration poll_interval = std::chrono::seconds{2};
 
   /// Listens on `path`, creating the parent directory if necessary and replacing a stale socket
-  /// file. Any local user can connect, so the caller must check LocalConnection::user(). On
+  /// file. Any local user can connect, so the caller must check LocalConnection::peer_uid(). On
   /// failure, returns a one-sentence message.
   [[nodiscard]] static std::expected<std::unique_ptr<LocalServer>, std::string> listen(
-      Loop& loop, const std::string& path, OnLine on_line);
+      Loop& loop, const std::string& path, OnConnection on_connection);
   ~LocalServer();
   LocalServer(const LocalServer&) = delete;
   LocalServer& operator=(const LocalServer&) = delete;
@@ -105,6 +105,7 @@ class LocalServer {
 ///
 /// Paths that are too long for a socket are omitted. `data` is the node's data directory, or empty
 /// if it is unknown.
-[[nodiscard]] std::vector<std::string> local_paths(std::uint16_t port, const std::string& data);
+[[nodiscard]] std::vector<std::string> runner_socket_paths(std::uint16_t port,
+                                                           const std::string& data);
 
 }  // namespace duckduckgoose::net

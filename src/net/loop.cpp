@@ -23,28 +23,28 @@ int open_clock() {
 
 }  // namespace
 
-Loop::Impl::Impl() : clock_{io.get_executor(), open_clock()} { wait_for_clock(); }
+Loop::Impl::Impl() : timerfd_{io.get_executor(), open_clock()} { wait_for_clock(); }
 
 TimerId Loop::Impl::wake_at(Instant at, std::move_only_function<void()> f) {
   const TimerId id{at, ++serial_};
   timers.emplace(id, std::move(f));
-  if (at < armed_) arm();
+  if (at < armed_at_) arm();
   return id;
 }
 
 // The timer is armed for the next wake-up or earlier. It is not re-armed when that wake-up is
 // cancelled or moved, because a spurious wake-up is cheaper than a system call per change.
 void Loop::Impl::arm() {
-  armed_ = timers.empty() ? Instant::max() : timers.begin()->first.at;
-  due_ = std::max(armed_, Loop::now());
-  const itimerspec when = os::alarm_at(armed_);
-  if (timerfd_settime(clock_.native_handle(), TFD_TIMER_ABSTIME, &when, nullptr) != 0) {
+  armed_at_ = timers.empty() ? Instant::max() : timers.begin()->first.at;
+  due_at_ = std::max(armed_at_, Loop::now());
+  const itimerspec when = os::to_itimerspec(armed_at_);
+  if (timerfd_settime(timerfd_.native_handle(), TFD_TIMER_ABSTIME, &when, nullptr) != 0) {
     throw std::system_error{errno, std::generic_category(), "timerfd_settime"};
   }
 }
 
 void Loop::Impl::wait_for_clock() {
-  clock_.async_wait(Descriptor::wait_read, [this](const boost::system::error_code& error) {
+  timerfd_.async_wait(Descriptor::wait_read, [this](const boost::system::error_code& error) {
     if (error == asio::error::operation_aborted) return;
     run_due();
     wait_for_clock();
@@ -54,9 +54,9 @@ void Loop::Impl::wait_for_clock() {
 // The timer is re-armed once at the end, not for each wake-up that a callback schedules. Re-arming
 // also clears the timerfd's readable state, so there is no need to read from it.
 void Loop::Impl::run_due() {
-  armed_ = Instant::min();
+  armed_at_ = Instant::min();
   const Instant time = Loop::now();
-  if (time >= due_) delays.add(time - due_);  // the timer can fire early
+  if (time >= due_at_) delays.add(time - due_at_);  // the timer can fire early
   // If a callback schedules a wake-up that is already due, defer that wake-up to the next iteration
   // so that sockets are not starved.
   const std::uint64_t last = serial_;

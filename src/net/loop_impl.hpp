@@ -41,11 +41,11 @@ struct Loop::Impl {
 
   using Descriptor = asio::posix::basic_stream_descriptor<Executor>;
   /// A timerfd, because Asio's timers do not advance during suspend.
-  Descriptor clock_;
-  Instant armed_ = Instant::max();  ///< The time for which `clock_` is armed.
-  /// When `clock_` should fire: `armed_`, or the time at which it was armed if `armed_` had already
-  /// passed. `delays` is measured from this time.
-  Instant due_;
+  Descriptor timerfd_;
+  Instant armed_at_ = Instant::max();  ///< The time for which `timerfd_` is armed.
+  /// When `timerfd_` should fire: `armed_at_`, or the time at which it was armed if `armed_at_` had
+  /// already passed. `delays` is measured from this time.
+  Instant due_at_;
   std::uint64_t serial_ = 0;
 
  public:

@@ -10,7 +10,7 @@
 
 namespace duckduckgoose::net {
 
-struct Packets::Impl : std::enable_shared_from_this<Packets::Impl> {
+struct PacketSocket::Impl : std::enable_shared_from_this<PacketSocket::Impl> {
   using Descriptor = asio::posix::basic_stream_descriptor<Executor>;
 
   Impl(Loop& loop, int fd, Listener told)
@@ -44,17 +44,17 @@ struct Packets::Impl : std::enable_shared_from_this<Packets::Impl> {
   Listener listener;
 };
 
-Packets::Packets(Loop& loop, int fd, Listener listener)
+PacketSocket::PacketSocket(Loop& loop, int fd, Listener listener)
     : impl_{std::make_shared<Impl>(loop, fd, std::move(listener))} {
   impl_->wait();
 }
 
-Packets::~Packets() {
+PacketSocket::~PacketSocket() {
   boost::system::error_code ignored;
   impl_->descriptor.close(ignored);
 }
 
-bool Packets::send(std::string_view packet) {
+bool PacketSocket::send(std::string_view packet) {
   if (!impl_->descriptor.is_open()) return false;
   const ssize_t sent = ::send(impl_->descriptor.native_handle(), packet.data(), packet.size(),
                               MSG_DONTWAIT | MSG_NOSIGNAL);

@@ -11,7 +11,7 @@ namespace duckduckgoose::net {
 
 /// One end of a SOCK_SEQPACKET socketpair, which delivers whole packets in order to another
 /// process. It never blocks: a packet that the kernel cannot accept immediately is dropped.
-class Packets {
+class PacketSocket {
  public:
   struct Listener {
     /// Called with each packet. The view is valid only during the call.
@@ -22,10 +22,10 @@ class Packets {
 
   /// Takes ownership of `fd`. Callbacks must not destroy this object, and none runs from inside
   /// this call.
-  Packets(Loop& loop, int fd, Listener listener);
-  ~Packets();
-  Packets(const Packets&) = delete;
-  Packets& operator=(const Packets&) = delete;
+  PacketSocket(Loop& loop, int fd, Listener listener);
+  ~PacketSocket();
+  PacketSocket(const PacketSocket&) = delete;
+  PacketSocket& operator=(const PacketSocket&) = delete;
 
   /// Sends one packet. False: it was not sent, because the other end is closed or not reading.
   bool send(std::string_view packet);

@@ -21,14 +21,14 @@
 namespace duckduckgoose::net {
 namespace {
 
-using Done = std::move_only_function<bool(const Lookup&)>;  ///< False: no one is waiting.
+using Done = std::move_only_function<bool(const LookupResult&)>;  ///< False: no one is waiting.
 
 /// The lookups in progress and their waiters. The threads share ownership, because they might still
 /// be running while the process exits.
 struct Questions {
   using Question = std::pair<std::string, LookupFn>;
   struct Kept {
-    Lookup answer;
+    LookupResult answer;
     Instant until;
   };
   std::mutex mutex;
@@ -44,14 +44,14 @@ const std::shared_ptr<Questions>& questions() {
 void resolve_and_notify(const std::shared_ptr<Questions>& all, const std::string& host,
                         LookupFn lookup_fn) {
   const Instant began = Loop::now();
-  const Lookup answer = lookup_fn(host);
+  const LookupResult answer = lookup_fn(host);
   // Hold the lock until the end, so that no caller arrives after the lookup is removed but before
   // its result is cached.
   const std::scoped_lock lock{all->mutex};
   std::vector<Done> told = std::move(all->waiting.extract({host, lookup_fn}).mapped());
   const auto took_it = std::ranges::count_if(told, [&](Done& done) { return done(answer); });
   const Instant now = Loop::now();
-  if ((took_it > 0 && now - began < slow_after) || !answer) return;
+  if ((took_it > 0 && now - began < slow_threshold) || !answer) return;
   std::erase_if(all->kept, [now](const auto& it) { return it.second.until < now; });
   if (all->kept.size() == lookups_max) return;
   all->kept.insert_or_assign({host, lookup_fn}, Questions::Kept{answer, now + slow_result_ttl});
@@ -69,7 +69,7 @@ bool ask_in_thread(const std::string& host, LookupFn lookup_fn, Done done) {
   }
   const auto known = all->waiting.find({host, lookup_fn});
   if (known != all->waiting.end()) {
-    if (known->second.size() == waiting_max) return false;
+    if (known->second.size() == waiters_max) return false;
     known->second.push_back(std::move(done));
     return true;
   }
@@ -105,7 +105,7 @@ Addresses known_addresses(const std::string& host) {
   return error ? Addresses{} : Addresses{literal};
 }
 
-Lookup system_lookup(const std::string& host) {
+LookupResult system_lookup(const std::string& host) {
 #ifdef DDG_FINDS_LEAKS
   // glibc keeps per-thread resolver memory until the thread exits. If the process exits first,
   // LeakSanitizer would report that memory as a leak.
@@ -138,13 +138,13 @@ struct PendingLookup::Shared {
   std::mutex mutex;
   Loop* loop = nullptr;   ///< Null once the result is delivered or the caller has gone.
   bool given_up = false;  ///< Only used by the loop's thread.
-  std::function<void(Lookup)> done;
+  std::function<void(LookupResult)> done;
 };
 
 namespace {
 
 /// Returns false if the caller is no longer waiting.
-bool deliver(const std::shared_ptr<PendingLookup::Shared>& shared, Lookup lookup) {
+bool deliver(const std::shared_ptr<PendingLookup::Shared>& shared, LookupResult lookup) {
   const std::scoped_lock lock{shared->mutex};
   Loop* const loop = std::exchange(shared->loop, nullptr);
   if (loop == nullptr) return false;
@@ -157,16 +157,16 @@ bool deliver(const std::shared_ptr<PendingLookup::Shared>& shared, Lookup lookup
 }  // namespace
 
 PendingLookup::PendingLookup(Loop& loop, const std::string& host, Duration limit,
-                             std::function<void(Lookup)> done, LookupFn lookup_fn)
+                             std::function<void(LookupResult)> done, LookupFn lookup_fn)
     : loop_{loop}, shared_{std::make_shared<Shared>()} {
   shared_->loop = &loop;
   shared_->done = std::move(done);
   timer_ = loop.wake_at(Loop::now() + limit, [shared = shared_, limit] {
     deliver(shared, std::unexpected{too_slow(limit)});
   });
-  const bool started = ask_in_thread(host, lookup_fn, [shared = shared_](const Lookup& lookup) {
-    return deliver(shared, lookup);
-  });
+  const bool started = ask_in_thread(
+      host, lookup_fn,
+      [shared = shared_](const LookupResult& lookup) { return deliver(shared, lookup); });
   if (!started) deliver(shared_, std::unexpected{too_many()});
 }
 
@@ -177,11 +177,11 @@ PendingLookup::~PendingLookup() {
   shared_->loop = nullptr;
 }
 
-Lookup blocking_lookup(const std::string& host, Duration limit, LookupFn lookup_fn) {
-  std::promise<Lookup> promise;
+LookupResult blocking_lookup(const std::string& host, Duration limit, LookupFn lookup_fn) {
+  std::promise<LookupResult> promise;
   auto answer = promise.get_future();
   const bool started =
-      ask_in_thread(host, lookup_fn, [to = std::move(promise)](const Lookup& lookup) mutable {
+      ask_in_thread(host, lookup_fn, [to = std::move(promise)](const LookupResult& lookup) mutable {
         to.set_value(lookup);
         return true;
       });
@@ -204,7 +204,7 @@ std::vector<std::string> sockaddrs_of(const wire::Address& address) {
 std::vector<std::string> resolve_host(const std::string& host, Duration limit) {
   std::vector<std::string> numbers;
   const Addresses known = known_addresses(host);
-  const Lookup found = known.empty() ? blocking_lookup(host, limit) : Lookup{known};
+  const LookupResult found = known.empty() ? blocking_lookup(host, limit) : LookupResult{known};
   if (!found) return numbers;
   for (const auto& it : *found) numbers.push_back(it.to_string());
   return numbers;

@@ -18,11 +18,11 @@ namespace duckduckgoose::net {
 using Addresses = std::vector<boost::asio::ip::address>;
 /// Why a lookup failed.
 struct LookupError {
-  std::string clause;  ///< The reason in a few words: "no such name".
+  std::string reason;  ///< The reason in a few words: "no such name".
   /// True if no name server responded, so the name might still exist.
   bool is_timeout = false;
 };
-using Lookup = std::expected<Addresses, LookupError>;
+using LookupResult = std::expected<Addresses, LookupError>;
 
 /// Resolves a host that needs no lookup: `localhost` (::1 and 127.0.0.1, RFC 6761) or an IP
 /// address. Returns an empty list for any other host name.
@@ -32,19 +32,19 @@ using Lookup = std::expected<Addresses, LookupError>;
 /// cancelled lookup counts until its thread exits.
 inline constexpr std::size_t lookups_max = wire::addresses_max;
 /// The maximum number of callers waiting for the same name.
-inline constexpr std::size_t waiting_max = 64;
+inline constexpr std::size_t waiters_max = 64;
 /// How long the result of a slow lookup is cached. A lookup is slow if it took at least
-/// `slow_after`, or if all its callers had given up. Without the cache, a slow name server would be
-/// useless, because every result would arrive after its caller had timed out.
+/// `slow_threshold`, or if all its callers had given up. Without the cache, a slow name server
+/// would be useless, because every result would arrive after its caller had timed out.
 inline constexpr Duration slow_result_ttl = std::chrono::seconds{10};
-inline constexpr Duration slow_after = std::chrono::milliseconds{500};
+inline constexpr Duration slow_threshold = std::chrono::milliseconds{500};
 [[nodiscard]] std::size_t lookups_in_flight();
 
 /// A blocking lookup of one name.
-using LookupFn = Lookup (*)(const std::string& host);
+using LookupFn = LookupResult (*)(const std::string& host);
 
 /// Calls getaddrinfo(3), which uses /etc/hosts, DNS, or whatever nsswitch.conf specifies.
-[[nodiscard]] Lookup system_lookup(const std::string& host);
+[[nodiscard]] LookupResult system_lookup(const std::string& host);
 
 /// One asynchronous name lookup. The destructor cancels the lookup, and `done` is not called after
 /// that.
@@ -52,7 +52,7 @@ class PendingLookup {
  public:
   /// Calls `done` once, from the loop, within `limit`.
   PendingLookup(Loop& loop, const std::string& host, Duration limit,
-                std::function<void(Lookup)> done, LookupFn lookup_fn = system_lookup);
+                std::function<void(LookupResult)> done, LookupFn lookup_fn = system_lookup);
   ~PendingLookup();
   PendingLookup(const PendingLookup&) = delete;
   PendingLookup& operator=(const PendingLookup&) = delete;
@@ -66,7 +66,7 @@ class PendingLookup {
 };
 
 /// Resolves a name, blocking for at most `limit`. Use it before the loop is running.
-[[nodiscard]] Lookup blocking_lookup(const std::string& host, Duration limit,
-                                     LookupFn lookup_fn = system_lookup);
+[[nodiscard]] LookupResult blocking_lookup(const std::string& host, Duration limit,
+                                           LookupFn lookup_fn = system_lookup);
 
 }  // namespace duckduckgoose::net

@@ -56,7 +56,7 @@ std::expected<Addresses, ListenError> addresses_of(const std::string& host) {
   const auto found = blocking_lookup(host, lookup_timeout);
   if (!found) {
     return std::unexpected{ListenError{ListenError::Kind::no_such_address,
-                                       "cannot listen on " + host + ": " + found.error().clause +
+                                       "cannot listen on " + host + ": " + found.error().reason +
                                            "; specify one of this machine's addresses"}};
   }
   return *found;
@@ -105,7 +105,7 @@ std::expected<Acceptor, Error> listen_at(Loop& loop, const Endpoint& endpoint) {
 }
 
 struct ListenFailure {
-  Endpoint at;
+  Endpoint endpoint;
   Error error;
 };
 
@@ -115,16 +115,16 @@ std::expected<std::vector<Acceptor>, ListenFailure> listen_on_all(Loop& loop,
   std::vector<Acceptor> acceptors;
   ListenFailure skipped{};
   for (const auto& address : addresses) {
-    const Endpoint at{address, port};
-    auto acceptor = listen_at(loop, at);
+    const Endpoint endpoint{address, port};
+    auto acceptor = listen_at(loop, endpoint);
     if (acceptor) {
       port = acceptor->local_endpoint().port();
       acceptors.push_back(std::move(*acceptor));
     } else if (acceptor.error() == boost::system::errc::address_not_available ||
                acceptor.error() == asio::error::address_family_not_supported) {
-      skipped = {at, acceptor.error()};
+      skipped = {endpoint, acceptor.error()};
     } else {
-      return std::unexpected{ListenFailure{at, acceptor.error()}};
+      return std::unexpected{ListenFailure{endpoint, acceptor.error()}};
     }
   }
   if (acceptors.empty()) return std::unexpected{skipped};
@@ -143,7 +143,7 @@ Server::Impl::Impl(Loop& on, ServerOptions with)
       options{std::move(with)},
       sessions_max{sessions_that_fit(options.limits.connections_max)},
       descriptors_max{descriptors_that_fit(os::open_files_max())},
-      sweep_every{sweep_interval(options.limits)},
+      sweep_period{sweep_interval(options.limits)},
       coarse_now{Loop::now()} {}
 
 Server::Impl::~Impl() { close_all(); }
@@ -162,7 +162,7 @@ std::size_t Server::Impl::sessions() const {
 }
 
 void Server::Impl::stop_accepting() {
-  stopping = true;
+  is_stopping = true;
   for (Listener& listener : listeners) {
     loop.cancel(listener.retry_timer);
     Error ignored;
@@ -174,16 +174,16 @@ void Server::Impl::accept(Listener& listener) {
   listener.acceptor.async_accept([weak = weak_from_this(), &listener](const Error& error,
                                                                       Socket socket) {
     const auto server = weak.lock();
-    if (!server || server->stopping) return;
+    if (!server || server->is_stopping) return;
     if (!error) {
-      server->accepted(std::move(socket));
+      server->on_accepted(std::move(socket));
       // Accept in batches. Loop iterations are slow during a burst of TLS handshakes, and a voter
       // might be waiting in the backlog.
       Error none_waits;
       for (int count = 1; count < accepted_at_once; ++count) {
         Socket next = listener.acceptor.accept(none_waits);
         if (none_waits) break;
-        server->accepted(std::move(next));
+        server->on_accepted(std::move(next));
       }
       return server->accept(listener);
     }
@@ -202,7 +202,7 @@ bool Server::Impl::evict_one() {
 }
 
 bool Server::Impl::is_from_voter(const Endpoint& remote) const {
-  return first.contains(remote.address());
+  return voter_addresses.contains(remote.address());
 }
 
 void Server::Impl::close_oldest(const Sessions& list) {
@@ -212,7 +212,7 @@ void Server::Impl::close_oldest(const Sessions& list) {
   session->close();
 }
 
-void Server::Impl::accepted(Socket socket) {
+void Server::Impl::on_accepted(Socket socket) {
   Error error;
   const Endpoint remote = socket.remote_endpoint(error);
   if (error) return;  // the client has disconnected
@@ -241,7 +241,7 @@ void Server::Impl::accepted(Socket socket) {
   }
   if (sessions() == 0) {
     coarse_now = Loop::now();
-    sweep_timer = loop.wake_at(coarse_now + sweep_every, [this] { sweep(); });
+    sweep_timer = loop.wake_at(coarse_now + sweep_period, [this] { sweep(); });
   }
   waiting.push_back(std::make_shared<Session>(*this, std::move(socket), remote, on_loopback));
   waiting.back()->start(std::prev(waiting.end()));
@@ -251,16 +251,16 @@ void Server::Impl::forget(Sessions& list, Sessions::iterator session) {
   list.erase(session);
   if (sessions() > 0) return;
   loop.cancel(sweep_timer);
-  if (stopping) finish_shutdown();
+  if (is_stopping) finish_shutdown();
 }
 
 void Server::Impl::sweep() {
   coarse_now = Loop::now();
-  sweep_timer = loop.wake_at(coarse_now + sweep_every, [this] { sweep(); });
+  sweep_timer = loop.wake_at(coarse_now + sweep_period, [this] { sweep(); });
   for (Sessions* const list : {&waiting, &handshakes, &busy}) {
     for (auto next = list->begin(); next != list->end();) {
       const auto session = *next++;  // on_timeout() might erase it from the list
-      if (session->overdue(coarse_now)) session->on_timeout();
+      if (session->is_overdue(coarse_now)) session->on_timeout();
     }
   }
 }
@@ -278,8 +278,8 @@ std::expected<Server, ListenError> Server::listen(Loop& loop, ServerOptions opti
     if (acceptors) {
       const auto impl = std::make_shared<Impl>(loop, std::move(options));
       for (Acceptor& acceptor : *acceptors) {
-        const Endpoint at = acceptor.local_endpoint();
-        impl->listeners.push_back({std::move(acceptor), at, TimerId{}});
+        const Endpoint endpoint = acceptor.local_endpoint();
+        impl->listeners.push_back({std::move(acceptor), endpoint, TimerId{}});
       }
       return Server{impl};
     }
@@ -287,7 +287,8 @@ std::expected<Server, ListenError> Server::listen(Loop& loop, ServerOptions opti
     const bool try_another = options.port == 0 && tried < free_ports_tried &&
                              acceptors.error().error == asio::error::address_in_use;
     if (!try_another) {
-      return std::unexpected{listen_error(options, acceptors.error().at, acceptors.error().error)};
+      return std::unexpected{
+          listen_error(options, acceptors.error().endpoint, acceptors.error().error)};
     }
   }
 }
@@ -303,10 +304,10 @@ Server::~Server() {
   if (impl_) impl_->close_all();
 }
 
-void Server::serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link) {
+void Server::serve(Handler handler, std::function<void(Link)> on_link, LinkFilter link_filter) {
   impl_->handler = std::move(handler);
   impl_->on_link = std::move(on_link);
-  impl_->refuse_link = std::move(refuse_link);
+  impl_->link_filter = std::move(link_filter);
   for (Impl::Listener& listener : impl_->listeners) impl_->accept(listener);
 }
 
@@ -317,19 +318,20 @@ void Server::set_credentials(std::optional<trust::Credentials> credentials) {
 void Server::set_hosts(std::vector<std::string> hosts) { impl_->hosts = std::move(hosts); }
 
 void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
-  impl_->first.clear();
+  impl_->voter_addresses.clear();
   for (const std::string& text : addresses) {
     Error error;
     const auto address = asio::ip::make_address(text, error);
-    if (!error) impl_->first.insert(address);
+    if (!error) impl_->voter_addresses.insert(address);
   }
 }
 
-std::uint16_t Server::port() const { return impl_->listeners.front().at.port(); }
+std::uint16_t Server::port() const { return impl_->listeners.front().endpoint.port(); }
 
 std::vector<std::string> Server::addresses() const {
   std::vector<std::string> texts;
-  for (const Impl::Listener& listener : impl_->listeners) texts.push_back(to_string(listener.at));
+  for (const Impl::Listener& listener : impl_->listeners)
+    texts.push_back(to_string(listener.endpoint));
   return texts;
 }
 

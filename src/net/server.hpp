@@ -106,10 +106,10 @@ class Server {
 
   /// Called before a WebSocket upgrade at /peer. Returns a response to reject the upgrade, or none
   /// to accept it.
-  using RefuseLink = std::function<std::optional<Response>(const Request&)>;
+  using LinkFilter = std::function<std::optional<Response>(const Request&)>;
 
   /// Starts accepting connections. `on_link` receives each new link and must start() it.
-  void serve(Handler handler, std::function<void(Link)> on_link, RefuseLink refuse_link = {});
+  void serve(Handler handler, std::function<void(Link)> on_link, LinkFilter link_filter = {});
 
   /// Sets the TLS credentials for new connections. Open connections keep their old credentials.
   /// None: new connections use no TLS.

@@ -24,13 +24,13 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
 
   struct Listener {
     Acceptor acceptor;
-    Endpoint at;
+    Endpoint endpoint;
     /// Resumes accepting after the listener has paused for lack of file descriptors.
     TimerId retry_timer;
   };
 
   void accept(Listener& listener);
-  void accepted(Socket socket);
+  void on_accepted(Socket socket);
   /// Makes room for a new client by closing the session that has been waiting longest for its
   /// client. Returns false if no session is waiting.
   bool evict_one();
@@ -48,10 +48,10 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   ServerOptions options;
   Handler handler;
   std::function<void(Link)> on_link;
-  RefuseLink refuse_link;
+  LinkFilter link_filter;
   std::optional<trust::Credentials> credentials;
   std::vector<std::string> hosts;
-  std::set<asio::ip::address> first;
+  std::set<asio::ip::address> voter_addresses;
   ResponseCounts response_counts;
   std::vector<Listener> listeners;
   // Each list is ordered oldest first.
@@ -62,13 +62,13 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   Sessions busy;        ///< The sessions whose request is being handled.
   std::size_t sessions_max;
   std::size_t descriptors_max;
-  Duration sweep_every;
-  /// A cached clock reading from the last sweep, at most `sweep_every` old. Sessions use it because
-  /// reading the clock for each request would be slower.
+  Duration sweep_period;
+  /// A cached clock reading from the last sweep, at most `sweep_period` old. Sessions use it
+  /// because reading the clock for each request would be slower.
   Instant coarse_now;
   TimerId sweep_timer;
   TimerId shutdown_timer;
-  bool stopping = false;
+  bool is_stopping = false;
   std::function<void()> on_stopped;
   /// The buffer in which a response is serialised. All sessions share it, so that idle ones need no
   /// buffer of their own.

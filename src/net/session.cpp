@@ -18,7 +18,7 @@ constexpr Duration drain_time = std::chrono::seconds{2};
 constexpr int refreshes_max = 3;
 constexpr char tls_handshake = 0x16;  // the first byte of a TLS connection (RFC 8446 5.1)
 
-RequestBounds bounds_of(const ServerLimits& limits) {
+RequestLimits bounds_of(const ServerLimits& limits) {
   return {limits.header_bytes_max, limits.target_bytes_max, limits.body_bytes_max};
 }
 
@@ -29,7 +29,7 @@ Rejection rejection_of(BrowserVerdict verdict, const RequestHead& head) {
               "The Host header '" + head.host.value_or("") +
                   "' is not allowed. Use localhost, an IP address, the machine's hostname or its "
                   "advertised name, or add the name to DUCK_ALLOWED_HOSTS."};
-    case BrowserVerdict::origin_at_peer:
+    case BrowserVerdict::peer_has_origin:
       return {403, "browser_refused", "Browsers cannot connect to /peer",
               "Requests to /peer must not have an Origin header, but this one has '" +
                   head.origin.value_or("") + "'."};
@@ -75,28 +75,30 @@ Session::Session(Server::Impl& server, Socket socket, const Endpoint& remote, bo
       parser_{bounds_of(server.options.limits)},
       in_(in_bytes_first) {}
 
-void Session::start(std::list<std::shared_ptr<Session>>::iterator place) {
-  place_ = place;
+void Session::start(std::list<std::shared_ptr<Session>>::iterator position) {
+  list_position_ = position;
   enter(Phase::idle);
   stream_->peek([self = shared_from_this()](const boost::system::error_code& error, char first) {
     if (self->phase_ == Phase::closed) return;
     if (error) return self->close();
     if (first != tls_handshake) return self->read();
-    self->enter(Phase::greeted);
+    self->enter(Phase::handshake_queued);
     self->server_->credentials ? self->do_handshake() : self->refuse_tls();
   });
 }
 
 void Session::do_handshake() {
-  const auto rank = is_from_voter_ ? FairScheduler::Rank::first : FairScheduler::Rank::last;
-  stream_->secure(server_->loop.impl().scheduler, rank, *server_->credentials,
-                  trust::Tls::Side::server, [self = shared_from_this()](const auto& result) {
-                    if (!result) return self->drain();  // TLS has already told the client why
-                    if (*result == Stream::Handshake::begun) return self->begin_handshake();
-                    self->is_handshake_done_ = true;
-                    self->enter(Phase::idle);
-                    self->read();
-                  });
+  const auto priority =
+      is_from_voter_ ? FairScheduler::Priority::peer : FairScheduler::Priority::new_handshake;
+  stream_->start_tls(server_->loop.impl().scheduler, priority, *server_->credentials,
+                     trust::Tls::Side::server, [self = shared_from_this()](const auto& result) {
+                       if (!result) return self->drain();  // TLS has already told the client why
+                       if (*result == Stream::Handshake::in_progress)
+                         return self->begin_handshake();
+                       self->is_handshake_done_ = true;
+                       self->enter(Phase::idle);
+                       self->read();
+                     });
 }
 
 void Session::begin_handshake() {
@@ -116,7 +118,7 @@ void Session::refuse_tls() {
 
 std::list<std::shared_ptr<Session>>& Session::list_of(Phase phase) const {
   if (phase == Phase::handshake) return server_->handshakes;
-  return phase == Phase::answering ? server_->busy : server_->waiting;
+  return phase == Phase::handling ? server_->busy : server_->waiting;
 }
 
 Duration Session::timeout_for(Phase phase) const {
@@ -124,18 +126,18 @@ Duration Session::timeout_for(Phase phase) const {
   switch (phase) {
     case Phase::idle:
       return limits.idle_timeout;
-    case Phase::greeted:
+    case Phase::handshake_queued:
     case Phase::handshake:
       return limits.handshake_timeout;
     case Phase::header:
       return limits.header_timeout;
     case Phase::body:
       return limits.body_timeout;
-    case Phase::answering:
+    case Phase::handling:
       return limits.response_timeout;
     case Phase::writing:
       return is_streamed_ ? limits.idle_timeout : limits.write_timeout;
-    case Phase::feeding:
+    case Phase::streaming:
       return limits.idle_timeout;
     case Phase::draining:
       return drain_time;
@@ -147,23 +149,23 @@ Duration Session::timeout_for(Phase phase) const {
 
 void Session::enter(Phase phase) {
   const bool still_waits =
-      phase == Phase::greeted || phase == Phase::header || phase == Phase::body;
+      phase == Phase::handshake_queued || phase == Phase::header || phase == Phase::body;
   if (!still_waits) {
     auto& list = list_of(phase);
-    list.splice(list.end(), list_of(phase_), place_);
+    list.splice(list.end(), list_of(phase_), list_position_);
   }
   phase_ = phase;
-  deadline_ = server_->coarse_now + server_->sweep_every + timeout_for(phase);
+  deadline_ = server_->coarse_now + server_->sweep_period + timeout_for(phase);
 }
 
 void Session::read() {
-  if (reading_) return;
+  if (is_reading_) return;
   make_room();
-  reading_ = true;
+  is_reading_ = true;
   stream_->async_read_some(
       asio::buffer(in_.data() + end_, in_.size() - end_),
       [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
-        self->reading_ = false;
+        self->is_reading_ = false;
         if (self->phase_ == Phase::closed) return;
         if (error) return self->close();
         self->on_read(bytes);
@@ -171,7 +173,7 @@ void Session::read() {
 }
 
 void Session::make_room() {
-  const bool is_thrown_away = phase_ == Phase::draining || phase_ == Phase::feeding;
+  const bool is_thrown_away = phase_ == Phase::draining || phase_ == Phase::streaming;
   if (begin_ == end_ || is_thrown_away) begin_ = end_ = 0;
   if (end_ < in_.size()) return;
   if (begin_ > 0) {
@@ -190,13 +192,13 @@ void Session::on_read(std::size_t bytes) {
     case Phase::header:
     case Phase::body:
       return schedule_next_request();
-    case Phase::feeding:
+    case Phase::streaming:
     case Phase::draining:
-      drained_ += bytes;
-      return drained_ > drain_bytes_max ? close() : read();
-    case Phase::greeted:
+      drained_bytes_ += bytes;
+      return drained_bytes_ > drain_bytes_max ? close() : read();
+    case Phase::handshake_queued:
     case Phase::handshake:
-    case Phase::answering:
+    case Phase::handling:
     case Phase::writing:
     case Phase::closed:
       return;
@@ -206,10 +208,10 @@ void Session::on_read(std::size_t bytes) {
 /// Yields to other connections before parsing the new bytes. A client that has completed its
 /// handshake gets priority, because if it waited too long it would disconnect and start over.
 void Session::schedule_next_request() {
-  const auto rank = is_from_voter_       ? FairScheduler::Rank::first
-                    : is_handshake_done_ ? FairScheduler::Rank::begun
-                                         : FairScheduler::Rank::request;
-  server_->loop.impl().scheduler.add(rank, [weak = weak_from_this()] {
+  const auto priority = is_from_voter_       ? FairScheduler::Priority::peer
+                        : is_handshake_done_ ? FairScheduler::Priority::in_progress
+                                             : FairScheduler::Priority::request;
+  server_->loop.impl().scheduler.add(priority, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
     const Phase phase = self->phase_;
@@ -239,11 +241,11 @@ void Session::advance() {
 /// Validates the request before the handler is called. False: a rejection has been sent.
 bool Session::admit() {
   RequestHead& head = parser_.head();
-  keep_alive_ = head.keep_alive && !server_->stopping;
-  http_1_1_ = head.http_1_1;
-  head_only_ = head.method == Method::head;
+  keep_alive_ = head.keep_alive && !server_->is_stopping;
+  is_http_1_1_ = head.is_http_1_1;
+  is_head_request_ = head.method == Method::head;
   take_absolute_form(head);
-  if (head.http_1_1 && !head.host) {
+  if (head.is_http_1_1 && !head.host) {
     reject({400, "bad_request", "Missing Host header", "HTTP/1.1 requires a Host header."});
     return false;
   }
@@ -262,7 +264,7 @@ bool Session::admit() {
 }
 
 void Session::dispatch() {
-  enter(Phase::answering);
+  enter(Phase::handling);
   ++request_;
   if (!admit()) return;
   RequestHead& head = parser_.head();
@@ -296,8 +298,8 @@ void Session::upgrade(const Request& asked) {
     return reject({400, "bad_request", "Too much data before the upgrade",
                    "Wait for the upgrade response before sending frames."});
   }
-  if (server_->refuse_link) {
-    if (auto refusal = server_->refuse_link(asked)) return respond(std::move(*refusal));
+  if (server_->link_filter) {
+    if (auto refusal = server_->link_filter(asked)) return respond(std::move(*refusal));
   }
   accept_link(server_->loop, std::move(*stream_), remote_, std::move(request),
               server_->options.link_limits, [weak = server_->weak_from_this()](Link link) {
@@ -310,10 +312,10 @@ void Session::upgrade(const Request& asked) {
 void Session::reject(const Rejection& why,
                      std::vector<std::pair<std::string, std::string>> headers) {
   // The end of the request is unknown, so no other request can follow on this connection.
-  if (phase_ != Phase::answering) {
+  if (phase_ != Phase::handling) {
     keep_alive_ = false;
-    head_only_ = false;
-    enter(Phase::answering);
+    is_head_request_ = false;
+    enter(Phase::handling);
     ++request_;
   }
   Response answer = problem_response(why.status, why.type, why.title, why.detail);
@@ -322,16 +324,17 @@ void Session::reject(const Rejection& why,
 }
 
 void Session::answer(std::uint64_t request, Response answer) {
-  if (phase_ == Phase::answering && request == request_) respond(std::move(answer));
+  if (phase_ == Phase::handling && request == request_) respond(std::move(answer));
 }
 
 void Session::respond(Response answer) {
   is_streamed_ = answer.is_streamed;
-  if (server_->stopping || is_streamed_) keep_alive_ = false;
+  if (server_->is_stopping || is_streamed_) keep_alive_ = false;
   std::string& bytes = server_->scratch;
   for (int refreshes = 0;; ++refreshes) {
-    const ResponseFormat form{
-        .keep_alive = keep_alive_, .http_1_1 = http_1_1_, .head_only = head_only_};
+    const ResponseFormat form{.keep_alive = keep_alive_,
+                              .is_http_1_1 = is_http_1_1_,
+                              .is_head_request = is_head_request_};
     write_response(answer, form, bytes);
     if (!answer.valid_until || Loop::now() < *answer.valid_until) break;
     if (!answer.refresh || refreshes == refreshes_max) {
@@ -353,7 +356,7 @@ void Session::write(std::string_view bytes) {
   boost::system::error_code error;
   const std::size_t taken = stream_->write_some(bytes, error);
   if (error && error != asio::error::would_block) return close();
-  if (taken == bytes.size()) return written();
+  if (taken == bytes.size()) return on_written();
   enter(Phase::writing);
   out_ = bytes.substr(taken);
   write_rest(0);
@@ -368,25 +371,27 @@ void Session::write_rest(std::size_t sent) {
         if (error) return self->close();
         if (sent + bytes < self->out_.size()) return self->write_rest(sent + bytes);
         self->out_ = std::string{};
-        self->written();
+        self->on_written();
       });
 }
 
-void Session::written() {
-  if (is_streamed_ && !server_->stopping) {
-    enter(Phase::feeding);
+void Session::on_written() {
+  if (is_streamed_ && !server_->is_stopping) {
+    enter(Phase::streaming);
     return read();  // the read fails when the client disconnects
   }
-  if (!keep_alive_ || server_->stopping) return drain();
+  if (!keep_alive_ || server_->is_stopping) return drain();
   parser_.reset();
   enter(Phase::idle);
   begin_ == end_ ? read() : schedule_next_request();
 }
 
-Feed::Sent Session::send(std::string_view text) {
-  if (phase_ == Phase::writing) return Feed::Sent::not_now;
-  if (phase_ == Phase::feeding && !text.empty()) write(text);
-  return phase_ == Phase::feeding || phase_ == Phase::writing ? Feed::Sent::yes : Feed::Sent::never;
+ResponseStream::SendResult Session::send(std::string_view text) {
+  if (phase_ == Phase::writing) return ResponseStream::SendResult::would_block;
+  if (phase_ == Phase::streaming && !text.empty()) write(text);
+  return phase_ == Phase::streaming || phase_ == Phase::writing
+             ? ResponseStream::SendResult::sent
+             : ResponseStream::SendResult::closed;
 }
 
 /// Discards whatever the client is still sending. Otherwise the kernel would send a reset, which
@@ -405,16 +410,16 @@ void Session::on_timeout() {
                      fmt::format("The request {} was not received within {} ms.",
                                  phase_ == Phase::header ? "header" : "body",
                                  timeout_for(phase_) / std::chrono::milliseconds{1})});
-    case Phase::answering:
+    case Phase::handling:
       keep_alive_ = false;
       return respond(problem_response(
           503, "no_answer", "The node did not respond in time",
           "The request timed out, but might still take effect. Check /status before you retry."));
     case Phase::idle:
-    case Phase::greeted:
+    case Phase::handshake_queued:
     case Phase::handshake:
     case Phase::writing:
-    case Phase::feeding:
+    case Phase::streaming:
     case Phase::draining:
       return close();
     case Phase::closed:
@@ -423,19 +428,19 @@ void Session::on_timeout() {
 }
 
 void Session::retire() {
-  if (phase_ != Phase::answering && phase_ != Phase::writing && phase_ != Phase::draining) close();
+  if (phase_ != Phase::handling && phase_ != Phase::writing && phase_ != Phase::draining) close();
 }
 
 void Session::close() {
   if (phase_ == Phase::closed) return;
   const auto keep = shared_from_this();  // forget() drops the server's pointer
-  const bool is_whole = phase_ == Phase::idle || phase_ == Phase::feeding;
+  const bool is_whole = phase_ == Phase::idle || phase_ == Phase::streaming;
   if (is_whole) stream_->finish();  // a clean shutdown, so the client sees no truncation
   auto& list = list_of(phase_);
   Server::Impl& server = *std::exchange(server_, nullptr);
   phase_ = Phase::closed;
   stream_.reset();
-  server.forget(list, place_);
+  server.forget(list, list_position_);
 }
 
 }  // namespace duckduckgoose::net

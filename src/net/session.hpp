@@ -23,14 +23,14 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
  public:
   Session(Server::Impl& server, Socket socket, const Endpoint& remote, bool on_loopback);
 
-  void start(std::list<std::shared_ptr<Session>>::iterator place);
+  void start(std::list<std::shared_ptr<Session>>::iterator position);
 
   void count_as(std::string_view path) override { path_ = path; }
   void answer(std::uint64_t request, Response answer) override;
-  Feed::Sent send(std::string_view text) override;
+  ResponseStream::SendResult send(std::string_view text) override;
   void end() override { close(); }
 
-  [[nodiscard]] bool overdue(Instant now) const { return now >= deadline_; }
+  [[nodiscard]] bool is_overdue(Instant now) const { return now >= deadline_; }
   /// True if the client has a voter's address.
   [[nodiscard]] bool is_from_voter() const { return is_from_voter_; }
 
@@ -46,13 +46,13 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
  private:
   enum class Phase : std::uint8_t {
     idle,
-    greeted,  ///< The client has started TLS, and the handshake is waiting for CPU time.
+    handshake_queued,  ///< The client has started TLS, and the handshake is waiting for CPU time.
     handshake,
     header,
     body,
-    answering,
+    handling,
     writing,
-    feeding,  ///< A streamed response is open, and all its data so far has been sent.
+    streaming,  ///< A streamed response is open, and all its data so far has been sent.
     draining,
     closed
   };
@@ -75,23 +75,23 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   void respond(Response answer);
   void write(std::string_view bytes);
   void write_rest(std::size_t sent);
-  void written();
+  void on_written();
   void drain();
 
   Server::Impl* server_;  ///< Null once the session is closed.
   /// None once the session is closed, because a Responder can outlive the loop.
   std::optional<Stream> stream_;
   /// The position of this session in the server's list `waiting`, `handshakes` or `busy`.
-  std::list<std::shared_ptr<Session>>::iterator place_;
+  std::list<std::shared_ptr<Session>>::iterator list_position_;
   std::string remote_;
   bool from_loopback_;  ///< The client has a loopback address.
   bool on_loopback_;    ///< The client has connected to a loopback address.
   bool is_from_voter_;
   bool is_handshake_done_ = false;  ///< The TLS handshake is complete.
-  bool reading_ = false;
+  bool is_reading_ = false;
   bool keep_alive_ = true;
-  bool http_1_1_ = true;
-  bool head_only_ = false;
+  bool is_http_1_1_ = true;
+  bool is_head_request_ = false;
   /// True if the response is streamed, in which case no further requests are read.
   bool is_streamed_ = false;
   Phase phase_ = Phase::idle;
@@ -99,7 +99,7 @@ class Session final : public Responder::Sink, public std::enable_shared_from_thi
   std::uint64_t request_ = 0;  ///< The number of the request being handled.
   /// The path under which Server::response_counts() counts the current response.
   std::string_view path_ = Server::other_path;
-  std::size_t drained_ = 0;
+  std::size_t drained_bytes_ = 0;
   RequestParser parser_;
   /// The receive buffer. The bytes from `begin_` to `end_` have not been parsed yet.
   std::vector<char> in_;

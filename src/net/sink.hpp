@@ -5,7 +5,7 @@
 
 #include "net/http.hpp"
 
-/// The interface through which a Responder and a Feed reach their HTTP session.
+/// The interface through which a Responder and a ResponseStream reach their HTTP session.
 namespace duckduckgoose::net {
 
 /// The object that writes a Responder's response to the client. Session implements it.
@@ -20,7 +20,7 @@ class Responder::Sink {
   virtual void count_as(std::string_view path) = 0;
   virtual void answer(std::uint64_t request, Response answer) = 0;
   // For streamed responses.
-  virtual Feed::Sent send(std::string_view text) = 0;
+  virtual ResponseStream::SendResult send(std::string_view text) = 0;
   virtual void end() = 0;
 };
 

@@ -36,9 +36,9 @@ std::string joined(const BufferList& pieces) {
 
 }  // namespace
 
-void clamp_mss(int socket, const Endpoint& end) {
+void clamp_mss(int socket, const Endpoint& endpoint) {
   constexpr int bytes = 1280 - 40 - 20;  // minus the IPv6 and TCP headers
-  if (end.address().is_loopback()) return;
+  if (endpoint.address().is_loopback()) return;
   setsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &bytes, sizeof bytes);
 }
 
@@ -48,8 +48,8 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   explicit Impl(Socket connected) : socket{std::move(connected)} {}
 
   void peek(OnPeek done);
-  void add_step(FairScheduler& scheduler, FairScheduler::Rank rank);
-  void do_handshake(FairScheduler& scheduler, FairScheduler::Rank rank);
+  void add_step(FairScheduler& scheduler, FairScheduler::Priority priority);
+  void do_handshake(FairScheduler& scheduler, FairScheduler::Priority priority);
   template <class Step>
   void carry_out(Step step, Done done, bool is_first = true);
   [[nodiscard]] Error judge(const Progress& progress);
@@ -76,29 +76,29 @@ void Stream::Impl::peek(OnPeek done) {
       });
 }
 
-void Stream::Impl::add_step(FairScheduler& scheduler, FairScheduler::Rank rank) {
-  scheduler.add(rank, [weak = weak_from_this(), &scheduler, rank] {
-    if (const auto self = weak.lock()) self->do_handshake(scheduler, rank);
+void Stream::Impl::add_step(FairScheduler& scheduler, FairScheduler::Priority priority) {
+  scheduler.add(priority, [weak = weak_from_this(), &scheduler, priority] {
+    if (const auto self = weak.lock()) self->do_handshake(scheduler, priority);
   });
 }
 
-void Stream::Impl::do_handshake(FairScheduler& scheduler, FairScheduler::Rank rank) {
+void Stream::Impl::do_handshake(FairScheduler& scheduler, FairScheduler::Priority priority) {
   if (!tls) return;  // closed
   const Progress progress = tls->do_handshake();
   if (must_wait(progress)) {
-    socket.async_wait(wait_for(progress->need),
-                      [weak = weak_from_this(), &scheduler, rank](const Error& error) {
-                        const auto self = weak.lock();
-                        if (!self || error) return;
-                        self->add_step(scheduler, std::min(rank, FairScheduler::Rank::begun));
-                      });
-    return on_handshake(Handshake::begun);
+    socket.async_wait(wait_for(progress->need), [weak = weak_from_this(), &scheduler,
+                                                 priority](const Error& error) {
+      const auto self = weak.lock();
+      if (!self || error) return;
+      self->add_step(scheduler, std::min(priority, FairScheduler::Priority::in_progress));
+    });
+    return on_handshake(Handshake::in_progress);
   }
   OnHandshake done =
       std::exchange(on_handshake, nullptr);  // the callback might destroy the connection
   has_other_secret = tls->has_other_secret();
   if (!progress) return done(std::unexpected{progress.error()});
-  if (progress->need == Tls::Need::end) {
+  if (progress->need == Tls::Need::eof) {
     return done(std::unexpected{std::string{"closed the connection during the TLS handshake"}});
   }
   caller = tls->caller();
@@ -133,7 +133,7 @@ Stream::Error Stream::Impl::judge(const Progress& progress) {
     has_other_secret = tls->has_other_secret();
     return asio::error::connection_reset;
   }
-  return progress->need == Tls::Need::end ? Error{asio::error::eof} : Error{};
+  return progress->need == Tls::Need::eof ? Error{asio::error::eof} : Error{};
 }
 
 Stream::Stream(Socket socket) : impl_{std::make_shared<Impl>(std::move(socket))} {}
@@ -143,15 +143,15 @@ Stream::~Stream() = default;
 
 void Stream::peek(OnPeek done) { impl_->peek(std::move(done)); }
 
-void Stream::secure(FairScheduler& scheduler, FairScheduler::Rank rank,
-                    const trust::Credentials& credentials, Tls::Side side,
-                    OnHandshake on_handshake) {
+void Stream::start_tls(FairScheduler& scheduler, FairScheduler::Priority priority,
+                       const trust::Credentials& credentials, Tls::Side side,
+                       OnHandshake on_handshake) {
   impl_->on_handshake = std::move(on_handshake);
-  scheduler.add(rank, [weak = std::weak_ptr{impl_}, &scheduler, rank, credentials, side] {
+  scheduler.add(priority, [weak = std::weak_ptr{impl_}, &scheduler, priority, credentials, side] {
     const auto self = weak.lock();
     if (!self || !self->socket.is_open()) return;
     self->tls.emplace(credentials, self->socket.native_handle(), side);
-    self->do_handshake(scheduler, rank);
+    self->do_handshake(scheduler, priority);
   });
 }
 

@@ -40,7 +40,7 @@ class BufferList {
 /// 5). Some tunnels silently drop larger packets, so without this limit only small messages would
 /// arrive. Call this before connecting to or listening on `end`. Accepted connections inherit the
 /// limit from the listening socket. Does nothing if `end` is a loopback address.
-void clamp_mss(int socket, const Endpoint& end);
+void clamp_mss(int socket, const Endpoint& endpoint);
 
 /// A plaintext or TLS connection. One type covers both, so that Beast's WebSocket, which takes a
 /// minute to compile, is instantiated only once.
@@ -61,7 +61,7 @@ class Stream {
 
   enum class Handshake : std::uint8_t {
     /// The handshake is waiting for the peer. This can be reported several times.
-    begun,
+    in_progress,
     done,
   };
   /// Reports the progress of the TLS handshake. The error is a sentence without a subject, so that
@@ -69,10 +69,10 @@ class Stream {
   using OnHandshake = std::move_only_function<void(std::expected<Handshake, std::string>)>;
   /// Starts the TLS handshake. All later reads and writes use TLS. If this side closes the
   /// connection before the handshake ends, `on_handshake` is not called.
-  void secure(FairScheduler& scheduler, FairScheduler::Rank rank,
-              const trust::Credentials& credentials, trust::Tls::Side side,
-              OnHandshake on_handshake);
-  /// The identity that the peer's certificate proves. Without TLS, the role is `stranger`
+  void start_tls(FairScheduler& scheduler, FairScheduler::Priority priority,
+                 const trust::Credentials& credentials, trust::Tls::Side side,
+                 OnHandshake on_handshake);
+  /// The identity that the peer's certificate proves. Without TLS, the role is `anonymous`
   /// (unauthenticated).
   [[nodiscard]] trust::Caller caller() const;
   /// Why TLS failed, as a sentence without its subject (the peer). Empty: TLS has not failed.

@@ -28,9 +28,10 @@ class UrlProbe {
       if (response_.status()) return loop_.stop();
       fail(stream_ ? no_response : no_connection, "did not respond in time");
     });
-    connect_.emplace(loop_, address_, options, [this](std::expected<Connected, DialError> made) {
-      made ? send(std::move(made->stream)) : fail(no_connection, made.error().clause);
-    });
+    connect_.emplace(
+        loop_, address_, options, [this](std::expected<TcpConnection, DialError> made) {
+          made ? send(std::move(made->stream)) : fail(no_connection, made.error().reason);
+        });
   }
 
   std::expected<void, ProbeError> run() {
@@ -86,8 +87,8 @@ class UrlProbe {
         ProbeError{bad_status, fmt::format("{} responded with HTTP status {}", address_, status)}};
   }
 
-  void fail(wire::ProbeFailure kind, const std::string& clause) {
-    result_ = std::unexpected{ProbeError{kind, address_ + " " + clause}};
+  void fail(wire::ProbeFailure kind, const std::string& reason) {
+    result_ = std::unexpected{ProbeError{kind, address_ + " " + reason}};
     loop_.stop();
   }
 
@@ -100,7 +101,7 @@ class UrlProbe {
   ProbeResponse response_;
   std::expected<void, ProbeError> result_;
   Timer timer_;
-  std::optional<Connect> connect_;
+  std::optional<ConnectAttempt> connect_;
   std::optional<Stream> stream_;
 };
 

@@ -22,7 +22,8 @@ constexpr std::array<std::string_view, 3> passing{needed, "change_in_flight", "t
 
 GracefulStop::GracefulStop(const Context& context, Engine& engine,
                            supervise::SupervisorDriver& work, Peers& peers,
-                           LeaderForwarder& forwarder, Notices& notices, PeerConnector& connector)
+                           LeaderForwarder& forwarder, NoticeSender& notices,
+                           PeerConnector& connector)
     : context_{context},
       engine_{engine},
       work_{work},
@@ -74,20 +75,20 @@ void GracefulStop::stop(ReleaseReason why, std::function<void(bool must_report)>
   phase_ = Phase::stopping;
   connector_.prepare_to_stop();
   on_stopped_ = std::move(done);
-  work_.stay_duck();
+  work_.begin_shutdown();
   engine_.drain(why, std::nullopt, [this](const Answer& answer) {
     // Another handover is waiting for a hold to expire. That handover will also end the tenure, and
-    // goose_changed() will then close the links.
+    // on_goose_change() will then close the links.
     if (answer.outcome == Outcome::draining) return;
     const bool was_goose = answer.outcome != Outcome::not_leader;
     close_links_after(was_goose && peers_.size() > 0 ? next_goose_timeout : Duration{0});
   });
 }
 
-void GracefulStop::goose_changed(const Leadership& leadership) {
-  if (!on_stopped_ || leadership.mine) return;
+void GracefulStop::on_goose_change(const Leadership& leadership) {
+  if (!on_stopped_ || leadership.own_tenure) return;
   if (!leadership.leader) return close_links_after(next_goose_timeout);
-  const bool are_many = peers_.size() > Engine::few_links_max;
+  const bool are_many = peers_.size() > Engine::eager_links_max;
   close_links_after(are_many ? long_settle_time : settle_time);
 }
 
@@ -102,7 +103,7 @@ void GracefulStop::close_links() {
   timer_.cancel();
   if (!on_stopped_) return;
   if (work_.is_cleaning_up()) return close_links_after(supervise::KeeperFallback::first_poll_delay);
-  forwarder_.end();
+  forwarder_.fail_all();
   notices_.send_delayed();
   const Raft& core = engine_.raft();
   const bool must_report = core.leader() != nullptr || net::Loop::now() < core.held_until();

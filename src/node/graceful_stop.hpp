@@ -5,7 +5,7 @@
 #include "node/admin/leader_forwarder.hpp"
 #include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
-#include "node/notices.hpp"
+#include "node/notice_sender.hpp"
 #include "node/peer_connector.hpp"
 #include "node/peers/peers.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
@@ -16,7 +16,7 @@ namespace duckduckgoose::node {
 class GracefulStop {
  public:
   GracefulStop(const Context& context, Engine& engine, supervise::SupervisorDriver& work,
-               Peers& peers, LeaderForwarder& forwarder, Notices& notices,
+               Peers& peers, LeaderForwarder& forwarder, NoticeSender& notices,
                PeerConnector& connector);
   GracefulStop(const GracefulStop&) = delete;
   GracefulStop& operator=(const GracefulStop&) = delete;
@@ -32,10 +32,10 @@ class GracefulStop {
   void stop(ReleaseReason why, std::function<void(bool must_report)> done);
 
   /// Call this when the goose changes or is lost. A stopping node waits for the next goose.
-  void goose_changed(const Leadership& leadership);
+  void on_goose_change(const Leadership& leadership);
 
   /// True once stop() has been called.
-  [[nodiscard]] bool has_begun() const { return phase_ == Phase::stopping; }
+  [[nodiscard]] bool is_stopping() const { return phase_ == Phase::stopping; }
   /// True once leave_cluster() or stop() has been called.
   [[nodiscard]] bool is_in_progress() const { return phase_ != Phase::running; }
   /// True while this node is stopping but has not closed its links yet.
@@ -67,7 +67,7 @@ class GracefulStop {
   supervise::SupervisorDriver& work_;
   Peers& peers_;
   LeaderForwarder& forwarder_;
-  Notices& notices_;
+  NoticeSender& notices_;
   PeerConnector& connector_;
   Phase phase_ = Phase::running;
   std::function<void(bool)> on_stopped_;  ///< Set from stop() until the links are closed.

@@ -43,7 +43,7 @@ wire::Hello Identity::hello() const {
   hello.address = context_.address;
   hello.may_lead = mine.node.may_lead;
   hello.features = features();
-  if (was_found_) hello.features.emplace_back(found_feature);
+  if (has_reached_self_) hello.features.emplace_back(reached_self_feature);
   if (!membership::may_be_recovered(mine)) hello.features.emplace_back(not_recovered_feature);
   if (!only_listen_address_.empty())
     hello.features.push_back(std::string{listens_feature} + only_listen_address_);
@@ -67,7 +67,7 @@ std::vector<std::string> Identity::features() const {
     for (const os::VirtualAddress& it : workload->programs.addresses) {
       mine.work.push_back(std::string{vip_feature} + it.text);
     }
-    mine.frees_vip = os::frees_addresses(workload->programs);
+    mine.frees_vip = os::has_guarded_vips(workload->programs);
     if (workload->has_command()) mine.work.emplace_back(command_feature);
     if (!workload->programs.on_goose.empty()) mine.work.emplace_back("on_goose");
     if (!workload->programs.on_duck.empty()) mine.work.emplace_back("on_duck");
@@ -94,37 +94,37 @@ wire::Welcome Identity::welcome() const {
 }
 
 void Identity::certify() {
-  const std::vector<std::string> hosts = hosts_of(context_);
+  const std::vector<std::string> hosts = own_hosts(context_);
   context_.keyring.certify(id(), hosts);
   context_.server.set_credentials(context_.keyring.credentials());
-  context_.server.set_hosts(hosts_for_browsers(hosts, context_.settings));
+  context_.server.set_hosts(allowed_host_headers(hosts, context_.settings));
 }
 
-void Identity::move_to(const std::string& address) {
-  if (address != context_.address) was_found_ = false;
+void Identity::set_address(const std::string& address) {
+  if (address != context_.address) has_reached_self_ = false;
   context_.address = address;
-  context_.log.set_node(wire::short_text(id()), address);
-  address_book_.move_to(address);
+  context_.log.set_node(wire::short_id(id()), address);
+  address_book_.set_own_address(address);
   certify();
   update_profile();
 }
 
 /// All nodes can share the same --join list, so the list does not tell a node which entry is its
 /// own. The node finds out by dialling an entry and reaching itself.
-void Identity::joins(const std::optional<std::string>& slot) {
-  context_.slot = slot ? slot : slot_of(engine_.record(), context_.settings);
-  if (context_.slot) move_to(*context_.slot);
+void Identity::on_join(const std::optional<std::string>& slot) {
+  context_.slot = slot ? slot : saved_join_entry(engine_.record(), context_.settings);
+  if (context_.slot) set_address(*context_.slot);
 }
 
 /// A new hello tells the other nodes that this node has verified its address.
-bool Identity::found_itself(const std::string& address) {
+bool Identity::on_self_dial(const std::string& address) {
   const std::vector<std::string>& slots = context_.settings.join;
   const bool is_slot = std::ranges::find(slots, address) != slots.end();
   if (is_slot && is_missing_slot(context_.settings, context_.address)) {
     context_.slot = address;
-    move_to(address);
+    set_address(address);
   }
-  return address == context_.address && !std::exchange(was_found_, true);
+  return address == context_.address && !std::exchange(has_reached_self_, true);
 }
 
 /// Suppose that n2's host name briefly resolved to n1's machine, so n1 reached itself there and
@@ -134,8 +134,8 @@ bool Identity::on_own_address_dial(NodeId who, const std::string& local) {
   if (who == id() || has_explicit_address(context_.settings)) return false;
   const std::string before = context_.address;
   context_.slot.reset();
-  move_to(wire::to_text(wire::Address{context_.settings.listen, context_.settings.port}));
-  reached_at(local);
+  set_address(wire::to_text(wire::Address{context_.settings.listen, context_.settings.port}));
+  on_local_address(local);
   context_.log.info("address",
                     "this node's address " + before + " now points to another node; advertising " +
                         context_.address +
@@ -146,7 +146,7 @@ bool Identity::on_own_address_dial(NodeId who, const std::string& local) {
 /// A node that listens on all addresses without --advertise adopts the local address of its first
 /// link. It keeps that address for as long as the machine has it. Otherwise a node on two networks
 /// would change its address with every link.
-void Identity::reached_at(const std::string& local) {
+void Identity::on_local_address(const std::string& local) {
   const bool was_told =
       has_explicit_address(context_.settings) || context_.slot == std::optional{context_.address};
   const auto here = wire::parse_address(local);
@@ -162,7 +162,7 @@ void Identity::reached_at(const std::string& local) {
   const bool stays = is_worse || (is_of_use && net::is_local_ip(now->host));
   const std::string address =
       wire::to_text(wire::Address{stays ? now->host : here->host, context_.settings.port});
-  if (address != context_.address) move_to(address);
+  if (address != context_.address) set_address(address);
 }
 
 }  // namespace duckduckgoose::node

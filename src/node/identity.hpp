@@ -27,8 +27,8 @@ class Identity final : public ThisNode {
   [[nodiscard]] Message rejection(NodeId to, Refusal why) const override {
     return engine_.rejection(to, why);
   }
-  void reached_at(const std::string& local) override;
-  [[nodiscard]] bool found_itself(const std::string& address) override;
+  void on_local_address(const std::string& local) override;
+  [[nodiscard]] bool on_self_dial(const std::string& address) override;
   [[nodiscard]] bool on_own_address_dial(NodeId who, const std::string& local) override;
 
   /// Sets the founders and settings of the cluster that this node wants to bootstrap with others.
@@ -38,7 +38,7 @@ class Identity final : public ThisNode {
   }
   /// Call this when the node joins a cluster. `slot` is the --join entry that turned out to point
   /// to this node, if any. The node adopts it as its address.
-  void joins(const std::optional<std::string>& slot);
+  void on_join(const std::optional<std::string>& slot);
 
   /// Regenerates the certificate after the address or the secrets have changed.
   void certify();
@@ -47,7 +47,7 @@ class Identity final : public ThisNode {
   void update_profile();
 
  private:
-  void move_to(const std::string& address);
+  void set_address(const std::string& address);
   [[nodiscard]] std::vector<std::string> features() const;
 
   Context& context_;
@@ -58,14 +58,14 @@ class Identity final : public ThisNode {
   /// Set if this node is bootstrapping a cluster with others.
   std::optional<membership::BootstrapConfig> bootstrap_;
   /// True if this node has dialled its own address and reached itself.
-  bool was_found_ = false;
+  bool has_reached_self_ = false;
 };
 
 /// A hello feature that guarantees that `duckduckgoose recover` was not run on the sender. That
 /// command creates a new cluster from one node of a cluster that has lost its quorum.
 inline constexpr std::string_view not_recovered_feature = "not-recovered";
 /// A hello feature that reports that the sender has dialled its own address and reached itself.
-inline constexpr std::string_view found_feature = "found-itself";
+inline constexpr std::string_view reached_self_feature = "found-itself";
 
 [[nodiscard]] inline bool has_feature(const wire::Hello& hello, std::string_view feature) {
   return std::ranges::find(hello.features, feature) != hello.features.end();

@@ -22,8 +22,8 @@ struct Node::Impl {
   ~Impl();
 
   void use(const trust::SecretFile& secret);
-  void begin(const Record& record, const membership::Decision& start);
-  void log_start(const Record& record, const membership::Decision& start);
+  void begin(const Record& record, const membership::StartDecision& start);
+  void log_start(const Record& record, const membership::StartDecision& start);
   void begin_with_new_id(const NewId& needed);
   void stop();
   void hand_over_and_end();
@@ -88,7 +88,7 @@ Node::Impl::Impl(net::Loop& on, datadir::Directory opened, net::Server listening
              supervise::KeeperChannel::Listener{
                  .beat = [this] { return instance ? instance->beat() : keeper::Beat{}; },
                  .on_stop = [this] { stop(); },
-                 .on_work = to_instance(&NodeInstance::on_keeper_message),
+                 .on_workload_message = to_instance(&NodeInstance::on_keeper_message),
                  .on_silent = std::bind_front(to_instance(&NodeInstance::on_keeper_lost), false),
                  .on_dead = [this] { stop_without_keeper(); },
                  .on_alive = to_instance(&NodeInstance::on_keeper_alive)}},
@@ -118,12 +118,12 @@ Node::Impl::~Impl() {
   instance.reset();
 }
 
-void Node::Impl::log_start(const Record& record, const membership::Decision& start) {
-  log.set_node(wire::short_text(record.node.id), context.address);
+void Node::Impl::log_start(const Record& record, const membership::StartDecision& start) {
+  log.set_node(wire::short_id(record.node.id), context.address);
   log.set_term(record.term);
   log.info("start", "duckduckgoose " + std::string{program_version} + " listening on " +
                         joined(server.addresses()) + " with data directory " + directory.path());
-  if (std::holds_alternative<membership::Resume>(start)) {
+  if (std::holds_alternative<membership::ResumeDecision>(start)) {
     log.info("resume", resuming(record));
   } else if (const auto* ask = std::get_if<membership::PollTargets>(&start)) {
     log.info("joining", "looking for cluster " + ask->cluster + " at " + joined(ask->targets));
@@ -166,13 +166,13 @@ void Node::Impl::log_start(const Record& record, const membership::Decision& sta
 
 void Node::Impl::use(const trust::SecretFile& secret) {
   keyring = Keyring{secret.secrets, context.settings.insecure};
-  const SecretReader::Listener listener{.on_change = to_instance(&NodeInstance::secrets_changed),
+  const SecretReader::Listener listener{.on_change = to_instance(&NodeInstance::on_secrets_change),
                                         .on_poll = to_instance(&NodeInstance::renew_one_link)};
   secret_reader.emplace(context.loop, log, keyring, *context.settings.secret_file, secret,
                         listener);
 }
 
-void Node::Impl::begin(const Record& record, const membership::Decision& start) {
+void Node::Impl::begin(const Record& record, const membership::StartDecision& start) {
   const auto on_instance_end = [this](const InstanceEnd& why) {
     if (const auto* failure = std::get_if<ProcessExit>(&why)) return end(*failure);
     begin_with_new_id(std::get<NewId>(why));
@@ -195,7 +195,7 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
   const auto [in_cluster, why] = needed;
   const Record old = instance->record();
   auto made = datadir::fresh_record(old.cluster.name, old.node.may_lead, net::Loop::unix_ms());
-  if (!made) return end(failure_of(made.error()));
+  if (!made) return end(to_process_exit(made.error()));
   Record record = std::move(*made);
   record.saves = old.saves;
   record.promise_max = old.promise_max;
@@ -207,22 +207,22 @@ void Node::Impl::begin_with_new_id(const NewId& needed) {
     record.term = old.config.stamp.term;
     record.seen = old.seen;
   }
-  record = started_again(std::move(record));
+  record = count_start(std::move(record));
   membership::StartSettings wanted = start_inputs(context.settings, record, false);
   wanted.cluster = old.cluster.name;
   auto start = membership::decide_start(record, wanted);
   if (const auto* refuse = std::get_if<membership::StartError>(&start)) {
-    return end(failure_of(*refuse));
+    return end(to_process_exit(*refuse));
   }
   auto* const ask = std::get_if<membership::PollTargets>(&start);
-  if (ask != nullptr) ask->left = old.cluster.id;
+  if (ask != nullptr) ask->left_cluster = old.cluster.id;
   log.warn("new_id", why + "; starting over as a new node with ID " +
                          wire::to_text(record.node.id) + " (previously " +
                          wire::to_text(old.node.id) + ")");
-  instance->end_requests();
+  instance->fail_requests();
   instance.reset();
   if (!in_cluster) history.continue_in_next_cluster();
-  if (const auto saved = directory.save(record); !saved) return end(failure_of(saved.error()));
+  if (const auto saved = directory.save(record); !saved) return end(to_process_exit(saved.error()));
   begin(record, start);
 }
 
@@ -231,7 +231,7 @@ void Node::Impl::stop() {
   if (!instance) return end({exit_code::success, {}});
   if (context.settings.leave_on_stop && !instance->record().is_fresh()) {
     log.info("stop", "leaving the cluster permanently and shutting down");
-    return instance->stopping().leave_cluster([this] { hand_over_and_end(); });
+    return instance->graceful_stop().leave_cluster([this] { hand_over_and_end(); });
   }
   const bool is_voter = instance->record().config.has(instance->record().node.id);
   log.info("stop",
@@ -240,7 +240,7 @@ void Node::Impl::stop() {
 }
 
 void Node::Impl::hand_over_and_end() {
-  instance->stopping().stop(stops_because, [this](bool must_report) {
+  instance->graceful_stop().stop(stops_because, [this](bool must_report) {
     server.shutdown(GracefulStop::link_close_timeout, [this, must_report] {
       if (!must_report) {  // the voters need not be told that this process has exited
         keeper.send(keeper::CleanExit{});
@@ -274,38 +274,38 @@ void Node::Impl::stop_without_keeper() {
 
 void Node::Impl::end(ProcessExit failure) {
   end_timer = context.loop.timer_at(net::Loop::now(), [this, failure = std::move(failure)] {
-    if (instance) instance->end_requests();
+    if (instance) instance->fail_requests();
     instance.reset();
     if (auto f = std::exchange(on_end, {})) f(failure);
   });
 }
 
 std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings) {
-  if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
+  if (auto fine = check_security(settings); !fine) return std::unexpected{fine.error()};
   const auto secret = read_secret(settings);
   if (!secret) return std::unexpected{secret.error()};
   // Listen first, so that a second process started on the same port modifies no data.
   auto server = net::Server::listen(loop, {.host = settings.listen, .port = settings.port});
-  if (!server) return std::unexpected{failure_of(server.error())};
+  if (!server) return std::unexpected{to_process_exit(server.error())};
   settings.port = server->port();
 
   auto files = std::make_unique<datadir::SystemFiles>();
   auto directory = datadir::Directory::open(*files, settings.data);
-  if (!directory) return std::unexpected{failure_of(directory.error())};
+  if (!directory) return std::unexpected{to_process_exit(directory.error())};
   auto record = load_or_create(*directory, settings);
   if (!record) return std::unexpected{record.error()};
-  const std::string address = own_address(settings, settings.port, *record);
+  const std::string address = advertised_address(settings, settings.port, *record);
   if (auto fine = check_grace(settings, *record); !fine) return std::unexpected{fine.error()};
-  const auto decision = decide(*record, settings, false);
+  const auto decision = plan_start(*record, settings, false);
   if (!decision) return std::unexpected{decision.error()};
   // Every hello includes the cluster's name. That must be the name of the cluster that the node is
   // now looking for, even if an earlier run looked for a different one.
   if (const auto* ask = std::get_if<membership::PollTargets>(&*decision)) {
     record->cluster.name = ask->cluster;
   }
-  *record = started_again(std::move(*record));
+  *record = count_start(std::move(*record));
   if (const auto saved = directory->save(*record); !saved) {
-    return std::unexpected{failure_of(saved.error())};
+    return std::unexpected{to_process_exit(saved.error())};
   }
 
   auto impl = std::make_unique<Impl>(loop, std::move(*directory), std::move(*server),
@@ -321,7 +321,7 @@ std::expected<Node, ProcessExit> Node::start(net::Loop& loop, Settings settings)
   };
   impl->server.serve(impl->to_instance(&NodeInstance::handle),
                      impl->to_instance(&NodeInstance::accept), check_peer);
-  impl->keeper.report(impl->instance->status().cause);
+  impl->keeper.send_status(impl->instance->status().cause);
   return Node{std::move(impl)};
 }
 
@@ -338,24 +338,24 @@ NodeId Node::id() const { return impl_->instance->record().node.id; }
 wire::Status Node::status() const { return impl_->instance->status(); }
 
 std::expected<std::string, ProcessExit> init(const Settings& settings) {
-  if (auto fine = check(settings); !fine) return std::unexpected{fine.error()};
+  if (auto fine = check_security(settings); !fine) return std::unexpected{fine.error()};
   if (auto fine = check_founder(settings); !fine) return std::unexpected{fine.error()};
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, settings.data);
-  if (!directory) return std::unexpected{failure_of(directory.error())};
+  if (!directory) return std::unexpected{to_process_exit(directory.error())};
   auto record = load_or_create(*directory, settings);
   if (!record) return std::unexpected{record.error()};
-  const std::string address = own_address(settings, settings.port, *record);
+  const std::string address = advertised_address(settings, settings.port, *record);
 
-  const auto decision = decide(*record, settings, true);
+  const auto decision = plan_start(*record, settings, true);
   if (!decision) return std::unexpected{decision.error()};
-  const std::string& name = std::get<membership::FoundAlone>(*decision).cluster;
-  Raft raft{started_again(*record), {}, net::Loop::now()};
+  const std::string& name = std::get<membership::BootstrapAlone>(*decision).cluster;
+  Raft raft{count_start(*record), {}, net::Loop::now()};
   const Effects effects = raft.step(
-      net::Loop::now(),
-      membership::found_alone(*record, name, address, settings.promise.value_or(promise_default)));
+      net::Loop::now(), membership::bootstrap_alone(*record, name, address,
+                                                    settings.promise.value_or(promise_default)));
   if (auto saved = directory->save(*effects.persist); !saved) {
-    return std::unexpected{failure_of(saved.error())};
+    return std::unexpected{to_process_exit(saved.error())};
   }
   return "created cluster " + name + " (" + wire::to_text(raft.record().cluster.id) + ") in " +
          directory->path() + "; now start this node without --join, then start the other nodes" +

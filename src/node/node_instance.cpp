@@ -26,7 +26,7 @@ std::size_t links_that_fit() {
 }  // namespace
 
 NodeInstance::NodeInstance(Context& context, const Record& record,
-                           const membership::Decision& start, Listener listener)
+                           const membership::StartDecision& start, Listener listener)
     : context_{context},
       listener_{std::move(listener)},
       address_book_{record, context.address, context.settings.join},
@@ -44,40 +44,41 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
       name_exchange_{context,
                      engine_,
                      peers_,
-                     {.on_turn = [this] { history_sync_.update_names(); },
+                     {.on_holder_change = [this] { history_sync_.update_names(); },
                       .find = std::bind_front(&NameFinder::describe_holder, &name_finder_),
                       .find_conflict = std::bind_front(&NameFinder::find_conflict, &name_finder_),
                       .has_job_record = std::bind_front(&JobCoordinator::has_record, &jobs_),
                       .on_job = std::bind_front(&JobRelay::forward, &job_relay_),
                       .on_job_exit = std::bind_front(&JobRelay::report_missed, &job_relay_)}},
-      inputs_{context,   engine_,        peers_,   address_book_,
-              observed_, work_,          metrics_, sequence_,
-              joiner_,   name_exchange_, jobs_,    [this] { return stopping_.is_in_progress(); }},
+      inputs_{context,        engine_,   peers_,
+              address_book_,  observed_, work_,
+              metrics_,       sequence_, joiner_,
+              name_exchange_, jobs_,     [this] { return graceful_stop_.is_in_progress(); }},
       reporter_{inputs_, observed_, metrics_, history_sync_, [this] { api_.invalidate_status(); }},
       api_{inputs_,    engine_,      peers_,
            forwarder_, name_finder_, std::bind_front(&NodeInstance::on_death, this)},
       connector_{inputs_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
       notices_{context.loop, engine_, peers_},
-      rejoining_{context, engine_, address_book_},
-      stopping_{context, engine_, work_, peers_, forwarder_, notices_, connector_} {
-  context_.slot = slot_of(record, context.settings);
-  context_.log.set_node(wire::short_text(record.node.id), context_.address);
+      rejoin_detector_{context, engine_, address_book_},
+      graceful_stop_{context, engine_, work_, peers_, forwarder_, notices_, connector_} {
+  context_.slot = saved_join_entry(record, context.settings);
+  context_.log.set_node(wire::short_id(record.node.id), context_.address);
   context_.log.set_term(record.term);
   identity_.certify();
   identity_.update_profile();
   begin(start);
 }
 
-void NodeInstance::begin(const membership::Decision& start) {
+void NodeInstance::begin(const membership::StartDecision& start) {
   work_.start();
-  if (const auto* alone = std::get_if<membership::FoundAlone>(&start)) {
+  if (const auto* alone = std::get_if<membership::BootstrapAlone>(&start)) {
     context_.log.info("founding", "creating single-node cluster " + alone->cluster +
                                       "; to add more nodes, start them with --join " +
                                       context_.address);
-    enrol(membership::found_alone(record(), alone->cluster, context_.address,
-                                  context_.settings.promise.value_or(promise_default)));
-  } else if (const auto* ask = std::get_if<membership::PollTargets>(&start)) {
-    join(*ask);
+    enrol(membership::bootstrap_alone(record(), alone->cluster, context_.address,
+                                      context_.settings.promise.value_or(promise_default)));
+  } else if (const auto* targets = std::get_if<membership::PollTargets>(&start)) {
+    join(*targets);
   } else {
     if (record().config.removed_by(engine_.id()) == RemovedBy::operator_) {
       context_.log.warn("removed", explain_cause(inputs_, net::Loop::now()).message);
@@ -91,20 +92,21 @@ void NodeInstance::begin(const membership::Decision& start) {
 }
 
 /// Queries the --join addresses until this node can join a cluster or bootstrap one with them.
-void NodeInstance::join(const membership::PollTargets& ask) {
+void NodeInstance::join(const membership::PollTargets& targets) {
   const Settings& settings = context_.settings;
   const std::string unreachable = context_.is_loopback_only
                                       ? "this node is listening on " + settings.listen +
                                             ", which other machines cannot reach; add --listen :: "
                                             "to listen on all interfaces"
                                       : std::string{};
-  identity_.set_bootstrap(ask.bootstrap);
-  membership::Discovery discovery{record().node, ask, settings.advertise};
-  if (!has_explicit_address(settings) && !slot_of(record(), settings)) discovery.find_own_slot();
-  const auto on_join = [this](const membership::Join& found) {
+  identity_.set_bootstrap(targets.bootstrap);
+  membership::Discovery discovery{record().node, targets, settings.advertise};
+  if (!has_explicit_address(settings) && !saved_join_entry(record(), settings))
+    discovery.find_own_slot();
+  const auto on_join = [this](const membership::JoinDecision& found) {
     const Configuration& config = found.enrolled.config;
     if (auto why = single_node_error(context_.settings, config, engine_.id())) return end(*why);
-    identity_.joins(joiner_->own_slot());
+    identity_.on_join(joiner_->own_slot());
     context_.log.info("join", found.message);
     enrol(found.enrolled);
   };
@@ -114,19 +116,20 @@ void NodeInstance::join(const membership::PollTargets& ask) {
       Joiner::Listener{
           .on_join = on_join,
           .on_wait =
-              [this](const std::string& message) { reporter_.waits("this node " + message); },
-          .on_refuse = [this](const membership::StartError& refuse) { end(failure_of(refuse)); }});
+              [this](const std::string& message) { reporter_.log_waiting("this node " + message); },
+          .on_refuse =
+              [this](const membership::StartError& refuse) { end(to_process_exit(refuse)); }});
   // Many DNS servers cache NXDOMAIN for 30 s. A node that looked up a pod before Kubernetes had
   // published its name would be unable to find it for that long.
   if (settings.joins_pods) joiner_->wait_until(context_.began + pod_name_time);
 }
 
-void NodeInstance::enrol(const Enrolled& enrolled) {
+void NodeInstance::enrol(const EnrolEvent& enrolled) {
   if (!record().is_fresh()) return;
   engine_.step(enrolled);
   if (end_timer_.was_set()) return;
-  peers_.joined();
-  name_exchange_.joined();
+  peers_.on_joined();
+  name_exchange_.on_joined();
   connector_.reconnect();
   engine_.step(Tick{});
   connector_.wait_for_goose();
@@ -135,46 +138,46 @@ void NodeInstance::enrol(const Enrolled& enrolled) {
 /// Lets each component react to a step of the core, after its messages have been sent. The goose
 /// can take several steps in one loop iteration while reconciling the voters. Any event that a
 /// component submits here is queued until this step is complete.
-void NodeInstance::stepped(const Effects& effects) {
+void NodeInstance::on_step(const Effects& effects) {
   // Also set when the goose is lost.
   const std::optional<Leadership>& goose_change = effects.announce;
   const bool is_other_config = address_book_.config().stamp != engine_.config().stamp;
-  reporter_.stepped(effects);
+  reporter_.on_step(effects);
   if (is_other_config) {
     const Configuration before = address_book_.set_configuration(engine_.config());
     identity_.update_profile();
-    connector_.voters_changed(before);
-    reporter_.config_changed(before);
+    connector_.on_voters_change(before);
+    reporter_.on_config_change(before);
     connector_.reconnect();
   }
   if (goose_change) {
     api_.invalidate_status();
-    reporter_.goose_changed(*goose_change);
-    connector_.goose_changed(*goose_change);
-    rejoining_.goose_changed();
+    reporter_.on_goose_change(*goose_change);
+    connector_.on_goose_change(*goose_change);
+    rejoin_detector_.on_goose_change();
     if (goose_change->leader) notices_.discard_delayed();
-    stopping_.goose_changed(*goose_change);
-    name_exchange_.goose_changed(*goose_change);
+    graceful_stop_.on_goose_change(*goose_change);
+    name_exchange_.on_goose_change(*goose_change);
   }
   reporter_.update_observed();
-  if (rejoining_.is_replaced()) {
+  if (rejoin_detector_.is_replaced()) {
     end(NewId{.in_cluster = true,
               .why = "the cluster replaced this node because it was unreachable for too long"});
   }
   lease_source_.on_core_step();
   work_.reconcile();
   admin_.complete_pending();
-  if (goose_change || is_other_config) jobs_.cluster_changed();
+  if (goose_change || is_other_config) jobs_.on_cluster_change();
   if (goose_change) forwarder_.retry_waiting();
   if (goose_change && goose_change->leader) job_relay_.report_all_missed();
   if (goose_change || is_other_config) api_.publish_changes();
-  name_exchange_.stepped();
+  name_exchange_.on_step();
   context_.keeper.keep_alive();
 }
 
-void NodeInstance::withdrawn() {
+void NodeInstance::on_withdraw() {
   api_.invalidate_status();
-  name_exchange_.withdrawn();
+  name_exchange_.on_withdraw();
 }
 
 void NodeInstance::send(const Effects& effects) {
@@ -184,19 +187,19 @@ void NodeInstance::send(const Effects& effects) {
   if (effects.notice) notices_.send(*effects.notice);
 }
 
-void NodeInstance::disk_failed(const datadir::Error& error) {
+void NodeInstance::on_disk_error(const datadir::Error& error) {
   observed_.disk_failure = error.message;
-  end(failure_of(error));
+  end(to_process_exit(error));
 }
 
 /// The core must record the stale copy, so that it continues to refuse that copy.
 bool NodeInstance::is_old_copy(const wire::Hello& joiner) {
-  if (!engine_.raft().incarnations().judge(joiner.incarnation, joiner.saves)) return false;
+  if (!engine_.raft().incarnations().refusal_for(joiner.incarnation, joiner.saves)) return false;
   engine_.step(LinkUp{.who = joiner.incarnation, .saves = joiner.saves, .address = {}});
   return true;
 }
 
-std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_reconnect) {
+std::optional<Refusal> NodeInstance::on_link_up(const wire::Hello& theirs, bool is_reconnect) {
   const NodeId who = theirs.incarnation.id;
   const LinkUp link{.who = theirs.incarnation,
                     .saves = theirs.saves,
@@ -204,11 +207,11 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_r
                     .may_lead = theirs.may_lead};
   if (is_reconnect) {
     if (const auto why = engine_.step(link).refusal_of(who)) return why;
-    address_book_.note(who, theirs.address);
+    address_book_.record_address(who, theirs.address);
   } else {
     const auto before = address_book_.on_hello(who, theirs.address);
     if (const auto why = engine_.step(link).refusal_of(who)) {
-      address_book_.refused(who, before);
+      address_book_.on_refused(who, before);
       return why;
     }
   }
@@ -217,14 +220,14 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_r
   engine_.set_profile(who, std::move(profile));
   if (!is_reconnect) {
     address_book_.save_address_of(who);
-    reporter_.linked(theirs);
+    reporter_.on_link_up(theirs);
   }
   // Suppose that n2 loses its data and its host comes back as a new node, n4. This node can detect
   // that by dialling n2's address and reaching n4, but after a move the host name might not resolve
   // for half a minute. If n4 has dialled that address and reached itself, that proves the same
   // thing. A node that was merely configured with n2's address never reaches itself there, so it
   // cannot displace n2.
-  if (has_feature(theirs, found_feature)) {
+  if (has_feature(theirs, reached_self_feature)) {
     std::vector<NodeId> reached;
     for (const Member& voter : engine_.config().members) {
       if (peers_.reaches(voter.id)) reached.push_back(voter.id);
@@ -232,44 +235,44 @@ std::optional<Refusal> NodeInstance::linked(const wire::Hello& theirs, bool is_r
     address_book_.on_verified(who, theirs.address, reached);
   }
   if (!is_reconnect) name_exchange_.sync().forget(who);
-  name_exchange_.sync().linked(who);
-  if (!is_reconnect) jobs_.cluster_changed(who);
-  connector_.linked(who);
+  name_exchange_.sync().on_link_up(who);
+  if (!is_reconnect) jobs_.on_cluster_change(who);
+  connector_.on_link_up(who);
   return std::nullopt;
 }
 
-void NodeInstance::lost(NodeId who, const LostLink& link) {
-  reporter_.link_ended(who, link, stopping_.has_begun());
+void NodeInstance::on_link_down(NodeId who, const LostLink& link) {
+  reporter_.on_link_down(who, link, graceful_stop_.is_stopping());
   name_exchange_.sync().forget(who);
   engine_.step(LinkDown{who});
-  connector_.link_lost();
+  connector_.on_link_down();
 }
 
 /// A response about names is processed before the step, because the step acknowledges the heartbeat
 /// and the next request is piggybacked on the acknowledgement. A request is processed only after
 /// the core has accepted its sender.
-void NodeInstance::received(Message message, const wire::NamePayload& name_payload) {
+void NodeInstance::on_message(Message message, const wire::NamePayload& name_payload) {
   if (!drop_invalid_proof(message)) return;
-  reporter_.received(message);
-  const bool is_goose_behind = rejoining_.is_from_goose_behind(message);
+  reporter_.on_message(message);
+  const bool is_goose_behind = rejoin_detector_.is_from_stale_goose(message);
   const ConfigVersion stamp = message.stamp;
   const Incarnation from = message.from;
   const auto* const notice = std::get_if<Notice>(&message.body);
   const bool has_no_goose = notice != nullptr && !notice->leader;
   const bool is_answer = std::holds_alternative<names::RenewResponse>(name_payload.renewal);
-  if (is_answer) name_exchange_.received(from, name_payload, names::Transport::heartbeat);
+  if (is_answer) name_exchange_.on_names(from, name_payload, names::Transport::heartbeat);
   name_exchange_.before_step(message, name_payload);
   const Term term = message.term;
   const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
   const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
   if (!why && round)
-    name_exchange_.after_heartbeat(from, term, *round, stamp, name_payload.cautious);
-  if (why) peers_.refused(from, *why);
+    name_exchange_.after_heartbeat(from, term, *round, stamp, name_payload.is_cautious);
+  if (why) peers_.on_refused(from, *why);
   // The sender might be looking for the voters at stale addresses or host names.
-  if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.linked(from.id);
-  if (!why && !is_answer) name_exchange_.received(from, name_payload, names::Transport::heartbeat);
-  if (is_goose_behind && !end_timer_.was_set()) end(rejoining_.on_goose_behind(stamp));
+  if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.on_link_up(from.id);
+  if (!why && !is_answer) name_exchange_.on_names(from, name_payload, names::Transport::heartbeat);
+  if (is_goose_behind && !end_timer_.was_set()) end(rejoin_detector_.on_stale_goose(stamp));
 }
 
 /// Handles a keeper's proof that its node has died.
@@ -281,18 +284,18 @@ void NodeInstance::on_death(const wire::DeathRequest& request) {
                   .to = engine_.id(),
 
                   .body = release};
-  reporter_.received(message);
+  reporter_.on_message(message);
   engine_.step(Received{std::move(message)});
 }
 
 /// Handles a forwarded request or a history query from another node. The response is dropped if
 /// that node reconnects before it is ready, because the node's call IDs restart at 1 and the
 /// response would be matched to the wrong call.
-void NodeInstance::called(NodeId who, const wire::Call& call) {
-  if (name_exchange_.sync().take(who, call)) {
+void NodeInstance::on_call(NodeId who, const wire::Call& call) {
+  if (name_exchange_.sync().handle_call(who, call)) {
     return peers_.reply(who, {.id = call.id, .status = 200, .body = {}});
   }
-  if (auto body = history_sync_.answer(call)) {
+  if (auto body = history_sync_.serve(call)) {
     return peers_.reply(who, {.id = call.id, .status = 200, .body = *std::move(body)});
   }
   auto on_result = [this, who, since = peers_.find(who)->since, id = call.id](Result result) {
@@ -300,12 +303,12 @@ void NodeInstance::called(NodeId who, const wire::Call& call) {
     if (!peer || peer->since != since) return;
     peers_.reply(who, {.id = id, .status = result.status, .body = json_of(std::move(result))});
   };
-  if (StatusRelay::is_relayed(call)) return api_.relay().answer(call, on_result);
+  if (StatusRelay::is_relayed(call)) return api_.relay().serve(call, on_result);
   if (call.target == wire::job_table_target) {
     auto read = wire::parse_job_json<wire::JobTableCall>(call.body);
     if (!read) return on_result(invalid_request(read.error().reason));
     return jobs_.replica().serve(*std::move(read), [on_result](wire::Reply reply) {
-      on_result(node::received(std::move(reply)));
+      on_result(node::result_from(std::move(reply)));
     });
   }
   admin_.perform({call.method, call.target, call.body}, on_result);
@@ -323,11 +326,11 @@ void NodeInstance::on_peer_hosts(NodeId who, const std::vector<std::string>& hos
   connector_.reconnect_soon();
 }
 
-void NodeInstance::introduced(const std::string& address) {
-  if (address_book_.introduced(address)) connector_.reconnect_soon();
+void NodeInstance::on_introduction(const std::string& address) {
+  if (address_book_.on_introduction(address)) connector_.reconnect_soon();
 }
 
-void NodeInstance::answered(NodeId dialled, const wire::Hello& theirs) {
+void NodeInstance::on_dial_result(NodeId dialled, const wire::Hello& theirs) {
   const membership::AddressBook::DialResult answer{
       .dialled = dialled,
       .responder = theirs.incarnation.id,
@@ -335,15 +338,15 @@ void NodeInstance::answered(NodeId dialled, const wire::Hello& theirs) {
   if (address_book_.on_dial_result(answer, record().cluster.id, peers_.reaches(dialled))) {
     connector_.reconnect_soon();
   }
-  end(rejoining_.check_cluster_defunct());
+  end(rejoin_detector_.check_cluster_defunct());
 }
 
 void NodeInstance::on_foreign_cluster(const std::string& who, const wire::Hello& theirs) {
   reporter_.on_foreign_cluster(who, theirs);
-  end(rejoining_.on_foreign_cluster(who, theirs));
+  end(rejoin_detector_.on_foreign_cluster(who, theirs));
 }
 
-Joiner* NodeInstance::joining() { return record().is_fresh() ? joiner_.get() : nullptr; }
+Joiner* NodeInstance::joiner() { return record().is_fresh() ? joiner_.get() : nullptr; }
 
 keeper::Beat NodeInstance::beat() const {
   return {.promise = engine_.lease_promise(), .lease_end = engine_.raft().lease_end()};
@@ -361,9 +364,9 @@ void NodeInstance::on_keeper_lost(bool keeper_is_dead) {
   }
 }
 
-void NodeInstance::secrets_changed() {
+void NodeInstance::on_secrets_change() {
   identity_.certify();
-  peers_.secrets_changed(address_book_);
+  peers_.on_secrets_change(address_book_);
 }
 
 /// Shuts this instance down if `why` is set. The shutdown is deferred because the instance's
@@ -372,7 +375,7 @@ void NodeInstance::end(const std::optional<InstanceEnd>& why) {
   const bool is_over = end_timer_.was_set();
   if (!why || is_over) return;
   // A node that is stopping does not need a new ID.
-  if (std::holds_alternative<NewId>(*why) && stopping_.waits_for_next_goose()) return;
+  if (std::holds_alternative<NewId>(*why) && graceful_stop_.waits_for_next_goose()) return;
   connector_.prepare_to_stop();
   end_timer_ = context_.loop.timer_at(net::Loop::now(), [this, why] { listener_.on_end(*why); });
 }

@@ -17,11 +17,11 @@
 #include "node/http/api.hpp"
 #include "node/identity.hpp"
 #include "node/names/name_exchange.hpp"
-#include "node/notices.hpp"
+#include "node/notice_sender.hpp"
 #include "node/peer_connector.hpp"
 #include "node/peers/joiner.hpp"
 #include "node/peers/peers.hpp"
-#include "node/rejoining.hpp"
+#include "node/rejoin_detector.hpp"
 #include "node/status/reporter.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
 
@@ -33,7 +33,7 @@ namespace duckduckgoose::node {
 ///
 /// Every event takes the same path, whether it is a message, a closed link, a client request or a
 /// timer. The component that sees it passes it to the Raft core through Engine::step(). The engine
-/// performs the core's effects and then calls stepped(), where each component reacts to the
+/// performs the core's effects and then calls on_step(), where each component reacts to the
 /// changes.
 class NodeInstance final : private EngineOwner, private PeersOwner {
  public:
@@ -46,7 +46,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
 
   /// `record` must already be saved. `start` determines whether this node creates, joins or resumes
   /// a cluster. It must not be a membership::StartError, which the caller handles.
-  NodeInstance(Context& context, const Record& record, const membership::Decision& start,
+  NodeInstance(Context& context, const Record& record, const membership::StartDecision& start,
                Listener listener);
 
   void accept(net::Link link) { peers_.accept(std::move(link)); }
@@ -68,49 +68,49 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
 
   // The secrets.
   /// Call this when the keyring's secrets have changed.
-  void secrets_changed();
+  void on_secrets_change();
   void renew_one_link() { peers_.renew_one_link(); }
 
   // Shutdown.
-  [[nodiscard]] GracefulStop& stopping() { return stopping_; }
+  [[nodiscard]] GracefulStop& graceful_stop() { return graceful_stop_; }
   /// The error from the on-duck hook's last run. None: it succeeded, or there is no hook.
   [[nodiscard]] const supervise::HookFailure& hook_failure() const {
     return work_.supervisor().last_hook().failure();
   }
   void withdraw_endpoint(std::function<void()> done) { work_.withdraw_endpoint(std::move(done)); }
   /// Answers all pending forwarded requests. Call this before destroying the object.
-  void end_requests() { forwarder_.end(); }
+  void fail_requests() { forwarder_.fail_all(); }
 
  private:
   // EngineOwner
-  void withdrawn() override;
-  void saving() override { work_.follow_lease(); }
+  void on_withdraw() override;
+  void before_save() override { work_.follow_lease(); }
   void send(const Effects& effects) override;
-  void stepped(const Effects& effects) override;
-  void disk_failed(const datadir::Error& error) override;
+  void on_step(const Effects& effects) override;
+  void on_disk_error(const datadir::Error& error) override;
 
   // PeersOwner
   [[nodiscard]] bool is_old_copy(const wire::Hello& joiner) override;
-  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs,
-                                              bool is_reconnect) override;
-  void lost(NodeId who, const LostLink& link) override;
-  void received(Message message, const wire::NamePayload& name_payload) override;
-  void received(const Incarnation& from, const wire::NamePayload& name_payload) override {
-    name_exchange_.received(from, name_payload, names::Transport::own_frame);
+  [[nodiscard]] std::optional<Refusal> on_link_up(const wire::Hello& theirs,
+                                                  bool is_reconnect) override;
+  void on_link_down(NodeId who, const LostLink& link) override;
+  void on_message(Message message, const wire::NamePayload& name_payload) override;
+  void on_names(const Incarnation& from, const wire::NamePayload& name_payload) override {
+    name_exchange_.on_names(from, name_payload, names::Transport::own_frame);
   }
   void on_unsupported(NodeId who, const std::string& type) override {
     name_exchange_.on_unsupported(who, type);
   }
-  void called(NodeId who, const wire::Call& call) override;
+  void on_call(NodeId who, const wire::Call& call) override;
   void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) override;
-  void introduced(const std::string& address) override;
-  void answered(NodeId dialled, const wire::Hello& theirs) override;
+  void on_introduction(const std::string& address) override;
+  void on_dial_result(NodeId dialled, const wire::Hello& theirs) override;
   void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) override;
-  [[nodiscard]] Joiner* joining() override;
+  [[nodiscard]] Joiner* joiner() override;
 
-  void begin(const membership::Decision& start);
-  void join(const membership::PollTargets& ask);
-  void enrol(const Enrolled& enrolled);
+  void begin(const membership::StartDecision& start);
+  void join(const membership::PollTargets& targets);
+  void enrol(const EnrolEvent& enrolled);
   void on_death(const wire::DeathRequest& request);
   void end(const std::optional<InstanceEnd>& why);
   void resume_requests();
@@ -125,7 +125,7 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   Peers peers_;
   NameExchange name_exchange_;
   JobCoordinator jobs_{context_, engine_, peers_, name_exchange_};
-  Observed observed_{.since = net::Loop::now(), .since_at = wall_now()};
+  Observed observed_{.since = net::Loop::now(), .wall_since = wall_now()};
   Metrics metrics_{net::Loop::now()};
   StatusSequence sequence_;
   StatusInputs inputs_;
@@ -137,9 +137,9 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   JobRelay job_relay_{inputs_, forwarder_};
   Api api_;
   PeerConnector connector_;
-  Notices notices_;
-  Rejoining rejoining_;
-  GracefulStop stopping_;
+  NoticeSender notices_;
+  RejoinDetector rejoin_detector_;
+  GracefulStop graceful_stop_;
   std::unique_ptr<Joiner> joiner_;
   net::Timer end_timer_;  ///< Set once this instance is shutting down.
 };

@@ -61,17 +61,17 @@ void PeerConnector::reconnect_after(Duration wait) {
   });
 }
 
-void PeerConnector::linked(NodeId id) {
+void PeerConnector::on_link_up(NodeId id) {
   newly_linked_.push_back(id);
   reconnect_soon();
 }
 
 /// Waits before redialling, because an election might be in progress and dialling would delay it.
-void PeerConnector::link_lost() {
+void PeerConnector::on_link_down() {
   if (!is_stopping_) reconnect_after(Redialer::election_delay);
 }
 
-void PeerConnector::goose_changed(const Leadership& leadership) {
+void PeerConnector::on_goose_change(const Leadership& leadership) {
   // The next goose is usually elected within milliseconds, and dialling would delay that.
   if (engine_.raft().is_voter()) reconnect_after(Redialer::urgent_interval);
   if (!leadership.leader) return wait_for_goose();
@@ -95,8 +95,8 @@ void PeerConnector::on_goose_missing() {
 }
 
 void PeerConnector::dial_others() {
-  membership::AddressBook::Situation now{
-      .is_lost = !engine_.raft().is_voter() && !engine_.leadership().leader,
+  membership::AddressBook::DialInputs now{
+      .is_leaderless = !engine_.raft().is_voter() && !engine_.leadership().leader,
       // If n1 was recovered while n2 and n3 kept running, there are two clusters with the same
       // name, and they must detect each other.
       .must_dial_join = is_lone_voter() || is_missing_slot(context_.settings, context_.address)};
@@ -112,7 +112,7 @@ void PeerConnector::dial_others() {
 }
 
 bool PeerConnector::is_lone_voter() const {
-  return engine_.config().is_single() && engine_.raft().is_voter();
+  return engine_.config().has_single_voter() && engine_.raft().is_voter();
 }
 
 /// Tells the server to accept connections from voters first. A thousand observers can reconnect
@@ -129,7 +129,7 @@ void PeerConnector::prioritise_voters() {
     favour(address_book_.endpoint_of(voter.id));
   }
   // After a restart, only the record has the IP addresses of voters that are known by host name.
-  for (const std::string& address : address_book_.to_save()) favour(address);
+  for (const std::string& address : address_book_.addresses_to_save()) favour(address);
   context_.server.set_voter_addresses(hosts);
 }
 
@@ -158,9 +158,9 @@ DialPolicy PeerConnector::policy() const {
 void PeerConnector::ping_silent_voters() {
   const Duration promise = engine_.config().promise;
   const Instant now = net::Loop::now();
-  if (silence_timer_.was_set() && now - silence_due_ >= logged_stall_min) {
+  if (silence_timer_.was_set() && now - silence_due_at_ >= logged_stall_min) {
     context_.log.repeat(LogLevel::warn, "stood_still", "stood still",
-                        "this node stalled for " + wire::format_duration(now - silence_due_) +
+                        "this node stalled for " + wire::format_duration(now - silence_due_at_) +
                             ": the process or the machine was paused, or the node was waiting for "
                             "the disk or the CPU",
                         now);
@@ -180,7 +180,7 @@ void PeerConnector::ping_silent_voters() {
   } else {
     next = wait_deadline;
   }
-  silence_due_ = next;
+  silence_due_at_ = next;
   silence_timer_ = context_.loop.timer_at(next, [this] { ping_silent_voters(); });
 }
 
@@ -197,12 +197,12 @@ void PeerConnector::introduce(NodeId id) {
 /// Suppose that n2 and n3 have moved but their names still resolve to their old addresses. They can
 /// reach the goose n1 but not each other, so neither could win an election if n1 stopped. n1 knows
 /// both addresses, and shares them as soon as both nodes are voters.
-void PeerConnector::voters_changed(const Configuration& before) {
+void PeerConnector::on_voters_change(const Configuration& before) {
   if (engine_.raft().leader() == nullptr) return;
   const std::vector<Member>& voters = engine_.config().members;
   for (const Member& voter : voters) {
     if (before.has(voter.id) || !peers_.has(voter.id)) continue;
-    linked(voter.id);
+    on_link_up(voter.id);
     const std::string place = address_book_.endpoint_of(voter);
     if (place.empty()) continue;
     for (const Member& other : voters) {

@@ -4,7 +4,7 @@
 
 #include "membership/address_book.hpp"
 #include "node/status/reporter.hpp"
-#include "node/status/warnings.hpp"
+#include "node/status/warning_monitor.hpp"
 
 namespace duckduckgoose::node {
 
@@ -32,12 +32,12 @@ class PeerConnector {
 
   /// Call this when node `id` connects. This node then sends it the other nodes' addresses shortly
   /// afterwards, in case it does not know them.
-  void linked(NodeId id);
-  void link_lost();
-  void goose_changed(const Leadership& leadership);
+  void on_link_up(NodeId id);
+  void on_link_down();
+  void on_goose_change(const Leadership& leadership);
   /// Call this when the configuration changes. If this node is the goose, it sends the existing and
   /// the new voters each other's addresses.
-  void voters_changed(const Configuration& before);
+  void on_voters_change(const Configuration& before);
   /// Starts the timer that runs while there is no goose. Each time it fires, this node logs a
   /// warning and calls reconnect().
   void wait_for_goose();
@@ -67,7 +67,7 @@ class PeerConnector {
   Peers& peers_;
   membership::AddressBook& address_book_;
   Reporter& reporter_;
-  Warnings warnings_;  ///< Checked each time `silence_timer_` fires.
+  WarningMonitor warnings_;  ///< Checked each time `silence_timer_` fires.
   std::function<void()> on_reconnect_;
   /// The nodes that have not been sent the other nodes' addresses yet.
   std::vector<NodeId> newly_linked_;
@@ -75,7 +75,7 @@ class PeerConnector {
   net::Timer later_timer_;    ///< For reconnect_after().
   net::Timer silence_timer_;  ///< Calls ping_silent_voters(), twice per promise on a voter.
   /// When `silence_timer_` is due. If it fires much later, the node has stalled.
-  Instant silence_due_;
+  Instant silence_due_at_;
   net::Timer goose_timer_;     ///< Runs while there is no goose.
   Duration goose_backoff_{0};  ///< The time until the next warning about the missing goose.
   bool is_stopping_ = false;   ///< prepare_to_stop() was called.

@@ -84,7 +84,7 @@ AsyncWriter::~AsyncWriter() {
                            [this] { return queue_->lines.empty() && !queue_->is_writing; });
 }
 
-void AsyncWriter::write(std::string_view line, const DescribeLoss& describe_loss) {
+void AsyncWriter::write(std::string_view line, const LossFormatter& describe_loss) {
   if (!has_thread_) has_thread_ = start_thread([to = queue_, file = file_] { to->write_to(file); });
   if (!has_thread_) return write_all(file_, line);
   const std::scoped_lock lock{queue_->mutex};

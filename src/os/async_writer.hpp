@@ -33,11 +33,11 @@ class AsyncWriter {
   AsyncWriter& operator=(const AsyncWriter&) = delete;
 
   /// Builds the log line that reports `count` dropped lines.
-  using DescribeLoss = std::function<std::string(std::uint64_t count)>;
+  using LossFormatter = std::function<std::string(std::uint64_t count)>;
 
   /// Queues a line, which must include its newline. If the queue is full, drops the line and calls
   /// `describe_loss` before returning.
-  void write(std::string_view line, const DescribeLoss& describe_loss);
+  void write(std::string_view line, const LossFormatter& describe_loss);
 
  private:
   struct Queue;

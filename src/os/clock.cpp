@@ -58,7 +58,7 @@ Instant now() {
   return time_of(CLOCK_MONOTONIC_RAW) + asleep;
 }
 
-itimerspec alarm_at(Instant at) {
+itimerspec to_itimerspec(Instant at) {
   thread_local Speed speed;
   // Read the clocks in this order, so that a stall between the two reads makes the alarm early
   // rather than late.

@@ -17,6 +17,6 @@ namespace duckduckgoose::os {
 /// timer, because no kernel timer uses the same clock as now(). The timer can fire before `at` and
 /// never waits longer than a day, so the caller must recheck now() when it fires. A time in the
 /// past fires immediately.
-[[nodiscard]] itimerspec alarm_at(Instant at);
+[[nodiscard]] itimerspec to_itimerspec(Instant at);
 
 }  // namespace duckduckgoose::os

@@ -8,10 +8,10 @@ namespace duckduckgoose::exit_code {
 inline constexpr int success = 0;
 inline constexpr int no = 1;     ///< The answer is no: `status --quiet` on a duck, or no such node.
 inline constexpr int usage = 2;  ///< The command line is invalid.
-inline constexpr int nobody = 69;  ///< No node is responding.
-inline constexpr int system = 71;  ///< The kernel could not create a process, timer or socket.
-inline constexpr int in_use = 73;  ///< Another process is using the data directory or the port.
-inline constexpr int disk = 74;    ///< A disk operation failed.
+inline constexpr int no_node = 69;  ///< No node is responding.
+inline constexpr int system = 71;   ///< The kernel could not create a process, timer or socket.
+inline constexpr int in_use = 73;   ///< Another process is using the data directory or the port.
+inline constexpr int disk = 74;     ///< A disk operation failed.
 /// A temporary failure: there is no goose, a request timed out, or file descriptors ran out.
 inline constexpr int try_again = 75;
 /// The peer uses a different protocol or protocol version.

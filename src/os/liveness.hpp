@@ -13,17 +13,18 @@ namespace duckduckgoose::os {
 /// would wake the receiver each time.
 struct Liveness {
   /// An Instant, in microseconds, that two processes can share.
-  using Time = std::atomic<Duration::rep>;
+  using AtomicInstant = std::atomic<Duration::rep>;
 
-  Time goose{};  ///< The time of the node's last sign of life as the goose. 0: the node is a duck.
-  /// When the goose's lease expires. The node writes this before `goose`, so the keeper never pairs
-  /// a new sign of life with an older lease.
-  Time lease_end{};
+  /// The time of the node's last sign of life as the goose. 0: the node is a duck.
+  AtomicInstant goose_alive_at{};
+  /// When the goose's lease expires. The node writes this before `goose_alive_at`, so the keeper
+  /// never pairs a new sign of life with an older lease.
+  AtomicInstant lease_end{};
   /// The keeper increments this to show that it is alive.
   std::atomic<std::uint64_t> keeper_ticks{};
 
-  static void set(Time& time, Instant to) { time = to.time_since_epoch().count(); }
-  [[nodiscard]] static Instant get(const Time& time) { return Instant{Duration{time}}; }
+  static void set(AtomicInstant& time, Instant to) { time = to.time_since_epoch().count(); }
+  [[nodiscard]] static Instant get(const AtomicInstant& time) { return Instant{Duration{time}}; }
 };
 
 using SharedLiveness = std::shared_ptr<Liveness>;

@@ -53,7 +53,7 @@ bool RunDirectory::has(std::string_view file) const {
 
 std::string RunDirectory::read(std::string_view file) const {
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;
-  return text_of_file(path(file), bytes_max);
+  return read_or_empty(path(file), bytes_max);
 }
 
 std::vector<std::string> RunDirectory::list(std::string_view subdirectory) const {

@@ -18,11 +18,11 @@ class RunDirectory {
   /// The service's wire::UnitRecord.
   static constexpr std::string_view unit_record = "unit.json";
   /// The control groups of the service's units, one per line, last unit first.
-  static constexpr std::string_view groups = "group";
+  static constexpr std::string_view cgroups_file = "group";
   /// The takeover delay and the stop timeout, in microseconds.
-  static constexpr std::string_view times = "times";
+  static constexpr std::string_view timeouts_file = "times";
   /// Exists from when the service's units start until they have completely stopped.
-  static constexpr std::string_view started = "started";
+  static constexpr std::string_view started_file = "started";
   /// Names a oneshot unit that did not stop cleanly, and says how to fix that. The file outlives
   /// the runner, so that `status` can keep warning that the unit's work might be running.
   static constexpr std::string_view failed_stop = "failed-stop";

@@ -14,7 +14,7 @@ namespace duckduckgoose::os {
 inline constexpr std::string_view names_directory = "/etc/duckduckgoose/names.d";
 
 /// Contains a symlink for each enabled unit.
-inline constexpr std::string_view enabled_units = "/etc/systemd/system/multi-user.target.wants";
+inline constexpr std::string_view wants_directory = "/etc/systemd/system/multi-user.target.wants";
 
 /// True if `systemctl enable` or `add-wants` has set up the service's runner to start at boot.
 [[nodiscard]] inline bool is_runner_enabled(std::string_view name) {

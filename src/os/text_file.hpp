@@ -23,7 +23,7 @@ struct TextFile {
                                                           std::size_t bytes_max);
 
 /// The text of a file, up to `bytes_max`. Empty: the file cannot be read.
-[[nodiscard]] inline std::string text_of_file(const std::string& path, std::size_t bytes_max) {
+[[nodiscard]] inline std::string read_or_empty(const std::string& path, std::size_t bytes_max) {
   return read_text_file(path, bytes_max).value_or(TextFile{}).text;
 }
 

@@ -22,14 +22,14 @@ struct Workload {
   std::string on_goose;
   /// The shell command that runs when the machine stops being the goose. Empty: none.
   std::string on_duck;
-  std::string health;  ///< The health check: a shell command or a URL. Empty: none.
+  std::string health_check;  ///< The health check: a shell command or a URL. Empty: none.
   /// The virtual IPs (--vip), which this machine holds only while its node is the goose.
   std::vector<VirtualAddress> addresses{};
   Containment containment;
   /// For a warm standby (--warm), how long the command has to exit when its node shuts down. A warm
   /// standby runs continuously, and the hooks tell it when its machine is the goose. None: the
   /// command is not a warm standby.
-  std::optional<Duration> warm{};
+  std::optional<Duration> warm_stop_timeout{};
   /// Which of the command's processes receive SIGTERM. For hooks it is always the whole group.
   KillMode kill_mode = KillMode::group;
   /// Captures the health check's output. The keeper only passes the pipe to the check; the node or
@@ -42,7 +42,7 @@ struct Workload {
 
 /// True if the workload has virtual IPs and an AddressGuard covers all of them. The kernel then
 /// stops responding on them when the lease expires, even if every process is dead or stopped.
-[[nodiscard]] inline bool frees_addresses(const Workload& workload) {
+[[nodiscard]] inline bool has_guarded_vips(const Workload& workload) {
   return !workload.addresses.empty() &&
          std::ranges::all_of(workload.addresses, &VirtualAddress::is_guarded);
 }
@@ -59,8 +59,8 @@ struct Workload {
 /// `killed_after` is set to the hook's timeout if it was killed for exceeding it. The phrase then
 /// warns that the service might still be running, because killing a hook such as `systemctl stop`
 /// does not stop the service.
-[[nodiscard]] inline std::string why_hook_failed(int exit_code,
-                                                 const std::optional<Duration>& killed_after) {
+[[nodiscard]] inline std::string hook_failure_text(int exit_code,
+                                                   const std::optional<Duration>& killed_after) {
   if (!killed_after) return describe_exit(exit_code);
   std::string time = duckduckgoose::to_text(*killed_after);
   time.insert(time.find_first_not_of("0123456789"), " ");

@@ -17,7 +17,7 @@ bool Configuration::may_lead(NodeId id) const {
 }
 
 std::optional<RemovedBy> Configuration::removed_by(NodeId id) const {
-  const auto it = std::ranges::find(removed, id, &Removed::id);
+  const auto it = std::ranges::find(removed, id, &RemovedNode::id);
   return it == removed.end() ? std::nullopt : std::optional{it->by};
 }
 
@@ -37,13 +37,14 @@ void Configuration::drop(NodeId id) {
 }
 
 void Configuration::mark_removed(NodeId id, RemovedBy by) {
-  std::erase_if(removed, [id](const Removed& it) { return it.id == id; });
+  std::erase_if(removed, [id](const RemovedNode& it) { return it.id == id; });
   removed.push_back({id, by});
   if (removed.size() <= removed_max) return;
   // Evict the tombstones of nodes that the leader removed first, since those nodes would rejoin
   // anyway. A removal by an operator is meant to be permanent.
   const auto last = removed.end() - 1;
-  const auto by_upkeep = std::ranges::find(removed.begin(), last, RemovedBy::upkeep, &Removed::by);
+  const auto by_upkeep =
+      std::ranges::find(removed.begin(), last, RemovedBy::upkeep, &RemovedNode::by);
   removed.erase(by_upkeep == last ? removed.begin() : by_upkeep);
 }
 

@@ -25,10 +25,10 @@ struct Member {
 enum class RemovedBy { operator_, upkeep };
 
 /// A tombstone for a removed node.
-struct Removed {
+struct RemovedNode {
   NodeId id{};
   RemovedBy by = RemovedBy::operator_;
-  bool operator==(const Removed&) const = default;
+  bool operator==(const RemovedNode&) const = default;
 };
 
 /// The limits that a leader observes when it automatically adds and drops voters
@@ -72,7 +72,7 @@ struct Configuration {
   Duration promise = promise_default;
   Limits limits;
   std::vector<Member> members{};         ///< The voters, sorted by id.
-  std::vector<Removed> removed{};        ///< The last `removed_max` removed ids, oldest first.
+  std::vector<RemovedNode> removed{};    ///< The last `removed_max` removed ids, oldest first.
   std::vector<DisabledName> disabled{};  ///< The disabled services, sorted by name.
   bool operator==(const Configuration&) const = default;
 
@@ -89,7 +89,7 @@ struct Configuration {
   /// The entry for the service `name`. Null: the service is not disabled.
   [[nodiscard]] const DisabledName* find_disabled(std::string_view name) const;
   [[nodiscard]] Token token(Term term) const { return Token{token_base + term.value}; }
-  [[nodiscard]] bool is_single() const { return members.size() == 1; }
+  [[nodiscard]] bool has_single_voter() const { return members.size() == 1; }
 
   /// Adds a voter, keeping `members` sorted. The node must not already be a voter.
   void add(Member member);

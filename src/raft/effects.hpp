@@ -20,7 +20,7 @@ struct Tenure {
 
 /// The current leader as this node sees it, and why it became the leader.
 struct Leadership {
-  std::optional<Tenure> mine{};  ///< This node's tenure. None: it is not the leader.
+  std::optional<Tenure> own_tenure{};  ///< This node's tenure. None: it is not the leader.
   /// The leader's process. None: there is no known leader.
   std::optional<Incarnation> leader{};
   Term term{};  ///< The leader's term, or this node's own if there is no known leader.
@@ -28,18 +28,18 @@ struct Leadership {
   bool operator==(const Leadership&) const = default;
 };
 
-/// The result of a ChangeRequest, Confirm or Drain.
+/// The result of a ChangeRequest, ConfirmRequest or DrainRequest.
 enum class Outcome {
   /// The request succeeded: a majority has acknowledged the change (ChangeRequest) or a new
-  /// heartbeat (Confirm), or the leader has handed over (Drain).
+  /// heartbeat (ConfirmRequest), or the leader has handed over (DrainRequest).
   in_force,
   not_leader,
   /// The node lost its leadership before the request completed. A requested change might still take
   /// effect.
-  lost,
+  leadership_lost,
   change_in_flight,
   /// A majority has not yet acknowledged the current configuration (docs/protocol.md, rule 7a), or
-  /// the successor named in a Drain is not responding.
+  /// the successor named in a DrainRequest is not responding.
   voters_silent,
   /// The change would end the leader's lease, because too few voters of the new configuration have
   /// acknowledged a recent heartbeat (docs/protocol.md, rule 7b).
@@ -62,25 +62,25 @@ enum class Outcome {
 struct Answer {
   Ticket ticket{};
   Outcome outcome = Outcome::in_force;
-  std::vector<NodeId> silent{};  ///< The unresponsive voters that caused a refusal.
+  std::vector<NodeId> silent_voters{};  ///< The unresponsive voters that caused a refusal.
   bool operator==(const Answer&) const = default;
 };
 
 /// The kinds of event that the core traces. raft/text.hpp has a description of each.
 enum class TraceKind {
-  waits,      ///< This node became a follower with no known leader.
-  follows,    ///< This node became a follower of Trace::other.
-  asks,       ///< This node became a pre-candidate.
-  campaigns,  ///< This node became a candidate.
+  waits,          ///< This node became a follower with no known leader.
+  follows,        ///< This node became a follower of Trace::other.
+  pre_campaigns,  ///< This node became a pre-candidate.
+  campaigns,      ///< This node became a candidate.
   leads,
-  lapsed,   ///< This node stepped down because its lease expired.
-  deposed,  ///< This node stepped down because Trace::other has a higher term.
+  lease_expired,  ///< This node stepped down because its lease expired.
+  deposed,        ///< This node stepped down because Trace::other has a higher term.
   drains,
-  released,       ///< This node stepped down voluntarily and sent a Release.
-  lost,           ///< This node lost an election.
-  heard_release,  ///< This node received a Release: Trace::other no longer holds a lease.
-  installed,      ///< This node adopted a newer configuration.
-  changed,        ///< This node, as the leader, changed the configuration.
+  released,          ///< This node stepped down voluntarily and sent a Release.
+  lost_election,     ///< This node lost an election.
+  received_release,  ///< This node received a Release: Trace::other no longer holds a lease.
+  config_installed,  ///< This node adopted a newer configuration.
+  config_changed,    ///< This node, as the leader, changed the configuration.
   change_in_force,
   refused,      ///< This node refused a message from Trace::other. Trace::refusal says why.
   was_refused,  ///< Trace::other refused a message from this node. Trace::refusal says why.
@@ -121,7 +121,7 @@ struct Effects {
   std::optional<Message> notice{};
   /// The response to a Hold event: this node sends no Release before this time. Equal to the step's
   /// `now` if the hold was refused. None: the event was not a Hold.
-  std::optional<Instant> held{};
+  std::optional<Instant> held_until{};
   std::vector<Answer> answers{};
   /// The new leader and term, set if either has changed. The host announces them after applying all
   /// other effects.
@@ -134,7 +134,7 @@ struct Effects {
 
 /// The interface that perform() requires of its host. Only `persist` can fail.
 template <class H>
-concept Host =
+concept EffectsHost =
     requires(H& host, const Tenure& tenure, const Record& record, const Effects& effects) {
       typename H::Error;
       { host.withdraw(tenure) } -> std::same_as<void>;
@@ -146,7 +146,7 @@ concept Host =
 /// Applies the effects of one step in the only safe order: withdraw, persist, send, announce. If
 /// the save fails, nothing is sent and the caller stops the node. A node that sent an unsaved vote
 /// could vote again in the same term after a restart (Ongaro's thesis, 3.8).
-template <Host H>
+template <EffectsHost H>
 [[nodiscard]] std::expected<void, typename H::Error> perform(const Effects& effects, H& host) {
   if (effects.withdraw) host.withdraw(*effects.withdraw);
   if (effects.persist) {

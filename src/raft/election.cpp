@@ -22,7 +22,7 @@ bool leaves_term_alone(Ballot ballot) {
 
 void Raft::receive(const Message& message, const VoteRequest& request) {
   if (request.asked.value != message.term.value + (request.pre ? 1 : 0)) return;
-  const Voter voter{record_, promises_, releases_, may_vote_at_};
+  const VoterState voter{record_, promises_, releases_, may_vote_at_};
   const Ballot ballot = decide(request, message.from, message.stamp, voter, now_);
   if (!leaves_term_alone(ballot)) adopt_term_of(message);
   if (ballot == Ballot::granted && !request.pre) {
@@ -30,7 +30,7 @@ void Raft::receive(const Message& message, const VoteRequest& request) {
     promise(message.from, request.asked, request.promise);
     const bool follows_it = leader_and_term().leader == message.from;
     if (!follows_it)
-      become_follower(std::nullopt, why_campaign(), free_to_campaign_at(message.from.id));
+      become_follower(std::nullopt, campaign_cause(), free_to_campaign_at(message.from.id));
   }
   send(message.from.id, VoteReply{request.pre, request.asked, request.round, ballot},
        message.stamp < record_.config.stamp);
@@ -41,19 +41,20 @@ void Raft::receive(const Message& message, const VoteReply& reply) {
   const NodeId voter = message.from.id;
   if (!record_.config.has(voter)) return;
   const bool is_too_late = reply.round == lost_round_.id && reply.ballot == Ballot::granted;
-  if (is_too_late) vote_latency_ = now_ - lost_round_.stamp;
+  if (is_too_late) vote_latency_ = now_ - lost_round_.sent_at;
   if (auto* asking = std::get_if<PreCandidate>(&role_)) {
     if (!reply.pre || reply.round != asking->round || reply.asked != asking->asked) return;
     if (reply.ballot != Ballot::granted) return;
-    count(asking->granted, voter);
-    if (is_majority(asking->granted)) campaign();
+    count_ballot(asking->granted_by, voter);
+    if (is_majority(asking->granted_by)) campaign();
   } else if (auto* candidate = std::get_if<Candidate>(&role_)) {
     if (reply.pre || reply.round != candidate->round.id || reply.asked != record_.term) return;
-    count(reply.ballot == Ballot::granted ? candidate->granted : candidate->refused, voter);
-    if (is_majority(candidate->granted)) {
+    count_ballot(reply.ballot == Ballot::granted ? candidate->granted_by : candidate->refused_by,
+                 voter);
+    if (is_majority(candidate->granted_by)) {
       become_leader();
-    } else if (!candidate->refused.empty() && !can_still_win(*candidate)) {
-      lose();
+    } else if (!candidate->refused_by.empty() && !can_still_win(*candidate)) {
+      lose_election();
     }
   }
 }
@@ -68,7 +69,7 @@ void Raft::receive(const Message& message, const Heartbeat& heartbeat) {
   } else if (message.term > record_.term || !record_.config.may_lead(message.from.id)) {
     return;  // this node's configuration does not allow the sender to lead
   } else {
-    if (std::holds_alternative<Candidate>(role_)) lose();
+    if (std::holds_alternative<Candidate>(role_)) lose_election();
     promise(message.from, message.term, heartbeat.promise);
     become_follower(message.from, heartbeat.cause, free_to_campaign_at(message.from.id));
     if (observer_only_ && !is_voter()) return;
@@ -93,7 +94,7 @@ void Raft::receive(const Message& message, const Notice& notice) {
 /// Returns false if this node is not allowed to campaign, or not yet. A node that can never
 /// campaign sends its configuration to the voters instead.
 bool Raft::become_pre_candidate() {
-  Cause cause = why_campaign();
+  Cause cause = campaign_cause();
   const bool had_leader = leader_and_term().leader.has_value();
   const Instant free_at =
       std::max(may_vote_at_, promises_.barred_until(self_, now_).value_or(now_));
@@ -127,14 +128,14 @@ bool Raft::become_pre_candidate() {
                        .asked = Term{record_.term.value + 1},
                        .retry_at = now_ + record_.config.promise / 2 + jitter_,
                        .cause = std::move(cause),
-                       .granted = {self_.id}};
+                       .granted_by = {self_.id}};
   return true;
 }
 
 void Raft::pre_campaign() {
   if (!become_pre_candidate()) return;
-  trace(TraceKind::asks);
-  if (record_.config.is_single()) {
+  trace(TraceKind::pre_campaigns);
+  if (record_.config.has_single_voter()) {
     campaign();
     return;
   }
@@ -151,14 +152,14 @@ void Raft::campaign() {
   const SentRound round{new_round(), now_, election_promise()};
   record_.term = asking.asked;
   record_.voted_for = self_.id;
-  bind_self(round.promise);
+  raise_promise_max(round.promise);
   role_ = Candidate{.round = round,
                     .give_up_at = now_ + round.promise / 2 + prng_.up_to(jitter_max()),
                     .cause = std::move(asking.cause),
-                    .granted = {self_.id},
-                    .refused = {}};
+                    .granted_by = {self_.id},
+                    .refused_by = {}};
   trace(TraceKind::campaigns);
-  if (record_.config.is_single()) {
+  if (record_.config.has_single_voter()) {
     become_leader();
     return;
   }
@@ -175,11 +176,12 @@ void Raft::request_votes(const VoteRequest& request) {
   }
 }
 
-void Raft::lose() {
+void Raft::lose_election() {
   lost_round_ = std::get<Candidate>(role_).round;
   Cause cause = std::move(std::get<Candidate>(role_).cause);
-  trace(TraceKind::lost);
-  become_follower(std::nullopt, std::move(cause), now_ + short_wait_ + prng_.up_to(jitter_max()));
+  trace(TraceKind::lost_election);
+  become_follower(std::nullopt, std::move(cause),
+                  now_ + short_delay_max_ + prng_.up_to(jitter_max()));
   // Free the nodes that voted for this candidate from their promises. Otherwise they could not
   // elect anyone else until the promises expired (rule 8).
   pending_release_ = Release{self_, record_.term, ReleaseReason::lost_election, std::nullopt};
@@ -188,7 +190,7 @@ void Raft::lose() {
 /// Disconnected voters can no longer respond, so waiting for them would only delay the next
 /// election.
 bool Raft::can_still_win(const Candidate& candidate) const {
-  return is_majority(with_linked_voters(candidate.granted, candidate.refused));
+  return is_majority(with_linked_voters(candidate.granted_by, candidate.refused_by));
 }
 
 std::vector<NodeId> Raft::with_linked_voters(std::vector<NodeId> nodes,
@@ -196,7 +198,7 @@ std::vector<NodeId> Raft::with_linked_voters(std::vector<NodeId> nodes,
   for (const LinkedPeer& link : links_) {
     const NodeId id = link.who.id;
     const bool is_excepted = std::ranges::find(except, id) != except.end();
-    if (record_.config.has(id) && !is_excepted) count(nodes, id);
+    if (record_.config.has(id) && !is_excepted) count_ballot(nodes, id);
   }
   return nodes;
 }
@@ -208,12 +210,12 @@ std::vector<NodeId> Raft::with_linked_voters(std::vector<NodeId> nodes,
 /// does not wait.
 Duration Raft::campaign_delay_after(const Release& release) const {
   if (release.successor == self_.id) return Duration{0};
-  return voters_before_me(release.incarnation.id, release.successor) * campaign_spacing();
+  return voters_ahead(release.incarnation.id, release.successor) * campaign_spacing();
 }
 
 /// The number of connected voters that campaign before this node: `first`, and all that outrank
 /// this node. `gone` is excluded.
-std::ptrdiff_t Raft::voters_before_me(NodeId gone, std::optional<NodeId> first) const {
+std::ptrdiff_t Raft::voters_ahead(NodeId gone, std::optional<NodeId> first) const {
   const auto is_before = [&](const LinkedPeer& it) {
     const NodeId id = it.who.id;
     const bool is_better = std::pair{rank(id), id} < std::pair{rank(self_.id), self_.id};
@@ -238,7 +240,7 @@ Duration Raft::founder_delay() const {
 /// The interval between the voters' turns to campaign. It is longer than a typical save plus a
 /// round trip, so that one campaign finishes before the next starts.
 Duration Raft::campaign_spacing() const {
-  return std::max(short_wait_, record_.config.promise / 20);
+  return std::max(short_delay_max_, record_.config.promise / 20);
 }
 
 /// Campaigns after a Release. A successor that is connected to a majority skips the pre-vote,
@@ -251,7 +253,7 @@ void Raft::campaign_as_successor(const Release& release) {
 }
 
 void Raft::retry_soon() {
-  const Instant soon = now_ + prng_.up_to(short_wait_);
+  const Instant soon = now_ + prng_.up_to(short_delay_max_);
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (!follower->leader) follower->campaign_at = std::min(follower->campaign_at, soon);
   } else if (auto* asking = std::get_if<PreCandidate>(&role_)) {
@@ -264,39 +266,39 @@ void Raft::promise(Incarnation to, Term term, Duration length) {
   record_.promise_max = std::max(record_.promise_max, length);
 }
 
-void Raft::bind_self(Duration length) {
+void Raft::raise_promise_max(Duration length) {
   // A sole voter has promised nothing to any other node, so it can lead immediately after a
   // restart. Once a hold or a command relies on its lease, however, it must wait too (rule 6).
   const bool relied_on =
       is_work_running_ || held_until_ > now_ || record_.promise_max > Duration{0};
-  if (record_.config.is_single() && !relied_on) return;
+  if (record_.config.has_single_voter() && !relied_on) return;
   // After the promise setting is lowered, the lease can still be based on rounds that used the
   // longer promise, so the saved value must cover those rounds too.
-  record_.promise_max = std::max({record_.promise_max, length, promises_.longest_left(now_)});
+  record_.promise_max = std::max({record_.promise_max, length, promises_.time_left(now_)});
 }
 
 Instant Raft::free_to_campaign_at(NodeId leader) const {
   return promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise) +
-         wait_by_rank(jitter_, leader);
+         ranked_delay(jitter_, leader);
 }
 
 /// The random delay after the promise to an unreachable leader expires. If the host ranks the
 /// voters, the top one requests votes within the first fifth of the usual range, and the others
 /// start after that. The ranking delays the election only if the top voter has died too, and then
 /// only by a fifth of the range (at most 50 ms).
-Duration Raft::wait_by_rank(Duration wait, NodeId leader) const {
+Duration Raft::ranked_delay(Duration wait, NodeId leader) const {
   if (preferred_.empty()) return wait;
   const Duration head_start = jitter_max() / 5;
-  return voters_before_me(leader, {}) == 0 ? wait % head_start : head_start + wait;
+  return voters_ahead(leader, {}) == 0 ? wait % head_start : head_start + wait;
 }
 
-Cause Raft::why_campaign() const {
+Cause Raft::campaign_cause() const {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr) return leadership().cause;
   if (follower->leader) {
     return {.code = CauseCode::promise_ran_out,
             .previous = follower->leader->id,
-            .quiet = now_ - follower->heard};
+            .quiet = now_ - follower->heard_at};
   }
   const bool first = record_.config.stamp.term == Term{};
   // A voter that has been down since the cluster was created cannot know why it has no leader.
@@ -305,10 +307,10 @@ Cause Raft::why_campaign() const {
   const bool is_over = is_of_founding && !first;
   if (follower->cause.code != CauseCode::none_yet && !is_over) return follower->cause;
   return {.code = first ? CauseCode::founded : CauseCode::promise_ran_out,
-          .quiet = now_ - follower->heard};
+          .quiet = now_ - follower->heard_at};
 }
 
-void Raft::count(std::vector<NodeId>& ballots, NodeId voter) {
+void Raft::count_ballot(std::vector<NodeId>& ballots, NodeId voter) {
   if (std::ranges::find(ballots, voter) == ballots.end()) ballots.push_back(voter);
 }
 
@@ -321,7 +323,7 @@ bool Raft::is_majority(const std::vector<NodeId>& voters) const {
 /// candidate has already given up. Without a longer promise, no leader could ever be elected.
 Duration Raft::election_promise() const {
   const Duration usual = record_.config.promise;
-  const Duration longest = std::min<Duration>(longer_elections_max_ * usual, promise_max);
+  const Duration longest = std::min<Duration>(election_stretch_max_ * usual, promise_max);
   return std::clamp<Duration>(3 * vote_latency_, usual, longest);
 }
 

@@ -22,7 +22,7 @@ struct Received {
 
 /// This node creates or joins a cluster, adopting its name, id and configuration. Valid only if the
 /// node is not in a cluster yet.
-struct Enrolled {
+struct EnrolEvent {
   Record::Cluster cluster;
   Configuration config;
 };
@@ -63,10 +63,10 @@ struct BarNode {
   bool operator==(const BarNode&) const = default;
 };
 /// Changes the address at which a voter is dialled.
-struct Readdress {
+struct SetAddress {
   NodeId id{};
   std::string address;
-  bool operator==(const Readdress&) const = default;
+  bool operator==(const SetAddress&) const = default;
 };
 /// Sets whether a voter is allowed to lead. If not, it keeps its vote, like a witness. The leader
 /// cannot cordon itself: it has to hand over first.
@@ -97,8 +97,8 @@ struct SetDisabled {
   std::vector<DisabledName> names;
   bool operator==(const SetDisabled&) const = default;
 };
-using Edit = std::variant<AddVoter, DropVoter, BarNode, Readdress, SetMayLead, ChangeSettings, Undo,
-                          RenewVersion, SetDisabled>;
+using Edit = std::variant<AddVoter, DropVoter, BarNode, SetAddress, SetMayLead, ChangeSettings,
+                          Undo, RenewVersion, SetDisabled>;
 
 /// Asks the leader to change the configuration. The Answer carries the same ticket.
 struct ChangeRequest {
@@ -108,7 +108,7 @@ struct ChangeRequest {
 
 /// Asks the leader to prove that it is still the leader by having a majority acknowledge a new
 /// round (a quorum read; Ongaro's thesis, 6.4).
-struct Confirm {
+struct ConfirmRequest {
   Ticket ticket{};
 };
 
@@ -134,7 +134,7 @@ struct WorkEnded {
 /// The leader refuses if the named successor is not fit to lead. It also refuses if no other node
 /// could take over, unless it is standing aside (StandAside), in which case it steps down without a
 /// successor.
-struct Drain {
+struct DrainRequest {
   ReleaseReason reason = ReleaseReason::handover;
   std::optional<NodeId> successor{};  ///< None: the leader chooses.
   Ticket ticket{};
@@ -150,11 +150,12 @@ struct StandAside {
 /// Gives the core a ranking of nodes, best first. The core does not rank nodes itself. The ranking
 /// determines the successor, which observers receive heartbeats, and the order in which voters
 /// campaign. Unlisted nodes come last, ordered by id. Each event replaces the previous ranking.
-struct Prefer {
+struct Preference {
   std::vector<NodeId> nodes;
 };
 
-using Event = std::variant<Tick, Received, Enrolled, LinkUp, LinkDown, ChangeRequest, Confirm, Hold,
-                           WorkBegan, WorkEnded, Drain, StandAside, Prefer>;
+using Event =
+    std::variant<Tick, Received, EnrolEvent, LinkUp, LinkDown, ChangeRequest, ConfirmRequest, Hold,
+                 WorkBegan, WorkEnded, DrainRequest, StandAside, Preference>;
 
 }  // namespace duckduckgoose

@@ -13,15 +13,15 @@ namespace duckduckgoose {
 /// or backup of a peer's data (docs/protocol.md, rule 9).
 class IncarnationTable {
  public:
-  explicit IncarnationTable(const std::vector<Seen>& seen);
+  explicit IncarnationTable(const std::vector<SeenPeer>& seen);
 
   /// Returns the reason to refuse messages from `who`. None: they are accepted.
-  [[nodiscard]] std::optional<Refusal> judge(Incarnation who, std::uint64_t saves) const;
+  [[nodiscard]] std::optional<Refusal> refusal_for(Incarnation who, std::uint64_t saves) const;
 
   /// True if `who` is the newest known incarnation of its node.
   [[nodiscard]] bool is_newest(Incarnation who) const;
 
-  /// Records the incarnation and the save counter (Record::saves) of a node that judge() has
+  /// Records the incarnation and the save counter (Record::saves) of a node that refusal_for() has
   /// accepted.
   void update(Incarnation who, std::uint64_t saves);
 
@@ -35,23 +35,24 @@ class IncarnationTable {
   /// previously known incarnation of n2 is accepted. Otherwise the copy could be restarted until
   /// its save counter overtook the real n2's, and would then pass for n2. This refusal is
   /// persisted, so it survives a restart of this node.
-  void refused(Incarnation who, Refusal why);
+  void on_refused(Incarnation who, Refusal why);
 
   /// Forgets a non-voter. This keeps the table small in a cluster with thousands of observers.
   void forget(NodeId id);
 
   /// The voters' entries, which are saved with the record.
-  [[nodiscard]] std::vector<Seen> of_members(const Configuration& config) const;
+  [[nodiscard]] std::vector<SeenPeer> voter_entries(const Configuration& config) const;
 
   /// The complete state, which the simulator compares to detect duplicate states.
-  [[nodiscard]] const auto& state() const { return known_; }
+  [[nodiscard]] const auto& state() const { return entries_; }
 
  private:
-  struct Known {
-    Seen seen;
-    bool cloned = false;  ///< Two processes have been seen running on copies of this peer's data.
+  struct Entry {
+    SeenPeer seen;
+    bool is_cloned =
+        false;  ///< Two processes have been seen running on copies of this peer's data.
   };
-  std::vector<Known> known_;
+  std::vector<Entry> entries_;
 };
 
 }  // namespace duckduckgoose

@@ -31,19 +31,19 @@ const Leader::Progress* Leader::find(NodeId id) const {
 
 void Raft::become_leader() {
   auto& won = std::get<Candidate>(role_);
-  vote_latency_ = now_ - won.round.stamp;
+  vote_latency_ = now_ - won.round.sent_at;
   Leader leader{.tenure = {self_, record_.term, record_.config.token(record_.term)},
                 .cause = std::move(won.cause),
                 .since = now_};
-  leader.cause.electors = won.granted;
-  leader.lease.sent(won.round);
-  for (const NodeId voter : won.granted) {  // a vote is the first acknowledgement
-    leader.lease.acknowledged(voter, won.round.id);
-    progress_of(leader, voter).heard = won.round.stamp;
+  leader.cause.electors = won.granted_by;
+  leader.lease.on_sent(won.round);
+  for (const NodeId voter : won.granted_by) {  // a vote is the first acknowledgement
+    leader.lease.on_acknowledged(voter, won.round.id);
+    progress_of(leader, voter).heard_at = won.round.sent_at;
   }
-  if (leader.lease.ends(record_.config, self_.id) <= now_) {
+  if (leader.lease.expires_at(record_.config, self_.id) <= now_) {
     won.cause = std::move(leader.cause);
-    lose();
+    lose_election();
     return;
   }
   role_ = std::move(leader);
@@ -56,7 +56,7 @@ void Raft::become_leader() {
   // already acknowledged a configuration from n1's term.
   const bool nobody_led = record_.config.stamp.term == Term{};
   const bool is_even = record_.config.members.size() % 2 == 0;
-  if (nobody_led || is_even || record_.config.is_single()) claim_configuration();
+  if (nobody_led || is_even || record_.config.has_single_voter()) claim_configuration();
   send_round();
 }
 
@@ -72,7 +72,7 @@ void Raft::send_next_round() {
 void Raft::claim_configuration() {
   if (has_claimed_configuration()) return;
   auto& leader = std::get<Leader>(role_);
-  leader.inherited = record_.config.stamp;
+  leader.inherited_stamp = record_.config.stamp;
   leader.notice_at = now_;
   record_.config.stamp = {record_.term, record_.config.stamp.version + 1};
 }
@@ -86,25 +86,25 @@ void Raft::send_round() {
     leader.lease.forget(it.id);
     return true;
   });
-  leader.lease.sent(round);
-  leader.lease.acknowledged(self_.id, round.id);
+  leader.lease.on_sent(round);
+  leader.lease.on_acknowledged(self_.id, round.id);
   // While the promise is being raised, say from 1 s to 10 s, the lease is still based on 1 s
   // rounds. Keep the faster heartbeat rate until the longer promise is in force.
-  const auto& before = leader.change ? leader.change->before : std::nullopt;
-  const Duration pace = std::min(round.promise, before ? before->promise : round.promise);
-  leader.round_at = now_;
+  const auto& undo_config = leader.change ? leader.change->undo_config : std::nullopt;
+  const Duration pace = std::min(round.promise, undo_config ? undo_config->promise : round.promise);
+  leader.last_round_at = now_;
   leader.heartbeat_at = now_ + pace / heartbeats_per_promise;
-  bind_self(round.promise);
+  raise_promise_max(round.promise);
   for (const NodeId id : to) {
     const auto* known = leader.find(id);
-    const bool up_to_date = known != nullptr && known->acknowledged == record_.config.stamp;
+    const bool up_to_date = known != nullptr && known->acked_stamp == record_.config.stamp;
     send(id, Heartbeat{round.id, round.promise, leader.cause}, !up_to_date);
   }
   if (now_ >= leader.notice_at) {
     leader.notice_at = now_ + record_.config.promise;
-    notify();
+    send_notice();
   }
-  keep_self_promise();
+  renew_self_promise();
   complete_requests();
 }
 
@@ -112,22 +112,22 @@ void Raft::receive(const Message& message, const HeartbeatReply& reply) {
   adopt_term_of(message);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || reply.refused || message.term != leader->tenure.term) return;
-  const auto stamp = leader->lease.acknowledged(message.from.id, reply.round);
+  const auto stamp = leader->lease.on_acknowledged(message.from.id, reply.round);
   if (!stamp) return;
   Leader::Progress& progress = progress_of(*leader, message.from.id);
-  if (*stamp >= progress.heard) progress.aside_until = now_ + reply.aside.value_or(Duration{0});
-  progress.heard = std::max(progress.heard, *stamp);
-  progress.acknowledged = std::max(progress.acknowledged, std::optional{message.stamp});
-  keep_self_promise();
+  if (*stamp >= progress.heard_at) progress.aside_until = now_ + reply.aside.value_or(Duration{0});
+  progress.heard_at = std::max(progress.heard_at, *stamp);
+  progress.acked_stamp = std::max(progress.acked_stamp, std::optional{message.stamp});
+  renew_self_promise();
   complete_requests();
 }
 
-void Raft::keep_self_promise() {
+void Raft::renew_self_promise() {
   const Instant end = *lease_end();
   promises_.give(self_, record_.term, end, now_);
   // A late acknowledgement of a round with a longer promise can extend the lease beyond the saved
   // promise.
-  bind_self(end - now_);
+  raise_promise_max(end - now_);
 }
 
 void Raft::complete_requests() {
@@ -139,23 +139,23 @@ void Raft::complete_requests() {
     // A dropped voter no longer receives heartbeats, so it learns of the change from a notice.
     leader.notice_at = now_;
   }
-  const Instant confirmed = leader.lease.confirmed(record_.config, self_.id);
+  const Instant confirmed_at = leader.lease.confirmed_at(record_.config, self_.id);
   std::erase_if(leader.confirms, [&](const Leader::PendingConfirm& it) {
-    if (it.asked > confirmed) return false;
+    if (it.requested_at > confirmed_at) return false;
     effects_.answers.push_back({it.ticket, Outcome::in_force, {}});
     return true;
   });
-  if (!leader.confirms.empty()) advance_next_round();
+  if (!leader.confirms.empty()) expedite_next_round();
 }
 
-void Raft::advance_next_round() {
+void Raft::expedite_next_round() {
   auto& leader = std::get<Leader>(role_);
   // Limit the rate of rounds. The lease remembers only a fixed number of them, and a distant
   // voter's acknowledgement must arrive before its round is discarded.
   const Instant soonest =
-      leader.round_at + record_.config.promise / static_cast<int>(Lease::rounds_max);
+      leader.last_round_at + record_.config.promise / static_cast<int>(Lease::rounds_max);
   leader.heartbeat_at = std::min(leader.heartbeat_at, soonest);
-  if (now_ >= leader.heartbeat_at && now_ > leader.round_at) send_next_round();
+  if (now_ >= leader.heartbeat_at && now_ > leader.last_round_at) send_next_round();
 }
 
 void Raft::on(const ChangeRequest& request) {
@@ -165,12 +165,12 @@ void Raft::on(const ChangeRequest& request) {
   };
   if (leader == nullptr) return answer(Outcome::not_leader);
   if (leader->drain) return answer(Outcome::draining);
-  const auto next = edited(*leader, request.edit);
+  const auto next = edited_config(*leader, request.edit);
   if (!next) return answer(next.error());
   const bool is_undo = std::holds_alternative<Undo>(request.edit);
   if (!is_undo) {
     const bool has_claimed = has_claimed_configuration();
-    if (!has_claimed) advance_next_round();
+    if (!has_claimed) expedite_next_round();
     if (leader->change || !has_claimed) return answer(Outcome::change_in_flight);
     if (!has_majority_acknowledged(*leader)) {
       return answer(Outcome::voters_silent, voters_behind(*leader));
@@ -186,17 +186,18 @@ void Raft::on(const ChangeRequest& request) {
   // ones. A majority of the current voters must therefore be bound until `told`. A majority of the
   // new voters must also be able to promise until `told`. Otherwise the next change, which restores
   // an odd number of voters, would have to wait. Rule 7 has an example.
-  const Instant told = now_ + promises_.longest_left(now_);
+  const Instant told = now_ + promises_.time_left(now_);
   const bool has_promised_longer =
       told > std::min(*lease_end(), now_ + minus_clock_drift(next->promise));
-  if (leader->lease.ends(*next, self_.id) <= now_ || (moves_voters && has_promised_longer)) {
+  if (leader->lease.expires_at(*next, self_.id) <= now_ || (moves_voters && has_promised_longer)) {
     return answer(Outcome::lease_would_end,
                   silent_voters(*leader, now_ - minus_clock_drift(record_.config.promise)));
   }
-  change(request.ticket, *next, is_undo);
+  begin_change(request.ticket, *next, is_undo);
 }
 
-std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const Edit& edit) const {
+std::expected<Configuration, Outcome> Raft::edited_config(const Leader& leader,
+                                                          const Edit& edit) const {
   Configuration next = record_.config;
   if (const auto* add = std::get_if<AddVoter>(&edit)) {
     if (next.removed_by(add->member.id)) return std::unexpected(Outcome::unknown_node);
@@ -211,7 +212,7 @@ std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const E
   } else if (const auto* bar = std::get_if<BarNode>(&edit)) {
     if (next.has(bar->id)) return std::unexpected(Outcome::out_of_range);
     if (!next.removed_by(bar->id)) next.mark_removed(bar->id, bar->by);
-  } else if (const auto* moved = std::get_if<Readdress>(&edit)) {
+  } else if (const auto* moved = std::get_if<SetAddress>(&edit)) {
     const auto member = std::ranges::find(next.members, moved->id, &Member::id);
     if (member == next.members.end()) return std::unexpected(Outcome::unknown_node);
     member->address = moved->address;
@@ -229,25 +230,27 @@ std::expected<Configuration, Outcome> Raft::edited(const Leader& leader, const E
       return std::unexpected(Outcome::out_of_range);
     next.disabled = disabled->names;
   } else if (std::holds_alternative<Undo>(edit)) {
-    if (!leader.change || !leader.change->before) return std::unexpected(Outcome::nothing_to_undo);
-    next = *leader.change->before;
+    if (!leader.change || !leader.change->undo_config)
+      return std::unexpected(Outcome::nothing_to_undo);
+    next = *leader.change->undo_config;
   }
   return next;
 }
 
-void Raft::change(Ticket ticket, Configuration next, bool is_undo) {
+void Raft::begin_change(Ticket ticket, Configuration next, bool is_undo) {
   auto& leader = std::get<Leader>(role_);
-  if (leader.change) effects_.answers.push_back({leader.change->ticket, Outcome::lost, {}});
+  if (leader.change)
+    effects_.answers.push_back({leader.change->ticket, Outcome::leadership_lost, {}});
   leader.change = Leader::Change{ticket, is_undo ? std::nullopt : std::optional{record_.config}};
-  leader.inherited.reset();
+  leader.inherited_stamp.reset();
   next.stamp = {record_.term, record_.config.stamp.version + 1};
   record_.config = std::move(next);
-  trace(TraceKind::changed).stamp = record_.config.stamp;
+  trace(TraceKind::config_changed).stamp = record_.config.stamp;
   leader.notice_at = now_;
   send_round();
 }
 
-void Raft::on(const Confirm& confirm) {
+void Raft::on(const ConfirmRequest& confirm) {
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || leader->confirms.size() == confirms_max) {
     const Outcome why = leader == nullptr ? Outcome::not_leader : Outcome::too_many;
@@ -260,17 +263,17 @@ void Raft::on(const Confirm& confirm) {
 
 void Raft::on(const Hold& hold) {
   const Leader* const it = leader();
-  effects_.held = now_;
+  effects_.held_until = now_;
   if (it == nullptr || it->drain) return;
-  effects_.held = std::min(now_ + hold.wanted, *lease_end());
-  held_until_ = std::max(held_until_, *effects_.held);
-  bind_self(record_.config.promise);
+  effects_.held_until = std::min(now_ + hold.wanted, *lease_end());
+  held_until_ = std::max(held_until_, *effects_.held_until);
+  raise_promise_max(record_.config.promise);
 }
 
 void Raft::on(const WorkBegan& /*began*/) {
   ensure(!is_work_running_);
   is_work_running_ = true;
-  bind_self(record_.config.promise);
+  raise_promise_max(record_.config.promise);
 }
 
 /// If the cleanup failed, the next leader must not take over any sooner than it would without a
@@ -278,27 +281,27 @@ void Raft::on(const WorkBegan& /*began*/) {
 void Raft::on(const WorkEnded& ended) {
   is_work_running_ = false;
   if (ended.ok) return;
-  held_until_ = std::max(held_until_, now_ + promises_.longest_left(now_));
-  bind_self(record_.config.promise);
+  held_until_ = std::max(held_until_, now_ + promises_.time_left(now_));
+  raise_promise_max(record_.config.promise);
 }
 
 void Raft::on(const StandAside& aside) {
   aside_until_ = aside.until;
   if (now_ >= aside_until_) return retry_soon();
-  if (std::holds_alternative<Candidate>(role_)) lose();
+  if (std::holds_alternative<Candidate>(role_)) lose_election();
   if (std::holds_alternative<PreCandidate>(role_)) {
     become_follower(std::nullopt, leadership().cause, now_ + record_.config.promise + jitter_);
   }
 }
 
-void Raft::on(const Drain& drain) {
+void Raft::on(const DrainRequest& drain) {
   auto* leader = std::get_if<Leader>(&role_);
   std::optional<Outcome> refused;
   if (leader == nullptr) {
     refused = Outcome::not_leader;
   } else if (leader->drain) {
     refused = Outcome::draining;
-  } else if (drain.successor && !is_fit(*leader, *drain.successor)) {
+  } else if (drain.successor && !can_take_over(*leader, *drain.successor)) {
     refused = is_other_eligible(*drain.successor) ? Outcome::voters_silent : Outcome::unknown_node;
   } else if (now_ >= aside_until_ && !best_successor(*leader)) {
     refused = Outcome::no_successor;
@@ -313,13 +316,15 @@ void Raft::on(const Drain& drain) {
 
 void Raft::stop_leading(const Cause& cause) {
   auto& leader = std::get<Leader>(role_);
-  const auto lost = [&](Ticket ticket) { effects_.answers.push_back({ticket, Outcome::lost, {}}); };
-  if (leader.change) lost(leader.change->ticket);
-  for (const Leader::PendingConfirm& it : leader.confirms) lost(it.ticket);
-  if (leader.drain) lost(leader.drain->ticket);
+  const auto leadership_lost = [&](Ticket ticket) {
+    effects_.answers.push_back({ticket, Outcome::leadership_lost, {}});
+  };
+  if (leader.change) leadership_lost(leader.change->ticket);
+  for (const Leader::PendingConfirm& it : leader.confirms) leadership_lost(it.ticket);
+  if (leader.drain) leadership_lost(leader.drain->ticket);
   released_term_ = leader.tenure.term;
   become_follower(std::nullopt, cause, now_ + prng_.up_to(jitter_max()));
-  notify();
+  send_notice();
 }
 
 void Raft::release_when_free() {
@@ -328,8 +333,8 @@ void Raft::release_when_free() {
     send_release(*std::exchange(pending_release_, std::nullopt), heartbeat_targets());
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || !leader->drain) return;
-  const Drain drain = *std::exchange(leader->drain, std::nullopt);
-  const auto successor = drain.successor && is_fit(*leader, *drain.successor)
+  const DrainRequest drain = *std::exchange(leader->drain, std::nullopt);
+  const auto successor = drain.successor && can_take_over(*leader, *drain.successor)
                              ? drain.successor
                              : best_successor(*leader);
   const Release release{self_, record_.term, drain.reason, successor};
@@ -363,8 +368,8 @@ std::vector<NodeId> Raft::heartbeat_targets() const {
   };
   add_voters(record_.config);
   const Leader* const it = leader();
-  if (it != nullptr && it->change && it->change->before) add_voters(*it->change->before);
-  const std::size_t all = to.size() + observers_in_rounds_max;
+  if (it != nullptr && it->change && it->change->undo_config) add_voters(*it->change->undo_config);
+  const std::size_t all = to.size() + heartbeat_observers_max;
   const auto add_observer = [&](NodeId id) {
     const bool is_observer = !is_there(id) && !record_.config.removed_by(id);
     if (is_observer && to.size() < all) to.push_back(id);
@@ -382,12 +387,12 @@ std::vector<NodeId> Raft::heartbeat_targets() const {
 /// leader inherited, because the restamped configuration is sent before the Release on the same
 /// connection. If the configuration is lost in transit, the voters refuse the successor's first
 /// request. The successor then learns the newer configuration from them and retries.
-bool Raft::is_fit(const Leader& leader, NodeId id) const {
+bool Raft::can_take_over(const Leader& leader, NodeId id) const {
   const auto* progress = leader.find(id);
-  if (!is_other_eligible(id) || progress == nullptr || !progress->acknowledged) return false;
-  const ConfigVersion acknowledged = *progress->acknowledged;
-  return (acknowledged == record_.config.stamp || acknowledged == leader.inherited) &&
-         now_ - progress->heard < record_.config.promise && now_ >= progress->aside_until;
+  if (!is_other_eligible(id) || progress == nullptr || !progress->acked_stamp) return false;
+  const ConfigVersion acked_stamp = *progress->acked_stamp;
+  return (acked_stamp == record_.config.stamp || acked_stamp == leader.inherited_stamp) &&
+         now_ - progress->heard_at < record_.config.promise && now_ >= progress->aside_until;
 }
 
 bool Raft::is_other_eligible(NodeId id) const {
@@ -396,9 +401,11 @@ bool Raft::is_other_eligible(NodeId id) const {
 
 std::optional<NodeId> Raft::best_successor(const Leader& leader) const {
   const Leader::Progress* best = nullptr;
-  const auto place = [&](const Leader::Progress& it) { return std::pair{-rank(it.id), it.heard}; };
+  const auto place = [&](const Leader::Progress& it) {
+    return std::pair{-rank(it.id), it.heard_at};
+  };
   for (const Leader::Progress& it : leader.progress) {
-    if (is_fit(leader, it.id) && (best == nullptr || place(it) > place(*best))) best = &it;
+    if (can_take_over(leader, it.id) && (best == nullptr || place(it) > place(*best))) best = &it;
   }
   return best == nullptr ? std::nullopt : std::optional{best->id};
 }
@@ -414,11 +421,11 @@ bool Raft::has_majority_acknowledged(const Leader& leader) const {
 }
 
 template <class Predicate>
-std::vector<NodeId> Raft::voters_failing(const Leader& leader, Predicate is_fine) const {
+std::vector<NodeId> Raft::voters_failing(const Leader& leader, Predicate predicate) const {
   std::vector<NodeId> others;
   for (const Member& member : record_.config.members) {
     const auto* progress = leader.find(member.id);
-    const bool is_one = member.id != self_.id && (progress == nullptr || !is_fine(*progress));
+    const bool is_one = member.id != self_.id && (progress == nullptr || !predicate(*progress));
     if (is_one) others.push_back(member.id);
   }
   return others;
@@ -426,11 +433,11 @@ std::vector<NodeId> Raft::voters_failing(const Leader& leader, Predicate is_fine
 
 std::vector<NodeId> Raft::voters_behind(const Leader& leader) const {
   return voters_failing(leader,
-                        [&](const auto& it) { return it.acknowledged == record_.config.stamp; });
+                        [&](const auto& it) { return it.acked_stamp == record_.config.stamp; });
 }
 
 std::vector<NodeId> Raft::silent_voters(const Leader& leader, Instant since) const {
-  return voters_failing(leader, [&](const auto& it) { return it.heard > since; });
+  return voters_failing(leader, [&](const auto& it) { return it.heard_at > since; });
 }
 
 }  // namespace duckduckgoose

@@ -6,26 +6,26 @@
 
 namespace duckduckgoose {
 
-void Lease::sent(SentRound round) {
+void Lease::on_sent(SentRound round) {
   if (rounds_.size() == rounds_max) rounds_.pop_front();
   rounds_.push_back(round);
 }
 
-std::optional<Instant> Lease::acknowledged(NodeId voter, Round round) {
+std::optional<Instant> Lease::on_acknowledged(NodeId voter, Round round) {
   const auto sent = std::ranges::lower_bound(rounds_, round, {}, &SentRound::id);
   if (sent == rounds_.end() || sent->id != round) return std::nullopt;
-  const Instant deadline = sent->stamp + minus_clock_drift(sent->promise);
+  const Instant deadline = sent->sent_at + minus_clock_drift(sent->promise);
   const auto known = std::ranges::find(promises_, voter, &VoterPromise::voter);
   if (known == promises_.end()) {
-    promises_.push_back({voter, deadline, sent->promise, sent->stamp});
+    promises_.push_back({voter, deadline, sent->promise, sent->sent_at});
   } else {
     if (deadline > known->deadline) {
       known->deadline = deadline;
       known->promise = sent->promise;
     }
-    known->heard = std::max(known->heard, sent->stamp);
+    known->heard_at = std::max(known->heard_at, sent->sent_at);
   }
-  return sent->stamp;
+  return sent->sent_at;
 }
 
 void Lease::forget(NodeId voter) {
@@ -56,22 +56,22 @@ Instant reached_by_majority(const Configuration& config, NodeId leader, Of of) {
 
 }  // namespace
 
-Instant Lease::ends(const Configuration& config, NodeId leader) const {
-  if (config.is_single()) return deadline_of(leader).value_or(Instant{});
+Instant Lease::expires_at(const Configuration& config, NodeId leader) const {
+  if (config.has_single_voter()) return deadline_of(leader).value_or(Instant{});
   return reached_by_majority(config, leader, [this](NodeId id) { return deadline_of(id); });
 }
 
-std::optional<Duration> Lease::promise_until(Instant end) const {
+std::optional<Duration> Lease::promise_ending_at(Instant end) const {
   const auto its = std::ranges::find(promises_, end, &VoterPromise::deadline);
   return its == promises_.end() ? std::nullopt : std::optional{its->promise};
 }
 
-Instant Lease::confirmed(const Configuration& config, NodeId leader) const {
+Instant Lease::confirmed_at(const Configuration& config, NodeId leader) const {
   const auto heard_of = [this](NodeId id) -> std::optional<Instant> {
     const auto known = std::ranges::find(promises_, id, &VoterPromise::voter);
-    return known == promises_.end() ? std::nullopt : std::optional{known->heard};
+    return known == promises_.end() ? std::nullopt : std::optional{known->heard_at};
   };
-  if (config.is_single()) return heard_of(leader).value_or(Instant{});
+  if (config.has_single_voter()) return heard_of(leader).value_or(Instant{});
   return reached_by_majority(config, leader, heard_of);
 }
 

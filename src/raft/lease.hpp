@@ -27,7 +27,7 @@ static_assert(minus_clock_drift(promise_min) > Duration{0});
 /// are still bound for only 1 s.
 struct SentRound {
   Round id;
-  Instant stamp;  ///< The time just before the round was sent.
+  Instant sent_at;  ///< The time just before the round was sent.
   Duration promise;
 };
 
@@ -36,11 +36,11 @@ struct SentRound {
 class Lease {
  public:
   /// Records a round that is about to be sent.
-  void sent(SentRound round);
+  void on_sent(SentRound round);
 
   /// Records that `voter` has acknowledged `round`, and returns that round's send time. None: the
   /// round is too old and has been discarded.
-  std::optional<Instant> acknowledged(NodeId voter, Round round);
+  std::optional<Instant> on_acknowledged(NodeId voter, Round round);
 
   void forget(NodeId voter);
 
@@ -50,16 +50,16 @@ class Lease {
   /// to vote for another node. The leader's own promise is treated as unlimited, because it votes
   /// for no one else while it leads. If the leader is the only voter, the lease is measured from
   /// the last round that it sent.
-  [[nodiscard]] Instant ends(const Configuration& config, NodeId leader) const;
+  [[nodiscard]] Instant expires_at(const Configuration& config, NodeId leader) const;
 
-  /// The length of the promise that the lease is based on. `end` must be the result of ends().
-  /// None: there is no majority of promises. After Configuration::promise changes, this returns the
-  /// old length for as long as a promise of that length determines `end`.
-  [[nodiscard]] std::optional<Duration> promise_until(Instant end) const;
+  /// The length of the promise that the lease is based on. `end` must be the result of
+  /// expires_at(). None: there is no majority of promises. After Configuration::promise changes,
+  /// this returns the old length for as long as a promise of that length determines `end`.
+  [[nodiscard]] std::optional<Duration> promise_ending_at(Instant end) const;
 
   /// The send time of the newest round that a majority of `config` has acknowledged. This node was
   /// certainly the leader at that time. If there is no such round, the result is far in the past.
-  [[nodiscard]] Instant confirmed(const Configuration& config, NodeId leader) const;
+  [[nodiscard]] Instant confirmed_at(const Configuration& config, NodeId leader) const;
 
   /// How many rounds are kept for matching acknowledgements that are still in flight.
   static constexpr std::size_t rounds_max = 64;
@@ -72,7 +72,7 @@ class Lease {
     NodeId voter;
     Instant deadline;  ///< The voter is bound at least until this time, on the leader's clock.
     Duration promise;  ///< The promise length of the round that set `deadline`.
-    Instant heard;     ///< The send time of the newest round that the voter has acknowledged.
+    Instant heard_at;  ///< The send time of the newest round that the voter has acknowledged.
   };
   std::deque<SentRound> rounds_;  ///< The most recently sent rounds, sorted by id.
   std::vector<VoterPromise> promises_;

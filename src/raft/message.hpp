@@ -50,7 +50,7 @@ struct Release {
 
   [[nodiscard]] bool is_dead() const { return reason == ReleaseReason::dead; }
   /// The highest released term. A dead node has released every term.
-  [[nodiscard]] Term until() const { return is_dead() ? Term{~std::uint64_t{0}} : term; }
+  [[nodiscard]] Term highest_term() const { return is_dead() ? Term{~std::uint64_t{0}} : term; }
 };
 
 /// Why there is a new leader, or no leader. Heartbeats and notices carry the cause so that all

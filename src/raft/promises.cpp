@@ -29,18 +29,18 @@ std::optional<Instant> Promises::barred_until(Incarnation candidate, Instant now
   return last;
 }
 
-Duration Promises::longest_left(Instant now) const {
+Duration Promises::time_left(Instant now) const {
   Duration left{0};
   for (const Promise& it : given_) left = std::max(left, it.until - now);
   return left;
 }
 
 bool Releases::accept(const Release& release) {
-  if (covers(release.incarnation, release.until())) return false;
+  if (covers(release.incarnation, release.highest_term())) return false;
   const auto of_node = [&](const Entry& it) { return it.who.id == release.incarnation.id; };
   std::erase_if(entries_, of_node);
   if (entries_.size() == entries_max) entries_.erase(entries_.begin());
-  entries_.push_back({release.incarnation, release.until()});
+  entries_.push_back({release.incarnation, release.highest_term()});
   last_ = release;
   return true;
 }

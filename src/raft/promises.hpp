@@ -42,7 +42,7 @@ class Promises {
   [[nodiscard]] std::optional<Instant> barred_until(Incarnation candidate, Instant now) const;
 
   /// The time left until the last promise expires.
-  [[nodiscard]] Duration longest_left(Instant now) const;
+  [[nodiscard]] Duration time_left(Instant now) const;
 
   /// The complete state, which the simulator compares to detect duplicate states.
   [[nodiscard]] const auto& state() const { return given_; }

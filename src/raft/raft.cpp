@@ -24,32 +24,33 @@ Raft::Raft(Record record, const Options& options, Instant now)
     : record_(std::move(record)),
       self_{record_.node.id, record_.starts, options.nonce},
       prng_(options.seed),
-      short_wait_(options.short_wait),
-      longer_elections_max_(options.election_stretch_max),
+      short_delay_max_(options.short_delay_max),
+      election_stretch_max_(options.election_stretch_max),
       observer_only_(options.observer_only),
       now_(now),
       may_vote_at_(now + record_.promise_max),
       incarnations_(record_.seen),
-      rounds_(first_round(record_.starts)),
+      last_round_id_(first_round(record_.starts)),
       aside_until_(now),
       held_until_(now) {
   jitter_ = prng_.up_to(jitter_max());
-  const Duration timeout = record_.config.is_single() ? Duration{0} : jitter_;
-  role_ = Follower{.heard = now, .campaign_at = may_vote_at_ + timeout, .cause = options.cause};
+  const Duration timeout = record_.config.has_single_voter() ? Duration{0} : jitter_;
+  role_ = Follower{.heard_at = now, .campaign_at = may_vote_at_ + timeout, .cause = options.cause};
 }
 
 Effects Raft::step(Instant now, const Event& event) {
   ensure(now >= now_);
   now_ = now;
-  const Vitals vitals_before = vitals_of(record_);
+  const CriticalFields vitals_before = critical_fields_of(record_);
   const LeaderAndTerm before = leader_and_term();
-  expire();  // a late acknowledgement must not renew an expired lease
+  expire_lease();  // a late acknowledgement must not renew an expired lease
   std::visit([this](const auto& it) { on(it); }, event);
   release_when_free();
   lower_promise_max();
   Effects effects = std::exchange(effects_, {});
-  if (before.mine && leader_and_term().mine != before.mine) effects.withdraw = before.mine;
-  if (vitals_of(record_) != vitals_before) {
+  if (before.own_tenure && leader_and_term().own_tenure != before.own_tenure)
+    effects.withdraw = before.own_tenure;
+  if (critical_fields_of(record_) != vitals_before) {
     ++record_.saves;
     record_.seen = seen();
     effects.persist = record_;
@@ -61,25 +62,25 @@ Effects Raft::step(Instant now, const Event& event) {
   // If there is a gap between the released term and this one, another node might have led in
   // between without releasing its lease.
   if (has_leader && effects.announce->term.value != released_term_.value + 1)
-    last_unreleased_ = now_;
+    unclean_change_at_ = now_;
   effects.wake_at = wake_at();
   return effects;
 }
 
 Raft::LeaderAndTerm Raft::leader_and_term() const {
   if (const auto* leader = std::get_if<Leader>(&role_)) {
-    return {.mine = leader->tenure, .leader = self_, .term = leader->tenure.term};
+    return {.own_tenure = leader->tenure, .leader = self_, .term = leader->tenure.term};
   }
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || !follower->leader) return {};
-  return {.mine = {}, .leader = follower->leader, .term = record_.term};
+  return {.own_tenure = {}, .leader = follower->leader, .term = record_.term};
 }
 
 Leadership Raft::leadership() const {
   const LeaderAndTerm now = leader_and_term();
   const Cause& cause =
       std::visit([](const auto& role) -> const Cause& { return role.cause; }, role_);
-  return {.mine = now.mine,
+  return {.own_tenure = now.own_tenure,
           .leader = now.leader,
           .term = now.leader ? now.term : record_.term,
           .cause = cause};
@@ -87,7 +88,8 @@ Leadership Raft::leadership() const {
 
 std::optional<Instant> Raft::lease_end() const {
   const Leader* const it = leader();
-  return it == nullptr ? std::nullopt : std::optional{it->lease.ends(record_.config, self_.id)};
+  return it == nullptr ? std::nullopt
+                       : std::optional{it->lease.expires_at(record_.config, self_.id)};
 }
 
 /// A longer promise takes effect once the lease is based on it, and a shorter one once the change
@@ -96,16 +98,16 @@ std::optional<Duration> Raft::lease_promise() const {
   const auto end = lease_end();
   if (!end) return std::nullopt;
   const auto& change = leader()->change;
-  if (change && change->before) return change->before->promise;
-  const Duration bound = leader()->lease.promise_until(*end).value_or(record_.config.promise);
+  if (change && change->undo_config) return change->undo_config->promise;
+  const Duration bound = leader()->lease.promise_ending_at(*end).value_or(record_.config.promise);
   return std::min(bound, record_.config.promise);
 }
 
-void Raft::expire() {
+void Raft::expire_lease() {
   if (const auto end = lease_end(); !end || now_ < *end) return;
   const std::size_t voters = record_.config.members.size();
   const auto silent = silent_voters(*leader(), now_ - minus_clock_drift(record_.config.promise));
-  trace(TraceKind::lapsed);
+  trace(TraceKind::lease_expired);
   stop_leading({.code = CauseCode::lost_majority,
                 .previous = self_.id,
                 .quiet = minus_clock_drift(record_.config.promise),
@@ -122,7 +124,7 @@ void Raft::on(const Tick& /*tick*/) {
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
     if (now_ >= asking->retry_at) pre_campaign();
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
-    if (now_ >= candidate->give_up_at) lose();
+    if (now_ >= candidate->give_up_at) lose_election();
   } else if (now_ >= std::get<Leader>(role_).heartbeat_at) {
     send_next_round();
   }
@@ -133,17 +135,17 @@ void Raft::on(const Received& received) {
   if (const auto* rejected = std::get_if<Rejected>(&message.body)) {
     if (message.to != self_.id) return;
     trace(TraceKind::was_refused, message.from.id).refusal = rejected->refusal;
-    if (!message.config || message.config->stamp <= record_.config.stamp || refusal(message))
+    if (!message.config || message.config->stamp <= record_.config.stamp || refusal_for(message))
       return;
     // This node might be running on an old copy of its data, from when it was the only voter. If it
     // is leading, a received configuration from its own term can only have come from another leader
     // in the same term.
     if (leader() != nullptr && message.config->stamp.term == record_.term)
       stop_leading({.code = CauseCode::newer_term, .previous = self_.id});
-    install(*message.config, message);
+    install_config(*message.config, message);
     return;
   }
-  if (const auto why = refusal(message)) {
+  if (const auto why = refusal_for(message)) {
     refuse(message.from, *why);
     send(message.from.id, Rejected{*why}, true);
     return;
@@ -158,22 +160,23 @@ void Raft::on(const Received& received) {
     // The sender is already campaigning, so this node does not start a campaign of its own.
     static_cast<void>(apply_release(*request->release));
   }
-  if (message.config) install(*message.config, message);
+  if (message.config) install_config(*message.config, message);
   std::visit([&](const auto& body) { receive(message, body); }, message.body);
 }
 
-void Raft::on(const Enrolled& enrolled) {
+void Raft::on(const EnrolEvent& enrolled) {
   ensure(record_.is_fresh());
   record_.cluster = enrolled.cluster;
   record_.config = enrolled.config;
   record_.term = std::max(record_.term, enrolled.config.stamp.term);
-  trace(TraceKind::installed).stamp = record_.config.stamp;
+  trace(TraceKind::config_installed).stamp = record_.config.stamp;
   const bool founds = record_.config.stamp.term == Term{} && may_campaign();
   become_follower(std::nullopt, {}, now_ + (founds ? founder_delay() : prng_.up_to(jitter_max())));
 }
 
 void Raft::on(const LinkUp& link) {
-  if (const auto why = incarnations_.judge(link.who, link.saves); why || link.who.id == self_.id) {
+  if (const auto why = incarnations_.refusal_for(link.who, link.saves);
+      why || link.who.id == self_.id) {
     return refuse(link.who, why.value_or(Refusal::clone));
   }
   incarnations_.update(link.who, link.saves);
@@ -199,24 +202,24 @@ void Raft::on(const LinkDown& link) {
   const Instant free_at = std::max(now_, promises_.barred_until(self_, now_).value_or(now_));
   // All voters that were connected to the leader see the connection close at the same time. They
   // would split the vote if their delays differed by less than the duration of an election.
-  const Duration wait = wait_by_rank(prng_.up_to(campaign_spacing()), link.who);
+  const Duration wait = ranked_delay(prng_.up_to(campaign_spacing()), link.who);
   follower->campaign_at = std::min(follower->campaign_at, free_at + wait);
 }
 
 void Raft::refuse(Incarnation who, Refusal why) {
   trace(TraceKind::refused, who.id).refusal = why;
   effects_.refused = {who.id, why};
-  incarnations_.refused(who, why);
+  incarnations_.on_refused(who, why);
 }
 
-std::optional<Refusal> Raft::refusal(const Message& message) const {
+std::optional<Refusal> Raft::refusal_for(const Message& message) const {
   if (record_.is_fresh() || message.cluster != record_.cluster.id) return Refusal::other_cluster;
   const bool to_all = message.to == NodeId{} && std::holds_alternative<Notice>(message.body);
   if (message.to != self_.id && !to_all) return Refusal::other_node;
   if (message.from.id == self_.id) return Refusal::clone;
   // apply_release() checks the incarnation that the Release names.
   if (std::holds_alternative<Release>(message.body)) return std::nullopt;
-  if (const auto why = incarnations_.judge(message.from, message.saves)) return why;
+  if (const auto why = incarnations_.refusal_for(message.from, message.saves)) return why;
   Term furthest = message.term;
   if (message.config) furthest = std::max(furthest, message.config->stamp.term);
   if (const auto* request = std::get_if<VoteRequest>(&message.body))
@@ -228,13 +231,13 @@ std::optional<Refusal> Raft::refusal(const Message& message) const {
 /// Returns true if this node should campaign immediately, without a pre-vote.
 bool Raft::apply_release(const Release& release) {
   if (release.incarnation.id == self_.id) return false;
-  const bool was_promised = promises_.release(release.incarnation, release.until());
+  const bool was_promised = promises_.release(release.incarnation, release.highest_term());
   // Accept a Release only for an incarnation that this node has seen itself, because a forged one
   // could name an incarnation that never existed. If n1 accepted a Release for a future incarnation
   // of n2, it would ignore the real n2 from then on.
   if (!was_promised && !incarnations_.is_newest(release.incarnation)) return false;
   if (!releases_.accept(release)) return false;
-  trace(TraceKind::heard_release, release.incarnation.id);
+  trace(TraceKind::received_release, release.incarnation.id);
 
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr) {
@@ -245,7 +248,7 @@ bool Raft::apply_release(const Release& release) {
   if (!follower->leader) {
     const Duration wait = chosen ? Duration{0} : prng_.up_to(jitter_max());
     follower->campaign_at = std::min(follower->campaign_at, now_ + wait);
-  } else if (follower->leader == release.incarnation && release.until() >= record_.term) {
+  } else if (follower->leader == release.incarnation && release.highest_term() >= record_.term) {
     const Duration turn = campaign_delay_after(release);
     const CauseCode code = release.is_dead() ? CauseCode::proof_of_death : CauseCode::handover;
     released_term_ = record_.term;
@@ -261,7 +264,7 @@ bool Raft::apply_release(const Release& release) {
   return false;
 }
 
-void Raft::install(const Configuration& config, const Message& carrier) {
+void Raft::install_config(const Configuration& config, const Message& carrier) {
   if (config.stamp <= record_.config.stamp) return;
   // The list of removed nodes is bounded, so a node must remember its own removal by an operator.
   const bool was_removed = record_.config.removed_by(self_.id) == RemovedBy::operator_ &&
@@ -270,12 +273,13 @@ void Raft::install(const Configuration& config, const Message& carrier) {
   if (leader() != nullptr) {
     // A leader keeps its configuration, unless the message also deposes the leader.
     if (carrier.term <= record_.term || !config.has(carrier.from.id)) return;
-    adopt(carrier.term, carrier.from.id);
+    adopt_term(carrier.term, carrier.from.id);
   }
-  if (std::holds_alternative<Candidate>(role_)) lose();  // its votes were for the old configuration
+  if (std::holds_alternative<Candidate>(role_))
+    lose_election();  // its votes were for the old configuration
   record_.config = config;
-  trace(TraceKind::installed, carrier.from.id).stamp = config.stamp;
-  if (config.stamp.term > record_.term) adopt(config.stamp.term, carrier.from.id);
+  trace(TraceKind::config_installed, carrier.from.id).stamp = config.stamp;
+  if (config.stamp.term > record_.term) adopt_term(config.stamp.term, carrier.from.id);
   if (!std::holds_alternative<Follower>(role_))
     become_follower(std::nullopt, leadership().cause, now_);
   retry_soon();
@@ -283,26 +287,26 @@ void Raft::install(const Configuration& config, const Message& carrier) {
 
 void Raft::adopt_term_of(const Message& message) {
   if (message.term > record_.term && record_.config.has(message.from.id))
-    adopt(message.term, message.from.id);
+    adopt_term(message.term, message.from.id);
 }
 
-void Raft::adopt(Term term, NodeId from) {
+void Raft::adopt_term(Term term, NodeId from) {
   ensure(term > record_.term);
   if (leader() != nullptr) {
     trace(TraceKind::deposed, from);
     stop_leading({.code = CauseCode::newer_term, .previous = self_.id});
   }
-  if (std::holds_alternative<Candidate>(role_)) lose();
+  if (std::holds_alternative<Candidate>(role_)) lose_election();
   record_.term = term;
   record_.voted_for.reset();
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr) {
-    become_follower(std::nullopt, leadership().cause, now_ + prng_.up_to(short_wait_));
+    become_follower(std::nullopt, leadership().cause, now_ + prng_.up_to(short_delay_max_));
   } else if (follower->leader) {
-    const bool is_silent = now_ - follower->heard >= record_.config.promise;
+    const bool is_silent = now_ - follower->heard_at >= record_.config.promise;
     become_follower(std::nullopt,
                     is_silent
-                        ? why_campaign()
+                        ? campaign_cause()
                         : Cause{.code = CauseCode::newer_term, .previous = follower->leader->id},
                     follower->campaign_at);
   }
@@ -312,7 +316,7 @@ void Raft::become_follower(std::optional<Incarnation> leader, Cause cause, Insta
   const auto* follower = std::get_if<Follower>(&role_);
   const bool is_new = follower == nullptr || follower->leader != leader;
   role_ = Follower{
-      .leader = leader, .heard = now_, .campaign_at = campaign_at, .cause = std::move(cause)};
+      .leader = leader, .heard_at = now_, .campaign_at = campaign_at, .cause = std::move(cause)};
   if (!is_new) return;
   if (leader) {
     trace(TraceKind::follows, leader->id);
@@ -327,7 +331,7 @@ void Raft::lower_promise_max() {
   const Duration present = record_.config.promise;
   const bool may_ask_for_more = std::holds_alternative<Candidate>(role_);
   if (record_.promise_max <= present || may_ask_for_more || now_ < may_vote_at_) return;
-  if (promises_.longest_left(now_) <= present) record_.promise_max = present;
+  if (promises_.time_left(now_) <= present) record_.promise_max = present;
 }
 
 std::optional<Instant> Raft::wake_at() const {
@@ -358,7 +362,7 @@ void Raft::send(NodeId to, Body body, bool with_config) {
                            .body = std::move(body)});
 }
 
-void Raft::notify() {
+void Raft::send_notice() {
   const Leadership now = leadership();
   const std::vector<NodeId> reached = heartbeat_targets();
   const auto unreached = [&](const LinkedPeer& it) {

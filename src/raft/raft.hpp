@@ -24,7 +24,7 @@ struct Follower {
   std::optional<Incarnation> leader{};
   /// When this node last heard from the leader. If `leader` is none, this is when the node became
   /// leaderless.
-  Instant heard{};
+  Instant heard_at{};
   Instant campaign_at{};  ///< When this node campaigns, unless it hears from a leader first.
   Cause cause{};
 };
@@ -36,7 +36,7 @@ struct PreCandidate {
   Term asked{};
   Instant retry_at{};
   Cause cause{};
-  std::vector<NodeId> granted{};
+  std::vector<NodeId> granted_by{};
 };
 
 /// The state of a node that has incremented its term, voted for itself, and is requesting votes.
@@ -44,8 +44,8 @@ struct Candidate {
   SentRound round{};
   Instant give_up_at{};
   Cause cause{};
-  std::vector<NodeId> granted{};
-  std::vector<NodeId> refused{};
+  std::vector<NodeId> granted_by{};
+  std::vector<NodeId> refused_by{};
 };
 
 /// The state of the leader. Its leadership ends when its lease expires, and a late acknowledgement
@@ -55,7 +55,7 @@ struct Leader {
   Cause cause{};
   Lease lease{};
   Instant since{};
-  Instant round_at{};  ///< When the last round was sent.
+  Instant last_round_at{};  ///< When the last round was sent.
   Instant heartbeat_at{};
   /// When the next periodic Notice is due for the observers that receive no heartbeats.
   Instant notice_at{};
@@ -64,9 +64,9 @@ struct Leader {
   struct Progress {
     NodeId id{};
     /// The send time of the newest heartbeat that the node has acknowledged.
-    Instant heard{};
+    Instant heard_at{};
     /// The newest configuration that the node has acknowledged.
-    std::optional<ConfigVersion> acknowledged{};
+    std::optional<ConfigVersion> acked_stamp{};
     Instant aside_until{};  ///< The node does not want to lead before this time.
   };
   std::vector<Progress> progress{};
@@ -75,25 +75,25 @@ struct Leader {
   struct Change {
     Ticket ticket{};
     /// The configuration that an Undo restores. None: this change is itself an Undo.
-    std::optional<Configuration> before{};
+    std::optional<Configuration> undo_config{};
   };
   std::optional<Change> change{};  ///< The change in flight, until a majority has acknowledged it.
   /// The configuration's version before this leader stamped it with its own term. The content is
   /// the same, so a voter that has acknowledged only this version can still be the successor. None:
   /// the leader has not stamped the configuration yet, or has since changed it.
-  std::optional<ConfigVersion> inherited{};
+  std::optional<ConfigVersion> inherited_stamp{};
 
-  /// A pending Confirm.
+  /// A pending ConfirmRequest.
   struct PendingConfirm {
     Ticket ticket{};
-    /// When the Confirm arrived. Only a heartbeat sent at or after this time can satisfy it.
-    Instant asked{};
+    /// When the ConfirmRequest arrived. Only a heartbeat sent at or after this time can satisfy it.
+    Instant requested_at{};
   };
   std::vector<PendingConfirm> confirms{};
 
   /// The pending handover request, if any. The handover waits until Raft::held_until() has passed
   /// and the user's command has exited.
-  std::optional<Drain> drain{};
+  std::optional<DrainRequest> drain{};
 };
 
 using Role = std::variant<Follower, PreCandidate, Candidate, Leader>;
@@ -117,7 +117,7 @@ class Raft {
     /// example after a Release. Without this delay, two voters would campaign simultaneously and
     /// split the vote. 2 ms suits a LAN. The delay is not adaptive, so on a slower network more
     /// elections fail and are retried. The simulator sets it to match the simulated latency.
-    Duration short_wait = std::chrono::milliseconds{2};
+    Duration short_delay_max = std::chrono::milliseconds{2};
     /// The maximum factor by which a candidate can extend its election. A vote is valid only as
     /// long as the promise that comes with it, so a candidate whose last votes arrived too late
     /// asks for a longer promise. The simulator's exhaustive search sets this to 1, because each
@@ -129,7 +129,7 @@ class Raft {
     bool observer_only = false;
   };
 
-  /// `record` must be the result of started_again(), and must already have been saved.
+  /// `record` must be the result of count_start(), and must already have been saved.
   Raft(Record record, const Options& options, Instant now);
 
   /// Processes one event and returns its effects. `now` must never decrease.
@@ -138,7 +138,9 @@ class Raft {
   [[nodiscard]] const Record& record() const { return record_; }
   /// The newest known incarnation and save counter of each voter. record().seen may be older,
   /// because it is only updated when the record is saved.
-  [[nodiscard]] std::vector<Seen> seen() const { return incarnations_.of_members(record_.config); }
+  [[nodiscard]] std::vector<SeenPeer> seen() const {
+    return incarnations_.voter_entries(record_.config);
+  }
   [[nodiscard]] const IncarnationTable& incarnations() const { return incarnations_; }
   [[nodiscard]] Incarnation self() const { return self_; }
   [[nodiscard]] const Role& role() const { return role_; }
@@ -170,7 +172,7 @@ class Raft {
   /// The time of the last potentially unclean leader change: this node learned of a new leader
   /// without having seen a Release from the previous one. At that time, the previous leader's
   /// machine might still have held resources such as a virtual IP.
-  [[nodiscard]] Instant last_unreleased() const { return last_unreleased_; }
+  [[nodiscard]] Instant unclean_change_at() const { return unclean_change_at_; }
 
   [[nodiscard]] bool is_voter() const { return record_.config.has(self_.id); }
   [[nodiscard]] bool may_campaign() const {
@@ -193,11 +195,11 @@ class Raft {
   /// exploring equivalent states twice.
   [[nodiscard]] auto state() const {
     return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
-                    rounds_, role_, aside_until_, held_until_, is_work_running_, pending_release_,
-                    preferred_);
+                    last_round_id_, role_, aside_until_, held_until_, is_work_running_,
+                    pending_release_, preferred_);
   }
 
-  static constexpr std::size_t observers_in_rounds_max = 8;
+  static constexpr std::size_t heartbeat_observers_max = 8;
   static constexpr std::size_t confirms_max = 256;
   static constexpr int heartbeats_per_promise = 10;
 
@@ -205,33 +207,33 @@ class Raft {
   /// Leadership without its cause. step() compares it before and after an event to decide whether
   /// to announce a change.
   struct LeaderAndTerm {
-    std::optional<Tenure> mine{};
+    std::optional<Tenure> own_tenure{};
     std::optional<Incarnation> leader{};
     Term term{};
     bool operator==(const LeaderAndTerm&) const = default;
   };
 
   // raft.cpp: step(), and the initial handling of every message (rules 0, 1, 9).
-  void expire();
+  void expire_lease();
   void on(const Tick& tick);
   void on(const Received& received);
-  void on(const Enrolled& enrolled);
+  void on(const EnrolEvent& enrolled);
   void on(const LinkUp& link);
   void on(const LinkDown& link);
-  void on(const Prefer& prefer) { preferred_ = prefer.nodes; }
-  [[nodiscard]] std::optional<Refusal> refusal(const Message& message) const;
+  void on(const Preference& prefer) { preferred_ = prefer.nodes; }
+  [[nodiscard]] std::optional<Refusal> refusal_for(const Message& message) const;
   void refuse(Incarnation who, Refusal why);
   [[nodiscard]] bool apply_release(const Release& release);
-  void install(const Configuration& config, const Message& carrier);
+  void install_config(const Configuration& config, const Message& carrier);
   void adopt_term_of(const Message& message);
-  void adopt(Term term, NodeId from);
+  void adopt_term(Term term, NodeId from);
   void become_follower(std::optional<Incarnation> leader, Cause cause, Instant campaign_at);
   void lower_promise_max();
   [[nodiscard]] LeaderAndTerm leader_and_term() const;
   [[nodiscard]] std::optional<Instant> wake_at() const;
-  [[nodiscard]] Round new_round() { return Round{++rounds_}; }
+  [[nodiscard]] Round new_round() { return Round{++last_round_id_}; }
   void send(NodeId to, Body body, bool with_config = false);
-  void notify();
+  void send_notice();
   Trace& trace(TraceKind kind, std::optional<NodeId> other = {});
 
   // election.cpp: voting and campaigning (rules 2, 3, 4, 6).
@@ -250,20 +252,20 @@ class Raft {
   [[nodiscard]] Duration campaign_spacing() const;
   void campaign();
   void request_votes(const VoteRequest& request);
-  void lose();
+  void lose_election();
   [[nodiscard]] bool can_still_win(const Candidate& candidate) const;
   void retry_soon();
   void promise(Incarnation to, Term term, Duration length);
-  void bind_self(Duration length);
+  void raise_promise_max(Duration length);
   [[nodiscard]] Instant free_to_campaign_at(NodeId leader) const;
-  [[nodiscard]] Duration wait_by_rank(Duration wait, NodeId leader) const;
-  [[nodiscard]] Cause why_campaign() const;
-  static void count(std::vector<NodeId>& ballots, NodeId voter);
+  [[nodiscard]] Duration ranked_delay(Duration wait, NodeId leader) const;
+  [[nodiscard]] Cause campaign_cause() const;
+  static void count_ballot(std::vector<NodeId>& ballots, NodeId voter);
   [[nodiscard]] bool is_majority(const std::vector<NodeId>& voters) const;
   [[nodiscard]] Duration jitter_max() const;
   [[nodiscard]] Duration election_promise() const;
   [[nodiscard]] Duration campaign_delay_after(const Release& release) const;
-  [[nodiscard]] std::ptrdiff_t voters_before_me(NodeId gone, std::optional<NodeId> first) const;
+  [[nodiscard]] std::ptrdiff_t voters_ahead(NodeId gone, std::optional<NodeId> first) const;
   [[nodiscard]] std::ptrdiff_t rank(NodeId id) const;
 
   // leadership.cpp: rounds, the lease, changes, handing over (rules 5, 7, 8).
@@ -272,39 +274,39 @@ class Raft {
   void claim_configuration();
   void send_next_round();
   void send_round();
-  void keep_self_promise();
+  void renew_self_promise();
   void complete_requests();
-  void advance_next_round();
+  void expedite_next_round();
   void on(const ChangeRequest& request);
-  void on(const Confirm& confirm);
+  void on(const ConfirmRequest& confirm);
   void on(const Hold& hold);
   void on(const WorkBegan& began);
   void on(const WorkEnded& ended);
   void on(const StandAside& aside);
-  void on(const Drain& drain);
-  [[nodiscard]] std::expected<Configuration, Outcome> edited(const Leader& leader,
-                                                             const Edit& edit) const;
-  void change(Ticket ticket, Configuration next, bool is_undo);
+  void on(const DrainRequest& drain);
+  [[nodiscard]] std::expected<Configuration, Outcome> edited_config(const Leader& leader,
+                                                                    const Edit& edit) const;
+  void begin_change(Ticket ticket, Configuration next, bool is_undo);
   void stop_leading(const Cause& cause);
   void release_when_free();
   void send_release(const Release& release, std::vector<NodeId> to);
-  [[nodiscard]] bool is_fit(const Leader& leader, NodeId id) const;
+  [[nodiscard]] bool can_take_over(const Leader& leader, NodeId id) const;
   [[nodiscard]] bool is_other_eligible(NodeId id) const;
   [[nodiscard]] std::optional<NodeId> best_successor(const Leader& leader) const;
   [[nodiscard]] bool has_majority_acknowledged(const Leader& leader) const;
   template <class Predicate>
-  [[nodiscard]] std::vector<NodeId> voters_failing(const Leader& leader, Predicate is_fine) const;
+  [[nodiscard]] std::vector<NodeId> voters_failing(const Leader& leader, Predicate predicate) const;
   [[nodiscard]] std::vector<NodeId> voters_behind(const Leader& leader) const;
   [[nodiscard]] std::vector<NodeId> silent_voters(const Leader& leader, Instant since) const;
 
   Record record_;
   Incarnation self_;
   Prng prng_;
-  /// The maximum random delay before a campaign (Options::short_wait).
-  Duration short_wait_;
-  int longer_elections_max_;
+  /// The maximum random delay before a campaign (Options::short_delay_max).
+  Duration short_delay_max_;
+  int election_stretch_max_;
   bool observer_only_;
-  std::vector<NodeId> preferred_;  ///< The ranking from the last Prefer event, best first.
+  std::vector<NodeId> preferred_;  ///< The ranking from the last Preference event, best first.
   Instant now_;
   /// The earliest time at which this node can vote. By then, any promises made before its restart
   /// have expired (docs/protocol.md, rule 6).
@@ -315,10 +317,10 @@ class Raft {
   /// this node, or because this node was its follower and received its Release.
   Term released_term_;
   /// When a new leader last appeared without a Release from the previous one.
-  Instant last_unreleased_;
+  Instant unclean_change_at_;
   IncarnationTable incarnations_;
   std::vector<LinkedPeer> links_;  ///< The connected peers, sorted by id.
-  std::uint64_t rounds_;           ///< The last round id that was used.
+  std::uint64_t last_round_id_;    ///< The last round id that was used.
   Duration jitter_{0};  ///< The random part of the election timeout, redrawn for each attempt.
   /// The round of the last election that this node lost. Votes that arrive late for that round
   /// reveal how slow the network is.

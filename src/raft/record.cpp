@@ -2,7 +2,7 @@
 
 namespace duckduckgoose {
 
-Vitals vitals_of(const Record& record) {
+CriticalFields critical_fields_of(const Record& record) {
   return {.starts = record.starts,
           .cluster = record.cluster.id,
           .term = record.term,
@@ -11,7 +11,7 @@ Vitals vitals_of(const Record& record) {
           .stamp = record.config.stamp};
 }
 
-Record started_again(Record record) {
+Record count_start(Record record) {
   ++record.starts;
   ++record.saves;
   return record;

@@ -13,14 +13,14 @@ namespace duckduckgoose {
 /// A peer's newest known incarnation, and the highest save counter (Record::saves) that it has
 /// sent. Both values are used to detect clones and old copies of the peer's data (docs/protocol.md,
 /// rule 9).
-struct Seen {
+struct SeenPeer {
   Incarnation who{};
   std::uint64_t saves = 0;
   /// A sentinel for `saves`, set after seeing a process that runs on an old copy of the peer's
   /// data. A restarted peer is accepted only with a higher counter, so this value locks out all
   /// later incarnations of the peer.
   static constexpr std::uint64_t old_copy_seen = std::numeric_limits<std::uint64_t>::max();
-  bool operator==(const Seen&) const = default;
+  bool operator==(const SeenPeer&) const = default;
 };
 
 /// The durable state of a node, about a kilobyte. The node sends a message only after it has saved
@@ -54,7 +54,7 @@ struct Record {
   /// The newest incarnation of each voter, used to refuse clones and old copies of a voter's data
   /// (docs/protocol.md, rule 9). Changes are saved lazily: with the next save, or when the node is
   /// idle.
-  std::vector<Seen> seen{};
+  std::vector<SeenPeer> seen{};
   /// This node's own address, if it had to discover it by dialling every --join address until it
   /// reached itself. None: no address was discovered.
   std::optional<std::string> slot{};
@@ -68,18 +68,18 @@ struct Record {
 
 /// The fields of the record that must be saved before any message is sent. `stamp` stands in for
 /// the whole configuration, because no two configurations have the same version.
-struct Vitals {
+struct CriticalFields {
   std::uint64_t starts = 0;
   ClusterId cluster{};
   Term term{};
   std::optional<NodeId> voted_for{};
   Duration promise_max{0};
   ConfigVersion stamp{};
-  bool operator==(const Vitals&) const = default;
+  bool operator==(const CriticalFields&) const = default;
 };
-[[nodiscard]] Vitals vitals_of(const Record& record);
+[[nodiscard]] CriticalFields critical_fields_of(const Record& record);
 
 /// Increments `starts` and `saves`. A process must save the result before doing anything else.
-[[nodiscard]] Record started_again(Record record);
+[[nodiscard]] Record count_start(Record record);
 
 }  // namespace duckduckgoose

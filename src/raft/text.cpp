@@ -19,7 +19,7 @@ struct Overloaded : Texts... {
   using Texts::operator()...;
 };
 
-std::string body_text(const Body& body, const Names& names) {
+std::string body_text(const Body& body, const NodeNamer& names) {
   return std::visit(
       Overloaded{
           [](const Heartbeat& it) {
@@ -185,7 +185,7 @@ std::string_view to_text(Outcome outcome) {
       return "in force";
     case Outcome::not_leader:
       return "not leader";
-    case Outcome::lost:
+    case Outcome::leadership_lost:
       return "lost";
     case Outcome::change_in_flight:
       return "a change is in flight";
@@ -219,13 +219,13 @@ std::string_view to_text(TraceKind kind) {
       return "waits for a leader";
     case TraceKind::follows:
       return "follows";
-    case TraceKind::asks:
+    case TraceKind::pre_campaigns:
       return "asks for pre-votes";
     case TraceKind::campaigns:
       return "campaigns";
     case TraceKind::leads:
       return "leads";
-    case TraceKind::lapsed:
+    case TraceKind::lease_expired:
       return "lease lapsed";
     case TraceKind::deposed:
       return "deposed by a higher term of";
@@ -233,13 +233,13 @@ std::string_view to_text(TraceKind kind) {
       return "drains";
     case TraceKind::released:
       return "released its lease";
-    case TraceKind::lost:
+    case TraceKind::lost_election:
       return "lost the election";
-    case TraceKind::heard_release:
+    case TraceKind::received_release:
       return "heard the release of";
-    case TraceKind::installed:
+    case TraceKind::config_installed:
       return "installed configuration";
-    case TraceKind::changed:
+    case TraceKind::config_changed:
       return "changed the configuration to";
     case TraceKind::change_in_force:
       return "configuration in force:";
@@ -251,14 +251,14 @@ std::string_view to_text(TraceKind kind) {
   std::unreachable();
 }
 
-std::string to_text(const Release& release, const Names& names) {
+std::string to_text(const Release& release, const NodeNamer& names) {
   std::string text = "release of " + names.name_of(release.incarnation.id);
   text += release.is_dead() ? std::string{" for ever"} : " up to " + term_text(release.term);
   text += ": " + std::string{to_text(release.reason)};
   return release.successor ? text + ", successor " + names.name_of(*release.successor) : text;
 }
 
-std::string to_text(const Cause& cause, const Names& names) {
+std::string to_text(const Cause& cause, const NodeNamer& names) {
   std::string text{to_text(cause.code)};
   if (cause.previous) text += " of " + names.name_of(*cause.previous);
   if (cause.release) text += " (" + std::string{to_text(*cause.release)} + ")";
@@ -270,14 +270,14 @@ std::string to_text(const Cause& cause, const Names& names) {
   return text;
 }
 
-std::string to_text(const Message& message, const Names& names) {
+std::string to_text(const Message& message, const NodeNamer& names) {
   const std::string to = message.to == NodeId{} ? "all" : names.name_of(message.to);
   std::string text = names.name_of(message.from.id) + " -> " + to + " " + term_text(message.term) +
                      " config " + to_text(message.stamp) + (message.config ? "+ " : " ");
   return text + body_text(message.body, names);
 }
 
-std::string to_text(const Edit& edit, const Names& names) {
+std::string to_text(const Edit& edit, const NodeNamer& names) {
   return std::visit(
       Overloaded{
           [&](const AddVoter& it) { return "add voter " + names.name_of(it.member.id); },
@@ -285,7 +285,7 @@ std::string to_text(const Edit& edit, const Names& names) {
             return (it.removed ? "remove voter " : "demote voter ") + names.name_of(it.id);
           },
           [&](const BarNode& it) { return "bar " + names.name_of(it.id); },
-          [&](const Readdress& it) { return names.name_of(it.id) + " is now at " + it.address; },
+          [&](const SetAddress& it) { return names.name_of(it.id) + " is now at " + it.address; },
           [&](const SetMayLead& it) {
             return (it.may_lead ? "let " : "do not let ") + names.name_of(it.id) + " lead";
           },
@@ -304,31 +304,33 @@ std::string to_text(const Edit& edit, const Names& names) {
       edit);
 }
 
-std::string to_text(const Event& event, const Names& names) {
+std::string to_text(const Event& event, const NodeNamer& names) {
   return std::visit(
       Overloaded{
           [](const Tick& /*tick*/) { return std::string{"tick"}; },
           [&](const Received& it) { return "receives " + to_text(it.message, names); },
-          [](const Enrolled& it) { return "enrols in " + it.cluster.name; },
+          [](const EnrolEvent& it) { return "enrols in " + it.cluster.name; },
           [&](const LinkUp& it) {
             return "link to " + names.name_of(it.who.id) + " at " + it.address;
           },
           [&](const LinkDown& it) { return "no link to " + names.name_of(it.who); },
           [&](const ChangeRequest& it) { return "asked to " + to_text(it.edit, names); },
-          [](const Confirm& /*confirm*/) { return std::string{"asked to confirm"}; },
+          [](const ConfirmRequest& /*confirm*/) { return std::string{"asked to confirm"}; },
           [](const Hold& it) { return "asked to hold " + to_text(it.wanted); },
           [](const WorkBegan& /*began*/) { return std::string{"work began"}; },
           [](const WorkEnded& it) {
             return std::string{it.ok ? "work ended" : "work ended badly"};
           },
           [](const StandAside& /*aside*/) { return std::string{"stands aside"}; },
-          [](const Drain& it) { return "asked to drain: " + std::string{to_text(it.reason)}; },
-          [&](const Prefer& it) { return "prefers " + names.names_of(it.nodes); },
+          [](const DrainRequest& it) {
+            return "asked to drain: " + std::string{to_text(it.reason)};
+          },
+          [&](const Preference& it) { return "prefers " + names.names_of(it.nodes); },
       },
       event);
 }
 
-std::string to_text(const Trace& trace, const Names& names) {
+std::string to_text(const Trace& trace, const NodeNamer& names) {
   std::string text{to_text(trace.kind)};
   if (trace.other) text += " " + names.name_of(*trace.other);
   if (trace.stamp) text += " " + to_text(*trace.stamp);

@@ -43,20 +43,20 @@ template <class Items, class Text = std::identity>
 
 /// Maps a node id to a display name, by default the id in hex. Subclasses return an address, or a
 /// name such as "n1".
-class Names {
+class NodeNamer {
  public:
-  virtual ~Names() = default;
+  virtual ~NodeNamer() = default;
   [[nodiscard]] virtual std::string name_of(NodeId id) const { return to_text(id); }
   [[nodiscard]] std::string names_of(const std::vector<NodeId>& ids) const {
     return joined(ids, [this](NodeId id) { return name_of(id); });
   }
 };
 
-[[nodiscard]] std::string to_text(const Release& release, const Names& names = {});
-[[nodiscard]] std::string to_text(const Cause& cause, const Names& names = {});
-[[nodiscard]] std::string to_text(const Message& message, const Names& names = {});
-[[nodiscard]] std::string to_text(const Edit& edit, const Names& names = {});
-[[nodiscard]] std::string to_text(const Event& event, const Names& names = {});
-[[nodiscard]] std::string to_text(const Trace& trace, const Names& names = {});
+[[nodiscard]] std::string to_text(const Release& release, const NodeNamer& names = {});
+[[nodiscard]] std::string to_text(const Cause& cause, const NodeNamer& names = {});
+[[nodiscard]] std::string to_text(const Message& message, const NodeNamer& names = {});
+[[nodiscard]] std::string to_text(const Edit& edit, const NodeNamer& names = {});
+[[nodiscard]] std::string to_text(const Event& event, const NodeNamer& names = {});
+[[nodiscard]] std::string to_text(const Trace& trace, const NodeNamer& names = {});
 
 }  // namespace duckduckgoose

@@ -3,7 +3,7 @@
 namespace duckduckgoose {
 
 Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
-              const Voter& voter, Instant now) {
+              const VoterState& voter, Instant now) {
   const Record& mine = voter.record;
   // Check promises first. A request that a promise forbids must not even raise this voter's term,
   // because a higher term would depose the leader (thesis 4.2.3).

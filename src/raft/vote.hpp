@@ -6,7 +6,7 @@
 namespace duckduckgoose {
 
 /// The state that determines how a voter responds to a vote request.
-struct Voter {
+struct VoterState {
   const Record& record;
   const Promises& promises;
   const Releases& releases;
@@ -21,6 +21,6 @@ struct Voter {
 /// the caller saves the vote, if granted, and adopts the request's term unless a promise forbids
 /// it.
 [[nodiscard]] Ballot decide(const VoteRequest& request, Incarnation candidate, ConfigVersion stamp,
-                            const Voter& voter, Instant now);
+                            const VoterState& voter, Instant now);
 
 }  // namespace duckduckgoose

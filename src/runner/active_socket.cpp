@@ -11,7 +11,7 @@ namespace duckduckgoose::runner {
 std::string ActiveSocket::listen() {
   auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
     if (!connection) return static_cast<void>(listen());  // the socket was deleted
-    if (connection->user() != geteuid()) return;
+    if (connection->peer_uid() != geteuid()) return;
     connection_ = std::move(connection);
     connection_->listen({.on_line = [](std::string_view) {},
                          .on_end =

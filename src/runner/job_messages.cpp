@@ -29,7 +29,7 @@ std::string early_run_message(const std::string& name, Duration period) {
       "starting another run of job {}, because this machine invoked it twice within {}; every "
       "machine that does so runs it again; give each crontab line its own job name, set --every to "
       "the shortest gap between runs, and use --now to retry by hand",
-      name, wire::format_duration(jobs::window_of(period)));
+      name, wire::format_duration(jobs::join_window(period)));
 }
 
 }  // namespace duckduckgoose::runner

@@ -21,14 +21,14 @@ class LeaseReleaser {
                 std::function<void()> on_end);
 
  private:
-  void end();
+  void finish();
 
   net::Loop& loop_;
   elector::LeaseElector elector_;
   std::function<void()> on_end_;
   std::unique_ptr<elector::Store> store_;
   StorePoller poller_;
-  /// Gives up after StoreSettings::wait, and then calls `on_end_`.
+  /// Gives up after StoreSettings::ttl, and then calls `on_end_`.
   net::Timer timer_;
 };
 

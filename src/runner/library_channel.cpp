@@ -24,10 +24,10 @@ std::string LibraryChannel::listen() {
   auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
     if (!connection) return static_cast<void>(listen());  // the socket was deleted
     constexpr std::size_t connections_max = 16;
-    if (connection->user() != geteuid() || connections_.size() == connections_max) return;
+    if (connection->peer_uid() != geteuid() || connections_.size() == connections_max) return;
     net::LocalConnection* const it = connections_.emplace_back(std::move(connection)).get();
-    it->listen({.on_line = [this, it](std::string_view text) { read(it, text); },
-                .on_end = [this, it] { end(it); }});
+    it->listen({.on_line = [this, it](std::string_view text) { on_line(it, text); },
+                .on_end = [this, it] { drop(it); }});
   });
   if (!server) return server.error();
   server_ = *std::move(server);
@@ -36,16 +36,16 @@ std::string LibraryChannel::listen() {
 
 void LibraryChannel::reset() {
   may_work_ = false;
-  if (program_ != nullptr) end(program_);
-  turn_.reset();
+  if (program_ != nullptr) drop(program_);
+  turn_token_.reset();
 }
 
 /// If a program dies during its turn, its children might keep running, so no other program can
 /// replace it until the whole command has exited.
-void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
+void LibraryChannel::on_line(net::LocalConnection* from, std::string_view text) {
   if (!text.starts_with('{')) return on_hook(from, text);
   const auto message = wire::decode_runner_message(text);
-  if (!message) return end(from);
+  if (!message) return drop(from);
   if (const auto* const request = std::get_if<names::RunnerRequest>(&*message);
       request && from == program_)
     on_request(*request);
@@ -66,18 +66,18 @@ void LibraryChannel::read(net::LocalConnection* from, std::string_view text) {
 void LibraryChannel::on_request(const names::RunnerRequest& request) {
   const bool works =
       request.is == names::ClaimState::runs || request.is == names::ClaimState::leaves;
-  const bool has_ended = !works && turn_ && request.token == turn_;
+  const bool has_ended = !works && turn_token_ && request.token == turn_token_;
   const bool may_begin = request.is == names::ClaimState::waits && !must_stop_ && !has_ended;
   const auto lease = lease_source_.lease();
   const Duration left = lease ? lease->until - net::Loop::now() : Duration{0};
   names::RunnerResponse response{.number = request.number};
   may_work_ = works;
-  if (turn_ && left > Duration{0} && (works || may_begin)) {
+  if (turn_token_ && left > Duration{0} && (works || may_begin)) {
     may_work_ = true;
-    response.token = turn_;
+    response.token = turn_token_;
     response.lasts = left;
     response.promise = lease_source_.promise();
-    response.cluster_id = ClusterId{turn_->value};  // so no token is rejected as too low
+    response.cluster_id = ClusterId{turn_token_->value};  // so no token is rejected as too low
     response.end = must_stop_;
   }
   program_->send(wire::encode_line(response));
@@ -93,10 +93,10 @@ void LibraryChannel::on_hook(net::LocalConnection* from, std::string_view text) 
   const std::string_view digits = text.substr(text.find(' ') + 1);
   std::uint64_t token = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), token);
-  if (!ends && token == 0) return end(from);
+  if (!ends && token == 0) return drop(from);
   hook_ = from;
   must_stop_ = ends;
-  if (!must_stop_) turn_ = Token{token};
+  if (!must_stop_) turn_token_ = Token{token};
   if (program_ == nullptr) return respond_without_program();
   program_->send(wire::encode_line(names::RunnerWakeup{}));
 }
@@ -115,11 +115,11 @@ void LibraryChannel::respond_without_program() {
 void LibraryChannel::finish_hook(bool ok) {
   if (hook_ == nullptr) return;
   if (ok) hook_->send("done\n");
-  if (ok && must_stop_) turn_.reset();
-  end(hook_);
+  if (ok && must_stop_) turn_token_.reset();
+  drop(hook_);
 }
 
-void LibraryChannel::end(net::LocalConnection* connection) {
+void LibraryChannel::drop(net::LocalConnection* connection) {
   if (connection == hook_) hook_ = nullptr;
   if (hook_ == nullptr) timer_.cancel();
   if (connection == program_) {

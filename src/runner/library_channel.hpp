@@ -38,12 +38,12 @@ class LibraryChannel {
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
-  void read(net::LocalConnection* from, std::string_view text);
+  void on_line(net::LocalConnection* from, std::string_view text);
   void on_request(const names::RunnerRequest& request);
   void on_hook(net::LocalConnection* from, std::string_view text);
   void respond_without_program();
   void finish_hook(bool ok);
-  void end(net::LocalConnection* connection);
+  void drop(net::LocalConnection* connection);
 
   net::Loop& loop_;
   RunnerLeaseSource& lease_source_;
@@ -55,7 +55,7 @@ class LibraryChannel {
   net::LocalConnection* hook_ = nullptr;     ///< The hook awaiting its result. Null: none.
   /// The token of the lease under which the program is working. Set from the "begin" hook until the
   /// "end" hook succeeds.
-  std::optional<Token> turn_;
+  std::optional<Token> turn_token_;
   bool must_stop_ = false;  ///< The latest hook was "end", so the program must stop working.
   bool may_work_ = false;   ///< The program is working, or has been told that it can.
   net::Timer timer_;        ///< Fails a hook if no program joins in time.

@@ -28,7 +28,7 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 bool has_only_command(const supervise::WorkloadSettings& settings) {
   const os::Workload& workload = settings.programs;
   return settings.has_command() && workload.on_goose.empty() && workload.on_duck.empty() &&
-         workload.health.empty() && workload.addresses.empty();
+         workload.health_check.empty() && workload.addresses.empty();
 }
 
 static_assert(names::vip_linger_max == keeper::address_linger_max);
@@ -62,7 +62,7 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
           {.on_hello = [this](const names::NodeHello& hello) { on_node_hello(hello); },
            .on_response = [this](const names::RunnerResponse& response) { on_response(response); },
            .on_wakeup = [this] { send_request(); },
-           .on_lost = [this] { listener_.on_change(); },
+           .on_disconnected = [this] { listener_.on_change(); },
            .on_notice =
                [this](const names::RunnerNotice& it) {
                  notice_ = it;
@@ -70,7 +70,7 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
                }}} {}
 
 void NameLeaseSource::start(std::string_view /*last_run*/) {
-  if (net::Loop::now() < aside_until()) runner_.set_state(names::ClaimState::over);
+  if (net::Loop::now() < aside_until()) lease_state_.set_state(names::ClaimState::over);
   node_.connect_after(Duration{0});
 }
 
@@ -84,7 +84,7 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   }
   node_hello_ = hello;
   notice_ = {.has_goose = !hello.notices};  // an older node would never say that it has one
-  reported_ = {};                           // this run of the node has not received a report yet
+  last_report_ = {};                        // this run of the node has not received a report yet
   refusal_ = hello.refused.value_or("");
   if (refusal_.empty() && hello_.delay > Duration{0} && !hello.delays) {
     refusal_ =
@@ -94,7 +94,7 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   if (refusal_.empty()) {
     send_request();
   } else {
-    node_.disconnect_for(refused_delay);
+    node_.disconnect_for(refusal_retry_delay);
   }
   listener_.on_change();
 }
@@ -103,21 +103,21 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
 /// for a request that blocks the name.
 void NameLeaseSource::send_request() {
   const Instant now = net::Loop::now();
-  const auto until = runner_.until();
+  const auto until = lease_state_.until();
   if (!until || (now < *until ? !stop_has_failed_ : has_unconfirmed_stop())) {
-    names::RunnerRequest request = runner_.request(now);
-    request.frees_vip = os::frees_addresses(settings_.workload->programs);
+    names::RunnerRequest request = lease_state_.request(now);
+    request.frees_vip = os::has_guarded_vips(settings_.workload->programs);
     request.failed = has_lease() ? is_failing_ : now < failed_until_;
     request.link = carrier_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();
     request.last_resort = is_last_resort_;
     if (hello_.delay > Duration{0} && has_lease())
-      request.stop = settings_.workload->stop_time(promise());
-    last_request_ = request.number;
+      request.stop = settings_.workload->planned_stop_time(promise());
+    request_number_ = request.number;
     has_response_ = false;
     node_.send(request);
   }
-  arm();
+  arm_timer();
 }
 
 /// Tells the node whether this machine wants the name. Requires that there is no turn and that all
@@ -125,46 +125,47 @@ void NameLeaseSource::send_request() {
 /// after a failure, and still requests the name as a last resort.
 void NameLeaseSource::request_or_decline() {
   const bool declines = is_stopping_ || aside_until() == Instant::max();
-  runner_.set_state(declines ? names::ClaimState::over : names::ClaimState::waits);
+  lease_state_.set_state(declines ? names::ClaimState::over : names::ClaimState::waits);
   send_request();
 }
 
 void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
   if (hello_.delay == Duration{0} || is_working_ ||
-      runner_.has_unconfirmed_stop() == has_unconfirmed_stop)
+      lease_state_.has_unconfirmed_stop() == has_unconfirmed_stop)
     return;
-  runner_.set_unconfirmed_stop(has_unconfirmed_stop);
+  lease_state_.set_unconfirmed_stop(has_unconfirmed_stop);
   listener_.on_unconfirmed_stop(has_unconfirmed_stop);
   if (!has_lease()) request_or_decline();
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
-  has_response_ = has_response_ || response.number == last_request_;
+  has_response_ = has_response_ || response.number == request_number_;
   is_disabled_ = response.disabled;
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
-  runner_.on_response(response);
+  lease_state_.on_response(response);
   if (has_lease() && !had_lease) {
     cluster_ = response.cluster_id;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
     // in which case it keeps the VIP for longer.
-    set_addresses_free(runner_.is_late(), std::min(promise_before, promise()));
+    schedule_vip_takeover(lease_state_.is_late(), std::min(promise_before, promise()));
   }
-  if (runner_.must_end()) offer_timer_.cancel();
-  if (runner_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();
-  arm();
+  if (lease_state_.must_end()) offer_timer_.cancel();
+  if (lease_state_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();
+  arm_timer();
   listener_.on_change();
 }
 
 std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const {
-  const auto until = runner_.until();
+  const auto until = lease_state_.until();
   if (!until || net::Loop::now() < restart_at_) return std::nullopt;
-  if (settings_.schedule && permitted_ != runner_.token()) return std::nullopt;
-  WorkLease lease{.until = std::min(*until, limit_), .token = runner_.token().value_or(Token{})};
+  if (settings_.schedule && permitted_token_ != lease_state_.token()) return std::nullopt;
+  WorkLease lease{.until = std::min(*until, job_deadline_),
+                  .token = lease_state_.token().value_or(Token{})};
   const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
-  if (release_reason_ || runner_.must_end())
-    lease.end = revocation(release_reason_.value_or(move_reason));
+  if (release_reason_ || lease_state_.must_end())
+    lease.revocation = make_revocation(release_reason_.value_or(move_reason));
   return lease;
 }
 
@@ -185,8 +186,8 @@ void NameLeaseSource::on_aside_changed() {
 /// If another machine should take over, asks the goose for a successor and continues the turn until
 /// one is found. Otherwise this machine cannot continue, and the name is freed once all processes
 /// are dead.
-void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
-  if (!has_lease() || release_reason_ || runner_.must_end()) return;
+void NameLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
+  if (!has_lease() || release_reason_ || lease_state_.must_end()) return;
   if (on_answer && why == ReleaseReason::handover && has_only_command(*settings_.workload)) {
     // The command exited successfully, and all its children are dead. If there is no spare, the
     // name returns to this machine. The next beat tells the keeper that the turn has ended.
@@ -200,7 +201,7 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
     if (on_answer_) return;
     offer_reason_ = why;
     on_answer_ = std::move(on_answer);
-    runner_.set_state(names::ClaimState::leaves);
+    lease_state_.set_state(names::ClaimState::leaves);
     send_request();
     offer_timer_ =
         loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
@@ -215,7 +216,7 @@ void NameLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
 
 void NameLeaseSource::on_offer_timeout() {
   if (!has_lease() || !on_answer_) return;
-  runner_.set_state(names::ClaimState::runs);
+  lease_state_.set_state(names::ClaimState::runs);
   send_request();
   std::exchange(on_answer_, {})(false);
 }
@@ -230,8 +231,8 @@ void NameLeaseSource::stop(ReleaseReason why) {
   listener_.on_change();
 }
 
-void NameLeaseSource::wake() {
-  const auto until = runner_.until();
+void NameLeaseSource::on_timer() {
+  const auto until = lease_state_.until();
   if (!until) return request_or_decline();
   const Instant now = net::Loop::now();
   if (!is_working_ && now >= *until) return end_lease();
@@ -242,14 +243,14 @@ void NameLeaseSource::wake() {
 }
 
 /// A runner that is only waiting needs no timer, because its node sends it a RunnerWakeup.
-void NameLeaseSource::arm() {
+void NameLeaseSource::arm_timer() {
   node_.set_fast_reconnect(has_lease());
   timer_.cancel();
   std::optional<Instant> at;
   const Instant now = net::Loop::now();
-  if (const auto until = runner_.until()) {
+  if (const auto until = lease_state_.until()) {
     if (!is_working_) at = *until;
-    const auto request_at = runner_.request_at();
+    const auto request_at = lease_state_.request_at();
     const bool may_ask = node_.is_connected() && now < *until && !stop_has_failed_;
     if (may_ask && request_at) at = std::min(*request_at, *until);
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
@@ -258,13 +259,15 @@ void NameLeaseSource::arm() {
   } else if (now < failed_until_) {
     at = failed_until_;
   }
-  if (at) timer_ = loop_.timer_at(*at, [this] { wake(); });
+  if (at) timer_ = loop_.timer_at(*at, [this] { on_timer(); });
 }
 
 keeper::Proof NameLeaseSource::death_proof() const {
   if (!has_lease()) return {};
-  const names::RunnerRequest release{
-      .number = 1, .is = names::ClaimState::over, .token = runner_.token(), .cluster_id = cluster_};
+  const names::RunnerRequest release{.number = 1,
+                                     .is = names::ClaimState::over,
+                                     .token = lease_state_.token(),
+                                     .cluster_id = cluster_};
   return {.request = wire::encode_line(hello_) + wire::encode_line(release),
           .response = answer_of_node,
           .voters = {node_.addresses()}};
@@ -282,16 +285,16 @@ std::string NameLeaseSource::trouble() const {
 }
 
 void NameLeaseSource::add_facts(StateFacts& facts) const {
-  if (facts.cut_off.empty() && !notice_.has_goose)
-    facts.cut_off = "the local node sees no goose, because it cannot reach a quorum";
+  if (facts.why_cut_off.empty() && !notice_.has_goose)
+    facts.why_cut_off = "the local node sees no goose, because it cannot reach a quorum";
   if (!has_lease() || !node_hello_ || !node_hello_->notices) return;
-  facts.awaits_start = notice_.token != runner_.token();
-  if (!facts.awaits_start) facts.start = notice_.cause;
+  facts.awaits_cause = notice_.token != lease_state_.token();
+  if (!facts.awaits_cause) facts.start_cause = notice_.cause;
 }
 
 /// The node shows the report in `status`, because that is where operators look first.
 void NameLeaseSource::report(const names::Report& report) {
-  if (report != reported_ && node_.send(report)) reported_ = report;
+  if (report != last_report_ && node_.send(report)) last_report_ = report;
 }
 
 /// The node learns of the failure from the next request. That request is due soon, because work can
@@ -308,7 +311,7 @@ void NameLeaseSource::set_carrier(names::CarrierState carrier) {
 /// The token is the fencing token of the name, not that of the goose.
 std::vector<std::string> NameLeaseSource::variables() const {
   std::vector<std::string> variables;
-  if (const auto token = runner_.token()) {
+  if (const auto token = lease_state_.token()) {
     variables.push_back("DUCK_TOKEN=" + std::to_string(token->value));
   }
   if (node_hello_) {
@@ -318,7 +321,7 @@ std::vector<std::string> NameLeaseSource::variables() const {
   // The grant is not always marked as late when the previous lease has expired, so neither text can
   // say that the lease was released.
   variables.push_back("DUCK_CAUSE=" +
-                      (runner_.is_late()
+                      (lease_state_.is_late()
                            ? "no other machine holds a lease on " + settings_.name
                            : "the previous lease on " + settings_.name + " has ended"));
   return variables;

@@ -8,7 +8,7 @@
 
 #include "names/runner_lease.hpp"
 #include "net/loop.hpp"
-#include "runner/local_node.hpp"
+#include "runner/local_node_connection.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
 #include "supervise/supervisor/restart_policy.hpp"
@@ -31,20 +31,20 @@ class NameLeaseSource final : public RunnerLeaseSource {
   /// the keeper resends it.
   static constexpr Duration response_timeout = std::chrono::milliseconds{250};
   /// The delay before retrying after the node has refused this runner.
-  static constexpr Duration refused_delay = std::chrono::seconds{5};
+  static constexpr Duration refusal_retry_delay = std::chrono::seconds{5};
 
   // RunnerLeaseSource
   void start(std::string_view last_run) override;
   void stop(ReleaseReason why) override;
   [[nodiscard]] std::optional<Token> held_token() const override {
-    return has_lease() ? runner_.token() : std::nullopt;
+    return has_lease() ? lease_state_.token() : std::nullopt;
   }
   [[nodiscard]] bool has_unconfirmed_stop() const override {
-    return runner_.has_unconfirmed_stop();
+    return lease_state_.has_unconfirmed_stop();
   }
   void set_unconfirmed_stop(bool has_unconfirmed_stop) override;
   [[nodiscard]] bool is_release_confirmed() const override {
-    return has_response_ || !runner_.token();
+    return has_response_ || !lease_state_.token();
   }
   [[nodiscard]] Duration release_timeout() const override { return response_timeout; }
   [[nodiscard]] keeper::Proof death_proof() const override;
@@ -61,32 +61,33 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
-  [[nodiscard]] Duration promise() const override { return runner_.promise(); }
-  void give_back(ReleaseReason why, OnAnswer on_answer) override;
+  [[nodiscard]] Duration promise() const override { return lease_state_.promise(); }
+  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
-  [[nodiscard]] std::optional<Instant> until() const override { return runner_.until(); }
-  [[nodiscard]] bool has_successor() const override { return runner_.must_end(); }
+  [[nodiscard]] std::optional<Instant> until() const override { return lease_state_.until(); }
+  [[nodiscard]] bool has_successor() const override { return lease_state_.must_end(); }
   void end_lease() override;
   void on_aside_changed() override;
-  void arm() override;
+  void arm_timer() override;
 
   void on_node_hello(const names::NodeHello& hello);
   void on_response(const names::RunnerResponse& response);
   void send_request();
   void request_or_decline();
   void on_offer_timeout();
-  void wake();
+  void on_timer();
 
   names::RunnerHello hello_;  ///< The first message on each connection to the node.
-  LocalNode node_;
+  LocalNodeConnection node_;
   std::optional<names::NodeHello> node_hello_;  ///< The node's last hello, if any.
   std::string refusal_;         ///< Why the node refuses this runner. Empty: it does not.
-  names::Report reported_;      ///< The last report sent to the node.
+  names::Report last_report_;   ///< The last report sent to the node.
   names::RunnerNotice notice_;  ///< The node's last notice.
-  names::RunnerLease runner_;   ///< Builds the requests and computes the lease from the responses.
-  std::uint64_t last_request_ = 0;    ///< The number of the last request to the node.
+  /// Builds the requests and computes the lease from the responses.
+  names::RunnerLease lease_state_;
+  std::uint64_t request_number_ = 0;  ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool has_response_ = false;         ///< The node has answered the last request.
   bool is_disabled_ = false;
@@ -96,7 +97,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   /// Times out give_back() if no other machine takes the name.
   net::Timer offer_timer_;
-  net::Timer timer_;  ///< Calls wake().
+  net::Timer timer_;  ///< Calls on_timer().
 };
 
 }  // namespace duckduckgoose::runner

@@ -31,12 +31,12 @@ std::expected<void, net::ListenError> ProbeServer::listen(net::Loop& loop, std::
   if (!server) return std::unexpected{std::move(server.error())};
   server_ = *std::move(server);
   server_->serve([this](const net::Request& request,
-                        net::Responder responder) { responder.answer(answer(request)); },
+                        net::Responder responder) { responder.answer(response_for(request)); },
                  {}, [](const net::Request& /*upgrade*/) { return no_such_path(); });
   return {};
 }
 
-net::Response ProbeServer::answer(const net::Request& request) const {
+net::Response ProbeServer::response_for(const net::Request& request) const {
   if (request.method != net::Method::get && request.method != net::Method::head) {
     net::Response refusal = net::problem_response(405, "method_not_allowed", "Method not allowed",
                                                   "A runner accepts only GET and HEAD.");
@@ -44,8 +44,8 @@ net::Response ProbeServer::answer(const net::Request& request) const {
     return refusal;
   }
   if (request.path() == "/healthz")
-    return verdict("healthy", "not_healthy", state_().why_unhealthy);
-  if (request.path() == "/readyz") return verdict("ready", "not_ready", state_().why_unready);
+    return verdict("healthy", "not_healthy", get_state_().why_unhealthy);
+  if (request.path() == "/readyz") return verdict("ready", "not_ready", get_state_().why_unready);
   if (request.path() != "/metrics") return no_such_path();
   using enum wire::MetricsFormat;
   const wire::MetricsFormat format = request.accepts_openmetrics ? openmetrics : prometheus;
@@ -53,19 +53,19 @@ net::Response ProbeServer::answer(const net::Request& request) const {
 }
 
 std::string ProbeServer::metrics(wire::MetricsFormat format) const {
-  const ProbeState it = state_();
+  const ProbeState it = get_state_();
   wire::MetricsWriter out{format};
   const auto gauge = [&](const wire::Metric& metric, bool value) {
     out.gauge(metric).add(value, {{"name", name_}});
   };
   out.gauge("duckduckgoose_build_info", "Always 1; the label holds the DuckDuckGoose version.")
       .add(1, {{"version", datadir::program_version}});
-  gauge(wire::name_is_goose, it.has_lease);
-  gauge(wire::name_healthy, !it.has_trouble);
-  gauge(wire::name_running, it.is_running);
-  gauge(wire::name_spare, !it.has_lease && it.why_unready.empty());
-  gauge(wire::name_expects_spare, it.expects_spare);
-  out.gauge(wire::name_state).add(1, {{"name", name_}, {"state", wire::enum_name(it.state)}});
+  gauge(wire::is_goose_metric, it.has_lease);
+  gauge(wire::healthy_metric, !it.has_trouble);
+  gauge(wire::running_metric, it.is_running);
+  gauge(wire::spare_metric, !it.has_lease && it.why_unready.empty());
+  gauge(wire::expects_spare_metric, it.expects_spare);
+  out.gauge(wire::state_metric).add(1, {{"name", name_}, {"state", wire::enum_name(it.state)}});
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the command has failed on this machine.")
       .add(it.failures, {{"name", name_}});

@@ -33,18 +33,18 @@ class ProbeServer {
  public:
   /// `name` is the name of the service. `state` is called for each request.
   ProbeServer(std::string name, std::function<ProbeState()> state)
-      : name_{std::move(name)}, state_{std::move(state)} {}
+      : name_{std::move(name)}, get_state_{std::move(state)} {}
   ProbeServer(const ProbeServer&) = delete;
   ProbeServer& operator=(const ProbeServer&) = delete;
 
   [[nodiscard]] std::expected<void, net::ListenError> listen(net::Loop& loop, std::uint16_t port);
 
  private:
-  [[nodiscard]] net::Response answer(const net::Request& request) const;
+  [[nodiscard]] net::Response response_for(const net::Request& request) const;
   [[nodiscard]] std::string metrics(wire::MetricsFormat format) const;
 
   std::string name_;
-  std::function<ProbeState()> state_;
+  std::function<ProbeState()> get_state_;
   std::optional<net::Server> server_;
 };
 

@@ -31,7 +31,7 @@ void ReadyCheck::start() {
 
 void ReadyCheck::stop() {
   is_started_ = false;
-  ++number_;
+  ++check_number_;
   verdict_.reset();
   last_line_.clear();
   timer_.cancel();
@@ -39,8 +39,8 @@ void ReadyCheck::stop() {
 
 void ReadyCheck::run() {
   const Instant now = net::Loop::now();
-  schedule_.attempt_starts(now);
-  static_cast<void>(channel_.send(os::encode_request(std::to_string(++number_), {})));
+  schedule_.on_attempt_start(now);
+  static_cast<void>(channel_.send(os::encode_request(std::to_string(++check_number_), {})));
   timer_ = loop_.timer_at(now + settings_.timeout + report_timeout, [this] {
     run();
     set_verdict("its helper process is not responding");
@@ -49,13 +49,13 @@ void ReadyCheck::run() {
 
 void ReadyCheck::on_report(std::string_view packet) {
   const os::ProgramReport report = os::parse_report(packet);
-  if (report.number != std::to_string(number_)) return;
+  if (report.request_id != std::to_string(check_number_)) return;
   const auto exit_code =
       report.exit_code == "late" ? std::nullopt : std::optional{std::stoi(report.exit_code)};
   const std::string how =
       supervise::check_verdict(settings_.command, exit_code, report.output, settings_.timeout);
   timer_ =
-      loop_.timer_at(schedule_.attempt_ended(net::Loop::now(), how.empty()), [this] { run(); });
+      loop_.timer_at(schedule_.on_attempt_end(net::Loop::now(), how.empty()), [this] { run(); });
   listener_.on_output(report.output);
   if (how.empty()) return set_verdict("");
   set_verdict(how, supervise::last_line_of(report.output.empty() ? report.error : report.output));

@@ -47,9 +47,9 @@ class ReadyCheck {
   net::Loop& loop_;
   ReadySettings settings_;
   Listener listener_;
-  net::Packets channel_;
+  net::PacketSocket channel_;
   bool is_started_ = false;
-  std::uint64_t number_ = 0;  ///< The current check's number. Other reports are ignored.
+  std::uint64_t check_number_ = 0;  ///< The current check's number. Other reports are ignored.
   supervise::CheckSchedule schedule_;
   std::optional<std::string> verdict_;
   std::string last_line_;

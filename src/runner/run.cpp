@@ -22,10 +22,11 @@ ProcessExit run(const Settings& settings) {
                         }};
   // The keeper receives the signals too, and kills this process on the second signal.
   std::span<const int> ignored;
-  if (settings.ignore && !settings.keeper) ignored = os::reopen_signals;
+  if (settings.on_ignored_signal && !settings.keeper) ignored = os::reopen_signals;
   loop.on_signal(
       [&](int signal) {
-        if (std::ranges::find(ignored, signal) != ignored.end()) return settings.ignore(signal);
+        if (std::ranges::find(ignored, signal) != ignored.end())
+          return settings.on_ignored_signal(signal);
         process.stop();
       },
       ignored);

@@ -2,12 +2,12 @@
 
 namespace duckduckgoose::runner {
 
-bool RunnerLeaseSource::work_begins() {
+bool RunnerLeaseSource::try_begin_work() {
   if (has_lease()) set_unconfirmed_stop(true);
   return is_working_ = has_lease();
 }
 
-void RunnerLeaseSource::work_ended(bool ok) {
+void RunnerLeaseSource::on_work_ended(bool ok) {
   is_working_ = false;
   if (ok) set_unconfirmed_stop(false);
   if (!has_lease()) return;
@@ -17,7 +17,7 @@ void RunnerLeaseSource::work_ended(bool ok) {
     stop_has_failed_ = true;
     if (!release_reason_) release_reason_ = ReleaseReason::command_failed;
     stop_renewing();
-    arm();
+    arm_timer();
     return listener_.on_change();
   }
   if (!is_offer_taken) return end_lease_if_over();
@@ -38,7 +38,7 @@ void RunnerLeaseSource::set_ready(bool is_ready) {
 void RunnerLeaseSource::end_lease_if_over() {
   if (!has_lease() || is_working_) return;
   const bool is_over = release_reason_ || has_successor() || net::Loop::now() >= *until();
-  return is_over ? end_lease() : arm();
+  return is_over ? end_lease() : arm_timer();
 }
 
 }  // namespace duckduckgoose::runner

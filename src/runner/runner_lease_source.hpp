@@ -44,13 +44,13 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// The token of the lease, which stays the same until all programs are dead.
   [[nodiscard]] virtual std::optional<Token> held_token() const { return std::nullopt; }
   /// Lets a scheduled job's command start under this lease. Until then, lease() returns none.
-  void permit(Token token) {
-    permitted_ = token;
+  void permit_start(Token token) {
+    permitted_token_ = token;
     listener_.on_change();
   }
   /// Makes a scheduled job's command stop by this time, even if the lease lasts longer.
-  void limit(Instant until) {
-    limit_ = until;
+  void set_deadline(Instant until) {
+    job_deadline_ = until;
     listener_.on_change();
   }
   /// True if all programs are dead but the on-duck hook failed. The lease is then not released, so
@@ -97,9 +97,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void add_facts(StateFacts& /*facts*/) const {}
 
   // LeaseSource
-  [[nodiscard]] keeper::TakeAddresses addresses_free() const final { return addresses_free_; }
-  [[nodiscard]] bool work_begins() final;
-  void work_ended(bool ok) final;
+  [[nodiscard]] keeper::TakeAddresses address_free_times() const final { return vip_takeover_; }
+  [[nodiscard]] bool try_begin_work() final;
+  void on_work_ended(bool ok) final;
   void stand_aside(Instant until) final;
 
  protected:
@@ -116,16 +116,16 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   /// This machine does not want a new lease before this time.
   [[nodiscard]] Instant aside_until() const { return is_ready_ ? aside_until_ : Instant::max(); }
   /// Sets the derived class's timer to its next deadline.
-  virtual void arm() = 0;
+  virtual void arm_timer() = 0;
   /// Computes when this machine can take the --vip addresses. Call this when a lease begins.
   /// `is_late`: the previous holder stopped responding, so its machine might still have them.
   /// `last_promise`: that holder's promise.
-  void set_addresses_free(bool is_late, Duration last_promise) {
-    addresses_free_ = {};
-    if (is_late) addresses_free_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
+  void schedule_vip_takeover(bool is_late, Duration last_promise) {
+    vip_takeover_ = {};
+    if (is_late) vip_takeover_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
   }
 
-  [[nodiscard]] Revocation revocation(ReleaseReason why) const {
+  [[nodiscard]] Revocation make_revocation(ReleaseReason why) const {
     return {.why = why,
             .is_for_failure = is_failing_ && !on_answer_ && why == ReleaseReason::handover};
   }
@@ -133,17 +133,17 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   net::Loop& loop_;
   const Settings& settings_;
   Listener listener_;
-  keeper::TakeAddresses addresses_free_;
-  std::optional<Token> permitted_;  ///< See permit().
-  Instant limit_ = Instant::max();  ///< See limit().
-  bool is_working_ = false;         ///< True from work_begins() until work_ended().
-  bool stop_has_failed_ = false;    ///< The current lease's last hook failed.
-  bool is_failing_ = false;         ///< The first argument of the last set_failures().
-  bool is_stopping_ = false;        ///< stop() was called.
-  std::optional<ReleaseReason>
-      release_reason_;  ///< Why the lease is being released. None: it is not.
+  keeper::TakeAddresses vip_takeover_;
+  std::optional<Token> permitted_token_;   ///< See permit_start().
+  Instant job_deadline_ = Instant::max();  ///< See set_deadline().
+  bool is_working_ = false;                ///< True from try_begin_work() until on_work_ended().
+  bool stop_has_failed_ = false;           ///< The current lease's last hook failed.
+  bool is_failing_ = false;                ///< The first argument of the last set_failures().
+  bool is_stopping_ = false;               ///< stop() was called.
+  /// Why the lease is being released. None: it is not.
+  std::optional<ReleaseReason> release_reason_;
   /// The callback from give_back(). Set while this runner is offering the lease to other machines.
-  OnAnswer on_answer_;
+  OnOfferResult on_answer_;
   /// The reason passed to give_back() for that offer.
   ReleaseReason offer_reason_{};
 

@@ -39,12 +39,13 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                          .lease_end = lease ? std::optional{lease->until} : std::nullopt};
                    },
                .on_stop = [this] { stop(); },
-               .on_work = [this](const keeper::FromKeeper& message) { on_work(message); },
+               .on_workload_message =
+                   [this](const keeper::FromKeeper& message) { on_workload_message(message); },
                .on_silent = [this] { on_keeper_silent(); },
                .on_dead = [this] { on_keeper_dead(); },
                .on_alive = [this] { on_lease_changed(); }}},
       lease_source_{make_lease_source()},
-      exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
+      pending_exit_{settings_.workload->once ? exit_code::try_again : exit_code::success, {}} {
   log_.set_node({}, settings_.name);
 }
 
@@ -71,21 +72,21 @@ void RunnerProcess::start() {
     probes_.emplace(settings_.name, [this] { return probe_state(); });
     const auto listens = probes_->listen(loop_, *port);
     if (!listens)
-      return end({listens.error().exit_code(), "--probe-port: " + listens.error().text});
+      return exit_with({listens.error().exit_code(), "--probe-port: " + listens.error().text});
   }
   if (!settings_.schedule) return lock_directory();
-  exit_.exit_code = exit_code::signalled + SIGTERM;
+  pending_exit_.exit_code = exit_code::signalled + SIGTERM;
   job_.emplace(
       loop_, log_, settings_, *lease_source_, [this] { lock_directory(); },
       [this](const ProcessExit& exit) { stop(ReleaseReason::command_ended, exit); });
 }
 
-void RunnerProcess::on_work(const keeper::FromKeeper& message) {
+void RunnerProcess::on_workload_message(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
   if (exit != nullptr && exit->kind == keeper::ProgramKind::command) {
     if (library_) library_->reset();
-    if (job_ && is_stopping_ && exit_.message.empty())
-      exit_ = {exit->exit_code, interruption_message(settings_.name, "by SIGTERM")};
+    if (job_ && is_stopping_ && pending_exit_.message.empty())
+      pending_exit_ = {exit->exit_code, interruption_message(settings_.name, "by SIGTERM")};
   }
   const bool left_orphans = exit != nullptr
                                 ? exit->left_orphans
@@ -103,12 +104,12 @@ void RunnerProcess::lock_directory() {
     if (opened) {
       if (settings_.take_lock && !settings_.take_lock()) return wait_for_lock();
       directory_.emplace(*std::move(opened));
-      return begin();
+      return start_components();
     }
     if (opened.error().kind == datadir::ErrorKind::in_use) return wait_for_lock();
     error = opened.error().message;
   }
-  end({exit_code::disk, error});
+  exit_with({exit_code::disk, error});
 }
 
 void RunnerProcess::wait_for_lock() {
@@ -121,11 +122,11 @@ void RunnerProcess::warn_if_failed(const os::RunDirectory::Result& result) {
   if (!result) log_.repeat(LogLevel::warn, "name", "run directory", result.error());
 }
 
-void RunnerProcess::begin() {
+void RunnerProcess::start_components() {
   if (settings_.record_units) warn_if_failed(settings_.record_units());
   if (settings_.uses_library) {
     library_.emplace(loop_, *lease_source_, directory_->path() + "/line");
-    if (const auto why = library_->listen(); !why.empty()) return end({exit_code::disk, why});
+    if (const auto why = library_->listen(); !why.empty()) return exit_with({exit_code::disk, why});
   }
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] {
@@ -168,7 +169,7 @@ void RunnerProcess::begin() {
                                .workload = settings_.workload,
                                .make_publisher = settings_.make_publisher,
                                .directory = *directory_,
-                               .began = started_at_,
+                               .started_at = started_at_,
                                .phrases = log_vocabulary_of(settings_)},
       *lease_source_,
       supervise::SupervisorDriver::Listener{
@@ -190,7 +191,7 @@ void RunnerProcess::begin() {
 /// that started after that point.
 bool RunnerProcess::may_start_unit() const {
   const auto lease = lease_source_->lease();
-  if (!lease || lease->end || is_stopping_ || lease_source_->stop_has_failed()) return false;
+  if (!lease || lease->revocation || is_stopping_ || lease_source_->stop_has_failed()) return false;
   const Duration promise = lease_source_->promise();
   return net::Loop::now() <
          keeper::sigterm_time(lease->until, promise, settings_.workload->grace_for(promise));
@@ -201,8 +202,8 @@ void RunnerProcess::poll_unit() {
   for (const std::string& it : unit_problems_.risks) {
     if (std::ranges::find(before.risks, it) == before.risks.end()) log_.warn("setting", it);
   }
-  if (unit_problems_.strays != before.strays) {
-    log_.repeat(LogLevel::error, "name_twice", "stray unit", unit_problems_.stray);
+  if (unit_problems_.stray_starts != before.stray_starts) {
+    log_.repeat(LogLevel::error, "name_twice", "stray unit", unit_problems_.stray_message);
   }
   if (unit_problems_ != before) report_state();
   report_spare();
@@ -226,7 +227,7 @@ std::vector<std::string> RunnerProcess::environment() const {
 }
 
 /// The --ready check runs only while the service is not on this machine.
-void RunnerProcess::follow_readiness() {
+void RunnerProcess::update_readiness() {
   if (!ready_check_) return;
   lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
   lease_source_->set_ready(ready_check_->is_ready());
@@ -238,7 +239,7 @@ void RunnerProcess::follow_readiness() {
 /// also the health check.
 void RunnerProcess::on_ready_changed(bool had_failed) {
   const bool proves_repair =
-      had_failed || settings_.ready->command == settings_.workload->programs.health;
+      had_failed || settings_.ready->command == settings_.workload->programs.health_check;
   if (ready_check_->is_ready() && proves_repair) driver_->clear_health_failure();
   log_readiness();
   on_lease_changed();
@@ -258,7 +259,7 @@ void RunnerProcess::log_readiness() {
 /// the stop. Otherwise restarting the runner would let the service run twice.
 void RunnerProcess::save_unconfirmed_stop(bool has_unconfirmed_stop) {
   block_timer_.cancel();
-  unconfirmed_start_ = driver_->supervisor().service().counts().starts;
+  start_to_confirm_ = driver_->supervisor().service().counts().starts;
   const auto noted = directory_->set_unconfirmed_stop(has_unconfirmed_stop);
   if (!noted) log_.warn("earlier_run", noted.error().message);
 }
@@ -282,14 +283,14 @@ void RunnerProcess::inherit_unconfirmed_stop() {
 bool RunnerProcess::is_stop_confirmed() const {
   const supervise::Supervisor& supervisor = driver_->supervisor();
   return supervisor.is_clean() ||
-         (supervisor.is_warm() && supervisor.service().counts().starts > unconfirmed_start_);
+         (supervisor.is_warm() && supervisor.service().counts().starts > start_to_confirm_);
 }
 
 void RunnerProcess::on_lease_changed() {
   if (job_) job_->follow_lease();
-  follow_readiness();
+  update_readiness();
   report_spare();
-  report_changes();  // A service without programs might give up its lease in the next line.
+  run_change_hook();  // A service without programs might give up its lease in the next line.
   if (driver_) driver_->reconcile();
   publish_soon();
   if (is_stopping_) resume_stopping();
@@ -302,7 +303,7 @@ void RunnerProcess::publish_soon() {
 
 void RunnerProcess::publish_state() {
   keeper_.leader_changed();
-  keeper_.arm(lease_source_->death_proof());
+  keeper_.set_proof(lease_source_->death_proof());
   keeper_.keep_alive();
   report_state();
 }
@@ -327,10 +328,10 @@ void RunnerProcess::on_keeper_dead() {
 void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   if (std::exchange(is_stopping_, true)) return;
   if (job_) static_cast<void>(job_->abandon());
-  exit_ = std::move(exit);
+  pending_exit_ = std::move(exit);
   log_.info("stop", "stopping the runner");
   release_deadline_ = Instant::max();
-  if (driver_) driver_->stay_duck();
+  if (driver_) driver_->begin_shutdown();
   lease_source_->stop(why);
   resume_stopping();
 }
@@ -359,20 +360,20 @@ void RunnerProcess::resume_stopping() {
   if (directory_ && is_all_dead) static_cast<void>(directory_->write_run_marker(""));
   const supervise::HookFailure hook =
       driver_ ? driver_->supervisor().last_hook().failure() : std::nullopt;
-  if (exit_.exit_code == exit_code::success && hook) {
-    std::string why = why_unit_may_run(settings_);
+  if (pending_exit_.exit_code == exit_code::success && hook) {
+    std::string why = unit_stop_failure(settings_);
     if (why.empty()) {
-      why = settings_.last_hook + " failed (" + *hook +
+      why = settings_.last_hook_name + " failed (" + *hook +
             "), so the service might not have stopped completely; check this machine";
     }
-    return end({exit_code::try_again, why});
+    return exit_with({exit_code::try_again, why});
   }
-  end(exit_);
+  exit_with(pending_exit_);
 }
 
-void RunnerProcess::end(ProcessExit why) {
+void RunnerProcess::exit_with(ProcessExit why) {
   if (std::exchange(has_ended_, true)) return;
-  report_changes();
+  run_change_hook();
   const auto finish = [this, why = std::move(why)] {
     timer_ = loop_.timer_at(net::Loop::now(), [this, why] { on_end_(why); });
   };

@@ -40,7 +40,7 @@ class RunnerProcess {
 
   /// Stops the command, releases the name and exits.
   void stop() {
-    if (!job_ || job_->abandon()) stop(ReleaseReason::stopped, exit_);
+    if (!job_ || job_->abandon()) stop(ReleaseReason::stopped, pending_exit_);
   }
 
  private:
@@ -50,15 +50,15 @@ class RunnerProcess {
   static constexpr Duration warning_delay = std::chrono::seconds{10};
 
   [[nodiscard]] std::unique_ptr<RunnerLeaseSource> make_lease_source();
-  void on_work(const keeper::FromKeeper& message);
+  void on_workload_message(const keeper::FromKeeper& message);
   void lock_directory();
   void wait_for_lock();
   void warn_if_failed(const os::RunDirectory::Result& result);
-  void begin();
+  void start_components();
   [[nodiscard]] bool may_start_unit() const;
   void poll_unit();
   void report_spare() const;
-  void follow_readiness();
+  void update_readiness();
   void on_ready_changed(bool had_failed);
   void save_unconfirmed_stop(bool has_unconfirmed_stop);
   void inherit_unconfirmed_stop();
@@ -67,10 +67,10 @@ class RunnerProcess {
   void publish_soon();
   void publish_state();
   void report_state();
-  void report_changes();
+  void run_change_hook();
   [[nodiscard]] RunnerFacts facts() const;
   [[nodiscard]] ProbeState probe_state() const;
-  void show(const std::string& sentence, const std::string& detail);
+  void show_status(const std::string& sentence, const std::string& detail);
   void log_trouble();
   void log_readiness();
   [[nodiscard]] std::vector<std::string> environment() const;
@@ -78,7 +78,7 @@ class RunnerProcess {
   void on_keeper_dead();
   void stop(ReleaseReason why, ProcessExit exit);
   void resume_stopping();
-  void end(ProcessExit why);
+  void exit_with(ProcessExit why);
 
   net::Loop& loop_;
   Settings settings_;
@@ -98,18 +98,18 @@ class RunnerProcess {
   std::optional<ReadyCheck> ready_check_;              ///< Set if the service has --ready.
   std::optional<ProbeServer> probes_;                  ///< Set if the runner has --probe-port.
   std::optional<ScheduledJob> job_;                    ///< Set for `only --job`.
-  StateChanges changes_;
+  StateChangeFilter change_filter_;
   UnitProblems unit_problems_;  ///< The last result of Settings::unit_problems.
   std::string logged_state_;    ///< The state as last logged.
   std::string shown_state_;     ///< The state as last shown in `systemctl status`.
   bool is_stopping_ = false;    ///< stop() was called.
   bool has_ended_ = false;      ///< `on_end_` has been scheduled or called.
-  ProcessExit exit_;            ///< The exit code and message to use after a stop.
+  ProcessExit pending_exit_;    ///< The exit code and message to use after a stop.
   /// When a stopping runner gives up waiting for its release to be confirmed.
   Instant release_deadline_;
   /// Identifies the start of the warm command whose stop this runner has yet to confirm. 0: the
   /// command belonged to the earlier run.
-  std::uint64_t unconfirmed_start_ = 0;
+  std::uint64_t start_to_confirm_ = 0;
   /// The delay before the next attempt to lock the directory.
   Duration lock_backoff_ = std::chrono::milliseconds{50};
   /// When the current problem with the node or the store escalates to a warning. None: there is no
@@ -120,7 +120,7 @@ class RunnerProcess {
   net::Timer timer_;          ///< Retries the lock, resumes the stop, or calls `on_end_`.
   net::Timer unit_timer_;     ///< Calls poll_unit().
   net::Timer publish_timer_;  ///< Calls publish_state().
-  net::Timer change_timer_;   ///< Calls report_changes().
+  net::Timer change_timer_;   ///< Calls run_change_hook().
   net::Timer block_timer_;    ///< Blocks the service if the earlier run's warm command survives.
 };
 

@@ -12,21 +12,23 @@ namespace duckduckgoose::runner {
 void RunnerProcess::report_state() {
   if (!driver_) {
     if (directory_) return;
-    return show("another runner for " + settings_.name +
-                    " is running on this machine; waiting for it to exit",
-                "");
+    return show_status("another runner for " + settings_.name +
+                           " is running on this machine; waiting for it to exit",
+                       "");
   }
   if (is_stop_confirmed() && !lease_source_->has_lease())
     lease_source_->set_unconfirmed_stop(false);
   names::Report report = report_of(facts());
   std::ranges::move(driver_->notes(), std::back_inserter(report.notes));
-  const supervise::StandAside& aside = driver_->supervisor().aside();
-  lease_source_->set_failures(aside.stayed(net::Loop::now()) != nullptr, aside.distrust().until);
+  const supervise::StandAside& aside = driver_->supervisor().stand_aside();
+  lease_source_->set_failures(aside.recent_retry(net::Loop::now()) != nullptr,
+                              aside.demotion().until);
   lease_source_->set_carrier(driver_->carrier_state());
   lease_source_->report(report);
-  report_changes();
-  if (settings_.record_hook && (report.on_duck_failure || driver_->supervisor().is_clean())) {
-    warn_if_failed(settings_.record_hook(report.on_duck_failure.has_value()));
+  run_change_hook();
+  if (settings_.record_hook_result &&
+      (report.on_duck_failure || driver_->supervisor().is_clean())) {
+    warn_if_failed(settings_.record_hook_result(report.on_duck_failure.has_value()));
   }
   const bool needs_detail = report.state == names::ServiceState::failing && report.trouble.empty();
   const std::string& line = lease_source_->has_lease() || !ready_check_
@@ -35,12 +37,13 @@ void RunnerProcess::report_state() {
   std::string detail = needs_detail ? "; " + report.why : "";
   const std::string hint = supervise::output_hint(line);
   if (detail.ends_with(hint)) detail.resize(detail.size() - hint.size());
-  show(status_sentence(facts(), report.trouble), detail + supervise::output_suffix(line));
+  show_status(status_sentence(facts(), report.trouble), detail + supervise::output_suffix(line));
 }
 
-void RunnerProcess::report_changes() {
+void RunnerProcess::run_change_hook() {
   if (!settings_.on_change || !driver_) return;
-  for (const auto& [state, cause] : changes_.step(net::Loop::now(), state_facts_of(facts()))) {
+  for (const auto& [state, cause] :
+       change_filter_.step(net::Loop::now(), state_facts_of(facts()))) {
     if (settings_.on_change({"DUCK_NAME=" + settings_.name, "DUCK_STATE=" + std::string{state},
                              "DUCK_CAUSE=" + cause}))
       continue;
@@ -48,8 +51,8 @@ void RunnerProcess::report_changes() {
         LogLevel::warn, "hook", "on-change hook",
         "cannot run the on-change hook: its helper process has exited; restart this runner");
   }
-  if (const auto at = changes_.wake_at())
-    change_timer_ = loop_.timer_at(*at, [this] { report_changes(); });
+  if (const auto at = change_filter_.wake_at())
+    change_timer_ = loop_.timer_at(*at, [this] { run_change_hook(); });
 }
 
 RunnerFacts RunnerProcess::facts() const {
@@ -70,10 +73,10 @@ ProbeState RunnerProcess::probe_state() const {
 
 /// The first report tells the service manager that this service is ready. `detail` is not logged,
 /// because each failure already has its own log line.
-void RunnerProcess::show(const std::string& sentence, const std::string& detail) {
+void RunnerProcess::show_status(const std::string& sentence, const std::string& detail) {
   if (is_stopping_) return;
   const std::string whole = sentence + detail;
-  if (std::exchange(shown_state_, whole) != whole) keeper_.report(whole);
+  if (std::exchange(shown_state_, whole) != whole) keeper_.send_status(whole);
   if (std::exchange(logged_state_, sentence) == sentence) return;
   if (lease_source_->trouble().empty()) {
     warn_at_.reset();

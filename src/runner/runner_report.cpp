@@ -15,22 +15,22 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const std::string stands_aside = "this machine will not run " + facts.settings.name;
   if (facts.lease_source.has_lease()) {
     if (facts.lease_source.stop_has_failed()) {
-      if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
+      if (std::string why = unit_stop_failure(facts.settings); !why.empty()) return why;
     }
-    if (const auto* const stayed = supervisor.aside().stayed(now)) return stayed->why();
+    if (const auto* const stayed = supervisor.stand_aside().recent_retry(now)) return stayed->why();
   } else if (facts.waits_for_library) {
     return "the command has not called ddg_join() yet; if it does not use the library, set "
            "DUCK_ON_GOOSE and DUCK_ON_DUCK (to /bin/true if you need no hooks)";
   } else if (const auto& hook = supervisor.last_hook().failure()) {
-    if (std::string why = why_unit_may_run(facts.settings); !why.empty()) return why;
-    const std::string fails = facts.settings.last_hook + " is failing (" + *hook + "), so ";
+    if (std::string why = unit_stop_failure(facts.settings); !why.empty()) return why;
+    const std::string fails = facts.settings.last_hook_name + " is failing (" + *hook + "), so ";
     if (!facts.lease_source.has_unconfirmed_stop()) return fails + stands_aside;
     return fails + facts.settings.name +
            " might still be running here and no other machine can take over";
-  } else if (const auto* const aside = supervisor.aside().moved(now)) {
+  } else if (const auto* const aside = supervisor.stand_aside().recent_failover(now)) {
     return stands_aside + " for up to 1 min, because " + aside->why();
-  } else if (supervisor.is_warm() && !supervisor.service().crash_loop(now).empty()) {
-    return supervisor.service().crash_loop(now);
+  } else if (supervisor.is_warm() && !supervisor.service().crash_loop_text(now).empty()) {
+    return supervisor.service().crash_loop_text(now);
   }
   return facts.unit.trouble.empty() ? facts.driver.address_trouble() : facts.unit.trouble;
 }
@@ -46,11 +46,12 @@ std::string why_not_ready(const RunnerFacts& facts) {
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
   if (facts.lease_source.stop_has_failed()) {
-    const std::string why = why_unit_may_run(facts.settings);
-    return {stopping, why.empty() ? facts.settings.last_hook + " failed" : why};
+    const std::string why = unit_stop_failure(facts.settings);
+    return {stopping, why.empty() ? facts.settings.last_hook_name + " failed" : why};
   }
   const auto lease = facts.lease_source.lease();
-  if (lease && lease->end && !facts.driver.supervisor().service().is_active()) return {stopping};
+  if (lease && lease->revocation && !facts.driver.supervisor().service().is_active())
+    return {stopping};
   supervise::Condition it = facts.driver.supervisor().condition(now);
   if (it.state != running || !facts.waits_for_unit) return it;
   return {starting, facts.settings.workload->unit + " is not active yet"};
@@ -61,7 +62,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   if (facts.is_stopping) return {aside, "the runner is stopping"};
-  const bool is_aside = supervisor.aside().refuses_lease(now);
+  const bool is_aside = supervisor.stand_aside().refuses_lease(now);
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "the runner " + facts.driver.cleanup_text()};
@@ -69,7 +70,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   if (!not_ready.empty()) {
     return {aside, not_ready + supervise::output_hint(facts.ready_check->last_line())};
   }
-  const supervise::RecentFailure failure = supervisor.aside().distrust();
+  const supervise::RecentFailure failure = supervisor.stand_aside().demotion();
   if (now >= failure.until) return {waiting};
   return {waiting, "the runner saw the service fail in the last 10 min: " + failure.why()};
 }
@@ -86,11 +87,12 @@ std::string why_unhealthy(const RunnerFacts& facts, Instant now) {
   const auto is_fault = [&](const supervise::RecentFailure* failure) {
     return failure != nullptr && !supervisor.service().might_be_slow_start(failure->cause, now);
   };
-  if (const auto* const moved = supervisor.aside().moved(now); is_fault(moved)) return moved->why();
+  if (const auto* const moved = supervisor.stand_aside().recent_failover(now); is_fault(moved))
+    return moved->why();
   if (facts.driver.is_up() || (!source.has_lease() && !supervisor.is_warm())) return {};
-  const auto* const stayed = supervisor.aside().stayed(now);
+  const auto* const stayed = supervisor.stand_aside().recent_retry(now);
   return is_fault(stayed) && source.has_lease() ? stayed->why()
-                                                : supervisor.service().crash_loop(now);
+                                                : supervisor.service().crash_loop_text(now);
 }
 
 /// Why the runner is not ready. A waiting pod is ready, because a rollout would otherwise hang.
@@ -115,23 +117,24 @@ std::string why_it_starts(const RunnerFacts& facts) {
 void add_cause_of_stop(const RunnerFacts& facts, StateFacts& to) {
   using enum ReleaseReason;
   const auto lease = facts.lease_source.lease();
-  if (facts.is_stopping) to.stop = "the runner is stopping";
-  if (!lease || !lease->end) return;
-  const ReleaseReason why = lease->end->why;
-  if (lease->end->is_for_failure || why == unhealthy || why == command_failed) {
-    const auto* const moved = facts.driver.supervisor().aside().moved(net::Loop::now());
-    to.stop = "the service has failed on this machine";
-    if (to.failure.empty()) to.failure = moved != nullptr ? moved->why() : to.stop;
+  if (facts.is_stopping) to.stop_cause = "the runner is stopping";
+  if (!lease || !lease->revocation) return;
+  const ReleaseReason why = lease->revocation->why;
+  if (lease->revocation->is_for_failure || why == unhealthy || why == command_failed) {
+    const auto* const moved =
+        facts.driver.supervisor().stand_aside().recent_failover(net::Loop::now());
+    to.stop_cause = "the service has failed on this machine";
+    if (to.failure.empty()) to.failure = moved != nullptr ? moved->why() : to.stop_cause;
   } else if (why == handover) {
-    to.stop = "the service is being handed over or disabled";
+    to.stop_cause = "the service is being handed over or disabled";
   } else if (!facts.is_stopping) {
-    to.stop = "this machine gave up the service (" + std::string{to_text(why)} + ")";
+    to.stop_cause = "this machine gave up the service (" + std::string{to_text(why)} + ")";
   }
 }
 
 }  // namespace
 
-std::string why_unit_may_run(const Settings& settings) {
+std::string unit_stop_failure(const Settings& settings) {
   if (settings.workload->unit.empty()) return {};
   return os::RunDirectory{settings.name}.read(os::RunDirectory::failed_stop);
 }
@@ -144,7 +147,7 @@ names::Report report_of(const RunnerFacts& facts) {
                        .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
                        .units = facts.settings.units};
   if (!facts.settings.uses_library) {
-    report.on_duck_failure = facts.driver.supervisor().last_hook().any_failure();
+    report.on_duck_failure = facts.driver.supervisor().last_hook().displayed_failure();
   }
   report.notes.insert(report.notes.end(), facts.unit.risks.begin(), facts.unit.risks.end());
   auto [state, why] = facts.lease_source.has_lease() ? with_lease(facts, now)
@@ -188,22 +191,22 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
 
 StateFacts state_facts_of(const RunnerFacts& facts) {
   const names::Report report = report_of(facts);
-  StateFacts it{.state = report.state, .start = why_it_starts(facts)};
+  StateFacts it{.state = report.state, .start_cause = why_it_starts(facts)};
   if (report.state == names::ServiceState::failing || facts.lease_source.stop_has_failed()) {
     it.failure = report.why;
   }
   add_cause_of_stop(facts, it);
   // Do not notify while the first check is pending or a warm command is still starting.
   const bool has_failed_check = facts.ready_check && facts.ready_check->verdict().has_value();
-  if (!facts.waits_for_library) it.unready = report.trouble;
-  if (it.unready.empty() && has_failed_check) it.unready = why_not_ready(facts);
-  it.cut_off = facts.lease_source.trouble();
+  if (!facts.waits_for_library) it.why_unready = report.trouble;
+  if (it.why_unready.empty() && has_failed_check) it.why_unready = why_not_ready(facts);
+  it.why_cut_off = facts.lease_source.trouble();
   facts.lease_source.add_facts(it);
-  if (facts.is_stopping) it.unready = it.cut_off = "";
+  if (facts.is_stopping) it.why_unready = it.why_cut_off = "";
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  it.might_run = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
-                 facts.lease_source.has_unconfirmed_stop();
-  if (it.might_run && !facts.lease_source.has_lease()) {
+  it.might_be_running = supervisor.last_hook().is_due() || supervisor.is_unkillable() ||
+                        facts.lease_source.has_unconfirmed_stop();
+  if (it.might_be_running && !facts.lease_source.has_lease()) {
     it.failure =
         facts.is_stopping ? "the runner is exiting without a confirmed stop" : report.trouble;
   }
@@ -226,15 +229,15 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
 
 supervise::LogVocabulary log_vocabulary_of(const Settings& settings) {
   const std::string& name = settings.name;
-  return {
-      .self = "this runner",
-      .owner = name,
-      .begin = "start " + name,
-      .stands_aside = "this machine will not run " + name,
-      .no_successor = "no other machine can take over " + name,
-      .startup_cause = "its runner is starting",
-      .late_cause = "this machine could not renew its lease on " + name,
-      .last_hook = settings.uses_library ? "the command's switch to standby" : settings.last_hook};
+  return {.self = "this runner",
+          .owner = name,
+          .acquire_phrase = "start " + name,
+          .stand_aside_phrase = "this machine will not run " + name,
+          .no_successor_phrase = "no other machine can take over " + name,
+          .startup_cause = "its runner is starting",
+          .late_cause = "this machine could not renew its lease on " + name,
+          .last_hook =
+              settings.uses_library ? "the command's switch to standby" : settings.last_hook_name};
 }
 
 }  // namespace duckduckgoose::runner

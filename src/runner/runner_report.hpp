@@ -35,7 +35,7 @@ struct RunnerFacts {
 
 /// After a failed on-duck hook, says which oneshot unit did not stop cleanly and how to fix it.
 /// Empty: the hook failed for another reason.
-[[nodiscard]] std::string why_unit_may_run(const Settings& settings);
+[[nodiscard]] std::string unit_stop_failure(const Settings& settings);
 
 /// The phrases with which the supervisor's log refers to this runner and its service.
 [[nodiscard]] supervise::LogVocabulary log_vocabulary_of(const Settings& settings);

@@ -19,7 +19,7 @@ constexpr Duration explain_interval = std::chrono::milliseconds{500};
 
 jobs::JobInvocation::Kind kind_of(const Schedule& schedule) {
   using enum jobs::JobInvocation::Kind;
-  if (schedule.is_now) return now;
+  if (schedule.runs_now) return now;
   return schedule.service.empty() ? scheduled : with_service;
 }
 
@@ -37,19 +37,21 @@ ScheduledJob::ScheduledJob(net::Loop& loop, Log& log, const Settings& settings,
       on_end_{std::move(on_end)},
       invocation_{settings.name, schedule_.period, schedule_.invocation, net::Loop::now(),
                   kind_of(schedule_)},
-      node_{loop,
-            settings.node_paths,
-            {.version = std::string{datadir::program_version},
-             .name = settings.name,
-             .job = true,
-             .records = true},
-            {.on_hello = [this](const names::NodeHello& hello) { on_hello(hello); },
-             .on_job = [this](const jobs::JobResponse& response) { on_response(response); },
-             .on_held = [this](const names::HoldResponse& response) { on_held(response); }}} {
+      node_{
+          loop,
+          settings.node_paths,
+          {.version = std::string{datadir::program_version},
+           .name = settings.name,
+           .job = true,
+           .records = true},
+          {.on_hello = [this](const names::NodeHello& hello) { on_hello(hello); },
+           .on_job_response = [this](const jobs::JobResponse& response) { on_response(response); },
+           .on_hold_response =
+               [this](const names::HoldResponse& response) { on_hold_response(response); }}} {
   if (!schedule_.service.empty()) hold_.emplace(loop_, node_, lease_, schedule_.service);
   node_.connect_after(Duration{0});
   explain_timer_ = loop_.timer_at(net::Loop::now() + explain_interval, [this] { explain_wait(); });
-  perform(invocation_.on_timer(net::Loop::now()));
+  apply_effects(invocation_.on_timer(net::Loop::now()));
 }
 
 /// Replacing the node must not stop a running command, so only the first node can cause the job to
@@ -58,36 +60,38 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
   is_node_unusable_ = !hello.jobs || hello.refused || (hold_ && !hello.holds);
   if (!is_node_unusable_) {
     awaits_service_ = hold_.has_value();
-    return hold_ ? hold_->send_request() : perform(invocation_.on_connected(net::Loop::now()));
+    return hold_ ? hold_->send_request()
+                 : apply_effects(invocation_.on_connected(net::Loop::now()));
   }
-  response_.why =
+  last_response_.why =
       hello.refused.value_or(fmt::format("the local node runs an older version that does not "
                                          "support {}; restart the node to upgrade it",
                                          hello.jobs ? "--name for jobs" : "jobs"));
-  node_.disconnect_for(LocalNode::backoff_max);
+  node_.disconnect_for(LocalNodeConnection::backoff_max);
   if (invocation_.state() == Invocation::State::saving)
-    return end(exit_for(jobs::JobVerdict::unconfirmed));
+    return exit_with(exit_for(jobs::JobVerdict::unconfirmed));
   if (invocation_.state() != Invocation::State::joining) return;
-  end({hello.refused ? exit_code::unauthorised : exit_code::configuration,
-       exit_for(jobs::JobVerdict::refused).message});
+  exit_with({hello.refused ? exit_code::unauthorised : exit_code::configuration,
+             exit_for(jobs::JobVerdict::refused).message});
 }
 
 /// --now must not create a run that only another machine could carry out.
-void ScheduledJob::on_held(const names::HoldResponse& response) {
+void ScheduledJob::on_hold_response(const names::HoldResponse& response) {
   if (!hold_) return;
   hold_->on_response(response);
   if (!std::exchange(awaits_service_, false)) return;
-  if (schedule_.is_now && !hold_->is_running() && invocation_.state() == Invocation::State::joining)
-    return end(
+  if (schedule_.runs_now && !hold_->is_running() &&
+      invocation_.state() == Invocation::State::joining)
+    return exit_with(
         {exit_code::try_again, "cannot run job " + settings_.name + ": " + why_unconfirmed()});
-  perform(invocation_.on_connected(net::Loop::now()));
+  apply_effects(invocation_.on_connected(net::Loop::now()));
 }
 
 void ScheduledJob::on_response(const jobs::JobResponse& response) {
-  response_ = response;
-  if (response.early && !schedule_.is_now)
+  last_response_ = response;
+  if (response.early && !schedule_.runs_now)
     schedule_.warn(early_run_message(settings_.name, schedule_.period));
-  perform(invocation_.on_response(net::Loop::now(), response));
+  apply_effects(invocation_.on_response(net::Loop::now(), response));
 }
 
 /// While a failure is being judged, the end of the lease must not turn it into an interruption.
@@ -95,23 +99,25 @@ void ScheduledJob::follow_lease() {
   if (hold_) hold_->follow_lease();
   if (failed_at_) return;
   const bool can_run = !hold_ || hold_->has_begun();
-  perform(invocation_.on_lease(net::Loop::now(), can_run ? lease_.held_token() : std::nullopt));
+  apply_effects(
+      invocation_.on_lease(net::Loop::now(), can_run ? lease_.held_token() : std::nullopt));
 }
 
 void ScheduledJob::finish(int exit_code) {
   exit_code_ = exit_code;
   if (exit_code == 0 || exit_code == exit_code::signalled + SIGINT)
-    return perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
+    return apply_effects(
+        invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
   failed_at_ = net::Loop::now();
   if (hold_)
     schedule_.inform("the job has failed; checking whether service " + schedule_.service +
                      " has stopped");
-  judge_failure();
+  classify_failure();
 }
 
 /// A failure does not finish the run if a shutdown, or the departure of the job's service, might
 /// have caused it (J5).
-void ScheduledJob::judge_failure() {
+void ScheduledJob::classify_failure() {
   const int exit_code = exit_code_.value_or(0);
   const Instant noticed_by =
       failed_at_.value_or(Instant{}) + (is_stop_requested_ ? Duration{0} : schedule_.service_lag);
@@ -120,17 +126,17 @@ void ScheduledJob::judge_failure() {
   const auto is_shutting_down = awaits_node ? std::nullopt : schedule_.is_shutting_down();
   if (!is_shutting_down) {
     failure_timer_ =
-        loop_.timer_at(net::Loop::now() + failure_poll_interval, [this] { judge_failure(); });
+        loop_.timer_at(net::Loop::now() + failure_poll_interval, [this] { classify_failure(); });
     return;
   }
   failed_at_.reset();
   if (*is_shutting_down)
-    return end(
+    return exit_with(
         {exit_code, interruption_message(settings_.name, "because this machine is shutting down")});
   if (!hold_ || hold_->has_kept_running()) {
-    perform(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
+    apply_effects(invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
   } else if (is_stop_requested_) {
-    end({exit_code, interruption_message(settings_.name, "by SIGTERM")});
+    exit_with({exit_code, interruption_message(settings_.name, "by SIGTERM")});
   } else {
     exit_code_.reset();
     lease_.give_back(ReleaseReason::handover, {});
@@ -151,7 +157,8 @@ void ScheduledJob::on_interrupted() {
                           ? "because service " + schedule_.service + " stopped on this machine"
                           : "because this machine lost its lease");
   if (schedule_.rewind_input()) return schedule_.warn(message + "; waiting for the next attempt");
-  end({exit_code::try_again, message + "; this machine makes no further attempt, because the job's "
+  exit_with({exit_code::try_again, message +
+                                       "; this machine makes no further attempt, because the job's "
                                        "input came from a pipe and cannot be read again"});
 }
 
@@ -162,42 +169,44 @@ void ScheduledJob::explain_wait() {
   if (invocation_.attempt() > 0) return explain_timer_.cancel();
   if (!schedule_.expects_node && !node_.is_connected() &&
       invocation_.state() == Invocation::State::joining) {
-    return end({exit_code::configuration,
-                fmt::format("cannot run job {}: jobs need a node, but none is running on this "
-                            "machine ({}); an external store (DUCK_ELECTOR) cannot run jobs",
-                            settings_.name, settings_.node)});
+    return exit_with(
+        {exit_code::configuration,
+         fmt::format("cannot run job {}: jobs need a node, but none is running on this "
+                     "machine ({}); an external store (DUCK_ELECTOR) cannot run jobs",
+                     settings_.name, settings_.node)});
   }
-  const bool is_elsewhere = node_.is_connected() && response_.verdict == jobs::JobVerdict::running;
+  const bool is_elsewhere =
+      node_.is_connected() && last_response_.verdict == jobs::JobVerdict::running;
   const std::string why = invocation_.is_yielding()
                               ? "the other machines have a head start, because this one is a "
                                 "witness or its last attempt failed"
                               : why_unconfirmed();
   const std::string topic =
-      is_elsewhere ? std::to_string(response_.attempt) : why.substr(0, why.find(':'));
-  if (std::exchange(explained_, topic) == topic) return;
-  schedule_.inform(is_elsewhere ? joined_run_message(settings_.name, response_) +
+      is_elsewhere ? std::to_string(last_response_.attempt) : why.substr(0, why.find(':'));
+  if (std::exchange(last_explanation_, topic) == topic) return;
+  schedule_.inform(is_elsewhere ? joined_run_message(settings_.name, last_response_) +
                                       "; waiting for it to finish"
                                 : "waiting to start job " + settings_.name + ": " + why);
 }
 
 /// The runner's callbacks are invoked last, because they can call back into this object.
-void ScheduledJob::perform(const Invocation::Effects& effects) {
+void ScheduledJob::apply_effects(const Invocation::Effects& effects) {
   if (has_ended_) return;
   for (const Transition& it : effects.transitions) log_.transition(it);
   timer_.cancel();
   if (effects.wake_at) {
     timer_ = loop_.timer_at(*effects.wake_at,
-                            [this] { perform(invocation_.on_timer(net::Loop::now())); });
+                            [this] { apply_effects(invocation_.on_timer(net::Loop::now())); });
   }
   if (effects.send) node_.send(*effects.send);
   if (effects.was_interrupted) on_interrupted();
-  if (effects.outcome) return end(exit_for(*effects.outcome));
-  if (effects.compete) on_compete_();
+  if (effects.outcome) return exit_with(exit_for(*effects.outcome));
+  if (effects.must_compete) on_compete_();
   if (effects.give_back) lease_.give_back(ReleaseReason::handover, {});
   if (!effects.permit) return;
   schedule_.inform(
       fmt::format("starting job {} on this machine (attempt {})", settings_.name, attempt()));
-  lease_.permit(*effects.permit);
+  lease_.permit_start(*effects.permit);
 }
 
 ProcessExit ScheduledJob::exit_for(jobs::JobVerdict outcome) const {
@@ -209,18 +218,18 @@ ProcessExit ScheduledJob::exit_for(jobs::JobVerdict outcome) const {
     return {*exit_code_,
             job + " has finished, but might be repeated because its result was not saved: " + why};
   if (outcome == finished || outcome == running) {
-    const std::string run = joined_run_message(settings_.name, response_);
-    if (schedule_.is_now) return {exit_code::try_again, "did not run the job here: " + run};
+    const std::string run = joined_run_message(settings_.name, last_response_);
+    if (schedule_.runs_now) return {exit_code::try_again, "did not run the job here: " + run};
     schedule_.inform(run + (outcome == finished ? "; to run the job here, add --now"
                                                 : "; giving up after one period"));
     return {schedule_.exit_code_elsewhere, {}};
   }
   if (outcome == refused)
-    return {exit_code::configuration, "cannot run " + job + ": " + response_.why};
+    return {exit_code::configuration, "cannot run " + job + ": " + last_response_.why};
   if (outcome == skipped) {
-    const std::string message = "skipped this run of " + job + ": " + response_.why;
-    if (response_.quiet) schedule_.inform(message);
-    return {exit_code::try_again, response_.quiet ? "" : message};
+    const std::string message = "skipped this run of " + job + ": " + last_response_.why;
+    if (last_response_.quiet) schedule_.inform(message);
+    return {exit_code::try_again, last_response_.quiet ? "" : message};
   }
   if (outcome == abandoned)
     return {exit_code::try_again, "all three attempts of " + job + " were interrupted"};
@@ -236,7 +245,7 @@ ProcessExit ScheduledJob::exit_for(jobs::JobVerdict outcome) const {
 
 /// True if nothing but the absence of the job's service keeps this machine from running the job.
 bool ScheduledJob::lacks_service() const {
-  return node_.is_connected() && response_.why.empty() && hold_ && !hold_->is_running();
+  return node_.is_connected() && last_response_.why.empty() && hold_ && !hold_->is_running();
 }
 
 std::string ScheduledJob::why_unconfirmed() const {
@@ -244,11 +253,12 @@ std::string ScheduledJob::why_unconfirmed() const {
     return "the local node (" + settings_.node + ") is not running";
   if (lacks_service() && !exit_code_)
     return "service " + schedule_.service + " is not running on this machine";
-  return response_.why.empty() ? "the job's lease was not granted, or the goose did not respond"
-                               : response_.why;
+  return last_response_.why.empty()
+             ? "the job's lease was not granted, or the goose did not respond"
+             : last_response_.why;
 }
 
-void ScheduledJob::end(ProcessExit exit) {
+void ScheduledJob::exit_with(ProcessExit exit) {
   if (!std::exchange(has_ended_, true)) on_end_(std::move(exit));
 }
 

@@ -2,7 +2,7 @@
 
 #include "jobs/job_invocation.hpp"
 #include "log/log.hpp"
-#include "runner/local_node.hpp"
+#include "runner/local_node_connection.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/service_hold.hpp"
 
@@ -29,15 +29,15 @@ class ScheduledJob {
 
   void on_hello(const names::NodeHello& hello);
   void on_response(const jobs::JobResponse& response);
-  void on_held(const names::HoldResponse& response);
-  void judge_failure();
+  void on_hold_response(const names::HoldResponse& response);
+  void classify_failure();
   void on_interrupted();
   void explain_wait();
-  void perform(const Invocation::Effects& effects);
+  void apply_effects(const Invocation::Effects& effects);
   [[nodiscard]] ProcessExit exit_for(jobs::JobVerdict outcome) const;
   [[nodiscard]] bool lacks_service() const;
   [[nodiscard]] std::string why_unconfirmed() const;
-  void end(ProcessExit exit);
+  void exit_with(ProcessExit exit);
 
   net::Loop& loop_;
   Log& log_;
@@ -47,13 +47,14 @@ class ScheduledJob {
   std::function<void()> on_compete_;
   std::function<void(ProcessExit)> on_end_;
   Invocation invocation_;
-  LocalNode node_;
+  LocalNodeConnection node_;
   std::optional<ServiceHold> hold_;  ///< None: the job is not tied to a service.
   bool is_node_unusable_ = false;    ///< The last node was too old, or rejected this user.
   bool awaits_service_ = false;  ///< The node has connected, but has not said where the service is.
-  jobs::JobResponse response_;   ///< The last response.
-  std::string explained_;  ///< What the user at the terminal was last told about, if anything.
-  std::optional<Instant> failed_at_;  ///< Set while judge_failure() has not decided.
+  jobs::JobResponse last_response_;  ///< The last response.
+  /// What the user at the terminal was last told about, if anything.
+  std::string last_explanation_;
+  std::optional<Instant> failed_at_;  ///< Set while classify_failure() has not decided.
   bool is_stop_requested_ = false;    ///< abandon() was called.
   std::optional<int> exit_code_;      ///< Set if the command has finished on this machine.
   bool has_ended_ = false;

@@ -13,14 +13,14 @@ constexpr int renewals_per_promise = 16;
 
 }  // namespace
 
-ServiceHold::ServiceHold(net::Loop& loop, LocalNode& node, RunnerLeaseSource& lease,
+ServiceHold::ServiceHold(net::Loop& loop, LocalNodeConnection& node, RunnerLeaseSource& lease,
                          std::string service)
     : loop_{loop}, node_{node}, lease_{lease}, request_{.name = std::move(service)} {}
 
 void ServiceHold::send_request() {
   ++request_.number;
   request_.wanted = job_token_ ? lease_.promise() : Duration{0};
-  sent_ = net::Loop::now();
+  sent_at_ = net::Loop::now();
   request_timer_.cancel();
   node_.send(request_);
 }
@@ -37,7 +37,7 @@ void ServiceHold::follow_lease() {
 }
 
 void ServiceHold::expire_at(Instant until) {
-  until_ = until;
+  expires_at_ = until;
   expiry_timer_ = loop_.timer_at(until, [this] { lease_.give_back(ReleaseReason::handover, {}); });
 }
 
@@ -48,7 +48,7 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
   const Instant now = net::Loop::now();
   const bool is_same_turn =
       response.token && response.token == service_token_.value_or(*response.token);
-  last_confirmed_ = sent_;
+  last_confirmed_at_ = sent_at_;
   is_running_ = is_same_turn && response.running;
   was_down_ = was_down_ || (has_begun() && !is_running_);
   const Duration interval =
@@ -57,10 +57,11 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
   lease_.set_ready(is_running_);
   if (!job_token_) return;
   if (!has_begun() && !is_running_) return lease_.give_back(ReleaseReason::handover, {});
-  if (!is_same_turn || now >= until_) return;
-  expire_at(has_begun() ? std::max(until_, sent_ + response.lasts) : sent_ + response.lasts);
+  if (!is_same_turn || now >= expires_at_) return;
+  expire_at(has_begun() ? std::max(expires_at_, sent_at_ + response.lasts)
+                        : sent_at_ + response.lasts);
   service_token_ = response.token;
-  lease_.limit(until_);
+  lease_.set_deadline(expires_at_);
 }
 
 }  // namespace duckduckgoose::runner

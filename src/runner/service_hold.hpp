@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "runner/local_node.hpp"
+#include "runner/local_node_connection.hpp"
 #include "runner/runner_lease_source.hpp"
 
 namespace duckduckgoose::runner {
@@ -15,7 +15,8 @@ namespace duckduckgoose::runner {
 class ServiceHold {
  public:
   /// `lease` is the job's own lease. The references must outlive this object.
-  ServiceHold(net::Loop& loop, LocalNode& node, RunnerLeaseSource& lease, std::string service);
+  ServiceHold(net::Loop& loop, LocalNodeConnection& node, RunnerLeaseSource& lease,
+              std::string service);
 
   /// Sends a request now, and ignores the responses to earlier ones.
   void send_request();
@@ -31,20 +32,20 @@ class ServiceHold {
   [[nodiscard]] bool has_kept_running() const { return has_begun() && !was_down_; }
   /// True if the service has stopped or left during the latest hold.
   [[nodiscard]] bool was_down() const { return was_down_; }
-  [[nodiscard]] bool has_response_since(Instant time) const { return last_confirmed_ >= time; }
+  [[nodiscard]] bool has_response_since(Instant time) const { return last_confirmed_at_ >= time; }
 
  private:
   void expire_at(Instant until);
 
   net::Loop& loop_;
-  LocalNode& node_;
+  LocalNodeConnection& node_;
   RunnerLeaseSource& lease_;
   names::HoldRequest request_;
-  Instant sent_;                           ///< When `request_` was sent.
-  std::optional<Instant> last_confirmed_;  ///< When the last answered request was sent.
-  std::optional<Token> job_token_;         ///< None: the job has no lease.
-  std::optional<Token> service_token_;     ///< The turn that is held. None: no hold has begun.
-  Instant until_;                          ///< When the hold expires.
+  Instant sent_at_;                           ///< When `request_` was sent.
+  std::optional<Instant> last_confirmed_at_;  ///< When the last answered request was sent.
+  std::optional<Token> job_token_;            ///< None: the job has no lease.
+  std::optional<Token> service_token_;        ///< The turn that is held. None: no hold has begun.
+  Instant expires_at_;                        ///< When the hold expires.
   bool is_running_ = false;
   bool was_down_ = false;
   net::Timer request_timer_;

@@ -26,14 +26,14 @@ struct StoreSettings {
   std::string machine;   ///< The name of this machine in the record.
   /// How long a record must remain unchanged before another machine can take it over. It serves as
   /// the promise for a runner with a store.
-  Duration wait = elector::wait_default;
+  Duration ttl = elector::lease_ttl_default;
   /// Creates the store's client.
   std::function<std::unique_ptr<elector::Store>(net::Loop& loop, elector::StoreListener listener)>
       open;
   /// The socket address, in the format used by connect(2), that triggers the release after a crash.
   /// If the runner dies, its keeper connects to this address once all the runner's programs are
   /// dead, which starts a LeaseReleaser.
-  std::string mailbox;
+  std::string release_address;
   std::optional<std::uint16_t> probe_port{};  ///< The ProbeServer's port. None: there is none.
 };
 
@@ -50,8 +50,8 @@ struct UnitProblems {
   /// Why this machine could not run the unit safely, or at all, as a sentence. Empty: it can.
   std::string trouble{};
   std::vector<std::string> risks{};  ///< The risks in the unit's settings, each as a sentence.
-  int strays = 0;       ///< How many times a unit has started here while this machine was a spare.
-  std::string stray{};  ///< The error message about the latest such start.
+  int stray_starts = 0;  ///< How many times a unit has started here while this machine was a spare.
+  std::string stray_message{};  ///< The error message about the latest such start.
   bool operator==(const UnitProblems&) const = default;
 };
 
@@ -64,7 +64,7 @@ struct Schedule {
   std::function<void(const std::string& message)> warn{};
   /// Tells the user at a terminal what the invocation is doing.
   std::function<void(const std::string& message)> inform = [](const std::string&) {};
-  bool is_now = false;    ///< --now.
+  bool runs_now = false;  ///< --now.
   std::string service{};  ///< --name. Empty: the job can run on any machine.
   /// How late the service's runner might notice that the service has stopped.
   Duration service_lag = std::chrono::seconds{2};
@@ -101,7 +101,7 @@ struct Settings {
   /// Reports whether this runner has no lease and is not stopping its units. It must not block.
   std::function<void(bool is_spare)> set_spare{};
   /// Records whether the on-duck hook has failed, so that this is known after the runner exits.
-  std::function<os::RunDirectory::Result(bool has_failed)> record_hook{};
+  std::function<os::RunDirectory::Result(bool has_failed)> record_hook_result{};
   /// Records the units for the other processes of the service. It is called once this runner has
   /// the lock, because the files belong to another runner until then.
   std::function<os::RunDirectory::Result()> record_units{};
@@ -110,7 +110,7 @@ struct Settings {
   std::function<bool(const std::vector<std::string>& variables)> on_change{};
   /// What messages call the workload's on-duck hook, which might be built in rather than supplied
   /// by the user.
-  std::string last_hook = "the on-duck hook";
+  std::string last_hook_name = "the on-duck hook";
   bool expects_spare = true;  ///< False if --expect-spare says that no spare needs to be ready.
   std::vector<std::string> fingerprints{};  ///< The settings in the format of names::Report::job.
   std::vector<std::string> units{};  ///< The IDs of the systemd units that the runner manages.
@@ -120,13 +120,13 @@ struct Settings {
   /// The programs to run, and their timeouts. Always set. A workload without a command only holds
   /// the name.
   std::optional<supervise::WorkloadSettings> workload;
-  supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
+  supervise::PublisherFactory make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The socket to the keeper. None: there is no keeper.
   std::optional<int> keeper;
   os::SharedLiveness liveness{};  ///< The memory that this process shares with its keeper.
   /// If set and there is no keeper, the os::reopen_signals signals call this function instead of
   /// stopping the runner.
-  std::function<void(int signal)> ignore;
+  std::function<void(int signal)> on_ignored_signal;
   LogSettings log;
 };
 

@@ -25,7 +25,7 @@ std::string StartSocket::listen() {
   auto server = net::LocalServer::listen(loop_, path_, [this](auto connection) {
     if (!connection) return static_cast<void>(listen());  // the socket was deleted
     connection->listen({.on_line = [](std::string_view) {}, .on_end = [] {}});
-    connection->send(std::string{answer_words.at(std::to_underlying(may_start_()))} + "\n");
+    connection->send(std::string{answer_words.at(std::to_underlying(on_request_()))} + "\n");
   });
   if (!server) return server.error();
   server_ = *std::move(server);
@@ -39,7 +39,7 @@ std::optional<StartResponse> request_start(const std::string& path) {
       loop, path,
       {.on_line = [&](std::string_view answer) { may_start = answer_in(answer); },
        .on_end = [&] { loop.stop(); }});
-  if (!connection || connection->user() != geteuid()) return std::nullopt;
+  if (!connection || connection->peer_uid() != geteuid()) return std::nullopt;
   const net::Timer timeout =
       loop.timer_at(net::Loop::now() + std::chrono::seconds{5}, [&] { loop.stop(); });
   loop.run();

@@ -23,8 +23,8 @@ enum class StartResponse : std::uint8_t { yes, no, disabled };
 /// it afterwards can run.
 class StartSocket {
  public:
-  StartSocket(net::Loop& loop, std::string path, std::function<StartResponse()> may_start)
-      : loop_{loop}, path_{std::move(path)}, may_start_{std::move(may_start)} {}
+  StartSocket(net::Loop& loop, std::string path, std::function<StartResponse()> on_request)
+      : loop_{loop}, path_{std::move(path)}, on_request_{std::move(on_request)} {}
 
   /// Returns an error message, or an empty string on success.
   [[nodiscard]] std::string listen();
@@ -32,7 +32,7 @@ class StartSocket {
  private:
   net::Loop& loop_;
   std::string path_;
-  std::function<StartResponse()> may_start_;
+  std::function<StartResponse()> on_request_;
   std::unique_ptr<net::LocalServer> server_;
 };
 

@@ -16,22 +16,22 @@ struct StateChange {
   bool operator==(const StateChange&) const = default;
 };
 
-/// What StateChanges needs to know about a runner. An empty string means that the cause does not
-/// apply.
+/// What StateChangeFilter needs to know about a runner. An empty string means that the cause does
+/// not apply.
 struct StateFacts {
   names::ServiceState state = names::ServiceState::waiting;
-  std::string start{};        ///< Why this machine has the service.
+  std::string start_cause{};  ///< Why this machine has the service.
   std::string failure{};      ///< Why the service is failing here.
-  std::string stop{};         ///< Why the service is leaving this machine.
-  std::string unready{};      ///< Why this machine could not take the service.
-  std::string cut_off{};      ///< Why this machine cannot reach its node, a quorum or its store.
-  bool awaits_start = false;  ///< A more precise `start` is expected soon.
-  bool might_run = false;     ///< The service's last stop has not been confirmed.
+  std::string stop_cause{};   ///< Why the service is leaving this machine.
+  std::string why_unready{};  ///< Why this machine could not take the service.
+  std::string why_cut_off{};  ///< Why this machine cannot reach its node, a quorum or its store.
+  bool awaits_cause = false;  ///< A more precise `start_cause` is expected soon.
+  bool might_be_running = false;  ///< The service's last stop has not been confirmed.
 };
 
 /// Picks out the changes in a runner's state that are worth a notification. It skips transient
 /// states such as `starting`, and reports nothing for a spare that has always been ready.
-class StateChanges {
+class StateChangeFilter {
  public:
   [[nodiscard]] std::vector<StateChange> step(Instant now, const StateFacts& facts);
   /// When to call step() again, even if the facts stay the same.
@@ -39,9 +39,10 @@ class StateChanges {
 
  private:
   std::string_view state_ = "ready";  ///< The state in the last change.
-  std::string stop_;  ///< The cause of the stop, which is no longer known once the lease has ended.
-  std::optional<std::string> held_;  ///< The provisional cause of a delayed `running`.
-  Instant held_until_;
+  /// The cause of the stop, which is no longer known once the lease has ended.
+  std::string stop_cause_;
+  std::optional<std::string> pending_cause_;  ///< The provisional cause of a delayed `running`.
+  Instant pending_until_;
   std::optional<Instant> unready_at_;  ///< None: this machine is not cut off.
   std::optional<Instant> wake_at_;
 };

@@ -60,9 +60,9 @@ void StoreLeaseSource::start(std::string_view last_run) {
   const std::string& machine = store_settings_.machine;
   const std::string& run_id = settings_.workload->programs.containment.run_id();
   elector_.emplace(elector::LeaseElector::Settings{
-      .me = elector::runner_name(machine, run_id),
-      .former = last_run.empty() ? "" : elector::runner_name(machine, last_run),
-      .wait = store_settings_.wait});
+      .own_name = elector::runner_name(machine, run_id),
+      .previous_name = last_run.empty() ? "" : elector::runner_name(machine, last_run),
+      .ttl = store_settings_.ttl});
   reconcile();
 }
 
@@ -74,9 +74,9 @@ void StoreLeaseSource::reconcile() {
     poller_.emplace(loop_, *elector_, *store_,
                     [this](bool has_response) { on_read(has_response); });
   }
-  elector_->wants(!is_stopping_ && net::Loop::now() >= aside_until());
+  elector_->set_wants_lease(!is_stopping_ && net::Loop::now() >= aside_until());
   if (poller_ && !stop_has_failed_) poller_->poll_now();
-  arm();
+  arm_timer();
 }
 
 void StoreLeaseSource::on_read(bool has_response) {
@@ -86,22 +86,22 @@ void StoreLeaseSource::on_read(bool has_response) {
   } else if (!refused_since_) {
     refused_since_ = net::Loop::now();
   }
-  if (has_lease() && !had_lease_) set_addresses_free(elector_->is_late(), promise());
+  if (has_lease() && !had_lease_) schedule_vip_takeover(elector_->took_over_expired(), promise());
   had_lease_ = has_lease();
   if (has_lease() && !release_reason_) seek_successor();
-  arm();
+  arm_timer();
   listener_.on_change();
 }
 
 /// Ends the turn once there is a successor. If none appears in time, the turn continues.
 void StoreLeaseSource::seek_successor() {
   if (elector_->has_successor())
-    return release_with(on_answer_ ? offer_reason_ : ReleaseReason::handover);
+    return release_lease(on_answer_ ? offer_reason_ : ReleaseReason::handover);
   if (elector_->sought_successor().empty() || successor_timer_.was_set()) return;
-  const Duration timeout = std::min(elector::successor_timeout, store_settings_.wait);
+  const Duration timeout = std::min(elector::successor_timeout, store_settings_.ttl);
   successor_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
     successor_timer_.cancel();
-    elector_->seek_successor(is_failing_ ? elector::anybody : std::string_view{});
+    elector_->seek_successor(is_failing_ ? elector::any_machine : std::string_view{});
     poller_->poll_now();
     if (on_answer_) std::exchange(on_answer_, {})(false);
   });
@@ -113,11 +113,11 @@ void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
   const bool begins = is_failing && !is_failing_;
   is_failing_ = is_failing;
   if (begins && has_lease() && !release_reason_ && elector_->sought_successor().empty()) {
-    elector_->seek_successor(elector::anybody);
+    elector_->seek_successor(elector::any_machine);
   }
 }
 
-void StoreLeaseSource::release_with(ReleaseReason why) {
+void StoreLeaseSource::release_lease(ReleaseReason why) {
   release_reason_ = release_reason_.value_or(why);
   successor_timer_.cancel();
   if (!is_working_ && !stop_has_failed_) end_lease();
@@ -126,7 +126,7 @@ void StoreLeaseSource::release_with(ReleaseReason why) {
 std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
   if (!has_lease()) return std::nullopt;
   WorkLease lease{.until = *elector_->until(), .token = elector_->token()};
-  if (release_reason_) lease.end = revocation(*release_reason_);
+  if (release_reason_) lease.revocation = make_revocation(*release_reason_);
   return lease;
 }
 
@@ -139,7 +139,7 @@ void StoreLeaseSource::stop_renewing() {
 void StoreLeaseSource::end_lease() {
   const ReleaseReason why =
       std::exchange(release_reason_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
-  elector_->end_turn(stop_has_failed_ ? std::string{elector::not_undone} : why_over(why));
+  elector_->end_turn(stop_has_failed_ ? std::string{elector::reason_stop_failed} : why_over(why));
   had_lease_ = false;
   stop_has_failed_ = false;
   on_answer_ = {};
@@ -153,17 +153,17 @@ void StoreLeaseSource::on_aside_changed() { reconcile(); }
 /// If another machine should take over, looks for a successor and continues the turn until one is
 /// found. Otherwise this machine cannot continue, and the record is freed once all processes are
 /// dead.
-void StoreLeaseSource::give_back(ReleaseReason why, OnAnswer on_answer) {
+void StoreLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
   if (!has_lease() || release_reason_) return;
   if (on_answer) {
     if (on_answer_) return;
     offer_reason_ = why;
     on_answer_ = std::move(on_answer);
-    elector_->seek_successor(elector::anybody);
+    elector_->seek_successor(elector::any_machine);
     return poller_->poll_now();
   }
   on_answer_ = {};  // this machine cannot wait for a successor
-  release_with(why);
+  release_lease(why);
   listener_.on_change();
 }
 
@@ -172,22 +172,22 @@ void StoreLeaseSource::stop(ReleaseReason why) {
   on_answer_ = {};
   reconcile();
   if (!has_lease()) return;
-  release_with(why);
+  release_lease(why);
   listener_.on_change();
 }
 
 bool StoreLeaseSource::is_release_confirmed() const {
-  return !elector_ || !elector_->seen() || !elector_->may_hold(net::Loop::now());
+  return !elector_ || !elector_->last_read() || !elector_->may_hold(net::Loop::now());
 }
 
 Duration StoreLeaseSource::release_timeout() const { return elector::script_timeout(promise()); }
 
 keeper::Proof StoreLeaseSource::death_proof() const {
   if (!poller_) return {};
-  return {.request = {}, .response = {}, .voters = {{store_settings_.mailbox}}};
+  return {.request = {}, .response = {}, .voters = {{store_settings_.release_address}}};
 }
 
-void StoreLeaseSource::arm() {
+void StoreLeaseSource::arm_timer() {
   timer_.cancel();
   const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until();
   const bool needs_timer = has_lease() ? !is_working_ : is_aside && aside_until() != Instant::max();
@@ -212,29 +212,29 @@ std::string StoreLeaseSource::trouble() const {
          (is_script ? "; test the script with `duckduckgoose try-elector " + location + "`" : "");
 }
 
-/// The very first start is delayed by one `wait`. The text explains this, so that the delay does
+/// The very first start is delayed by one `ttl`. The text explains this, so that the delay does
 /// not confuse users.
 std::string StoreLeaseSource::waiting_text() const {
   const std::string& name = settings_.name;
-  const auto& read_result = elector_ ? elector_->seen() : std::nullopt;
+  const auto& read_result = elector_ ? elector_->last_read() : std::nullopt;
   if (!read_result || !read_result->record) return "waiting as a spare for " + name;
   const elector::LeaseRecord& record = *read_result->record;
   if (!record.holder.empty()) {
     return "waiting as a spare for " + name + ", which is on " +
            std::string{elector::machine_of(record.holder)};
   }
-  if (record.wait == Duration{0} || !record.successor.empty()) {
+  if (record.ttl == Duration{0} || !record.successor.empty()) {
     return "waiting as a spare for " + name;
   }
   return "the lease record for " + name + " is new, so this machine is waiting " +
-         wire::format_duration(record.wait) +
+         wire::format_duration(record.ttl) +
          " in case another machine is still running the service";
 }
 
 std::vector<std::string> StoreLeaseSource::variables() const {
-  if (!elector_ || !elector_->seen()) return {};
-  const auto& record = elector_->seen()->record;
-  const std::string cause = record ? elector::cause_of(*record) : "";
+  if (!elector_ || !elector_->last_read()) return {};
+  const auto& record = elector_->last_read()->record;
+  const std::string cause = record ? elector::describe_end(*record) : "";
   return {"DUCK_TOKEN=" + std::to_string(elector_->token().value),
           "DUCK_CAUSE=" + (cause.empty() ? "no machine held the lease before" : cause)};
 }

@@ -38,8 +38,8 @@ class StoreLeaseSource final : public RunnerLeaseSource {
 
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
-  [[nodiscard]] Duration promise() const override { return store_settings_.wait; }
-  void give_back(ReleaseReason why, OnAnswer on_answer) override;
+  [[nodiscard]] Duration promise() const override { return store_settings_.ttl; }
+  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
@@ -50,12 +50,12 @@ class StoreLeaseSource final : public RunnerLeaseSource {
   void end_lease() override;
   void stop_renewing() override;
   void on_aside_changed() override;
-  void arm() override;
+  void arm_timer() override;
 
   void reconcile();
   void on_read(bool has_response);
   void seek_successor();
-  void release_with(ReleaseReason why);
+  void release_lease(ReleaseReason why);
 
   Log& log_;
   const StoreSettings& store_settings_;

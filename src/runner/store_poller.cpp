@@ -19,7 +19,7 @@ StorePoller::StorePoller(net::Loop& loop, elector::LeaseElector& lease_elector,
 
 void StorePoller::poll_now() {
   is_paused_ = false;
-  is_due_ = true;
+  is_poll_due_ = true;
   if (!std::exchange(is_watched_, true)) {
     store_.watch([this] {
       if (!is_paused_) poll_now();
@@ -35,12 +35,12 @@ void StorePoller::pause() {
 
 void StorePoller::read() {
   is_busy_ = true;
-  is_due_ = false;
+  is_poll_due_ = false;
   store_.read([this](const std::optional<elector::ReadResult>& read_result) {
     if (read_result) {
-      elector_.read(net::Loop::now(), *read_result);
+      elector_.on_read(net::Loop::now(), *read_result);
       if (std::exchange(has_written_, false) && !are_writes_lost()) ++lost_writes_;
-      if (read_result->version != replaced_) lost_writes_ = 0;
+      if (read_result->version != replaced_version_) lost_writes_ = 0;
     }
     on_read_(read_result.has_value());
     write();
@@ -50,15 +50,16 @@ void StorePoller::read() {
 void StorePoller::write() {
   const Instant now = net::Loop::now();
   const auto nonce = datadir::random_bits();
-  const auto swap = is_paused_ || !nonce ? std::nullopt : elector_.write(now, wall_clock(), *nonce);
+  const auto swap =
+      is_paused_ || !nonce ? std::nullopt : elector_.take_write(now, wall_clock(), *nonce);
   if (swap) {
-    replaced_ = swap->version;
+    replaced_version_ = swap->version;
     has_written_ = true;
     return store_.swap(*swap, [this] { read(); });
   }
   is_busy_ = false;
   if (is_paused_) return;
-  timer_ = loop_.timer_at(is_due_ ? now : elector_.read_at(now, store_.is_watched()),
+  timer_ = loop_.timer_at(is_poll_due_ ? now : elector_.next_read_at(now, store_.is_watched()),
                           [this] { read(); });
 }
 

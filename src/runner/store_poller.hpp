@@ -42,14 +42,14 @@ class StorePoller {
   elector::LeaseElector& elector_;
   elector::Store& store_;
   std::function<void(bool has_response)> on_read_;
-  bool is_busy_ = false;      ///< A request is in flight.
-  bool is_due_ = false;       ///< poll_now() was called since the last read began.
-  bool is_paused_ = true;     ///< No new request is issued until poll_now().
-  bool is_watched_ = false;   ///< Store::watch() was called.
-  std::string replaced_;      ///< The version that the last write tried to replace.
-  bool has_written_ = false;  ///< A write has been sent since the last successful read.
-  int lost_writes_ = 0;       ///< Consecutive writes that left the record unchanged.
-  net::Timer timer_;          ///< Starts the next read.
+  bool is_busy_ = false;          ///< A request is in flight.
+  bool is_poll_due_ = false;      ///< poll_now() was called since the last read began.
+  bool is_paused_ = true;         ///< No new request is issued until poll_now().
+  bool is_watched_ = false;       ///< Store::watch() was called.
+  std::string replaced_version_;  ///< The version that the last write tried to replace.
+  bool has_written_ = false;      ///< A write has been sent since the last successful read.
+  int lost_writes_ = 0;           ///< Consecutive writes that left the record unchanged.
+  net::Timer timer_;              ///< Starts the next read.
 };
 
 }  // namespace duckduckgoose::runner

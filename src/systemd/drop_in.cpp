@@ -76,7 +76,7 @@ std::string overridden(const UnitProperties& unit, std::string_view risk, std::s
   return fmt::format(
       "{} {}, because {} overrides the {} that duckduckgoose sets; give that file a name that "
       "sorts before {}*.conf, and run `systemctl daemon-reload`",
-      value_of(unit, "Id"), risk, file, line, drop_in_prefix);
+      property_of(unit, "Id"), risk, file, line, drop_in_prefix);
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ std::vector<std::string> owning_services(const UnitProperties& unit) {
 bool has_guard(const UnitProperties& unit) {
   const auto refuses = [](const ExecCommand& it) { return is_guard(it) && !it.ignores_errors; };
   return std::ranges::any_of(commands_of(unit, "ExecCondition"), refuses) &&
-         refusing_exit(unit).has_value();
+         refusal_status(unit).has_value();
 }
 
 bool is_guard_last(const UnitProperties& unit) {
@@ -151,27 +151,27 @@ bool has_recorder(const UnitProperties& unit) {
 }
 
 bool has_stop_command(const UnitProperties& unit) {
-  return value_of(unit, "LoadState") == "loaded" &&
+  return property_of(unit, "LoadState") == "loaded" &&
          !std::ranges::all_of(commands_of(unit, "ExecStop"), is_recorder);
 }
 
 std::string why_guard_is_inactive(const UnitProperties& unit) {
   constexpr std::string_view risk = "could start on any machine";
   if (has_guard(unit)) return {};
-  if (refusing_exit(unit)) return overridden(unit, risk, "ExecCondition=");
+  if (refusal_status(unit)) return overridden(unit, risk, "ExecCondition=");
   return fmt::format(
       "{} {}, because its SuccessExitStatus= also applies to ExecCondition= and leaves no way to "
       "refuse a start; remove an exit code from that list",
-      value_of(unit, "Id"), risk);
+      property_of(unit, "Id"), risk);
 }
 
 std::string why_drop_in_is_overridden(const UnitProperties& unit) {
   if (std::string why = why_guard_is_inactive(unit); !why.empty() || !is_oneshot(unit)) return why;
-  if (value_of(unit, "RefuseManualStop") == "yes") {
+  if (property_of(unit, "RefuseManualStop") == "yes") {
     return overridden(unit, "cannot be stopped during a failover", "RefuseManualStop=no");
   }
   constexpr std::string_view risk = "could hide a failed stop";
-  if (value_of(unit, "CollectMode") == "inactive-or-failed") {
+  if (property_of(unit, "CollectMode") == "inactive-or-failed") {
     return overridden(unit, risk, "CollectMode=inactive");
   }
   const auto hides = [&unit](const ExecCommand& it) { return can_hide_failure(unit, it); };
@@ -179,12 +179,12 @@ std::string why_drop_in_is_overridden(const UnitProperties& unit) {
   return overridden(unit, risk, "ExecStop= and ExecStopPost=");
 }
 
-std::optional<ExitStatus> refusing_exit(const UnitProperties& unit) {
+std::optional<ExitStatus> refusal_status(const UnitProperties& unit) {
   const auto skipping = skipping_exit(unit);
-  return skipping ? skipping : failing_exit(unit);
+  return skipping ? skipping : failure_status(unit);
 }
 
-std::optional<ExitStatus> failing_exit(const UnitProperties& unit) {
+std::optional<ExitStatus> failure_status(const UnitProperties& unit) {
   if (!counts_as_success(unit, "255")) return ExitStatus{condition_fails_unit};
   constexpr std::array signals{std::pair{SIGKILL, "KILL"}, std::pair{SIGUSR1, "USR1"},
                                std::pair{SIGUSR2, "USR2"}, std::pair{SIGALRM, "ALRM"}};
@@ -197,8 +197,8 @@ std::optional<ExitStatus> failing_exit(const UnitProperties& unit) {
 /// `systemctl daemon-reload` erases the exit codes of the commands that have already run. When the
 /// recorder runs as the last ExecStop=, it still knows that systemd accepted each earlier command.
 /// When it runs as ExecStopPost=, it cannot distinguish an erased exit code from a skipped command.
-StopProof judge_stop(const UnitProperties& unit) {
-  const bool is_stop_command = value_of(unit, "SubState") == "stop";
+StopVerdict judge_stop(const UnitProperties& unit) {
+  const bool is_stop_command = property_of(unit, "SubState") == "stop";
   if (!has_stop_command(unit)) return {.problem = "it is masked or has no ExecStop="};
   auto commands = commands_of(unit, "ExecStop");
   if (is_stop_command && !std::ranges::is_partitioned(commands, std::not_fn(is_recorder)))

@@ -63,17 +63,17 @@ struct ExitStatus {
 /// An exit status that the unit's SuccessExitStatus= does not treat as success. If possible, it is
 /// one that makes systemd skip the start quietly when an ExecCondition= returns it. None: every
 /// exit status counts as success.
-[[nodiscard]] std::optional<ExitStatus> refusing_exit(const UnitProperties& unit);
-/// Like refusing_exit(), but prefers a status that leaves the unit failed, even when an
+[[nodiscard]] std::optional<ExitStatus> refusal_status(const UnitProperties& unit);
+/// Like refusal_status(), but prefers a status that leaves the unit failed, even when an
 /// ExecCondition= returns it.
-[[nodiscard]] std::optional<ExitStatus> failing_exit(const UnitProperties& unit);
+[[nodiscard]] std::optional<ExitStatus> failure_status(const UnitProperties& unit);
 
 /// What the recorder concludes about the current stop of a oneshot unit.
-struct StopProof {
+struct StopVerdict {
   bool is_proven = false;  ///< All of the unit's own ExecStop= commands exited with 0.
   /// Why that cannot be proven, as a clause. Empty if it is proven, or more commands will follow.
   std::string problem{};
 };
-[[nodiscard]] StopProof judge_stop(const UnitProperties& unit);
+[[nodiscard]] StopVerdict judge_stop(const UnitProperties& unit);
 
 }  // namespace duckduckgoose::systemd

@@ -10,9 +10,9 @@ namespace duckduckgoose::systemd {
 
 OneshotMarker::OneshotMarker(const std::string& name, const std::string& id)
     : directory_{name},
-      started_{fmt::format("{}/{}.started", os::RunDirectory::oneshots, id)},
-      stopped_{fmt::format("{}/{}.stopped", os::RunDirectory::oneshots, id)},
-      doubt_{fmt::format("{}/{}.starting", os::RunDirectory::oneshots, id)} {}
+      started_file_{fmt::format("{}/{}.started", os::RunDirectory::oneshots, id)},
+      stopped_file_{fmt::format("{}/{}.stopped", os::RunDirectory::oneshots, id)},
+      doubt_file_{fmt::format("{}/{}.starting", os::RunDirectory::oneshots, id)} {}
 
 std::optional<OneshotMarker> OneshotMarker::for_own_unit(const std::string& name) {
   for (const std::filesystem::path file : os::RunDirectory{name}.list(os::RunDirectory::oneshots)) {
@@ -22,28 +22,31 @@ std::optional<OneshotMarker> OneshotMarker::for_own_unit(const std::string& name
 }
 
 os::RunDirectory::Result OneshotMarker::create() const {
-  return exists() ? os::RunDirectory::Result{} : directory_.write(stopped_, "");
+  return exists() ? os::RunDirectory::Result{} : directory_.write(stopped_file_, "");
 }
 
-bool OneshotMarker::exists() const { return directory_.has(started_) || directory_.has(stopped_); }
+bool OneshotMarker::exists() const {
+  return directory_.has(started_file_) || directory_.has(stopped_file_);
+}
 
 os::RunDirectory::Result OneshotMarker::remove() const {
-  for (const std::string& it : {started_, stopped_}) {
+  for (const std::string& it : {started_file_, stopped_file_}) {
     if (auto removed = directory_.remove(it); !removed) return removed;
   }
-  return directory_.remove(doubt_);
+  return directory_.remove(doubt_file_);
 }
 
 OneshotState OneshotMarker::read() const {
-  if (!directory_.has(started_)) return OneshotState::stopped;
-  return directory_.has(doubt_) ? OneshotState::in_doubt : OneshotState::started;
+  if (!directory_.has(started_file_)) return OneshotState::stopped;
+  return directory_.has(doubt_file_) ? OneshotState::in_doubt : OneshotState::started;
 }
 
 bool OneshotMarker::write(OneshotState record) const {
-  return print_if_failed(record == OneshotState::stopped ? directory_.rename(started_, stopped_)
-                                                         : directory_.rename(stopped_, started_)) &&
-         print_if_failed(record == OneshotState::in_doubt ? directory_.write(doubt_, "")
-                                                          : directory_.remove(doubt_));
+  return print_if_failed(record == OneshotState::stopped
+                             ? directory_.rename(started_file_, stopped_file_)
+                             : directory_.rename(stopped_file_, started_file_)) &&
+         print_if_failed(record == OneshotState::in_doubt ? directory_.write(doubt_file_, "")
+                                                          : directory_.remove(doubt_file_));
 }
 
 }  // namespace duckduckgoose::systemd

@@ -34,13 +34,13 @@ class OneshotMarker {
   /// False: the record could not be changed, and the reason was printed.
   bool write(OneshotState record) const;
   /// The file that an operator must remove to lift a block while the record is `in_doubt`.
-  [[nodiscard]] std::string doubt_file() const { return directory_.path(doubt_); }
+  [[nodiscard]] std::string doubt_file_path() const { return directory_.path(doubt_file_); }
 
  private:
   os::RunDirectory directory_;
-  std::string started_;
-  std::string stopped_;
-  std::string doubt_;
+  std::string started_file_;
+  std::string stopped_file_;
+  std::string doubt_file_;
 };
 
 }  // namespace duckduckgoose::systemd

@@ -9,7 +9,7 @@
 #include "config/text.hpp"
 #include "os/clock.hpp"
 #include "systemd/drop_in.hpp"
-#include "systemd/stop_times.hpp"
+#include "systemd/stop_budget.hpp"
 #include "systemd/unit_driver.hpp"
 #include "systemd/unit_guard.hpp"
 
@@ -23,12 +23,12 @@ constexpr Duration finding_time = std::chrono::minutes{10};
 
 StopPlan plan_for(const std::string& name, const Unit& unit) {
   const Instant now = os::now();
-  const StopTimes times{name};
+  const StopBudget times{name};
   const auto [hurry, kill] =
-      unit.is_oneshot ? times.from(now) : StopTimes::Deadlines{now, now + grace};
+      unit.is_oneshot ? times.deadlines_from(now) : StopBudget::Deadlines{now, now + grace};
   return {
       .method = unit.is_oneshot ? StopPlan::Method::graceful_oneshot : StopPlan::Method::graceful,
-      .start_wait = times.start_wait(),
+      .start_wait_max = times.start_wait_max(),
       .hurry_at = hurry,
       .kill_leftovers_at = kill,
       .kill_at = kill};
@@ -59,15 +59,15 @@ runner::UnitProblems SafetyNet::check(std::span<const Unit> units,
       stop->second = UnitStop{plan_for(name_, unit)};  // until an operator lifts the block
     }
   }
-  if (!had_guard_ && std::ranges::all_of(states, has_guard)) shown_until_ = {};
-  if (trouble.empty() && (is_stopping() || os::now() < shown_until_)) trouble = message_;
-  return {.trouble = trouble, .strays = strays_, .stray = message_};
+  if (!had_guard_ && std::ranges::all_of(states, has_guard)) report_until_ = {};
+  if (trouble.empty() && (is_stopping() || os::now() < report_until_)) trouble = message_;
+  return {.trouble = trouble, .stray_starts = stray_count_, .stray_message = message_};
 }
 
 void SafetyNet::begin_stop(const Unit& unit, const UnitProperties& state) {
   stops_.emplace(unit.name, plan_for(name_, unit));
-  ++strays_;
-  shown_until_ = os::now() + finding_time;
+  ++stray_count_;
+  report_until_ = os::now() + finding_time;
   had_guard_ = has_guard(state);
   message_ = fmt::format(
       "{} started on this machine although service {} is not active here, so the runner is "

@@ -29,9 +29,9 @@ class SafetyNet {
 
   std::string name_;                       ///< The name of the service.
   std::map<std::string, UnitStop> stops_;  ///< The stops in progress, by unit name.
-  int strays_ = 0;
+  int stray_count_ = 0;
   std::string message_;    ///< The error message about the latest stray unit.
-  Instant shown_until_;    ///< When that message stops being reported as a finding.
+  Instant report_until_;   ///< When that message stops being reported as a finding.
   bool had_guard_ = true;  ///< False if that unit had lost its guard, which explains the start.
 };
 

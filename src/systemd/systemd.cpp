@@ -68,7 +68,7 @@ SystemctlResult systemctl(const std::string& args, int seconds) {
   return reply;
 }
 
-std::string value_of(const UnitProperties& unit, std::string_view key) {
+std::string property_of(const UnitProperties& unit, std::string_view key) {
   const auto found = unit.find(key);
   return found == unit.end() ? std::string{} : found->second;
 }
@@ -77,7 +77,7 @@ std::vector<std::string> list_items(const UnitProperties& unit,
                                     std::initializer_list<std::string_view> keys) {
   std::vector<std::string> all;
   for (const std::string_view key : keys) {
-    std::istringstream list{value_of(unit, key)};
+    std::istringstream list{property_of(unit, key)};
     for (std::string word; list >> word;) all.push_back(without_quotes(word));
   }
   return all;
@@ -93,7 +93,7 @@ std::int64_t leading_number(std::string_view text) {
 /// words can contain anything, so the other fields are searched from the end.
 std::vector<ExecCommand> commands_of(const UnitProperties& unit, std::string_view key) {
   std::vector<ExecCommand> commands;
-  const std::string text = value_of(unit, key);
+  const std::string text = property_of(unit, key);
   for (const std::string_view line : config::split_lines(text)) {
     if (line.empty()) continue;
     const std::size_t end = std::min(line.rfind(" ; ignore_errors="), line.size());
@@ -109,20 +109,20 @@ std::vector<ExecCommand> commands_of(const UnitProperties& unit, std::string_vie
 }
 
 bool is_oneshot(const UnitProperties& unit) {
-  return value_of(unit, "Type") == "oneshot" || value_of(unit, "RemainAfterExit") == "yes";
+  return property_of(unit, "Type") == "oneshot" || property_of(unit, "RemainAfterExit") == "yes";
 }
 
 std::string control_group_of(const UnitProperties& unit) {
   const auto version = [] {
     // The output is a number such as "257.8-1", which some distributions prefix with "v".
     const std::string text =
-        systemctl("show --value --property=Version", startup_seconds_max).output;
+        systemctl("show --value --property=Version", startup_timeout_seconds).output;
     return static_cast<int>(leading_number(text.substr(text.starts_with('v') ? 1 : 0)));
   };
-  return os::Cgroup::for_unit(value_of(unit, "Slice"), value_of(unit, "Id"), version).path();
+  return os::Cgroup::for_unit(property_of(unit, "Slice"), property_of(unit, "Id"), version).path();
 }
 
-std::string unit_of_group(std::string_view path) {
+std::string unit_of_cgroup(std::string_view path) {
   path.remove_prefix(path.rfind('/') + 1);
   return std::string{path.substr(path.starts_with('_') ? 1 : 0)};
 }
@@ -131,7 +131,7 @@ std::string unit_of_group(std::string_view path) {
 bool is_in_unit(const std::string& groups, const std::string& id) {
   return std::ranges::any_of(config::split_lines(groups), [&id](const std::filesystem::path& line) {
     return std::ranges::any_of(
-        line, [&id](const auto& part) { return unit_of_group(part.native()) == id; });
+        line, [&id](const auto& part) { return unit_of_cgroup(part.native()) == id; });
   });
 }
 
@@ -153,7 +153,7 @@ std::optional<UnitProperties> query_own_unit(int attempts) {
   for (const std::string_view line : config::split_lines(groups)) {
     if (!line.starts_with("0::")) continue;
     for (const auto& part : std::filesystem::path{line}) {
-      if (part.extension() == ".service") id = unit_of_group(part.native());
+      if (part.extension() == ".service") id = unit_of_cgroup(part.native());
     }
   }
   std::optional<UnitProperties> unit;
@@ -181,7 +181,7 @@ bool has_restart_job(const UnitProperties& unit) {
   if (!unit.contains("Job")) return false;
   std::istringstream jobs{systemctl("list-jobs --no-legend --full").output};
   for (std::string number, id, type, state; jobs >> number >> id >> type >> state;) {
-    if (number == value_of(unit, "Job")) return type == "restart";
+    if (number == property_of(unit, "Job")) return type == "restart";
   }
   return false;
 }
@@ -200,7 +200,7 @@ std::vector<UnitProperties> parse_properties(std::string_view output) {
     } else if (line.empty()) {
       // Other values can contain line breaks too, but they are all printed before ActiveState.
       if (all.back().contains("ActiveState")) all.emplace_back();
-    } else if (const auto property = config::key_and_value(line)) {
+    } else if (const auto property = config::split_key_value(line)) {
       std::string& value = all.back()[property->first];
       value += (value.empty() ? "" : "\n") + property->second;
       if (starts_command(property->second)) open_command = &value;
@@ -224,7 +224,7 @@ std::optional<std::vector<UnitProperties>> query_units(const std::vector<std::st
 
 std::optional<std::vector<UnitProperties>> query_units_at_startup(
     const std::vector<std::string>& units) {
-  return query_units(units, startup_seconds_max);
+  return query_units(units, startup_timeout_seconds);
 }
 
 }  // namespace duckduckgoose::systemd

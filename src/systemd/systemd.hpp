@@ -24,10 +24,10 @@ inline constexpr Duration unit_backoff_max = std::chrono::seconds{1};
 inline constexpr Duration oneshot_backoff_max = unit_backoff_max / 4;
 
 /// How long to wait for a response from systemd when a failover might depend on it.
-inline constexpr int reply_seconds_max = 3;
+inline constexpr int reply_timeout_seconds = 3;
 /// How long a runner waits for systemd at startup. systemd does not respond during a reload, and
 /// runners that start together each request one.
-inline constexpr int startup_seconds_max = 60;
+inline constexpr int startup_timeout_seconds = 60;
 
 /// The result of one run of systemctl.
 struct SystemctlResult {
@@ -37,13 +37,14 @@ struct SystemctlResult {
 };
 /// Runs systemctl for at most `seconds`. A shell parses `args`, so the caller must quote them.
 /// More than 16 MiB of output is treated as a failure.
-[[nodiscard]] SystemctlResult systemctl(const std::string& args, int seconds = reply_seconds_max);
+[[nodiscard]] SystemctlResult systemctl(const std::string& args,
+                                        int seconds = reply_timeout_seconds);
 
 /// Parses the output of `systemctl show`, in which an empty line separates one unit from the next.
 [[nodiscard]] std::vector<UnitProperties> parse_properties(std::string_view output);
 
 /// The value of one property. Empty: the unit has no such property.
-[[nodiscard]] std::string value_of(const UnitProperties& unit, std::string_view key);
+[[nodiscard]] std::string property_of(const UnitProperties& unit, std::string_view key);
 /// All items in the list-valued properties `keys`, such as "Wants".
 [[nodiscard]] std::vector<std::string> list_items(const UnitProperties& unit,
                                                   std::initializer_list<std::string_view> keys);
@@ -67,7 +68,7 @@ struct ExecCommand {
 /// The path of the control group in which systemd starts the unit. Might call systemd.
 [[nodiscard]] std::string control_group_of(const UnitProperties& unit);
 /// The ID of the unit whose control group has this path.
-[[nodiscard]] std::string unit_of_group(std::string_view path);
+[[nodiscard]] std::string unit_of_cgroup(std::string_view path);
 /// True if `groups`, the contents of /proc/PID/cgroup, put that process in the unit `id`.
 [[nodiscard]] bool is_in_unit(const std::string& groups, const std::string& id);
 /// True if this process is in the control group of the unit `id`, such as "nginx.service".
@@ -89,12 +90,12 @@ bool queue_job(const std::string& job, const std::string& unit);
 
 /// Fetches a unit's properties. None: systemd is not responding.
 [[nodiscard]] std::optional<UnitProperties> query_unit(const std::string& unit,
-                                                       int seconds = reply_seconds_max);
+                                                       int seconds = reply_timeout_seconds);
 /// Fetches the properties of several units in one call, and returns one item per unit. None:
 /// systemd is not responding.
 [[nodiscard]] std::optional<std::vector<UnitProperties>> query_units(
-    const std::vector<std::string>& units, int seconds = reply_seconds_max);
-/// Like query_units(), but waits for up to `startup_seconds_max`.
+    const std::vector<std::string>& units, int seconds = reply_timeout_seconds);
+/// Like query_units(), but waits for up to `startup_timeout_seconds`.
 [[nodiscard]] std::optional<std::vector<UnitProperties>> query_units_at_startup(
     const std::vector<std::string>& units);
 

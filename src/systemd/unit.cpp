@@ -39,8 +39,8 @@ std::string chosen(const UnitProperties& unit, std::string_view key, auto is_wan
 }
 
 /// Says why a unit without a process of its own cannot be used. Empty: it can be used.
-std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
-  const std::string id = value_of(unit, "Id");
+std::string why_no_oneshot(const UnitProperties& unit, bool has_takeover_delay) {
+  const std::string id = property_of(unit, "Id");
   const std::string stem = id.substr(0, id.size() - service.size()) + "@";
   const std::string parts =
       chosen(unit, "ConsistsOf", [&stem](const auto& it) { return it.starts_with(stem); });
@@ -48,7 +48,7 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
     return id + " has no long-running process of its own; use one of its instances, such as UNIT=" +
            parts.substr(0, parts.find(' '));
   }
-  if (value_of(unit, "RemainAfterExit") != "yes") {
+  if (property_of(unit, "RemainAfterExit") != "yes") {
     return id +
            " has no long-running process to supervise; if it starts something external, such as a "
            "container, add RemainAfterExit=yes and an ExecStop=; if it is a one-off job, set "
@@ -60,7 +60,7 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
            " has no long-running process and no ExecStop=, so whatever it starts cannot be "
            "stopped; add an ExecStop=, or use CMD= with a program that keeps running";
   }
-  if (has_delay) return {};
+  if (has_takeover_delay) return {};
   return id +
          " has no long-running process, so failover must wait for its ExecStop= to finish; set "
          "DUCK_TAKEOVER_DELAY (--takeover-delay) to more than the time the unit takes to start and "
@@ -69,7 +69,7 @@ std::string why_no_oneshot(const UnitProperties& unit, bool has_delay) {
 
 bool is_after(const UnitProperties& unit, const UnitProperties& other) {
   const auto earlier = list_items(unit, {"After"});
-  return std::ranges::find(earlier, value_of(other, "Id")) != earlier.end();
+  return std::ranges::find(earlier, property_of(other, "Id")) != earlier.end();
 }
 
 /// False if the service files might be newer than the drop-in files that systemd has read.
@@ -80,20 +80,20 @@ bool are_guarded_in_order(std::span<const UnitProperties> units, const std::stri
     if (has_recorder(units[i]) != is_oneshot(units[i])) return false;
     if (i > 0 && !is_after(units[i], units[i - 1])) return false;
   }
-  return why_not_in_order(units).empty();
+  return why_order_is_invalid(units).empty();
 }
 
 /// Explains why the unit is not guarded by this service alone. Empty: it is.
 std::string why_not_guarded(const UnitProperties& unit, const std::string& name) {
   if (std::ranges::count(owning_services(unit), name) > 0) {
-    const std::string why = why_shared(unit, name, startup_seconds_max);
+    const std::string why = why_unit_is_shared(unit, name, startup_timeout_seconds);
     return why.empty() ? why_drop_in_is_overridden(unit) : why;
   }
   return fmt::format(
       "{} could start on machines where service {} is not active, because its generated drop-in is "
       "missing; make sure that /etc/systemd/system-generators/duckduckgoose is a symlink to {}, "
       "then look for generator errors with `journalctl -b -g duckduckgoose`",
-      value_of(unit, "Id"), name, config::executable_path());
+      property_of(unit, "Id"), name, config::executable_path());
 }
 
 /// Removes drop-ins left by an earlier --unit, because they would shadow the generated ones. True:
@@ -112,10 +112,10 @@ bool remove_runtime_drop_ins(const UnitRequest& request) {
 /// lost its ExecStop=. Such a unit is accepted, because rejecting it would make the runner exit,
 /// which would lift the block.
 std::optional<Unit> unstoppable_unit(const UnitProperties& unit, const std::string& name) {
-  const std::string id = value_of(unit, "Id");
+  const std::string id = property_of(unit, "Id");
   if (has_stop_command(unit) || OneshotMarker{name, id}.read() == OneshotState::stopped)
     return std::nullopt;
-  if (value_of(unit, "LoadState") == "loaded" && !is_oneshot(unit)) return std::nullopt;
+  if (property_of(unit, "LoadState") == "loaded" && !is_oneshot(unit)) return std::nullopt;
   const auto recorded = recorded_units(name);
   const auto found = std::ranges::find(recorded, id, &Unit::name);
   return found == recorded.end() ? std::nullopt : std::optional{*found};
@@ -127,7 +127,7 @@ config::Expected<void> make_markers(const UnitRequest& request,
                                     std::span<const UnitProperties> states) {
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (unstoppable_unit(states[i], request.name)) continue;
-    const OneshotMarker marker{request.name, value_of(states[i], "Id")};
+    const OneshotMarker marker{request.name, property_of(states[i], "Id")};
     for (const OneshotMarker& it : {marker, OneshotMarker{request.name, request.units[i]}}) {
       // The unit's type might have changed.
       const auto done = is_oneshot(states[i]) ? it.create() : it.remove();
@@ -151,14 +151,14 @@ config::Expected<void> check_cgroup_kill(const UnitRequest& request, int mode) {
 
 /// Fetches the units' properties, and rejects any unit that the service cannot run.
 config::Expected<std::vector<UnitProperties>> usable_units(
-    const UnitRequest& request, const decltype(config::Machine::units)& query) {
+    const UnitRequest& request, const decltype(config::MachineAccess::query_units)& query) {
   const std::string& source = request.source;
   auto found = query(request.units);
   if (!found)
     return config::refuse(exit_code::try_again, "systemd is not responding to `systemctl show`");
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
-    const std::string why_not = why_unit_is_unusable(it, request.has_delay);
+    const std::string why_not = why_unit_is_unusable(it, request.has_takeover_delay);
     if (!why_not.empty())
       return config::refuse(exit_code::configuration, "{}: {}", source, why_not);
     const auto others = drop_in_paths(it);
@@ -167,7 +167,7 @@ config::Expected<std::vector<UnitProperties>> usable_units(
         !others.back().ends_with(drop_in_name(request.name))) {
       return config::refuse(exit_code::configuration,
                             "{}: {} already belongs to another service ({})", source,
-                            value_of(it, "Id"), joined(others));
+                            property_of(it, "Id"), joined(others));
     }
   }
   return *std::move(found);
@@ -175,7 +175,8 @@ config::Expected<std::vector<UnitProperties>> usable_units(
 
 /// The services that will guard the unit after the next reload: those whose files list it, and
 /// those that claimed it with --unit.
-std::set<std::string> services_that_name(UnitProperties unit, const config::Machine& machine) {
+std::set<std::string> services_that_name(UnitProperties unit,
+                                         const config::MachineAccess& machine) {
   std::set<std::string> services;
   const auto aliases = list_items(unit, {"Id", "Names"});
   for (const auto& [name, text] : machine.service_files()) {
@@ -191,14 +192,15 @@ std::set<std::string> services_that_name(UnitProperties unit, const config::Mach
 
 }  // namespace
 
-std::string Unit::group_argument() const {
-  return is_oneshot ? std::string{oneshot_prefix} + group : group;
+std::string Unit::cgroup_argument() const {
+  return is_oneshot ? std::string{oneshot_prefix} + cgroup : cgroup;
 }
 
-Unit Unit::from_arguments(std::string name, std::string_view group_argument) {
-  const bool has_prefix = group_argument.starts_with(oneshot_prefix);
-  if (has_prefix) group_argument.remove_prefix(oneshot_prefix.size());
-  return {.name = std::move(name), .group = std::string{group_argument}, .is_oneshot = has_prefix};
+Unit Unit::from_arguments(std::string name, std::string_view cgroup_argument) {
+  const bool has_prefix = cgroup_argument.starts_with(oneshot_prefix);
+  if (has_prefix) cgroup_argument.remove_prefix(oneshot_prefix.size());
+  return {
+      .name = std::move(name), .cgroup = std::string{cgroup_argument}, .is_oneshot = has_prefix};
 }
 
 std::vector<std::string> names_of(std::span<const Unit> units) {
@@ -222,9 +224,9 @@ Duration parse_stop_timeout(const std::string& text) {
   return std::min(sum, stop_timeout_max);
 }
 
-std::string why_unit_is_unusable(const UnitProperties& unit, bool has_delay) {
-  const std::string id = value_of(unit, "Id");
-  const std::string state = value_of(unit, "LoadState");
+std::string why_unit_is_unusable(const UnitProperties& unit, bool has_takeover_delay) {
+  const std::string id = property_of(unit, "Id");
+  const std::string state = property_of(unit, "LoadState");
   if (state == "not-found") {
     return "systemd unit " + id +
            " not found; run `systemctl list-units --all` to check the name; if it is a user "
@@ -232,9 +234,9 @@ std::string why_unit_is_unusable(const UnitProperties& unit, bool has_delay) {
   }
   if (state != "loaded") return id + " is " + state + "; see `systemctl status " + id + "`";
   if (is_oneshot(unit)) {
-    if (std::string why = why_no_oneshot(unit, has_delay); !why.empty()) return why;
+    if (std::string why = why_no_oneshot(unit, has_takeover_delay); !why.empty()) return why;
   }
-  const std::string starter = value_of(unit, "TriggeredBy");
+  const std::string starter = property_of(unit, "TriggeredBy");
   const auto needed = list_items(unit, {"Requires", "BindsTo"});
   for (const std::string& it : list_items(unit, {"TriggeredBy"})) {
     if (std::ranges::find(needed, it) == needed.end()) continue;
@@ -253,11 +255,11 @@ std::string why_unit_is_unusable(const UnitProperties& unit, bool has_delay) {
   return why_sandbox_blocks_guard(unit, config::executable_path());
 }
 
-std::string why_not_in_order(std::span<const UnitProperties> units) {
+std::string why_order_is_invalid(std::span<const UnitProperties> units) {
   for (std::size_t i = 0; i < units.size(); ++i) {
-    const std::string id = value_of(units[i], "Id");
+    const std::string id = property_of(units[i], "Id");
     for (const UnitProperties& later : units.subspan(i + 1)) {
-      const std::string other = value_of(later, "Id");
+      const std::string other = property_of(later, "Id");
       if (other == id) return id + " is listed twice under different names; remove one";
       if (is_after(units[i], later)) {
         return fmt::format(
@@ -271,16 +273,16 @@ std::string why_not_in_order(std::span<const UnitProperties> units) {
 }
 
 config::Expected<std::vector<UnitProperties>> check_units(const UnitRequest& request,
-                                                          const config::Machine& machine) {
+                                                          const config::MachineAccess& machine) {
   if (auto can = check_cgroup_kill(request, F_OK); !can) return std::unexpected(can.error());
-  auto found = usable_units(request, machine.units);
+  auto found = usable_units(request, machine.query_units);
   if (!found) return found;
-  if (const std::string why = why_not_in_order(with_native_order(*found)); !why.empty()) {
+  if (const std::string why = why_order_is_invalid(with_native_order(*found)); !why.empty()) {
     return config::refuse(exit_code::configuration, "{}: {}", request.source, why);
   }
   for (const UnitProperties& it : *found) {
     if (unstoppable_unit(it, request.name)) continue;
-    const bool is_current = has_drop_in(it) && value_of(it, "NeedDaemonReload") == "no";
+    const bool is_current = has_drop_in(it) && property_of(it, "NeedDaemonReload") == "no";
     if (const std::string why = why_guard_is_inactive(it); is_current && !why.empty()) {
       return config::refuse(exit_code::configuration, why);
     }
@@ -298,7 +300,7 @@ config::Expected<std::vector<UnitProperties>> check_units(const UnitRequest& req
 config::Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
   const std::string& name = request.name;
   if (auto can = check_cgroup_kill(request, W_OK); !can) return std::unexpected(can.error());
-  config::Expected<std::vector<UnitProperties>> found = request.states;
+  config::Expected<std::vector<UnitProperties>> found = request.properties;
   bool must_reload = request.is_from_option || remove_runtime_drop_ins(request);
   // The first reload might pick up an edit that changes a unit's type, and so its drop-in file.
   for (int reloads = 0;; ++reloads) {
@@ -309,12 +311,12 @@ config::Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
         !write_drop_ins(runtime_units, name, request.units, "run --name " + name + " --unit")) {
       return config::refuse(exit_code::disk, {});
     }
-    static_cast<void>(systemctl("daemon-reload", startup_seconds_max));
+    static_cast<void>(systemctl("daemon-reload", startup_timeout_seconds));
     const auto before = std::exchange(found, usable_units(request, query_units_at_startup));
     if (!found) return std::unexpected(found.error());
     must_reload = !std::ranges::equal(*before, *found, {}, is_oneshot, is_oneshot);
   }
-  if (const std::string why_not = why_not_in_order(*found); !why_not.empty()) {
+  if (const std::string why_not = why_order_is_invalid(*found); !why_not.empty()) {
     return config::refuse(exit_code::configuration, "{}: {}", request.source, why_not);
   }
   std::vector<Unit> units;
@@ -326,9 +328,9 @@ config::Expected<std::vector<Unit>> guard_units(const UnitRequest& request) {
     const std::string why_not = why_not_guarded(it, name);
     if (!why_not.empty()) return config::refuse(exit_code::configuration, why_not);
     units.push_back({.name = request.units[units.size()],
-                     .group = control_group_of(it),
+                     .cgroup = control_group_of(it),
                      .is_oneshot = is_oneshot(it),
-                     .stop_timeout = parse_stop_timeout(value_of(it, "TimeoutStopUSec")),
+                     .stop_timeout = parse_stop_timeout(property_of(it, "TimeoutStopUSec")),
                      .services = owning_services(it)});
   }
   return units;

@@ -30,7 +30,7 @@ constexpr auto job_words =
 std::string name_for_systemd(const Unit& unit) { return unit.is_oneshot ? unit.id() : unit.name; }
 
 pid_t control_process_of(const UnitProperties& unit) {
-  return static_cast<pid_t>(leading_number(value_of(unit, "ControlPID")));
+  return static_cast<pid_t>(leading_number(property_of(unit, "ControlPID")));
 }
 
 /// systemd gives each command its own session, but a program such as su(1) opens another one.
@@ -42,14 +42,14 @@ bool belongs_to(pid_t process, pid_t command) {
 }
 
 void update_record(const OneshotMarker& marker, const Unit& unit, UnitReport& report) {
-  report.record = marker.read();
+  report.oneshot_state = marker.read();
   if (must_reset_failure(report)) {
     static_cast<void>(systemctl("reset-failed " + config::shell_quote(unit.id())));
   }
-  const OneshotState next = next_record(report);
-  if (next == report.record) return;
+  const OneshotState next = next_oneshot_state(report);
+  if (next == report.oneshot_state) return;
   marker.write(next);
-  report.earlier_record = report.record = next;
+  report.prior_oneshot_state = report.oneshot_state = next;
 }
 
 /// Why a oneshot unit's work might still be running although the unit has stopped.
@@ -60,21 +60,21 @@ std::string why_work_remains(const std::string& name, const Unit& unit, const Po
         unit.name, cause, fix);
   };
   const std::string word = config::shell_quote(unit.id());
-  if (polled.report.record == OneshotState::in_doubt) {
-    const std::string file = config::shell_quote(OneshotMarker{name, unit.id()}.doubt_file());
+  if (polled.report.oneshot_state == OneshotState::in_doubt) {
+    const std::string file = config::shell_quote(OneshotMarker{name, unit.id()}.doubt_file_path());
     return advice("has not run its ExecStop= successfully", "run `rm " + file + "`");
   }
   if (polled.report.has_stop_command) {
     return advice("failed", "run `systemctl reset-failed " + word + "`");
   }
   const UnitProperties& state = polled.properties;
-  if (value_of(state, "LoadState") != "masked") {
+  if (property_of(state, "LoadState") != "masked") {
     return advice("no longer has an ExecStop=",
                   "restore the unit file and run `systemctl daemon-reload`");
   }
-  const bool is_runtime = value_of(state, "UnitFileState") == "masked-runtime";
+  const bool is_runtime = property_of(state, "UnitFileState") == "masked-runtime";
   // If the unit is an instance of a template, the template might be what is masked.
-  const std::string file = std::filesystem::path{value_of(state, "FragmentPath")}.filename();
+  const std::string file = std::filesystem::path{property_of(state, "FragmentPath")}.filename();
   return advice("is masked and its ExecStop= did not run",
                 fmt::format("run `systemctl unmask {}{}`", is_runtime ? "--runtime " : "",
                             file.ends_with("@.service") ? config::shell_quote(file) : word));
@@ -87,28 +87,28 @@ std::optional<std::vector<PolledUnit>> poll_units(const std::string& name,
   std::vector<std::string> names;
   std::vector<PolledUnit> all;
   for (const Unit& it : units) {
-    const auto group = os::Cgroup::at(it.group);
+    const auto cgroup = os::Cgroup::at(it.cgroup);
     names.push_back(name_for_systemd(it));
     all.push_back({.properties = {},
-                   .report = {.has_processes = !group.is_empty(),
-                              .earlier_record = OneshotMarker{name, it.id()}.read()},
-                   .processes = group.processes()});
+                   .report = {.has_processes = !cgroup.is_empty(),
+                              .prior_oneshot_state = OneshotMarker{name, it.id()}.read()},
+                   .processes = cgroup.processes()});
   }
   auto states = query_units(names);
   if (!states) return std::nullopt;
   const auto uptime =
       std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
   for (std::size_t i = 0; i < units.size(); ++i) {
-    const auto group = os::Cgroup::at(units[i].group);
+    const auto cgroup = os::Cgroup::at(units[i].cgroup);
     auto& [properties, report, processes] = all[i];
     properties = std::move((*states)[i]);
     const UnitReport before = std::exchange(report, report_of(properties, uptime));
-    report.has_processes = before.has_processes || !group.is_empty();
+    report.has_processes = before.has_processes || !cgroup.is_empty();
     const auto is_command = [id = control_process_of(properties)](pid_t it) { return it == id; };
     report.has_only_cleanup =
-        report.is(UnitPhase::cleaning_up) && std::ranges::all_of(group.processes(), is_command);
+        report.is(UnitPhase::cleaning_up) && std::ranges::all_of(cgroup.processes(), is_command);
     if (!units[i].is_oneshot) continue;
-    report.earlier_record = before.earlier_record;
+    report.prior_oneshot_state = before.prior_oneshot_state;
     update_record(OneshotMarker{name, units[i].id()}, units[i], report);
   }
   return all;
@@ -119,21 +119,21 @@ bool perform(UnitJob job, const Unit& unit) {
          queue_job(job_words.at(std::to_underlying(job)), name_for_systemd(unit));
 }
 
-void perform(GroupAction action, const Unit& unit, const PolledUnit& polled) {
-  const auto group = os::Cgroup::at(unit.group);
+void perform(CgroupAction action, const Unit& unit, const PolledUnit& polled) {
+  const auto cgroup = os::Cgroup::at(unit.cgroup);
   switch (action) {
-    case GroupAction::none:
+    case CgroupAction::none:
       return;
-    case GroupAction::freeze:
-      if (os::read_pseudo_file(unit.group + "/cgroup.freeze").starts_with('1')) return;
+    case CgroupAction::freeze:
+      if (os::read_pseudo_file(unit.cgroup + "/cgroup.freeze").starts_with('1')) return;
       [[fallthrough]];
-    case GroupAction::freeze_and_kill:
-      return static_cast<void>(group.freeze_and_kill());
-    case GroupAction::thaw:
-      return group.thaw();
-    case GroupAction::kill:
-      return group.kill();
-    case GroupAction::kill_leftovers:
+    case CgroupAction::freeze_and_kill:
+      return static_cast<void>(cgroup.freeze_and_kill());
+    case CgroupAction::thaw:
+      return cgroup.thaw();
+    case CgroupAction::kill:
+      return cgroup.kill();
+    case CgroupAction::kill_leftovers:
       for (const pid_t it : polled.processes) {
         const Descriptor process = os::open_process(it);
         if (process.is_open() && !belongs_to(it, control_process_of(polled.properties)))
@@ -142,9 +142,9 @@ void perform(GroupAction action, const Unit& unit, const PolledUnit& polled) {
   }
 }
 
-void check(std::span<const Transition> transitions) {
+void report_bad_transitions(std::span<const Transition> transitions) {
   for (const Transition& it : transitions) {
-    if (it.is_listed) continue;
+    if (it.is_allowed) continue;
     config::print_error(fmt::format("{} changed from {} to {} unexpectedly; please report this bug",
                                     it.machine, it.from, it.to));
   }
@@ -155,9 +155,10 @@ StopStep step_stop(const std::string& name, const Unit& unit, UnitStop& stop) {
   const PolledUnit polled = all ? all->front() : PolledUnit{};
   StopStep step{.effects = stop.step(os::now(), all ? std::optional{polled.report} : std::nullopt),
                 .is_unresponsive = !all};
-  check(step.effects.transitions);
-  if (step.effects.job == UnitJob::refused_start) TurnLog{name}.add(TurnLog::repeated, unit.name);
-  perform(step.effects.group, unit, polled);
+  report_bad_transitions(step.effects.transitions);
+  if (step.effects.job == UnitJob::refused_start)
+    TurnLog{name}.add(TurnLog::cleanup_repeated, unit.name);
+  perform(step.effects.cgroup_action, unit, polled);
   perform(step.effects.job, unit);
   if (stop.is_confirmed()) return step;
   const bool is_blocked =

@@ -31,9 +31,9 @@ struct PolledUnit {
 
 /// Queues the job, if there is one. False: systemd refused it, and the reason was printed.
 bool perform(UnitJob job, const Unit& unit);
-void perform(GroupAction action, const Unit& unit, const PolledUnit& polled = {});
+void perform(CgroupAction action, const Unit& unit, const PolledUnit& polled = {});
 /// Prints any transition that its state table does not allow.
-void check(std::span<const Transition> transitions);
+void report_bad_transitions(std::span<const Transition> transitions);
 
 /// The result of step_stop().
 struct StopStep {

@@ -12,7 +12,7 @@
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/run_directory.hpp"
-#include "systemd/stop_times.hpp"
+#include "systemd/stop_budget.hpp"
 #include "systemd/turn_log.hpp"
 #include "systemd/unit_commands.hpp"
 #include "systemd/unit_driver.hpp"
@@ -37,8 +37,8 @@ StopStep stop_unit(const std::string& name, const Unit& unit, const StopPlan& pl
     if (stop.is_over()) return step;
     // The keeper might kill this process before the stop is over.
     if (unit.is_oneshot && backoff == unit_backoff_min) publish(name, step.why_unconfirmed);
-    if (step.effects.group == GroupAction::thaw) {
-      os::Cgroup::at(unit.group).await_empty(unit_backoff_max);
+    if (step.effects.cgroup_action == CgroupAction::thaw) {
+      os::Cgroup::at(unit.cgroup).await_empty(unit_backoff_max);
     }
     const Instant now = os::now();
     std::this_thread::sleep_for(std::min(now + backoff, stop.wake_at(now)) - now);
@@ -49,14 +49,15 @@ StopStep stop_unit(const std::string& name, const Unit& unit, const StopPlan& pl
 /// Stops the units in reverse order, and returns the exit code. `had_turn`: the runner had started
 /// the units, and the guard now refuses all starts. `gives_up`: stop waiting when the time is up.
 int stop_units(const std::string& name, std::span<const Unit> units, bool had_turn, bool gives_up) {
-  const StopTimes times{name};
+  const StopBudget times{name};
   const auto stopped_last = std::ranges::find_if(units, &Unit::is_oneshot);
-  const auto deadlines = stopped_last == units.end() ? StopTimes::Deadlines{} : times.begin();
+  const auto deadlines =
+      stopped_last == units.end() ? StopBudget::Deadlines{} : times.start_clock();
   std::string why_unconfirmed;
   int exit_code = exit_code::success;
   for (const Unit& it : units | std::views::reverse) {
     if (!it.is_oneshot) {
-      const bool can_repeat = had_turn && !TurnLog{name}.has(TurnLog::repeated, it.name);
+      const bool can_repeat = had_turn && !TurnLog{name}.has(TurnLog::cleanup_repeated, it.name);
       const StopPlan plan{.method = StopPlan::Method::kill, .can_repeat_cleanup = can_repeat};
       if (stop_unit(name, it, plan).is_unresponsive && exit_code == exit_code::success) {
         exit_code = report_unresponsive_systemd();
@@ -65,11 +66,11 @@ int stop_units(const std::string& name, std::span<const Unit> units, bool had_tu
     }
     const StopPlan plan{
         .method = StopPlan::Method::graceful_oneshot,
-        .start_wait = times.start_wait(),
-        .hurry_at = deadlines.next_unit,
-        .kill_leftovers_at = &it == &*stopped_last ? deadlines.kill : deadlines.next_unit,
-        .kill_at = had_turn ? deadlines.kill : Instant::max(),
-        .give_up_at = gives_up ? deadlines.kill : Instant::max()};
+        .start_wait_max = times.start_wait_max(),
+        .hurry_at = deadlines.next_unit_at,
+        .kill_leftovers_at = &it == &*stopped_last ? deadlines.kill_at : deadlines.next_unit_at,
+        .kill_at = had_turn ? deadlines.kill_at : Instant::max(),
+        .give_up_at = gives_up ? deadlines.kill_at : Instant::max()};
     if (std::string why = stop_unit(name, it, plan).why_unconfirmed; !why.empty()) {
       config::print_error(why);
       why_unconfirmed = std::move(why);
@@ -83,12 +84,12 @@ int stop_units(const std::string& name, std::span<const Unit> units, bool had_tu
 }  // namespace
 
 int terminate_units(const std::string& name, std::span<const Unit> units) {
-  const std::string started_file = os::RunDirectory{name}.path(os::RunDirectory::started);
+  const std::string started_file = os::RunDirectory{name}.path(os::RunDirectory::started_file);
   const Descriptor started{open(started_file.c_str(), O_RDONLY | O_CLOEXEC)};
   const bool had_turn = started.is_open() && flock(started.get(), LOCK_EX) == 0;
   // Kill them all first, because waiting for each one can take a long time.
   for (const Unit& it : units | std::views::reverse) {
-    if (!it.is_oneshot) perform(GroupAction::freeze, it);
+    if (!it.is_oneshot) perform(CgroupAction::freeze, it);
   }
   const int exit_code = stop_units(name, units, had_turn, false);
   if (exit_code == exit_code::success) TurnLog{name}.end();
@@ -104,7 +105,7 @@ void terminate_abandoned_units(const std::string& name) {
     if (it.is_oneshot) {
       oneshots.insert(oneshots.begin(), it);
     } else {
-      perform(GroupAction::freeze_and_kill, it);
+      perform(CgroupAction::freeze_and_kill, it);
     }
   }
   if (!oneshots.empty()) static_cast<void>(stop_units(name, oneshots, true, true));

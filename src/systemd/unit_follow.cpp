@@ -16,7 +16,7 @@
 #include "os/run_directory.hpp"
 #include "runner/active_socket.hpp"
 #include "systemd/drop_in.hpp"
-#include "systemd/stop_times.hpp"
+#include "systemd/stop_budget.hpp"
 #include "systemd/turn_log.hpp"
 #include "systemd/unit_commands.hpp"
 #include "systemd/unit_driver.hpp"
@@ -33,18 +33,18 @@ constexpr Duration oneshot_poll_interval = 2s;
 
 volatile std::sig_atomic_t has_sigterm = 0;
 
-std::vector<StopPlan> plans_for(std::span<const Unit> units, const StopTimes& times) {
+std::vector<StopPlan> plans_for(std::span<const Unit> units, const StopBudget& times) {
   std::vector<StopPlan> plans;
   for (const Unit& it : units) {
     plans.push_back(
         {.method = it.is_oneshot ? StopPlan::Method::graceful_oneshot : StopPlan::Method::graceful,
-         .start_wait = times.start_wait()});
+         .start_wait_max = times.start_wait_max()});
   }
   return plans;
 }
 
 bool has_lost_main_process(const PolledUnit& unit) {
-  const auto process = static_cast<pid_t>(leading_number(value_of(unit.properties, "MainPID")));
+  const auto process = static_cast<pid_t>(leading_number(property_of(unit.properties, "MainPID")));
   return unit.report.is_active() && process != 0 && !os::is_alive(process);
 }
 
@@ -64,13 +64,15 @@ class UnitFollower {
   int run() {
     // Thaw them all up front, because a unit might pull in a later one.
     for (const Unit& it : units_) {
-      if (!it.is_oneshot) perform(GroupAction::thaw, it);
+      if (!it.is_oneshot) perform(CgroupAction::thaw, it);
     }
     TurnLog{name_}.begin();
     for (bool can_continue = apply(group_.begin()); can_continue;) {
       if (has_new_sigterm()) {
         backoff_ = unit_backoff_min;
-        if (!apply(group_.leave(has_oneshot() ? times_.begin().next_unit : Instant::max()))) break;
+        if (!apply(
+                group_.leave(has_oneshot() ? times_.start_clock().next_unit_at : Instant::max())))
+          break;
       }
       const bool has_answer = poll();
       if (has_new_sigterm()) continue;  // the signal hits systemctl too
@@ -91,7 +93,7 @@ class UnitFollower {
 
   [[nodiscard]] std::vector<os::Cgroup> populated() const {
     std::vector<os::Cgroup> groups;
-    for (const Unit& it : units_) groups.push_back(os::Cgroup::at(it.group));
+    for (const Unit& it : units_) groups.push_back(os::Cgroup::at(it.cgroup));
     std::erase_if(groups, [](const os::Cgroup& it) { return it.is_empty(); });
     return groups;
   }
@@ -125,7 +127,7 @@ class UnitFollower {
 
   /// False: systemd refused to stop an ordinary unit, so the keeper will kill it.
   bool apply(const GroupEffects& effects) {
-    check(effects.transitions);
+    report_bad_transitions(effects.transitions);
     for (const auto& [unit, kill] : effects.kills) {
       config::print_error(units_[unit].name +
                           " did not stop in time; killing its leftover processes");
@@ -142,7 +144,7 @@ class UnitFollower {
     const Unit& unit = units_[effects.unit];
     if (perform(effects.job, unit)) return true;
     if (effects.job != UnitJob::start) return unit.is_oneshot;
-    check(group_.on_start_refused(effects.unit).transitions);
+    report_bad_transitions(group_.on_start_refused(effects.unit).transitions);
     return true;
   }
 
@@ -151,7 +153,7 @@ class UnitFollower {
     if (group_.is_stopping() && has_oneshot()) return std::min(backoff, oneshot_backoff_max);
     // wait() cannot watch a unit whose processes have left its group, or arrived after the poll.
     const bool is_watched = std::ranges::all_of(units_, [](const Unit& it) {
-      return it.is_oneshot || !os::Cgroup::at(it.group).is_empty();
+      return it.is_oneshot || !os::Cgroup::at(it.cgroup).is_empty();
     });
     if (!group_.is_running() || !is_watched || populated().size() != populated_.size())
       return backoff;
@@ -180,13 +182,13 @@ class UnitFollower {
   /// polls.
   [[nodiscard]] std::string failure_of(std::size_t unit) const {
     const auto& [state, report, processes] = polled_[unit];
-    const bool has_stopped_cleanly =
-        group_.is_leaving() && units_[unit].is_oneshot && report.record == OneshotState::stopped;
+    const bool has_stopped_cleanly = group_.is_leaving() && units_[unit].is_oneshot &&
+                                     report.oneshot_state == OneshotState::stopped;
     if (!group_.was_start_queued(unit) || has_stopped_cleanly) return {};
-    const std::string result = value_of(state, "Result");
+    const std::string result = property_of(state, "Result");
     if (result != "success") return "failed with result " + result;
     const bool has_passed_all =
-        is_guard_last(state) && TurnLog{name_}.has(TurnLog::permitted, units_[unit].id());
+        is_guard_last(state) && TurnLog{name_}.has(TurnLog::start_permitted, units_[unit].id());
     if (group_.was_seen_started(unit) || has_passed_all || has_sigterm != 0) return {};
     // The directory might not have been mounted yet when the runner checked it.
     if (const std::string why = why_working_directory_blocks_guard(state); !why.empty())
@@ -210,7 +212,7 @@ class UnitFollower {
 
   std::string name_;
   std::span<const Unit> units_;
-  StopTimes times_;
+  StopBudget times_;
   UnitGroup group_;
   std::vector<PolledUnit> polled_;
   std::vector<os::Cgroup> populated_;     ///< The groups that had processes at the last poll.

@@ -33,11 +33,11 @@ GroupEffects UnitGroup::step(Instant now, std::span<const UnitReport> reports) {
     if (observe(now, units_[i], reports[i])) state_.set(State::stopping, out.transitions);
     if (!is_overdue(now, units_[i], reports[i])) continue;
     const bool spares_command = reports[i].is(UnitPhase::cleaning_up);
-    out.kills.emplace_back(i, spares_command ? GroupAction::kill_leftovers : GroupAction::kill);
+    out.kills.emplace_back(i, spares_command ? CgroupAction::kill_leftovers : CgroupAction::kill);
   }
   if (!is_stopping()) {
     start_next(reports, out);
-  } else if (std::ranges::none_of(units_, &Member::might_run)) {
+  } else if (std::ranges::none_of(units_, &Member::might_be_running)) {
     state_.set(State::ended, out.transitions);
   } else {
     stop_next(now, reports, out);
@@ -50,9 +50,9 @@ GroupEffects UnitGroup::leave(Instant next_unit_at) {
   is_leaving_ = true;
   next_unit_at_ = next_unit_at;
   state_.set(State::stopping, out.transitions);
-  for (Member& it : units_) it.stop.hurry_at(next_unit_at);
+  for (Member& it : units_) it.stop.set_hurry_at(next_unit_at);
   for (std::size_t i = units_.size(); i-- > 0;) {
-    if (!units_[i].might_run) continue;
+    if (!units_[i].might_be_running) continue;
     take(units_[i].stop.begin(), i, out);
     break;
   }
@@ -61,7 +61,7 @@ GroupEffects UnitGroup::leave(Instant next_unit_at) {
 
 GroupEffects UnitGroup::on_start_refused(std::size_t unit) {
   GroupEffects out;
-  units_[unit].is_queued = false;
+  units_[unit].was_start_queued = false;
   was_start_refused_ = true;
   state_.set(State::stopping, out.transitions);
   return out;
@@ -70,12 +70,12 @@ GroupEffects UnitGroup::on_start_refused(std::size_t unit) {
 /// If the service stays on this machine, its restart does not wait for leftover processes.
 bool UnitGroup::observe(Instant now, Member& unit, const UnitReport& report) const {
   unit.has_leftovers = unit.is_oneshot && is_leaving_ && report.has_leftovers();
-  unit.might_run = !report.has_ended() || unit.has_leftovers;
+  unit.might_be_running = !report.has_ended() || unit.has_leftovers;
   unit.was_started = unit.was_started || report.has_started();
   const bool is_stuck = !unit.is_oneshot && report.is_stuck_starting();
   unit.stuck_since = is_stuck ? std::optional{unit.stuck_since.value_or(now)} : std::nullopt;
   if (unit.stuck_since && now > *unit.stuck_since + stuck_time_max) return true;
-  return unit.is_queued && report.has_ended();
+  return unit.was_start_queued && report.has_ended();
 }
 
 /// Limits how long systemd can wait for a unit's processes. Without a limit, a unit with
@@ -94,22 +94,22 @@ bool UnitGroup::is_overdue(Instant now, Member& unit, const UnitReport& report) 
 }
 
 void UnitGroup::start(std::size_t unit, GroupEffects& out) {
-  units_[unit].is_queued = units_[unit].might_run = true;
+  units_[unit].was_start_queued = units_[unit].might_be_running = true;
   out.job = UnitJob::start;
   out.unit = unit;
 }
 
 void UnitGroup::start_next(std::span<const UnitReport> reports, GroupEffects& out) {
   std::size_t next = 0;
-  while (next < units_.size() && units_[next].is_queued && reports[next].is_active()) ++next;
+  while (next < units_.size() && units_[next].was_start_queued && reports[next].is_active()) ++next;
   state_.set(next == units_.size() ? State::running : State::starting, out.transitions);
-  if (next < units_.size() && !units_[next].is_queued) start(next, out);
+  if (next < units_.size() && !units_[next].was_start_queued) start(next, out);
 }
 
 void UnitGroup::stop_next(Instant now, std::span<const UnitReport> reports, GroupEffects& out) {
   for (std::size_t i = units_.size(); i-- > 0;) {
     Member& unit = units_[i];
-    const bool holds_up = unit.might_run && !(unit.has_leftovers && now >= next_unit_at_);
+    const bool holds_up = unit.might_be_running && !(unit.has_leftovers && now >= next_unit_at_);
     if (holds_up) return take(unit.stop.step(now, reports[i]), i, out);
   }
 }

@@ -36,7 +36,7 @@ struct GroupEffects {
   UnitJob job = UnitJob::none;
   std::size_t unit = 0;  ///< The index of the unit that the job is for.
   /// The units whose processes must be killed first, each with the kind of kill.
-  std::vector<std::pair<std::size_t, GroupAction>> kills{};
+  std::vector<std::pair<std::size_t, CgroupAction>> kills{};
   std::vector<Transition> transitions{};
 };
 
@@ -66,7 +66,9 @@ class UnitGroup {
   [[nodiscard]] bool has_ended() const { return state_.is(State::ended); }
   [[nodiscard]] bool is_leaving() const { return is_leaving_; }
   [[nodiscard]] bool was_start_refused() const { return was_start_refused_; }
-  [[nodiscard]] bool was_start_queued(std::size_t unit) const { return units_[unit].is_queued; }
+  [[nodiscard]] bool was_start_queued(std::size_t unit) const {
+    return units_[unit].was_start_queued;
+  }
   [[nodiscard]] bool was_seen_started(std::size_t unit) const { return units_[unit].was_started; }
   /// True if the group is waiting for processes that have outlived this unit's ExecStop=.
   [[nodiscard]] bool awaits_leftovers(std::size_t unit) const { return units_[unit].has_leftovers; }
@@ -80,9 +82,9 @@ class UnitGroup {
   struct Member {
     UnitStop stop;
     bool is_oneshot = false;
-    bool is_queued = false;  ///< This group has asked systemd to start the unit.
+    bool was_start_queued = false;  ///< This group has asked systemd to start the unit.
     bool was_started = false;
-    bool might_run = false;
+    bool might_be_running = false;
     bool has_leftovers = false;
     std::optional<Instant> stuck_since{};
     std::optional<Instant> terminating_since{};

@@ -46,7 +46,7 @@ constexpr int recorder_attempts = 5;
 std::optional<bool> may_start(const std::string& name) {
   const os::RunDirectory directory{name};
   const Descriptor started{
-      open(directory.path(os::RunDirectory::started).c_str(), O_RDONLY | O_CLOEXEC)};
+      open(directory.path(os::RunDirectory::started_file).c_str(), O_RDONLY | O_CLOEXEC)};
   const bool is_ending = started.is_open() && flock(started.get(), LOCK_SH | LOCK_NB) != 0;
   if (is_ending) return false;
   if (started.is_open()) flock(started.get(), LOCK_UN);  // `unit end` waits for the lock
@@ -95,7 +95,7 @@ bool does_node_permit_start(const std::string& name) {
 /// failed even if this process is its ExecCondition=.
 int refuse_in(const std::optional<UnitProperties>& unit, bool must_fail) {
   const UnitProperties settings = unit.value_or(UnitProperties{});
-  const auto exit = must_fail ? failing_exit(settings) : refusing_exit(settings);
+  const auto exit = must_fail ? failure_status(settings) : refusal_status(settings);
   if (exit && exit->is_signal) std::raise(exit->number);
   return exit ? exit->number : exit_code::no;
 }
@@ -124,7 +124,7 @@ bool write_drop_in(const std::filesystem::path& path, const std::string& name,
 ///
 /// After a failed ExecStop=, an ordinary refusal of `systemctl restart` would make a oneshot unit
 /// inactive, which counts as stopped although its work continues. The guard fails the unit instead.
-int check_start(const std::string& name) {
+int run_guard(const std::string& name) {
   bool has_answer = false;
   bool might_have_work = false;
   for (const std::string& service : services_to_ask(name)) {
@@ -132,7 +132,7 @@ int check_start(const std::string& name) {
     const auto answer = may_start(service);
     if (answer == true) {
       const auto own = own_unit_in(service);
-      if (own && os::Cgroup::at(own->group).lacks_this_process()) {
+      if (own && os::Cgroup::at(own->cgroup).lacks_this_process()) {
         config::print_error(
             "this unit cannot start because its Slice= has changed, so its runner could not kill "
             "it; restart duckduckgoose@" +
@@ -142,7 +142,7 @@ int check_start(const std::string& name) {
       // Without the record, a start that fails halfway would not block the next machine.
       if (marker && !marker->write(OneshotState::started))
         return refuse_in(query_own_unit(1), true);
-      if (own) TurnLog{service}.add(TurnLog::permitted, own->name);
+      if (own) TurnLog{service}.add(TurnLog::start_permitted, own->name);
       return exit_code::success;
     }
     might_have_work = might_have_work || (marker && marker->read() != OneshotState::stopped);
@@ -166,17 +166,17 @@ int record_stop() {
     for (const OneshotMarker& it : markers) it.write(record);
   };
   const auto unit = query_own_unit(recorder_attempts);
-  const StopProof proof =
-      unit ? judge_stop(*unit) : StopProof{.problem = "systemd is not responding"};
+  const StopVerdict proof =
+      unit ? judge_stop(*unit) : StopVerdict{.problem = "systemd is not responding"};
   if (proof.is_proven) write(OneshotState::stopped);
   if (proof.problem.empty()) return exit_code::success;
   // A skipped start always leaves the unit inactive, which would look like a lifted block.
-  if (unit && value_of(*unit, "Result") == "exec-condition") {
+  if (unit && property_of(*unit, "Result") == "exec-condition") {
     if (!has_passed_guard(*unit)) write(OneshotState::in_doubt);
     return exit_code::success;
   }
   write(OneshotState::started);
-  if (unit && value_of(*unit, "Result") != "success") return exit_code::success;
+  if (unit && property_of(*unit, "Result") != "success") return exit_code::success;
   config::print_error("cannot confirm that this unit has stopped: " + proof.problem);
   return refuse_in(unit, true);
 }
@@ -191,7 +191,7 @@ bool is_runner_listening(const std::string& name) {
 
 bool is_held_by_a_runner(const std::string& id) {
   return std::ranges::any_of(os::RunDirectory::services(), [&id](const std::string& service) {
-    return os::RunDirectory{service}.has(os::RunDirectory::started) &&
+    return os::RunDirectory{service}.has(os::RunDirectory::started_file) &&
            std::ranges::count(recorded_units(service), id, &Unit::name) > 0 &&
            is_runner_listening(service);
   });
@@ -202,7 +202,7 @@ bool is_held_by_a_runner(const std::string& id) {
 bool has_runner(const std::string& name, int seconds) {
   if (os::is_runner_enabled(name) || is_runner_listening(name)) return true;
   const auto runner = query_unit("duckduckgoose@" + name + ".service", seconds);
-  return !runner || value_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
+  return !runner || property_of(*runner, "ActiveState") != "inactive" || runner->contains("Job");
 }
 
 std::string shared_unit_error(const UnitProperties& unit, const std::string& name,
@@ -210,10 +210,10 @@ std::string shared_unit_error(const UnitProperties& unit, const std::string& nam
   return fmt::format(
       "{} belongs to two services, {} and {}, so it could run on two machines at once; disable "
       "the runner of one service, and remove that service's file from {}",
-      value_of(unit, "Id"), name, other, config::names_directory);
+      property_of(unit, "Id"), name, other, config::names_directory);
 }
 
-std::string why_shared(const UnitProperties& unit, const std::string& name, int seconds) {
+std::string why_unit_is_shared(const UnitProperties& unit, const std::string& name, int seconds) {
   const std::vector<std::string> services = owning_services(unit);
   for (const std::string& other : services) {
     if (other == name || !has_runner(other, seconds)) continue;
@@ -221,7 +221,7 @@ std::string why_shared(const UnitProperties& unit, const std::string& name, int 
       return fmt::format(
           "{0} has moved to service {1}, but the runner for {2} still manages it, so it could run "
           "on two machines at once; restart duckduckgoose@{2}",
-          value_of(unit, "Id"), other, name);
+          property_of(unit, "Id"), other, name);
     }
     return shared_unit_error(unit, name, other);
   }
@@ -229,13 +229,13 @@ std::string why_shared(const UnitProperties& unit, const std::string& name, int 
 }
 
 bool write_drop_ins(const std::filesystem::path& directory, const std::string& name,
-                    std::span<const std::string> units, const std::string& origin, bool orders) {
+                    std::span<const std::string> units, const std::string& origin, bool in_order) {
   bool are_written = true;
   for (std::size_t i = 0; i < units.size(); ++i) {
     const auto path = directory / (units[i] + ".d") / drop_in_name(name);
     // A generator cannot ask systemd for the unit's type, so it relies on the runner's marker.
     const std::string text =
-        drop_in_text(config::executable_path(), name, units.first(orders ? i : 0),
+        drop_in_text(config::executable_path(), name, units.first(in_order ? i : 0),
                      OneshotMarker{name, units[i]}.exists());
     const std::string file = fmt::format("# Generated from {}\n{}", origin, text);
     are_written = write_drop_in(path, name, file) && are_written;

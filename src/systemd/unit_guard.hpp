@@ -11,7 +11,7 @@
 namespace duckduckgoose::systemd {
 
 /// The guard: decides whether a unit of the service `name` can start now. Returns the exit code.
-[[nodiscard]] int check_start(const std::string& name);
+[[nodiscard]] int run_guard(const std::string& name);
 /// The recorder: records a successful stop of this process's unit, and fails the unit after any
 /// other stop, so that only an operator can make it inactive. Returns the exit code.
 [[nodiscard]] int record_stop();
@@ -32,15 +32,15 @@ namespace duckduckgoose::systemd {
 
 /// The error message if a service other than `name` also names the unit and has a runner on this
 /// machine. Empty: there is no such service. `seconds` is passed to has_runner().
-[[nodiscard]] std::string why_shared(const UnitProperties& unit, const std::string& name,
-                                     int seconds);
+[[nodiscard]] std::string why_unit_is_shared(const UnitProperties& unit, const std::string& name,
+                                             int seconds);
 
 /// Writes the drop-in file for each of the `units` of `name` into the unit directory `directory`.
-/// `origin` becomes a comment that names their source. If `orders` is set, each unit is ordered
+/// `origin` becomes a comment that names their source. If `in_order` is set, each unit is ordered
 /// after the earlier ones. False: a file could not be written, and the reason was printed.
 [[nodiscard]] bool write_drop_ins(const std::filesystem::path& directory, const std::string& name,
                                   std::span<const std::string> units, const std::string& origin,
-                                  bool orders = true);
+                                  bool in_order = true);
 
 /// The systemd.generator(7): writes a drop-in for each unit in names.d. Returns the exit code.
 [[nodiscard]] int generate_drop_ins(const std::filesystem::path& directory);

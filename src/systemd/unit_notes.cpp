@@ -53,7 +53,7 @@ std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::
     if (!units) return std::nullopt;
     for (const UnitProperties& unit : *units) {
       for (std::string& it : pulled_in_by(unit)) next.push_back(std::move(it));
-      found.emplace(value_of(unit, "Id"), unit);
+      found.emplace(property_of(unit, "Id"), unit);
     }
   }
   return found;
@@ -61,18 +61,18 @@ std::optional<UnitsById> walk_from(std::vector<std::string> next, std::set<std::
 
 /// True if the unit does real work and no service stops it during a failover.
 bool stays_behind(const UnitProperties& unit) {
-  const std::string id = value_of(unit, "Id");
+  const std::string id = property_of(unit, "Id");
   const bool is_passive =
       id.ends_with(".target") || id.ends_with(".slice") || id.ends_with(".device");
-  return !is_passive && value_of(unit, "LoadState") == "loaded" &&
-         value_of(unit, "Perpetual") != "yes" && !has_drop_in(unit);
+  return !is_passive && property_of(unit, "LoadState") == "loaded" &&
+         property_of(unit, "Perpetual") != "yes" && !has_drop_in(unit);
 }
 
 /// Advice on how to keep the unit from starting at boot. `starters` are the boot-time units that
 /// pull it in. Empty: it does not start at boot.
 std::string how_to_disable(const UnitProperties& unit, const std::vector<std::string>& starters) {
-  const std::string id = value_of(unit, "Id");
-  const std::string state = value_of(unit, "UnitFileState");
+  const std::string id = property_of(unit, "Id");
+  const std::string state = property_of(unit, "UnitFileState");
   if (state == "enabled" || (state == "generated" && !starters.empty())) {
     return "is enabled; run `systemctl disable --now " + config::shell_quote(id) + "`";
   }
@@ -87,29 +87,29 @@ std::string how_to_disable(const UnitProperties& unit, const std::vector<std::st
     return fmt::format(
         "is enabled for {} by a symlink in /run/systemd; run `systemctl disable --runtime --now "
         "{}`, or disable the generator that creates the symlink",
-        config::short_list(list_items(unit, {"WantedBy", "RequiredBy"}), named_units_max),
+        config::abbreviate_list(list_items(unit, {"WantedBy", "RequiredBy"}), named_units_max),
         config::shell_quote(id));
   }
   if (starters.empty()) return {};
-  return "is started at boot by " + config::short_list(starters, named_units_max) +
+  return "is started at boot by " + config::abbreviate_list(starters, named_units_max) +
          "; remove that dependency";
 }
 
 /// A warning if the unit's work might keep running after the service has left this machine. Empty:
 /// no such work was found.
 std::string note_on_work(const Unit& unit, const UnitProperties& state) {
-  const bool is_init_script =
-      value_of(state, "Type") == "forking" || value_of(state, "ExecStart").contains("/init.d/");
+  const bool is_init_script = property_of(state, "Type") == "forking" ||
+                              property_of(state, "ExecStart").contains("/init.d/");
   if (unit.is_oneshot && !is_init_script) return {};
-  if (value_of(state, "SubState") == "exited" && os::Cgroup::at(unit.group).is_empty()) {
+  if (property_of(state, "SubState") == "exited" && os::Cgroup::at(unit.cgroup).is_empty()) {
     return unit.name +
            " is active but its control group is empty, so a daemon that it started cannot be "
            "killed or waited for; if it uses `su -`, use `runuser` instead, or make sure that its "
            "stop command waits until the daemon has exited";
   }
   const std::string groups =
-      os::read_pseudo_file("/proc/" + value_of(state, "MainPID") + "/cgroup");
-  return note_on_main_process(state, groups);
+      os::read_pseudo_file("/proc/" + property_of(state, "MainPID") + "/cgroup");
+  return main_process_warning(state, groups);
 }
 
 /// A warning for each other service file that names the unit, such as a backup copy.
@@ -120,7 +120,7 @@ void add_notes_on_copies(const std::string& name, const UnitProperties& unit,
     notes.push_back(fmt::format(
         "{0} is also listed in {2}/{1}, so it could run on two machines at once if service {1} is "
         "ever started; if that file is a backup copy, move it to another directory",
-        value_of(unit, "Id"), other, os::names_directory));
+        property_of(unit, "Id"), other, os::names_directory));
   }
 }
 
@@ -133,9 +133,9 @@ auto identity_of(const std::string& path) {
 
 }  // namespace
 
-std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperties& unit,
-                                                              const UnitQuery& query) {
-  const std::string id = value_of(unit, "Id");
+std::optional<std::vector<std::string>> dependency_warnings(const UnitProperties& unit,
+                                                            const UnitQuery& query) {
+  const std::string id = property_of(unit, "Id");
   const auto aliases = list_items(unit, {"Id", "Names"});
   const std::set<std::string> itself{aliases.begin(), aliases.end()};
   // The runner's own unit pulls these in too, so they run on every spare anyway.
@@ -171,19 +171,19 @@ std::optional<std::vector<std::string>> notes_on_dependencies(const UnitProperti
   }
   if (!others.empty()) {
     notes.push_back(
-        id + " pulls in " + config::short_list(others, named_units_max) +
+        id + " pulls in " + config::abbreviate_list(others, named_units_max) +
         "; dependencies do not move with the service, so make sure that they can safely run on "
         "all machines at once");
   }
   return notes;
 }
 
-std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
+std::vector<std::string> setting_warnings(const UnitProperties& unit) {
   std::vector<std::string> notes;
-  if (std::string note = note_on_sandbox(unit); !note.empty()) notes.push_back(std::move(note));
+  if (std::string note = sandbox_warning(unit); !note.empty()) notes.push_back(std::move(note));
   const auto stops = commands_of(unit, "ExecStop");
   if (is_oneshot(unit) && std::ranges::any_of(stops, &ExecCommand::ignores_errors)) {
-    notes.push_back(value_of(unit, "Id") +
+    notes.push_back(property_of(unit, "Id") +
                     " has an ExecStop= with a \"-\" prefix, but any failed ExecStop= blocks a "
                     "failover, even if the work has already died; remove the prefix, and make the "
                     "command succeed when there is nothing to stop");
@@ -191,8 +191,8 @@ std::vector<std::string> notes_on_settings(const UnitProperties& unit) {
   return notes;
 }
 
-std::string note_on_main_process(const UnitProperties& unit, const std::string& groups) {
-  const std::string id = value_of(unit, "Id");
+std::string main_process_warning(const UnitProperties& unit, const std::string& groups) {
+  const std::string id = property_of(unit, "Id");
   for (const std::string_view line : config::split_lines(groups)) {
     if (!line.starts_with("0::") || is_in_unit(std::string{line}, id)) continue;
     const bool has_session = unit.contains("PAMName");
@@ -214,16 +214,18 @@ std::string why_unit_is_unsafe(const Unit& unit, const UnitProperties& state) {
            " is no longer listed in any file in names.d, so systemd could start it on any machine; "
            "add it back to UNIT=, or disable the service's runner";
   }
-  const bool has_moved = !value_of(state, "Slice").empty() && control_group_of(state) != unit.group;
+  const bool has_moved =
+      !property_of(state, "Slice").empty() && control_group_of(state) != unit.cgroup;
   if (is_oneshot(state) != unit.is_oneshot || has_moved) {
     return "the Type=, RemainAfterExit= or Slice= setting of " + unit.name +
            " has changed, which affects how the unit must be stopped; restart the service's runner";
   }
-  if (const std::string group = value_of(state, "ControlGroup"); !unit.group.ends_with(group)) {
+  if (const std::string cgroup = property_of(state, "ControlGroup");
+      !unit.cgroup.ends_with(cgroup)) {
     return fmt::format(
         "systemd runs {} in the control group {} instead of {}, so it cannot be killed during a "
         "failover; rename the unit or its slice",
-        unit.name, group, unit.group);
+        unit.name, cgroup, unit.cgroup);
   }
   if (std::string why = why_drop_in_is_overridden(state); !why.empty()) return why;
   const auto upholders = list_items(state, {"UpheldBy"});
@@ -239,15 +241,15 @@ UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
   if (auto thread = os::make_thread([this](const std::stop_token& stop) { watch(stop); })) {
     thread_ = *std::move(thread);
   } else {
-    dependency_notes_.push_back("cannot check " + joined(names_of(units_)) + ": " +
-                                thread.error().message());
+    dependency_warnings_.push_back("cannot check " + joined(names_of(units_)) + ": " +
+                                   thread.error().message());
   }
 }
 
 runner::UnitProblems UnitWatcher::problems() const {
   const std::scoped_lock lock{mutex_};
   runner::UnitProblems all = other_problems_;
-  all.risks.insert(all.risks.end(), dependency_notes_.begin(), dependency_notes_.end());
+  all.risks.insert(all.risks.end(), dependency_warnings_.begin(), dependency_warnings_.end());
   return all;
 }
 
@@ -261,7 +263,7 @@ void UnitWatcher::watch(const std::stop_token& stop) {
   const auto identity_of_groups = [this] {
     std::vector<decltype(loaded)> all;
     for (const Unit& it : units_) {
-      all.push_back(identity_of(it.group));
+      all.push_back(identity_of(it.cgroup));
       all.push_back(identity_of("/run/systemd/units/invocation:" + it.id()));
     }
     return all;
@@ -283,7 +285,7 @@ void UnitWatcher::watch(const std::stop_token& stop) {
       backoff = std::min(2 * backoff, poll_seconds_max);
     }
     std::unique_lock lock{mutex_};
-    sleep_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
+    sleep_condition_.wait_for(lock, stop, std::chrono::seconds{1}, [] { return false; });
   }
 }
 
@@ -300,20 +302,21 @@ bool UnitWatcher::poll(bool with_dependencies, const std::stop_token& stop) {
   for (std::size_t i = 0; i < units_.size(); ++i) {
     const Unit& unit = units_[i];
     const UnitProperties& state = (*states)[i];
-    const auto notes = with_dependencies ? notes_on_dependencies(state, query) : std::nullopt;
+    const auto notes = with_dependencies ? dependency_warnings(state, query) : std::nullopt;
     with_dependencies = notes.has_value();
     if (notes) on_dependencies.insert(on_dependencies.end(), notes->begin(), notes->end());
     if (others.trouble.empty()) others.trouble = why_unit_is_unsafe(unit, state);
-    if (others.trouble.empty()) others.trouble = why_shared(state, name_, reply_seconds_max);
+    if (others.trouble.empty())
+      others.trouble = why_unit_is_shared(state, name_, reply_timeout_seconds);
     add_notes_on_copies(name_, state, others.risks);
-    std::ranges::move(notes_on_settings(state), std::back_inserter(others.risks));
+    std::ranges::move(setting_warnings(state), std::back_inserter(others.risks));
     if (std::string note = note_on_work(unit, state); !note.empty()) {
       others.risks.push_back(std::move(note));
     }
   }
   const std::scoped_lock lock{mutex_};
   other_problems_ = std::move(others);
-  if (with_dependencies) dependency_notes_ = std::move(on_dependencies);
+  if (with_dependencies) dependency_warnings_ = std::move(on_dependencies);
   return with_dependencies;
 }
 

@@ -25,15 +25,15 @@ using UnitQuery =
 /// One warning for each way in which `unit`, or part of its work, could run on a machine that does
 /// not hold the name: for example, if the unit starts at boot or pulls in other units. None:
 /// systemd is not responding.
-[[nodiscard]] std::optional<std::vector<std::string>> notes_on_dependencies(
+[[nodiscard]] std::optional<std::vector<std::string>> dependency_warnings(
     const UnitProperties& unit, const UnitQuery& query);
 
 /// One warning for each of the unit's own settings that can block a start or a failover.
-[[nodiscard]] std::vector<std::string> notes_on_settings(const UnitProperties& unit);
+[[nodiscard]] std::vector<std::string> setting_warnings(const UnitProperties& unit);
 
 /// A warning if the unit's main process is outside the unit's control group. `groups` is that
 /// process's /proc/PID/cgroup. Empty: the process is in the group, or has exited.
-[[nodiscard]] std::string note_on_main_process(const UnitProperties& unit,
+[[nodiscard]] std::string main_process_warning(const UnitProperties& unit,
                                                const std::string& groups);
 
 /// Explains why a runner that started with `unit` can no longer run it safely, given its current
@@ -61,9 +61,9 @@ class UnitWatcher {
   std::atomic<bool> is_spare_ = false;
   mutable std::mutex mutex_;  ///< Protects the two results below.
   /// The polling thread waits on this between polls, so that a stop request wakes it.
-  std::condition_variable_any sleep_;
+  std::condition_variable_any sleep_condition_;
   /// The latest warnings about the units' dependencies.
-  std::vector<std::string> dependency_notes_;
+  std::vector<std::string> dependency_warnings_;
   runner::UnitProblems other_problems_;  ///< All other problems at the latest poll.
   std::jthread thread_;
 };

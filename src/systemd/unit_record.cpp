@@ -10,7 +10,7 @@
 #include "config/workload.hpp"
 #include "os/runner_unit.hpp"
 #include "os/text_file.hpp"
-#include "systemd/stop_times.hpp"
+#include "systemd/stop_budget.hpp"
 #include "systemd/systemd.hpp"
 #include "systemd/unit_commands.hpp"
 #include "systemd/unit_guard.hpp"
@@ -39,18 +39,18 @@ os::RunDirectory::Result record_units(const std::string& name, std::span<const U
   if (std::ranges::none_of(units, &Unit::is_oneshot)) {
     print_if_failed(directory.remove(os::RunDirectory::failed_stop));
   }
-  if (units.empty()) return directory.remove(os::RunDirectory::groups);
+  if (units.empty()) return directory.remove(os::RunDirectory::cgroups_file);
   // Older releases read the whole file as one path, so there is no trailing newline.
   std::string text;
   for (const Unit& it : units | std::views::reverse)
-    text += (text.empty() ? "" : "\n") + it.group_argument();
-  const auto saved = StopTimes::save(name, settings.takeover_delay, settings.stop_timeout);
-  const auto written = directory.write_or_remove(os::RunDirectory::groups, text);
+    text += (text.empty() ? "" : "\n") + it.cgroup_argument();
+  const auto saved = StopBudget::save(name, settings.takeover_delay, settings.stop_timeout);
+  const auto written = directory.write_or_remove(os::RunDirectory::cgroups_file, text);
   return written ? saved : written;
 }
 
 std::vector<Unit> recorded_units(const std::string& name) {
-  const std::string text = os::RunDirectory{name}.read(os::RunDirectory::groups);
+  const std::string text = os::RunDirectory{name}.read(os::RunDirectory::cgroups_file);
   std::vector<Unit> units;
   for (const std::string_view line : config::split_lines(text)) {
     if (line.empty()) continue;
@@ -60,28 +60,29 @@ std::vector<Unit> recorded_units(const std::string& name) {
   return units;
 }
 
-std::optional<std::uint16_t> port_in_file(const std::string& name, std::uint16_t usual) {
+std::optional<std::uint16_t> configured_port(const std::string& name, std::uint16_t usual) {
   const std::string file =
-      os::text_of_file(std::string{config::names_directory} + "/" + name, os::settings_bytes_max);
+      os::read_or_empty(std::string{config::names_directory} + "/" + name, os::settings_bytes_max);
   if (!config::value_in_service_file(file, "DUCK_ELECTOR").empty()) return std::nullopt;
   return wire::parse_port(config::value_in_service_file(file, "DUCK_PORT")).value_or(usual);
 }
 
-std::optional<Duration> delay_in_file(const std::string& name) {
+std::optional<Duration> configured_takeover_delay(const std::string& name) {
   const auto file = config::read_service_file_for(name);
   if (!file) return std::nullopt;
-  const auto work = config::read_fields(config::Values{{}, config::Environment{file->settings}});
+  const auto work =
+      config::read_workload_fields(config::Values{{}, config::Environment{file->settings}});
   return work ? std::optional{work->takeover_delay} : std::nullopt;
 }
 
-os::RunDirectory::Result record_last_hook(const std::string& name, bool has_failed) {
+os::RunDirectory::Result record_hook_result(const std::string& name, bool has_failed) {
   const os::RunDirectory directory{name};
   constexpr std::string_view file = os::RunDirectory::failed_hook;
   return has_failed ? directory.write(file, "") : directory.remove(file);
 }
 
-void record_runner(const config::Environment& environment, const std::string& name,
-                   std::optional<std::uint16_t> port, std::optional<int> exit_code) {
+void record_runner_state(const config::Environment& environment, const std::string& name,
+                         std::optional<std::uint16_t> port, std::optional<int> exit_code) {
   if (!is_runner_unit(environment, name)) return;
   wire::UnitRecord record{.port = port,
                           .invocation = environment.find("INVOCATION_ID").value_or("")};
@@ -105,12 +106,12 @@ void record_runner_exit(const config::Environment& environment, const std::strin
   if (has_begun) {
     record.port = own->port;
   } else if (environment.find("DUCK_ELECTOR").value_or("").empty()) {
-    record.port = port_in_file(name, usual.value_or(wire::port_default));
+    record.port = configured_port(name, usual.value_or(wire::port_default));
   }
   write_unit_record(name, std::move(record));
 }
 
-std::string state_of_store_runner(const std::string& name) {
+std::string describe_store_runner(const std::string& name) {
   const auto record = wire::read_unit_record(name);
   if (!record || record->port || record->result == "success") return {};
   const std::string unit = config::shell_quote("duckduckgoose@" + name);

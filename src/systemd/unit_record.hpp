@@ -24,10 +24,10 @@ namespace duckduckgoose::systemd {
 
 /// Records that the runner for `name` has started, or has exited with `exit_code`. Does nothing
 /// unless this process was started by duckduckgoose@NAME. `port` is none with an external store.
-void record_runner(const config::Environment& environment, const std::string& name,
-                   std::optional<std::uint16_t> port, std::optional<int> exit_code);
+void record_runner_state(const config::Environment& environment, const std::string& name,
+                         std::optional<std::uint16_t> port, std::optional<int> exit_code);
 
-/// Records the service's units for recorded_units(), and their StopTimes. `units` can be empty.
+/// Records the service's units for recorded_units(), and their StopBudget. `units` can be empty.
 [[nodiscard]] os::RunDirectory::Result record_units(const std::string& name,
                                                     std::span<const Unit> units,
                                                     const supervise::WorkloadSettings& settings);
@@ -36,14 +36,14 @@ void record_runner(const config::Environment& environment, const std::string& na
 
 /// The port of the node that the runner for `name` would use, according to its service file.
 /// Defaults to `usual`. None: the file specifies an external store.
-[[nodiscard]] std::optional<std::uint16_t> port_in_file(const std::string& name,
-                                                        std::uint16_t usual);
+[[nodiscard]] std::optional<std::uint16_t> configured_port(const std::string& name,
+                                                           std::uint16_t usual);
 
 /// Creates or removes RunDirectory::failed_hook.
-[[nodiscard]] os::RunDirectory::Result record_last_hook(const std::string& name, bool has_failed);
+[[nodiscard]] os::RunDirectory::Result record_hook_result(const std::string& name, bool has_failed);
 
 /// The takeover delay in the service file. None: the file is unreadable or invalid.
-[[nodiscard]] std::optional<Duration> delay_in_file(const std::string& name);
+[[nodiscard]] std::optional<Duration> configured_takeover_delay(const std::string& name);
 
 /// The ExecStopPost= of duckduckgoose@NAME. Records how the runner exited, even if it was killed or
 /// could not read its settings. If the keeper was killed, this also kills the ordinary units in
@@ -52,6 +52,6 @@ void record_runner_exit(const config::Environment& environment, const std::strin
 
 /// The local state of a service that uses an external store, as a sentence. Empty: its unit is
 /// stopped, or has never run here.
-[[nodiscard]] std::string state_of_store_runner(const std::string& name);
+[[nodiscard]] std::string describe_store_runner(const std::string& name);
 
 }  // namespace duckduckgoose::systemd

@@ -10,8 +10,8 @@ namespace {
 
 UnitPhase phase_of(const UnitProperties& unit) {
   using enum UnitPhase;
-  const std::string state = value_of(unit, "ActiveState");
-  const std::string step = value_of(unit, "SubState");
+  const std::string state = property_of(unit, "ActiveState");
+  const std::string step = property_of(unit, "SubState");
   if (state == "inactive") return inactive;
   if (state == "failed") return failed;
   if (state == "active") return active;
@@ -24,35 +24,36 @@ UnitPhase phase_of(const UnitProperties& unit) {
 }  // namespace
 
 UnitReport report_of(const UnitProperties& unit, Duration uptime) {
-  const std::string cleanup = value_of(unit, "ExecStopPost");
+  const std::string cleanup = property_of(unit, "ExecStopPost");
   UnitReport report{.phase = phase_of(unit),
                     .has_job = unit.contains("Job"),
                     .has_stop_command = has_stop_command(unit),
                     .is_guarded = has_guard(unit),
                     .cleanup_was_killed = cleanup.contains("code=killed"),
                     .cleanup_was_missed = cleanup.contains("code=(null)")};
-  const std::string type = value_of(unit, "Type");
-  if ((type == "simple" || type == "exec" || type == "idle") && value_of(unit, "MainPID") != "0") {
-    const Duration since{leading_number(value_of(unit, "ActiveEnterTimestampMonotonic"))};
-    report.start_running_for = uptime - since;
+  const std::string type = property_of(unit, "Type");
+  if ((type == "simple" || type == "exec" || type == "idle") &&
+      property_of(unit, "MainPID") != "0") {
+    const Duration since{leading_number(property_of(unit, "ActiveEnterTimestampMonotonic"))};
+    report.start_elapsed = uptime - since;
   }
   return report;
 }
 
-OneshotState next_record(const UnitReport& unit) {
+OneshotState next_oneshot_state(const UnitReport& unit) {
   using enum UnitPhase;
-  if (unit.record != unit.earlier_record) return unit.record;
+  if (unit.oneshot_state != unit.prior_oneshot_state) return unit.oneshot_state;
   // A stop during a start or a reload skips ExecStop=.
   if (unit.has_started()) return unit.is(active) ? OneshotState::started : OneshotState::in_doubt;
-  if (unit.record == OneshotState::stopped) return unit.record;
+  if (unit.oneshot_state == OneshotState::stopped) return unit.oneshot_state;
   if (unit.is(failed, stopping) || !unit.has_stop_command) return OneshotState::started;
-  return unit.has_ended() && unit.record == OneshotState::started ? OneshotState::stopped
-                                                                  : unit.record;
+  return unit.has_ended() && unit.oneshot_state == OneshotState::started ? OneshotState::stopped
+                                                                         : unit.oneshot_state;
 }
 
 bool must_reset_failure(const UnitReport& unit) {
   return unit.is(UnitPhase::failed) && !unit.has_stop_command &&
-         unit.record != OneshotState::stopped;
+         unit.oneshot_state != OneshotState::stopped;
 }
 
 bool is_stray(const UnitReport& unit, bool has_drop_in, bool is_held) {

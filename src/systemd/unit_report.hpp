@@ -43,14 +43,14 @@ struct UnitReport {
   bool has_stop_command = true;  ///< False if the unit has no ExecStop= of its own, or is masked.
   bool is_guarded = true;        ///< The guard is in effect, so systemd runs it before each start.
   /// How long ExecStart= has been running, if systemd already reports the unit as active.
-  std::optional<Duration> start_running_for{};
+  std::optional<Duration> start_elapsed{};
   bool has_only_cleanup = false;    ///< ExecStopPost= is the only process in the control group.
   bool cleanup_was_killed = false;  ///< An ExecStopPost= command was killed.
   bool cleanup_was_missed = false;  ///< An ExecStopPost= command has no exit status.
   /// The record before and after the poll. The two differ if the guard or the recorder ran during
-  /// the poll, in which case `phase` might be older than `record`.
-  OneshotState earlier_record = OneshotState::stopped;
-  OneshotState record = OneshotState::stopped;
+  /// the poll, in which case `phase` might be older than `oneshot_state`.
+  OneshotState prior_oneshot_state = OneshotState::stopped;
+  OneshotState oneshot_state = OneshotState::stopped;
 
   [[nodiscard]] bool is(auto... phases) const { return ((phase == phases) || ...); }
   /// True if the unit is not running and no job will start it.
@@ -78,7 +78,7 @@ struct UnitReport {
 
 /// The record that a oneshot unit must have after this report. The guard and the recorder normally
 /// update the record, but not when a block is lifted or the unit has lost our drop-in.
-[[nodiscard]] OneshotState next_record(const UnitReport& unit);
+[[nodiscard]] OneshotState next_oneshot_state(const UnitReport& unit);
 
 /// True if `systemctl reset-failed` must be run. A unit without a stop command stays blocked even
 /// after the reset, and restoring that command must be enough to lift the block.

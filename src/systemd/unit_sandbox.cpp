@@ -22,8 +22,8 @@ std::string obstacle_to(const UnitProperties& unit, const std::string& path,
                         bool must_write = false) {
   std::string obstacle;
   for (const std::string key : {"RootDirectory", "RootImage"}) {
-    const std::string root = value_of(unit, key);
-    if (root.size() <= 1 || value_of(unit, "RootDirectoryStartOnly") == "yes") continue;
+    const std::string root = property_of(unit, key);
+    if (root.size() <= 1 || property_of(unit, "RootDirectoryStartOnly") == "yes") continue;
     obstacle = fmt::format(
         "{}= hides {}; add RootDirectoryStartOnly=yes to the unit, but note that its other "
         "commands, such as ExecStop=, then run outside that root",
@@ -58,14 +58,14 @@ std::string obstacle_to_runner(const UnitProperties& unit) {
 
 std::string refusal(const UnitProperties& unit, const std::string& obstacle) {
   return fmt::format("duckduckgoose cannot run its ExecCondition= in {}, because {}",
-                     value_of(unit, "Id"), obstacle);
+                     property_of(unit, "Id"), obstacle);
 }
 
 }  // namespace
 
 std::string why_sandbox_blocks_guard(const UnitProperties& unit, const std::string& program) {
   const bool has_copy = unit.contains("RootDirectory") &&
-                        access((value_of(unit, "RootDirectory") + program).c_str(), X_OK) == 0;
+                        access((property_of(unit, "RootDirectory") + program).c_str(), X_OK) == 0;
   // If all of /usr is hidden, the fix must also bring back the program's libraries.
   std::string obstacle = obstacle_to(unit, "/usr");
   if (obstacle.empty()) {
@@ -75,7 +75,7 @@ std::string why_sandbox_blocks_guard(const UnitProperties& unit, const std::stri
     obstacle.clear();
   }
   const bool can_ask_node = obstacle_to(unit, "/proc").empty() &&
-                            value_of(unit, "PrivateNetwork") != "yes" &&
+                            property_of(unit, "PrivateNetwork") != "yes" &&
                             !unit.contains("NetworkNamespacePath");
   if (obstacle.empty() && (is_oneshot(unit) || !can_ask_node)) obstacle = obstacle_to_runner(unit);
   // The recorder looks up its own unit and asks systemd about it.
@@ -85,28 +85,28 @@ std::string why_sandbox_blocks_guard(const UnitProperties& unit, const std::stri
   return obstacle.empty() ? "" : refusal(unit, obstacle);
 }
 
-std::string note_on_sandbox(const UnitProperties& unit) {
+std::string sandbox_warning(const UnitProperties& unit) {
   const std::string obstacle = obstacle_to_runner(unit);
   if (obstacle.empty()) return {};
-  return value_of(unit, "Id") + " can start only while a node responds on port 4001, because " +
+  return property_of(unit, "Id") + " can start only while a node responds on port 4001, because " +
          obstacle;
 }
 
 /// A separate process tries the directory, because a network file system can hang.
 std::string why_working_directory_blocks_guard(const UnitProperties& unit) {
-  const std::string directory = value_of(unit, "WorkingDirectory");
+  const std::string directory = property_of(unit, "WorkingDirectory");
   // `systemctl show` prints the prefix "-" as "!".
   if (geteuid() != 0 || directory.empty() || directory.starts_with('!')) return {};
-  const std::string word = directory == "~"
-                               ? "~" + config::shell_quote(value_of(unit, "User"))
-                               : config::shell_quote(value_of(unit, "RootDirectory") + directory);
+  const std::string word =
+      directory == "~" ? "~" + config::shell_quote(property_of(unit, "User"))
+                       : config::shell_quote(property_of(unit, "RootDirectory") + directory);
   const std::string command =
-      fmt::format("exec timeout --signal=KILL {} {} unit enter {}", reply_seconds_max,
+      fmt::format("exec timeout --signal=KILL {} {} unit enter {}", reply_timeout_seconds,
                   config::shell_quote(config::executable_path()), word);
   const int status = std::system(command.c_str());  // NOLINT(concurrency-mt-unsafe,cert-env33-c)
   const int error = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   const bool is_only_in_image = error == ENOENT && unit.contains("RootImage") &&
-                                value_of(unit, "RootDirectoryStartOnly") == "yes";
+                                property_of(unit, "RootDirectoryStartOnly") == "yes";
   if (error != EACCES && !is_only_in_image) return {};
   return refusal(
       unit,

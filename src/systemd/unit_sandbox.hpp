@@ -15,7 +15,7 @@ namespace duckduckgoose::systemd {
 [[nodiscard]] std::string why_sandbox_blocks_guard(const UnitProperties& unit,
                                                    const std::string& program);
 /// A warning if the guard cannot reach the runner, and so has to ask the node on the default port.
-[[nodiscard]] std::string note_on_sandbox(const UnitProperties& unit);
+[[nodiscard]] std::string sandbox_warning(const UnitProperties& unit);
 /// Why our commands cannot enter the unit's working directory. This accesses the directory.
 [[nodiscard]] std::string why_working_directory_blocks_guard(const UnitProperties& unit);
 

@@ -48,9 +48,10 @@ void stop_units_of_systemd(std::span<const Unit> units) {
 std::string end_command(std::span<const Unit> units, const std::string& name) {
   std::string text;
   if (std::ranges::none_of(units, &Unit::is_oneshot)) {
-    for (const Unit& it : units) text += "[ ! -e " + config::shell_quote(it.group) + " ] && ";
+    for (const Unit& it : units) text += "[ ! -e " + config::shell_quote(it.cgroup) + " ] && ";
     text += "[ ! -e " +
-            config::shell_quote(os::RunDirectory{name}.path(os::RunDirectory::started)) + " ] ||";
+            config::shell_quote(os::RunDirectory{name}.path(os::RunDirectory::started_file)) +
+            " ] ||";
   }
   for (const std::string& word : unit_command("end", units))
     text += " " + config::shell_quote(word);
@@ -83,7 +84,7 @@ config::Expected<void> complete_request(UnitRequest& request, const config::Valu
   }
   const auto delay = values.duration(config::Opt::takeover_delay);
   if (!delay) return std::unexpected(delay.error());
-  request.has_delay = delay->value_or(Duration{0}) > Duration{0};
+  request.has_takeover_delay = delay->value_or(Duration{0}) > Duration{0};
   return {};
 }
 
@@ -92,7 +93,7 @@ config::Expected<void> complete_request(UnitRequest& request, const config::Valu
 config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
                                          const config::Values& values,
                                          const config::ServiceFile& file, const std::string& name,
-                                         const config::Machine& machine) {
+                                         const config::MachineAccess& machine) {
   UnitRequest request{
       .name = name, .units = file.units, .is_from_option = values.has_flag(config::Opt::unit)};
   if (request.is_from_option) {
@@ -110,14 +111,14 @@ config::Expected<UnitRequest> read_units(const config::ParsedCommand& call,
         request.is_from_option ? "run this command with sudo"
                                : "remove User= from duckduckgoose@" + name);
   }
-  if (auto can = config::try_assign(check_units(request, machine), request.states); !can)
+  if (auto can = config::try_assign(check_units(request, machine), request.properties); !can)
     return std::unexpected(can.error());
   return request;
 }
 
 std::vector<std::string> unit_command(const std::string& verb, std::span<const Unit> units) {
   std::vector<std::string> words{config::executable_path(), "unit", verb};
-  for (const Unit& it : units) words.insert(words.end(), {it.name, it.group_argument()});
+  for (const Unit& it : units) words.insert(words.end(), {it.name, it.cgroup_argument()});
   return words;
 }
 
@@ -131,10 +132,10 @@ void add_units(std::span<const Unit> units, const config::Values& values,
   runner.start_socket = directory.path(os::RunDirectory::start_socket);
   runner.active_socket = directory.path(os::RunDirectory::active_socket);
   for (const Unit& it : units) {
-    if (!it.is_oneshot) workload.containment.add_service(os::Cgroup::at(it.group));
+    if (!it.is_oneshot) workload.containment.add_unit_cgroup(os::Cgroup::at(it.cgroup));
   }
   const std::string end = end_command(units, runner.name);
-  if (workload.on_duck.empty()) runner.last_hook = "the cleanup of " + joined(names_of(units));
+  if (workload.on_duck.empty()) runner.last_hook_name = "the cleanup of " + joined(names_of(units));
   workload.on_duck =
       workload.on_duck.empty() ? end : "{ " + end + "; } && {\n" + workload.on_duck + "\n}";
   if (!values.find(config::Opt::stop_timeout)) {

@@ -19,7 +19,7 @@ namespace duckduckgoose::systemd {
                                                        const config::Values& values,
                                                        const config::ServiceFile& file,
                                                        const std::string& name,
-                                                       const config::Machine& machine);
+                                                       const config::MachineAccess& machine);
 
 /// The command line of the hidden `unit follow` or `unit end` for these units. `verb` is "follow"
 /// or "end".

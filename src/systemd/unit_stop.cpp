@@ -36,7 +36,7 @@ Instant UnitStop::wake_at(Instant now) const {
 
 void UnitStop::on_no_response(StopEffects& out) {
   if (!is_oneshot()) {
-    out.group = GroupAction::freeze_and_kill;
+    out.cgroup_action = CgroupAction::freeze_and_kill;
   } else if (plan_.give_up_at != Instant::max()) {
     out.job = UnitJob::stop_unless_starting;  // A caller with a time limit will not try again.
   }
@@ -45,14 +45,14 @@ void UnitStop::on_no_response(StopEffects& out) {
 
 void UnitStop::request_stop(Instant now, const UnitReport& unit, StopEffects& out) {
   if (unit.has_ended() && !unit.has_processes) {
-    const bool is_proven = !is_oneshot() || unit.record == OneshotState::stopped;
+    const bool is_proven = !is_oneshot() || unit.oneshot_state == OneshotState::stopped;
     // If the record changed during the poll, this report might not match it, so wait for the next
     // one.
-    if (unit.record != unit.earlier_record) return;
+    if (unit.oneshot_state != unit.prior_oneshot_state) return;
     return state_.set(is_proven ? State::confirmed : State::unconfirmed, out.transitions);
   }
-  out.group = kill_for(now, unit);
-  out.job = job_for(now, unit);
+  out.cgroup_action = choose_kill_action(now, unit);
+  out.job = choose_job(now, unit);
   if (now >= plan_.give_up_at) {
     if (out.job == UnitJob::none && !unit.has_ended()) out.job = UnitJob::stop_unless_starting;
     return state_.set(State::unconfirmed, out.transitions);
@@ -61,12 +61,12 @@ void UnitStop::request_stop(Instant now, const UnitReport& unit, StopEffects& ou
 }
 
 /// Repeats the stop request while the unit is active, because a manual start replaces the stop job.
-UnitJob UnitStop::job_for(Instant now, const UnitReport& unit) const {
+UnitJob UnitStop::choose_job(Instant now, const UnitReport& unit) const {
   if (unit.has_ended()) return UnitJob::none;
   if (!is_oneshot() && state_.is(State::pending)) return UnitJob::stop;
   const bool is_busy =
       is_oneshot() && (unit.is(UnitPhase::reloading) ||
-                       unit.start_running_for.value_or(Duration::max()) < plan_.start_wait);
+                       unit.start_elapsed.value_or(Duration::max()) < plan_.start_wait_max);
   if (!unit.is_active() || is_busy) return UnitJob::none;
   const bool is_held_up = unit.has_job || state_.is(State::requested);
   if (is_held_up && now >= plan_.hurry_at) return UnitJob::stop_now;
@@ -74,15 +74,15 @@ UnitJob UnitStop::job_for(Instant now, const UnitReport& unit) const {
   return is_oneshot() ? UnitJob::stop_unless_starting : UnitJob::stop;
 }
 
-GroupAction UnitStop::kill_for(Instant now, const UnitReport& unit) const {
+CgroupAction UnitStop::choose_kill_action(Instant now, const UnitReport& unit) const {
   using enum UnitPhase;
   const bool is_late = now >= plan_.kill_leftovers_at;
-  if (unit.has_leftovers() && is_late) return GroupAction::kill;
+  if (unit.has_leftovers() && is_late) return CgroupAction::kill;
   // Upholds= can keep a stopped unit so busy with refused starts that it never seems to end.
   const bool has_stopped = unit.is(cleaning_up, checking, inactive, failed) && unit.has_processes;
   const bool spares_command =
       (has_stopped && is_late) || (unit.is(stopping) && now >= plan_.kill_at);
-  return spares_command ? GroupAction::kill_leftovers : GroupAction::none;
+  return spares_command ? CgroupAction::kill_leftovers : CgroupAction::none;
 }
 
 /// ExecStopPost= might not have completed: the keeper kills everything in the group, and systemd
@@ -98,17 +98,17 @@ void UnitStop::kill(const UnitReport& unit, StopEffects& out) {
     const bool must_clean_up = cleanup_was_killed_ || (unit.cleanup_was_missed && !was_thawed);
     if (!must_clean_up || !unit.is_guarded || !std::exchange(plan_.can_repeat_cleanup, false))
       return state_.set(State::confirmed, out.transitions);
-    out.group = GroupAction::thaw;
+    out.cgroup_action = CgroupAction::thaw;
     out.job = UnitJob::refused_start;
     return state_.set(State::cleaning, out.transitions);
   }
   const bool cleans_up = was_thawed ? !unit.has_started() : unit.has_only_cleanup;
   state_.set(cleans_up ? State::cleaning : State::killing, out.transitions);
   if (cleans_up && !unit.has_ended()) {
-    out.group = GroupAction::thaw;
+    out.cgroup_action = CgroupAction::thaw;
     return;
   }
-  out.group = unit.has_processes ? GroupAction::freeze_and_kill : GroupAction::freeze;
+  out.cgroup_action = unit.has_processes ? CgroupAction::freeze_and_kill : CgroupAction::freeze;
   stuck_reports_ = unit.is_stuck_starting() ? stuck_reports_ + 1 : 0;
   if (stuck_reports_ == stuck_reports_max) out.job = UnitJob::stop;
 }

@@ -25,7 +25,7 @@ enum class UnitJob : std::uint8_t {
 };
 
 /// What to do with the unit's control group before the job is queued.
-enum class GroupAction : std::uint8_t {
+enum class CgroupAction : std::uint8_t {
   none,
   freeze,  ///< Like `freeze_and_kill`, unless the group is frozen already.
   freeze_and_kill,
@@ -43,7 +43,7 @@ struct StopPlan {
   };
   Method method = Method::graceful;
   /// How long a oneshot unit's ExecStart= can delay the stop. It might be a daemon.
-  Duration start_wait{0};
+  Duration start_wait_max{0};
   Instant hurry_at = Instant::max();           ///< Dependent units can no longer delay the stop.
   Instant kill_leftovers_at = Instant::max();  ///< Processes that outlive ExecStop= are killed.
   Instant kill_at = Instant::max();  ///< They are killed even if ExecStop= is still running.
@@ -56,7 +56,7 @@ struct StopPlan {
 
 /// The output of one step of a UnitStop.
 struct StopEffects {
-  GroupAction group = GroupAction::none;
+  CgroupAction cgroup_action = CgroupAction::none;
   UnitJob job = UnitJob::none;
   std::vector<Transition> transitions{};
 };
@@ -98,7 +98,7 @@ class UnitStop {
   /// Processes the next report, which is empty if systemd is not responding. Must not be called
   /// once is_over() is true.
   [[nodiscard]] StopEffects step(Instant now, const std::optional<UnitReport>& unit);
-  void hurry_at(Instant at) { plan_.hurry_at = at; }
+  void set_hurry_at(Instant at) { plan_.hurry_at = at; }
 
   [[nodiscard]] bool is_over() const { return state_.is(State::confirmed, State::unconfirmed); }
   [[nodiscard]] bool is_confirmed() const { return state_.is(State::confirmed); }
@@ -116,8 +116,8 @@ class UnitStop {
   void on_no_response(StopEffects& out);
   void request_stop(Instant now, const UnitReport& unit, StopEffects& out);
   void kill(const UnitReport& unit, StopEffects& out);
-  [[nodiscard]] UnitJob job_for(Instant now, const UnitReport& unit) const;
-  [[nodiscard]] GroupAction kill_for(Instant now, const UnitReport& unit) const;
+  [[nodiscard]] UnitJob choose_job(Instant now, const UnitReport& unit) const;
+  [[nodiscard]] CgroupAction choose_kill_action(Instant now, const UnitReport& unit) const;
   [[nodiscard]] bool is_oneshot() const {
     return plan_.method == StopPlan::Method::graceful_oneshot;
   }

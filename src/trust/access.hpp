@@ -6,7 +6,7 @@ namespace duckduckgoose::trust {
 
 /// The role that a certificate grants its holder. may() defines each role's permissions.
 enum class Role : std::uint8_t {
-  stranger,   ///< The caller presented no certificate.
+  anonymous,  ///< The caller presented no certificate.
   operator_,  ///< The caller can change the cluster, but is never a member.
   node,
 };
@@ -22,8 +22,8 @@ enum class Action : std::uint8_t {
   peer,    ///< The request opens a peer connection.
 };
 
-/// True if `role` is allowed to perform `action`, per the table in docs/security.md. `from_here` is
-/// true if the request arrived over loopback.
-[[nodiscard]] bool may(Role role, bool from_here, Action action);
+/// True if `role` is allowed to perform `action`, per the table in docs/security.md.
+/// `from_loopback` is true if the request arrived over loopback.
+[[nodiscard]] bool may(Role role, bool from_loopback, Action action);
 
 }  // namespace duckduckgoose::trust

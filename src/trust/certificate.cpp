@@ -83,7 +83,7 @@ Identity make_authority(const Secret& secret, Role role) {
   init_openssl();
   Key key = derive_key(secret, role);
   const std::string holders = role == Role::node ? "nodes " : "operators ";
-  Certificate made = draft(key, "DuckDuckGoose " + holders + hex_text(secret.name().value));
+  Certificate made = draft(key, "DuckDuckGoose " + holders + hex_text(secret.key_id().value));
   X509* it = made.get();
   ensure(X509_set_issuer_name(it, X509_get_subject_name(it)) == 1);
   add_extension(it, it, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");

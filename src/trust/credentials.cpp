@@ -67,8 +67,8 @@ std::shared_ptr<Credentials::Impl> make(const Secrets& secrets, Role role,
                         .role = role,
                         .holder = holder,
                         .names = names,
-                        .initial_names = names.size()});
-  made->certify();
+                        .initial_name_count = names.size()});
+  made->issue_certificate();
   SSL_CTX* it = made->context.get();
   for (const Secret& secret : secrets.all()) {
     for (const Role signed_for : {Role::node, Role::operator_}) {
@@ -78,7 +78,7 @@ std::shared_ptr<Credentials::Impl> make(const Secrets& secrets, Role role,
       // A browser offers its user only certificates issued by these CAs.
       ensure(SSL_CTX_add_client_CA(it, trusted) == 1);
       made->authorities.push_back({.certificate = std::move(authority.certificate),
-                                   .signs = {.role = signed_for, .key = secret.name()}});
+                                   .grants = {.role = signed_for, .key = secret.key_id()}});
     }
   }
   return made;
@@ -86,7 +86,7 @@ std::shared_ptr<Credentials::Impl> make(const Secrets& secrets, Role role,
 
 }  // namespace
 
-void Credentials::Impl::certify() const {
+void Credentials::Impl::issue_certificate() const {
   const Identity own = issue(signer, role, holder, names);
   ensure(SSL_CTX_use_certificate(context.get(), own.certificate.get()) == 1 &&
          SSL_CTX_use_PrivateKey(context.get(), own.key.get()) == 1);
@@ -98,9 +98,9 @@ void Credentials::Impl::add_host(const std::string& host) {
   // A machine can own a whole subnet, such as 127.0.0.0/8, so cap the list. Dropped addresses are
   // added again on demand.
   constexpr std::size_t added_max = 64;
-  if (names.size() == initial_names + added_max) names.resize(initial_names);
+  if (names.size() == initial_name_count + added_max) names.resize(initial_name_count);
   names.push_back(host);
-  certify();
+  issue_certificate();
 }
 
 Credentials Credentials::for_node(const Secrets& secrets, NodeId id,
@@ -112,8 +112,8 @@ Credentials Credentials::for_operator(const Secrets& secrets) {
   return Credentials{make(secrets, Role::operator_, "operator", {})};
 }
 
-std::optional<Credentials> Credentials::for_stranger(const std::string& authorities,
-                                                     const std::string& host) {
+std::optional<Credentials> Credentials::for_anonymous(const std::string& authorities,
+                                                      const std::string& host) {
   init_openssl();
   auto made = std::make_shared<Impl>();
   made->context = make_context();

@@ -42,7 +42,7 @@ std::vector<std::string> own_names() {
   return names;
 }
 
-std::string own_address(int socket) {
+std::string local_address(int socket) {
   sockaddr_storage place{};
   socklen_t size = sizeof place;
   auto* const any = reinterpret_cast<sockaddr*>(&place);

@@ -10,6 +10,6 @@ namespace duckduckgoose::trust {
 [[nodiscard]] std::vector<std::string> own_names();
 
 /// The local IP address of a connected socket, as text. Empty: the socket does not use IP.
-[[nodiscard]] std::string own_address(int socket);
+[[nodiscard]] std::string local_address(int socket);
 
 }  // namespace duckduckgoose::trust

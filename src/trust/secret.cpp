@@ -117,7 +117,7 @@ std::string Secret::text() const {
   return std::string{prefix} + encode(coded);
 }
 
-KeyId Secret::name() const {
+KeyId Secret::key_id() const {
   std::array<std::uint8_t, sizeof(KeyId::value)> derived{};
   derive("name", derived);
   KeyId name;
@@ -155,7 +155,7 @@ std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
     for (const std::string& word : secrets_in(line)) {
       const auto secret = Secret::parse(word);
       if (!secret) {
-        const std::string mistake = wire::common_mistake(word);  // never quotes the text
+        const std::string mistake = wire::describe_mistake(word);  // never quotes the text
         return std::unexpected("is invalid: line " + std::to_string(number) + " " +
                                (mistake.empty() ? secret.error() : mistake));
       }
@@ -169,10 +169,10 @@ std::expected<Secrets, std::string> Secrets::parse(std::string_view bytes) {
   return Secrets{std::move(all)};
 }
 
-Secrets::Standing Secrets::standing(KeyId key) const {
-  const auto found = std::ranges::find(all_, key, &Secret::name);
-  if (found == all_.end()) return Standing::none;
-  return found == all_.begin() ? Standing::current : Standing::old;
+Secrets::KeyStatus Secrets::key_status(KeyId key) const {
+  const auto found = std::ranges::find(all_, key, &Secret::key_id);
+  if (found == all_.end()) return KeyStatus::none;
+  return found == all_.begin() ? KeyStatus::current : KeyStatus::old;
 }
 
 }  // namespace duckduckgoose::trust

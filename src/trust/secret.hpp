@@ -14,7 +14,7 @@
 namespace duckduckgoose::trust {
 
 /// A secret's fingerprint, which does not help anyone guess the secret. 0: there is no secret.
-using KeyId = Strong<struct KeyIdTag>;
+using KeyId = StrongInt<struct KeyIdTag>;
 
 /// A cluster's shared secret: 32 random bytes from which all its certificate authorities are
 /// derived. It never expires.
@@ -33,7 +33,7 @@ class Secret {
   /// double click selects the whole text, because it has no punctuation that ends a word.
   [[nodiscard]] std::string text() const;
 
-  [[nodiscard]] KeyId name() const;
+  [[nodiscard]] KeyId key_id() const;
 
   /// Fills `into` with key material derived from the secret for `purpose` (HKDF-SHA256, RFC 5869).
   /// The bytes for one purpose reveal nothing about those for another.
@@ -60,13 +60,13 @@ class Secrets {
   [[nodiscard]] const Secret& first() const { return all_.front(); }
   [[nodiscard]] const std::vector<Secret>& all() const { return all_; }
 
-  /// The position of a secret in the secret file, as standing() reports it.
-  enum class Standing : std::uint8_t {
+  /// The position of a secret in the secret file, as key_status() reports it.
+  enum class KeyStatus : std::uint8_t {
     current,  ///< The secret is on the first line.
     old,      ///< The secret is on a later line.
     none,     ///< The secret is not in the file.
   };
-  [[nodiscard]] Standing standing(KeyId key) const;
+  [[nodiscard]] KeyStatus key_status(KeyId key) const;
 
   bool operator==(const Secrets&) const = default;
 

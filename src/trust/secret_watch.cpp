@@ -8,7 +8,7 @@
 
 namespace duckduckgoose::trust {
 
-std::optional<SecretRead> SecretChanges::add(SecretRead now) {
+std::optional<SecretResult> SecretDebouncer::add(SecretResult now) {
   const bool is_settled = now == last_;
   last_ = std::move(now);
   if (!is_settled || last_ == reported_) return std::nullopt;
@@ -27,24 +27,24 @@ struct SecretWatch::State {
     return !is_over;
   }
 
-  [[nodiscard]] SecretRead read() const {
+  [[nodiscard]] SecretResult read() const {
     auto file = read_secret_file(path);
     if (!file) return std::unexpected(std::move(file.error()));
     return std::move(file->secrets);
   }
 
   std::string path;
-  SecretChanges changes;
+  SecretDebouncer changes;
 
   std::mutex mutex;  ///< Guards the members below.
-  std::optional<SecretRead> news;
+  std::optional<SecretResult> news;
   bool is_over = false;
 };
 
 SecretWatch::SecretWatch(std::string path, const Secrets& known)
     : state_{std::make_shared<State>(std::move(path), known)} {
   has_thread_ = os::start_thread([state = state_] {
-    while (state->read_file()) std::this_thread::sleep_for(delay);
+    while (state->read_file()) std::this_thread::sleep_for(poll_interval);
   });
 }
 
@@ -53,7 +53,7 @@ SecretWatch::~SecretWatch() {
   state_->is_over = true;
 }
 
-std::optional<SecretRead> SecretWatch::take() {
+std::optional<SecretResult> SecretWatch::take() {
   if (!has_thread_) static_cast<void>(state_->read_file());
   const std::scoped_lock lock{state_->mutex};
   return std::exchange(state_->news, std::nullopt);

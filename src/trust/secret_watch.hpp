@@ -12,21 +12,21 @@ namespace duckduckgoose::trust {
 
 /// The result of reading a secret file once: the secrets, or a sentence that says why the file
 /// cannot be used.
-using SecretRead = std::expected<Secrets, std::string>;
+using SecretResult = std::expected<Secrets, std::string>;
 
 /// Debounces reads of a secret file. A change is reported only after two consecutive reads agree,
 /// because a file that is being written might have its first line but not yet its second.
-class SecretChanges {
+class SecretDebouncer {
  public:
-  explicit SecretChanges(const Secrets& known) : last_{known}, reported_{known} {}
+  explicit SecretDebouncer(const Secrets& known) : last_{known}, reported_{known} {}
 
   /// Takes the result of one read, and returns it if it is a change to report. None: there is
   /// nothing new, or the file might still be changing.
-  [[nodiscard]] std::optional<SecretRead> add(SecretRead now);
+  [[nodiscard]] std::optional<SecretResult> add(SecretResult now);
 
  private:
-  SecretRead last_;
-  SecretRead reported_;
+  SecretResult last_;
+  SecretResult reported_;
 };
 
 /// Reports changes to a secret file. A separate thread reads it, so that a hung disk cannot block
@@ -40,11 +40,11 @@ class SecretWatch {
   SecretWatch& operator=(const SecretWatch&) = delete;
 
   /// The change since the last call. None: the file has not changed.
-  [[nodiscard]] std::optional<SecretRead> take();
+  [[nodiscard]] std::optional<SecretResult> take();
 
   /// The interval at which the thread reads the secret file.
-  static constexpr Duration delay = std::chrono::milliseconds{200};
-  static_assert(3 * delay < std::chrono::seconds{1},
+  static constexpr Duration poll_interval = std::chrono::milliseconds{200};
+  static_assert(3 * poll_interval < std::chrono::seconds{1},
                 "docs/security.md promises a second: two looks, and the call of take()");
 
  private:

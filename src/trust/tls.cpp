@@ -154,7 +154,7 @@ std::expected<Tls::Progress, std::string> progress(Tls::Impl& it, int result, st
     case SSL_ERROR_WANT_WRITE:
       return Tls::Progress{.need = write};
     case SSL_ERROR_ZERO_RETURN:
-      return Tls::Progress{.need = end};
+      return Tls::Progress{.need = eof};
     default:
       it.usable = false;
       if (it.new_keys > new_keys_max) return std::unexpected("sent too many TLS key updates");
@@ -173,7 +173,7 @@ std::expected<Tls::Progress, std::string> progress(Tls::Impl& it, int result, st
 Tls::Tls(const Credentials& credentials, int socket, Side side) : impl_{std::make_unique<Impl>()} {
   impl_->credentials = credentials.share();
   impl_->socket = socket;
-  if (side == Side::server) impl_->credentials->add_host(own_address(socket));
+  if (side == Side::server) impl_->credentials->add_host(local_address(socket));
   impl_->ssl.reset(SSL_new(impl_->credentials->context.get()));
   BIO* bio = BIO_new(socket_method());
   ensure(impl_->ssl && bio != nullptr);
@@ -230,8 +230,8 @@ Caller Tls::caller() const {
   const STACK_OF(X509)* chain = SSL_get0_verified_chain(impl_->ssl.get());
   if (chain == nullptr) return {};
   const X509* authority = sk_X509_value(chain, sk_X509_num(chain) - 1);
-  for (const auto& [certificate, signs] : impl_->credentials->authorities) {
-    if (X509_cmp(certificate.get(), authority) == 0) return signs;
+  for (const auto& [certificate, grants] : impl_->credentials->authorities) {
+    if (X509_cmp(certificate.get(), authority) == 0) return grants;
   }
   return {};
 }

@@ -19,9 +19,9 @@ namespace duckduckgoose::trust {
 
 /// The identity proven by the peer's certificate.
 struct Caller {
-  Role role = Role::stranger;
-  /// The fingerprint of the secret that the certificate was derived from. Secrets::standing() says
-  /// whether that secret is current.
+  Role role = Role::anonymous;
+  /// The fingerprint of the secret that the certificate was derived from. Secrets::key_status()
+  /// says whether that secret is current.
   KeyId key;
   bool operator==(const Caller&) const = default;
 };
@@ -37,8 +37,8 @@ class Credentials {
   /// For a client with neither a secret nor a certificate. It trusts a server whose certificate is
   /// valid for `host` and was issued by a CA in the PEM file `authorities`. None: that file
   /// contains no certificate.
-  [[nodiscard]] static std::optional<Credentials> for_stranger(const std::string& authorities,
-                                                               const std::string& host);
+  [[nodiscard]] static std::optional<Credentials> for_anonymous(const std::string& authorities,
+                                                                const std::string& host);
   /// The credentials of a built-in https:// check, which accepts TLS 1.2 and any certificate.
   /// `server_name` is sent as SNI unless it is empty.
   [[nodiscard]] static Credentials unverified(const std::string& server_name);
@@ -66,7 +66,7 @@ class Tls {
     none,   ///< The call completed, and transferred Progress::bytes bytes.
     read,   ///< Call again when the socket is readable.
     write,  ///< Call again when the socket is writable.
-    end,    ///< The peer has finished sending.
+    eof,    ///< The peer has finished sending.
   };
   struct Progress {
     Need need = Need::none;

@@ -45,7 +45,7 @@ const ReleaseWords& words_of(std::optional<ReleaseReason> reason) {
 struct Phrases {
   const Cause& cause;
   std::optional<NodeId> goose;
-  const Names& names;
+  const NodeNamer& names;
   std::string_view why_silent;
 
   [[nodiscard]] std::string name(std::optional<NodeId> id) const {
@@ -120,7 +120,7 @@ struct Phrases {
   }
 };
 
-constexpr std::array<std::string_view, std::variant_size_v<NoGoose>> no_goose_codes{
+constexpr std::array<std::string_view, std::variant_size_v<NoGooseReason>> no_goose_codes{
     "waiting_to_found", "no_majority", "promised",    "foreign_cluster", "disk_failed",
     "standing_aside",   "hook_failed", "cleaning_up", "electing"};
 
@@ -129,7 +129,7 @@ std::string text_of(const AwaitingBootstrap& it) {
 }
 
 std::string text_of(const NoMajority& it, bool names_voters = true) {
-  const auto with_reason = [](const Unreachable& node) {
+  const auto with_reason = [](const UnreachableNode& node) {
     return node.name + " (" + node.why + ")";
   };
   return std::to_string(it.unreachable.size()) + " of " + std::to_string(it.voters) +
@@ -141,38 +141,38 @@ std::string text_of(const NoMajority& it, bool names_voters = true) {
                               : "");
 }
 
-std::string text_of(const Promised& it) {
-  const std::string left = format_duration(it.left);
+std::string text_of(const VoteEmbargo& it) {
+  const std::string time_left = format_duration(it.time_left);
   if (it.restarted_ago) {
     return "this node restarted " + format_duration(*it.restarted_ago) +
-           " ago and must wait another " + left + " before it can vote";
+           " ago and must wait another " + time_left + " before it can vote";
   }
-  return "this node is waiting to hear from " + it.to + "; it can vote for a new goose in " + left +
-         ", when the election timeout expires";
+  return "this node is waiting to hear from " + it.to + "; it can vote for a new goose in " +
+         time_left + ", when the election timeout expires";
 }
 
 std::string text_of(const ForeignCluster& it) {
   return it.address + " belongs to a different cluster that is also named " + it.cluster + " (ID " +
-         to_text(it.theirs) + "), while this node's cluster has ID " + to_text(it.mine) +
+         to_text(it.their_id) + "), while this node's cluster has ID " + to_text(it.own_id) +
          "; stop the nodes of the unwanted cluster, run `duckduckgoose reset` on each, and start "
          "them again";
 }
 
-std::string text_of(const DiskFailed& it) { return "disk error: " + it.what; }
+std::string text_of(const DiskFailure& it) { return "disk error: " + it.detail; }
 
-std::string text_of(const StandingAside& it) {
-  return "this node will not become the goose for another " + format_duration(it.left) +
+std::string text_of(const StandAsidePeriod& it) {
+  return "this node will not become the goose for another " + format_duration(it.time_left) +
          " because " + it.why + "; no other node has taken over";
 }
 
-std::string text_of(const HookFailed& it) {
-  return "the on-duck hook on this node failed (" + it.how +
+std::string text_of(const OnDuckFailure& it) {
+  return "the on-duck hook on this node failed (" + it.failure +
          "), so the node cannot become the goose until the hook succeeds";
 }
 
-std::string text_of(const CleaningUp& it) { return "this node " + it.what; }
+std::string text_of(const CleanupPending& it) { return "this node " + it.detail; }
 
-std::string text_of(const Electing& it) {
+std::string text_of(const ElectionPending& it) {
   return it.previous_cause.empty()
              ? "the voters are electing a goose in term " + std::to_string(it.term.value)
              : it.previous_cause;
@@ -186,7 +186,7 @@ std::string_view code_of(const Cause& cause) {
   return json::enum_text(cause.code);
 }
 
-std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Names& names,
+std::string message_of(const Cause& cause, std::optional<NodeId> goose, const NodeNamer& names,
                        std::string_view why_silent) {
   const Phrases phrases{cause, goose, names, why_silent};
   switch (cause.code) {
@@ -210,20 +210,20 @@ std::string message_of(const Cause& cause, std::optional<NodeId> goose, const Na
   std::unreachable();
 }
 
-std::string_view code_of(const NoGoose& why) { return no_goose_codes.at(why.index()); }
+std::string_view code_of(const NoGooseReason& why) { return no_goose_codes.at(why.index()); }
 
-std::string message_of(const NoGoose& why) {
+std::string message_of(const NoGooseReason& why) {
   return std::visit([](const auto& it) { return text_of(it); }, why);
 }
 
-std::string summary_of(const NoGoose& why) {
+std::string summary_of(const NoGooseReason& why) {
   const auto* const minority = std::get_if<NoMajority>(&why);
   return minority != nullptr ? text_of(*minority, false) : message_of(why);
 }
 
-bool is_about_this_node(const NoGoose& why) {
-  return !std::holds_alternative<NoMajority>(why) && !std::holds_alternative<Electing>(why) &&
-         !std::holds_alternative<DiskFailed>(why);
+bool is_about_this_node(const NoGooseReason& why) {
+  return !std::holds_alternative<NoMajority>(why) &&
+         !std::holds_alternative<ElectionPending>(why) && !std::holds_alternative<DiskFailure>(why);
 }
 
 }  // namespace duckduckgoose::wire

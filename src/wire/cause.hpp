@@ -23,10 +23,10 @@ namespace duckduckgoose::wire {
 /// `why_silent` is the reason why the previous goose stopped responding: "n1 refuses n3 (its
 /// certificate ...)". Empty: the reason is unknown.
 [[nodiscard]] std::string message_of(const Cause& cause, std::optional<NodeId> goose,
-                                     const Names& names, std::string_view why_silent = {});
+                                     const NodeNamer& names, std::string_view why_silent = {});
 
 /// A node or address that is not responding, and the reason, such as "refused".
-struct Unreachable {
+struct UnreachableNode {
   std::string name{};
   std::string why{};
 };
@@ -42,15 +42,15 @@ struct AwaitingBootstrap {
 /// This node is not connected to a quorum. If it is a voter, it counts itself as connected.
 struct NoMajority {
   std::size_t voters = 0;
-  std::vector<Unreachable> unreachable{};  ///< The voters that this node cannot reach.
+  std::vector<UnreachableNode> unreachable{};  ///< The voters that this node cannot reach.
   /// True if quorum might be lost permanently, because the voters have been unreachable for a long
   /// time or different nodes are responding at their addresses.
   bool may_be_permanent = false;
 };
 
 /// This node is not yet allowed to vote or campaign.
-struct Promised {
-  Duration left{0};  ///< The time until this node can vote.
+struct VoteEmbargo {
+  Duration time_left{0};  ///< The time until this node can vote.
   /// How long ago this node restarted, if that is the reason for the wait. A restarted node does
   /// not vote until all its earlier promises have expired (docs/protocol.md, rule 6). None: the
   /// node is waiting because it has promised to vote only for `to`.
@@ -63,52 +63,53 @@ struct Promised {
 struct ForeignCluster {
   std::string address{};  ///< The address of a node of the other cluster.
   std::string cluster{};  ///< The name that both clusters have.
-  ClusterId theirs{};
-  ClusterId mine{};
+  ClusterId their_id{};
+  ClusterId own_id{};
 };
 
 /// The state file could not be saved, so this node is stopping.
-struct DiskFailed {
+struct DiskFailure {
   /// The system call that failed, its path and the error.
-  std::string what{};
+  std::string detail{};
 };
 
 /// This node could not do the goose's work, and is waiting for another node to take over.
-struct StandingAside {
-  Duration left{0};
+struct StandAsidePeriod {
+  Duration time_left{0};
   std::string why{};  ///< The reason, as a clause that follows "because".
 };
 
 /// This node's on-duck hook is failing and is being retried.
-struct HookFailed {
-  std::string how{};  ///< How the hook failed, such as "exit code 2".
+struct OnDuckFailure {
+  std::string failure{};  ///< How the hook failed, such as "exit code 2".
 };
 
 /// This node cannot become the goose yet, because it is still cleaning up its host or waiting for
 /// its keeper (its parent process).
-struct CleaningUp {
+struct CleanupPending {
   /// What the node is doing, as the rest of a sentence that starts with "this node".
-  std::string what{};
+  std::string detail{};
 };
 
 /// An election is possible: this node is connected to a quorum, and no promise prevents it from
 /// voting. There will be a goose shortly, unless the connections have failed unnoticed or all nodes
 /// decline to lead.
-struct Electing {
+struct ElectionPending {
   Term term{};
   std::string previous_cause{};  ///< Why the last goose is gone. Empty: this node has not seen one.
 };
 
 /// Why this node currently sees no goose. A Cause, in contrast, says why the last goose is gone.
-using NoGoose = std::variant<AwaitingBootstrap, NoMajority, Promised, ForeignCluster, DiskFailed,
-                             StandingAside, HookFailed, CleaningUp, Electing>;
+using NoGooseReason =
+    std::variant<AwaitingBootstrap, NoMajority, VoteEmbargo, ForeignCluster, DiskFailure,
+                 StandAsidePeriod, OnDuckFailure, CleanupPending, ElectionPending>;
 
 /// The `cause_code` for this reason: "waiting_to_found", "no_majority", "promised",
 /// "foreign_cluster", "disk_failed", "standing_aside", "hook_failed", "cleaning_up" or "electing".
-[[nodiscard]] std::string_view code_of(const NoGoose& why);
-[[nodiscard]] std::string message_of(const NoGoose& why);
+[[nodiscard]] std::string_view code_of(const NoGooseReason& why);
+[[nodiscard]] std::string message_of(const NoGooseReason& why);
 /// Like message_of(), but without the list of unreachable voters.
-[[nodiscard]] std::string summary_of(const NoGoose& why);
-[[nodiscard]] bool is_about_this_node(const NoGoose& why);
+[[nodiscard]] std::string summary_of(const NoGooseReason& why);
+[[nodiscard]] bool is_about_this_node(const NoGooseReason& why);
 
 }  // namespace duckduckgoose::wire

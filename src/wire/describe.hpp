@@ -70,13 +70,13 @@ struct EnumEntry {
 };
 
 template <template <class...> class List, class... Enumerator>
-constexpr auto table_of(List<Enumerator...> /*enumerators*/) {
+constexpr auto make_enum_table(List<Enumerator...> /*enumerators*/) {
   return std::array{EnumEntry{json_name(Enumerator::name), static_cast<int>(Enumerator::value)}...};
 }
 
 /// The enumerators that BOOST_DESCRIBE_ENUM lists for E.
 template <DescribedEnum E>
-inline constexpr auto enum_table = table_of(boost::describe::describe_enumerators<E>{});
+inline constexpr auto enum_table = make_enum_table(boost::describe::describe_enumerators<E>{});
 
 /// The JSON key of a member, if it differs from the member's name. Empty: the key is the name.
 template <auto Member>
@@ -96,19 +96,19 @@ struct Key {
 
 /// The JSON key of a described member of type T. The key of a Duration ends with its unit, "_us".
 template <class T, class Member>
-inline constexpr Key key_of{
+inline constexpr Key member_key{
     json_key<Member::pointer>.empty() ? Member::name : json_key<Member::pointer>,
     std::same_as<T, Duration> ? "_us" : ""};
 
 /// Converts T to and from a helper struct, for types whose JSON is shaped differently from the C++
-/// struct. Each specialisation provides `Text`, a struct in the shape of the JSON, and the
-/// conversions `text_of` (to Text) and `value_of` (back to T).
+/// struct. Each specialisation provides `Shape`, a struct in the shape of the JSON, and the
+/// conversions `to_shape` (to Shape) and `from_shape` (back to T).
 template <class T>
-struct Mirror;
+struct JsonMapping;
 
-/// The types that have a Mirror.
+/// The types that have a JsonMapping.
 template <class T>
-concept Mirrored = requires { typename Mirror<T>::Text; };
+concept JsonMapped = requires { typename JsonMapping<T>::Shape; };
 
 /// True for a purely informational type, which is parsed leniently. If a newer version sends an
 /// unknown enumerator in an optional member of such a type, the member is treated as missing.

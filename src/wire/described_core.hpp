@@ -7,14 +7,14 @@
 #include "wire/describe.hpp"
 
 /// The JSON form of the core's types. Keys appear in member order. If a type's JSON is shaped
-/// differently from its struct, a specialisation of Mirror converts between the two.
+/// differently from its struct, a specialisation of JsonMapping converts between the two.
 namespace duckduckgoose {
 
 BOOST_DESCRIBE_STRUCT(Incarnation, (), (id, starts, nonce))
 BOOST_DESCRIBE_STRUCT(ConfigVersion, (), (term, version))
 BOOST_DESCRIBE_STRUCT(Member, (), (id, address, may_lead))
 BOOST_DESCRIBE_ENUM(RemovedBy, operator_, upkeep)
-BOOST_DESCRIBE_STRUCT(Removed, (), (id, by))
+BOOST_DESCRIBE_STRUCT(RemovedNode, (), (id, by))
 BOOST_DESCRIBE_STRUCT(DisabledName, (), (name, since, because, delay, after))
 BOOST_DESCRIBE_STRUCT(Limits, (), (voters, replace_after, shrink_after))
 BOOST_DESCRIBE_ENUM(ReleaseReason, handover, stopped, removed, unhealthy, command_failed,
@@ -44,42 +44,42 @@ inline constexpr std::optional<CauseCode> enum_fallback<CauseCode>{CauseCode::no
 
 /// The JSON shape of a Configuration. `term` and `version` of Configuration::stamp are top-level
 /// keys here, not a nested object.
-struct ConfigurationText {
+struct ConfigurationJson {
   Term term;
   std::uint64_t version = 0;
   std::uint64_t token_base = 0;
   Duration promise{0};
   Limits limits;
   std::vector<Member> members;
-  std::vector<Removed> removed;
+  std::vector<RemovedNode> removed;
   std::vector<DisabledName> disabled;
 };
-BOOST_DESCRIBE_STRUCT(ConfigurationText, (),
+BOOST_DESCRIBE_STRUCT(ConfigurationJson, (),
                       (term, version, token_base, promise, limits, members, removed, disabled))
 static_assert(arity<Configuration>() == 7);
 template <>
-inline constexpr bool omit_if_default<&ConfigurationText::disabled> = true;
+inline constexpr bool omit_if_default<&ConfigurationJson::disabled> = true;
 template <>
 inline constexpr bool omit_if_default<&DisabledName::because> = true;
 template <>
 inline constexpr bool omit_if_default<&DisabledName::delay> = true;
 
-/// The JSON of a Configuration is a ConfigurationText.
+/// The JSON of a Configuration is a ConfigurationJson.
 template <>
-struct Mirror<Configuration> {
-  using Text = ConfigurationText;
-  static Text text_of(const Configuration& it) {
+struct JsonMapping<Configuration> {
+  using Shape = ConfigurationJson;
+  static Shape to_shape(const Configuration& it) {
     return {it.stamp.term, it.stamp.version, it.token_base, it.promise,
             it.limits,     it.members,       it.removed,    it.disabled};
   }
-  static Configuration value_of(Text text) {
-    return {.stamp = {text.term, text.version},
-            .token_base = text.token_base,
-            .promise = text.promise,
-            .limits = text.limits,
-            .members = std::move(text.members),
-            .removed = std::move(text.removed),
-            .disabled = std::move(text.disabled)};
+  static Configuration from_shape(Shape shape) {
+    return {.stamp = {shape.term, shape.version},
+            .token_base = shape.token_base,
+            .promise = shape.promise,
+            .limits = shape.limits,
+            .members = std::move(shape.members),
+            .removed = std::move(shape.removed),
+            .disabled = std::move(shape.disabled)};
   }
 };
 

@@ -8,7 +8,7 @@
 namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_ENUM(Mode, goose, duck)
-BOOST_DESCRIBE_STRUCT(NamedGoose, (), (id, address))
+BOOST_DESCRIBE_STRUCT(GooseIdentity, (), (id, address))
 BOOST_DESCRIBE_STRUCT(GooseStatus, (), (id, address, since, heard_ms))
 
 template <>

@@ -43,17 +43,17 @@ namespace duckduckgoose::wire {
 
 /// The JSON shape of a names::RenewRequest. Exactly one of two keys is set: `list`, the node's
 /// claims, or `as`, the number of an earlier request whose list is still valid.
-struct RenewRequestText {
+struct RenewRequestJson {
   std::uint64_t number = 0;
   Term term;
   std::optional<std::uint64_t> as;
   std::optional<std::vector<names::Claim>> list;
 };
-BOOST_DESCRIBE_STRUCT(RenewRequestText, (), (number, term, as, list))
+BOOST_DESCRIBE_STRUCT(RenewRequestJson, (), (number, term, as, list))
 static_assert(json::arity<names::RenewRequest>() == 4);
 
-[[nodiscard]] inline std::optional<std::string> validate(const RenewRequestText& text) {
-  if (text.as.has_value() != text.list.has_value()) return {};
+[[nodiscard]] inline std::optional<std::string> validate(const RenewRequestJson& shape) {
+  if (shape.as.has_value() != shape.list.has_value()) return {};
   return R"(exactly one of the keys "as" and "list" must be present)";
 }
 
@@ -63,7 +63,7 @@ static_assert(json::arity<names::RenewRequest>() == 4);
   return last_resort && is == names::ClaimState::waits ? names::ClaimState::over : is;
 }
 /// Reverses state_to_send() in a Claim or a RunnerRequest that was received.
-constexpr void read_last_resort(auto& it) {
+constexpr void decode_last_resort(auto& it) {
   it.last_resort = it.last_resort && it.is == names::ClaimState::over && !it.blocks;
   if (it.last_resort) it.is = names::ClaimState::waits;
 }
@@ -119,26 +119,26 @@ inline constexpr bool omit_if_default<&jobs::JobResponse::quiet> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobResponse::yields> = true;
 
-/// The JSON of a RenewRequest is a RenewRequestText.
+/// The JSON of a RenewRequest is a RenewRequestJson.
 template <>
-struct Mirror<names::RenewRequest> {
-  using Text = RenewRequestText;
-  static Text text_of(const names::RenewRequest& it) {
-    Text text{it.number, it.term, it.as, std::nullopt};
-    if (it.as) return text;
-    for (names::Claim& claim : text.list.emplace(it.list)) {
+struct JsonMapping<names::RenewRequest> {
+  using Shape = RenewRequestJson;
+  static Shape to_shape(const names::RenewRequest& it) {
+    Shape shape{it.number, it.term, it.as, std::nullopt};
+    if (it.as) return shape;
+    for (names::Claim& claim : shape.list.emplace(it.list)) {
       claim.is = state_to_send(claim.is, claim.last_resort);
       if (claim.last_resort && !claim.token) claim.token = Token{0};  // `over` must have a token
     }
-    return text;
+    return shape;
   }
-  static names::RenewRequest value_of(Text text) {
-    std::vector<names::Claim> list = std::move(text.list).value_or(std::vector<names::Claim>{});
+  static names::RenewRequest from_shape(Shape shape) {
+    std::vector<names::Claim> list = std::move(shape.list).value_or(std::vector<names::Claim>{});
     for (names::Claim& claim : list) {
-      read_last_resort(claim);
+      decode_last_resort(claim);
       if (claim.last_resort && claim.token == Token{0}) claim.token.reset();
     }
-    return {text.number, text.term, text.as, std::move(list)};
+    return {shape.number, shape.term, shape.as, std::move(list)};
   }
 };
 

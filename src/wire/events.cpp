@@ -22,7 +22,7 @@ struct GooseEvent {
   std::string mode{};
   std::optional<Term> term{};
   std::optional<Token> token{};
-  std::optional<NamedGoose> goose{};
+  std::optional<GooseIdentity> goose{};
   std::optional<FormerGoose> previous{};
   std::optional<std::uint64_t> gap_ms{};
   std::string cause{};
@@ -72,7 +72,7 @@ GooseEvent goose_event(const Status& status, const History& history) {
                    .cause_code = status.cause_code,
                    .at = status.since,
                    .sequence = status.sequence};
-  if (status.goose) event.goose = NamedGoose{status.goose->id, status.goose->address};
+  if (status.goose) event.goose = GooseIdentity{status.goose->id, status.goose->address};
   const auto& tenures = history.tenures;
   if (tenures.empty() || tenures.front().token != status.token) return event;
   if (!tenures.front().is_estimate("gap_ms")) event.gap_ms = tenures.front().gap_ms;

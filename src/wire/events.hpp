@@ -21,6 +21,6 @@ namespace duckduckgoose::wire {
                                          const History& history);
 
 /// A comment line, sent as a keep-alive so that proxies and clients do not drop an idle stream.
-inline constexpr std::string_view comment_line = ":\n";
+inline constexpr std::string_view keep_alive_line = ":\n";
 
 }  // namespace duckduckgoose::wire

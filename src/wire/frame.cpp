@@ -22,34 +22,34 @@ BOOST_DESCRIBE_STRUCT(Unsupported, (), (type))
 
 namespace {
 
-struct WelcomeText {
+struct WelcomeJson {
   std::string cluster;
   bool fresh = false;
   std::optional<ClusterId> cluster_id;
   std::optional<Configuration> config;
   std::optional<KnownGoose> goose;
 };
-BOOST_DESCRIBE_STRUCT(WelcomeText, (), (cluster, fresh, cluster_id, config, goose))
+BOOST_DESCRIBE_STRUCT(WelcomeJson, (), (cluster, fresh, cluster_id, config, goose))
 static_assert(json::arity<Welcome>() == 3);
 
-std::optional<std::string> validate(const WelcomeText& text) {
-  if (text.fresh == !text.cluster_id && text.fresh == !text.config) return {};
+std::optional<std::string> validate(const WelcomeJson& shape) {
+  if (shape.fresh == !shape.cluster_id && shape.fresh == !shape.config) return {};
   return "a welcome message must have both cluster_id and config if the node is in a cluster "
          "(fresh=false), and neither otherwise";
 }
 
 /// The fields common to all Raft messages.
-struct EnvelopeText {
+struct EnvelopeJson {
   std::uint64_t saves = 0;
   Term term;
   ConfigVersion stamp;
   std::optional<Configuration> config;
 };
-BOOST_DESCRIBE_STRUCT(EnvelopeText, (), (saves, term, stamp, config))
-static_assert(json::arity<Unbound>() == 6);
+BOOST_DESCRIBE_STRUCT(EnvelopeJson, (), (saves, term, stamp, config))
+static_assert(json::arity<WireMessage>() == 6);
 
-std::optional<std::string> validate(const EnvelopeText& text) {
-  if (!text.config || text.config->stamp == text.stamp) return {};
+std::optional<std::string> validate(const EnvelopeJson& shape) {
+  if (!shape.config || shape.config->stamp == shape.stamp) return {};
   return "the keys stamp and config refer to different configurations";
 }
 
@@ -78,15 +78,17 @@ template <>
 inline constexpr bool omit_if_default<&Hello::link> = true;
 
 template <>
-struct Mirror<Welcome> {
-  using Text = WelcomeText;
-  static Text text_of(const Welcome& it) {
+struct JsonMapping<Welcome> {
+  using Shape = WelcomeJson;
+  static Shape to_shape(const Welcome& it) {
     if (!it.enrolment) return {it.cluster, true, std::nullopt, std::nullopt, it.goose};
     return {it.cluster, false, it.enrolment->cluster_id, it.enrolment->config, it.goose};
   }
-  static Welcome value_of(Text text) {
-    Welcome it{.cluster = std::move(text.cluster), .enrolment = {}, .goose = std::move(text.goose)};
-    if (text.cluster_id && text.config) it.enrolment = {*text.cluster_id, std::move(*text.config)};
+  static Welcome from_shape(Shape shape) {
+    Welcome it{
+        .cluster = std::move(shape.cluster), .enrolment = {}, .goose = std::move(shape.goose)};
+    if (shape.cluster_id && shape.config)
+      it.enrolment = {*shape.cluster_id, std::move(*shape.config)};
     return it;
   }
 };
@@ -106,9 +108,9 @@ bool read_names(json::Reader& reader, const boost::json::object& object, NamePay
 bool read_names(json::Reader& reader, const boost::json::object& object, const Body& body,
                 NamePayload& to) {
   if (std::holds_alternative<Heartbeat>(body)) {
-    std::optional<bool> cautious;
-    if (!reader.read_member(object, cautious_key, cautious)) return false;
-    to.cautious = cautious.value_or(false);
+    std::optional<bool> is_cautious;
+    if (!reader.read_member(object, cautious_key, is_cautious)) return false;
+    to.is_cautious = is_cautious.value_or(false);
     return read_names<names::RenewResponse>(reader, object, to);
   }
   if (std::holds_alternative<VoteReply>(body))
@@ -119,7 +121,7 @@ bool read_names(json::Reader& reader, const boost::json::object& object, const B
 
 std::expected<Frame, WireError> decode_message(const boost::json::value& tree, std::size_t number) {
   json::Reader reader;
-  EnvelopeText envelope;
+  EnvelopeJson envelope;
   Body body;
   NamePayload name_payload;
   const auto read_body = [&](auto alternative) {
@@ -130,12 +132,12 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
       !read_names(reader, tree.get_object(), body, name_payload)) {
     return std::unexpected(reader.error());
   }
-  return Unbound{.saves = envelope.saves,
-                 .term = envelope.term,
-                 .stamp = envelope.stamp,
-                 .config = std::move(envelope.config),
-                 .body = std::move(body),
-                 .name_payload = std::move(name_payload)};
+  return WireMessage{.saves = envelope.saves,
+                     .term = envelope.term,
+                     .stamp = envelope.stamp,
+                     .config = std::move(envelope.config),
+                     .body = std::move(body),
+                     .name_payload = std::move(name_payload)};
 }
 
 }  // namespace
@@ -143,21 +145,21 @@ std::expected<Frame, WireError> decode_message(const boost::json::value& tree, s
 std::expected<Frame, WireError> decode_frame(std::string_view text) {
   const auto frame = json::parse_typed(text, frame_bytes_max, "a frame");
   if (!frame) return std::unexpected(frame.error());
-  if (auto flaw = validate(Unknown{frame->type})) return invalid(*flaw);
+  if (auto flaw = validate(UnknownFrame{frame->type})) return invalid(*flaw);
   const auto message = std::ranges::find(body_types, frame->type);
   if (message == body_types.end()) return json::read_one_of<Frame>(frame_types, *frame);
   return decode_message(frame->tree, static_cast<std::size_t>(message - body_types.begin()));
 }
 
-Message bound(Unbound unbound, const Binding& binding) {
-  return {.cluster = binding.cluster,
-          .from = binding.from,
-          .to = binding.to,
-          .saves = unbound.saves,
-          .term = unbound.term,
-          .stamp = unbound.stamp,
-          .config = std::move(unbound.config),
-          .body = std::move(unbound.body)};
+Message to_message(WireMessage wire_message, const LinkEnds& ends) {
+  return {.cluster = ends.cluster,
+          .from = ends.from,
+          .to = ends.to,
+          .saves = wire_message.saves,
+          .term = wire_message.term,
+          .stamp = wire_message.stamp,
+          .config = std::move(wire_message.config),
+          .body = std::move(wire_message.body)};
 }
 
 std::string encode(const Hello& it) { return json::write_one_of<Frame>(frame_types, it); }
@@ -176,14 +178,14 @@ std::string encode(const names::RenewResponse& it) {
 std::string encode(const Message& message, const NamePayload& name_payload) {
   std::string out = json::begin_typed(type_of(message.body));
   json::write_members(out,
-                      EnvelopeText{message.saves, message.term, message.stamp, message.config});
+                      EnvelopeJson{message.saves, message.term, message.stamp, message.config});
   std::visit([&out](const auto& body) { json::write_member(out, "body", body); }, message.body);
   if (const auto* request = std::get_if<names::RenewRequest>(&name_payload.renewal)) {
     json::write_member(out, names_key, *request);
   } else if (const auto* response = std::get_if<names::RenewResponse>(&name_payload.renewal)) {
     json::write_member(out, names_key, *response);
   }
-  if (name_payload.cautious) json::write_member(out, cautious_key, true);
+  if (name_payload.is_cautious) json::write_member(out, cautious_key, true);
   json::write_member(out, grants_left_key, name_payload.grants_left);
   out += '}';
   return out;

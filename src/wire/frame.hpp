@@ -30,16 +30,16 @@ struct ProtocolRange {
 [[nodiscard]] std::optional<std::uint32_t> negotiate(ProtocolRange mine, ProtocolRange theirs);
 
 /// The first protocol version in which a configuration can list disabled services.
-inline constexpr std::uint32_t disabled_since = 2;
+inline constexpr std::uint32_t disable_min_version = 2;
 
 /// The first protocol version in which a goose limits its grants (docs/protocol.md, rule N14).
-inline constexpr std::uint32_t grant_limit_since = 2;
+inline constexpr std::uint32_t grant_limit_min_version = 2;
 
 /// False if a node that speaks `theirs` must not receive `config`. Such a node would drop the list
 /// of disabled services, and then forward the rest under the same stamp (docs/protocol.md,
 /// rule N13).
-[[nodiscard]] inline bool can_carry(ProtocolRange theirs, const Configuration& config) {
-  return theirs.max >= disabled_since || config.disabled.empty();
+[[nodiscard]] inline bool supports_config(ProtocolRange theirs, const Configuration& config) {
+  return theirs.max >= disable_min_version || config.disabled.empty();
 }
 
 /// What a node sends while it is waiting to bootstrap a cluster with other nodes (the founders):
@@ -137,49 +137,49 @@ struct Unsupported {
 struct NamePayload {
   /// The key `names`: a RenewResponse on a heartbeat, or a RenewRequest on a heartbeat_reply.
   std::variant<std::monostate, names::RenewRequest, names::RenewResponse> renewal{};
-  bool cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
+  bool is_cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
   /// On a vote_reply: the result of names::GrantHistory::grants_left().
   std::optional<Duration> grants_left{};
   bool operator==(const NamePayload&) const = default;
 };
 
 /// A Raft message in its wire form, without cluster, sender or receiver. The link's Hello frames
-/// have already established those, and bound() adds them.
-struct Unbound {
+/// have already established those, and to_message() adds them.
+struct WireMessage {
   std::uint64_t saves = 0;
   Term term{};
   ConfigVersion stamp{};
   std::optional<Configuration> config{};
   Body body{};
   NamePayload name_payload{};
-  bool operator==(const Unbound&) const = default;
+  bool operator==(const WireMessage&) const = default;
 };
 
 /// A well-formed frame of an unknown type. The node counts it and responds with Unsupported.
-struct Unknown {
+struct UnknownFrame {
   std::string type{};
-  bool operator==(const Unknown&) const = default;
+  bool operator==(const UnknownFrame&) const = default;
 };
 
 /// All kinds of frames. A RenewRequest or RenewResponse is usually piggybacked on a heartbeat or
 /// its reply, and is a separate frame only if it cannot wait for a heartbeat.
 using Frame = std::variant<Hello, Welcome, Invite, Call, Reply, Unsupported, names::RenewRequest,
-                           names::RenewResponse, Unbound, Unknown>;
+                           names::RenewResponse, WireMessage, UnknownFrame>;
 
 /// Decodes one frame. Safe for arbitrary input. After an error, the caller just closes the link.
 [[nodiscard]] std::expected<Frame, WireError> decode_frame(std::string_view text);
 
 /// The nodes at the two ends of a link, according to their hellos.
-struct Binding {
+struct LinkEnds {
   /// The peer's cluster. 0: the peer has not joined one yet.
   ClusterId cluster{};
   Incarnation from{};  ///< The peer's process.
   NodeId to{};         ///< The id of this node.
-  bool operator==(const Binding&) const = default;
+  bool operator==(const LinkEnds&) const = default;
 };
 
-/// Completes a received message with the cluster, sender and receiver from the link's `binding`.
-[[nodiscard]] Message bound(Unbound unbound, const Binding& binding);
+/// Completes a received message with the cluster, sender and receiver from the link's `ends`.
+[[nodiscard]] Message to_message(WireMessage wire_message, const LinkEnds& ends);
 
 /// Encodes a frame for decode_frame(). The result fits in `frame_bytes_max` as long as its strings
 /// are within their limits. Invalid UTF-8 is replaced with U+FFFD.
@@ -191,7 +191,7 @@ struct Binding {
 [[nodiscard]] std::string encode(const Unsupported& unsupported);
 [[nodiscard]] std::string encode(const names::RenewRequest& request);
 [[nodiscard]] std::string encode(const names::RenewResponse& response);
-/// Encodes a Raft message without `cluster`, `from` and `to`, which the link's Binding supplies.
+/// Encodes a Raft message without `cluster`, `from` and `to`, which the link's LinkEnds supply.
 [[nodiscard]] std::string encode(const Message& message, const NamePayload& name_payload = {});
 
 /// The type of a message's frame: "heartbeat", "vote_reply".

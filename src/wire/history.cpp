@@ -15,7 +15,7 @@ BOOST_DESCRIBE_STRUCT(Outage, (), (from, until, why))
 BOOST_DESCRIBE_STRUCT(PastTenure, (),
                       (goose, term, token, from, until, lasted_ms, gap_ms, cause, cause_code,
                        because, about, outages))
-BOOST_DESCRIBE_STRUCT(NamedHistory, (), (name, tenures))
+BOOST_DESCRIBE_STRUCT(ServiceHistory, (), (name, tenures))
 BOOST_DESCRIBE_STRUCT(DisabledPeriod, (), (name, from, until, because))
 BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled))
 
@@ -56,7 +56,7 @@ History to_local_clock(History history, WallTime now) {
     if (it.until) *it.until += behind;
   }
   if (history.names) {
-    for (NamedHistory& it : *history.names) shift(it.tenures);
+    for (ServiceHistory& it : *history.names) shift(it.tenures);
   }
   return history;
 }
@@ -64,7 +64,7 @@ History to_local_clock(History history, WallTime now) {
 std::string to_json(const History& history) { return json::stringify(history); }
 
 std::expected<History, WireError> parse_history(std::string_view json) {
-  return json::from_text<History>(json, response_bytes_max);
+  return json::parse_as<History>(json, response_bytes_max);
 }
 
 }  // namespace duckduckgoose::wire

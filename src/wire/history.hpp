@@ -14,11 +14,11 @@
 namespace duckduckgoose::wire {
 
 /// A current or former goose.
-struct NamedGoose {
+struct GooseIdentity {
   NodeId id{};
   /// None: the reporting node does not know the address.
   std::optional<std::string> address{};
-  bool operator==(const NamedGoose&) const = default;
+  bool operator==(const GooseIdentity&) const = default;
 };
 
 /// A period during which a service was failing on the machine that held it.
@@ -32,7 +32,7 @@ struct Outage {
 
 /// A tenure (a period during which one node was the goose), as seen by one observing node.
 struct PastTenure {
-  NamedGoose goose{};
+  GooseIdentity goose{};
   Term term{};
   Token token{};
   WallTime from{};  ///< When the tenure began, by the observing node's wall clock.
@@ -58,11 +58,11 @@ struct PastTenure {
 
 /// The history of one service ("name", see `run --name`): the machines that have run it. In these
 /// tenures, PastTenure::goose is the node that ran the service, not the cluster's leader.
-struct NamedHistory {
+struct ServiceHistory {
   std::string name{};
   /// The periods during which a machine ran the service, newest first.
   std::vector<PastTenure> tenures{};
-  bool operator==(const NamedHistory&) const = default;
+  bool operator==(const ServiceHistory&) const = default;
 };
 
 /// A period during which an operator kept a service disabled.
@@ -85,7 +85,7 @@ struct History {
   std::optional<WallTime> now{};
   /// The history of each service. Set only in the file on disk, in responses to other nodes, and
   /// for GET /history?names.
-  std::optional<std::vector<NamedHistory>> names{};
+  std::optional<std::vector<ServiceHistory>> names{};
   std::vector<DisabledPeriod> disabled{};  ///< Newest first.
   bool operator==(const History&) const = default;
 };

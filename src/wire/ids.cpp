@@ -45,7 +45,7 @@ std::expected<std::uint64_t, WireError> parse_hex(std::string_view text) {
 
 std::string to_text(ClusterId id) { return hex_text(id.value); }
 
-std::string short_text(NodeId id) {
+std::string short_id(NodeId id) {
   constexpr std::size_t shown = 8;
   return hex_text(id.value).substr(0, shown);
 }
@@ -57,21 +57,21 @@ std::expected<NodeId, WireError> parse_node_id(std::string_view text) {
   return NodeId{*bits};
 }
 
-std::vector<NodeId> match_nodes(std::string_view word, const std::vector<NodeName>& nodes) {
+std::vector<NodeId> match_nodes(std::string_view word, const std::vector<NodeAddress>& nodes) {
   std::vector<NodeId> meant;
   const auto add = [&meant](NodeId id) {
     if (std::ranges::find(meant, id) == meant.end()) meant.push_back(id);
   };
   const std::string with_port = std::string{word} + ":" + std::to_string(port_default);
-  for (const NodeName& it : nodes) {
+  for (const NodeAddress& it : nodes) {
     if (iequals(it.address, word) || iequals(it.address, with_port)) add(it.id);
   }
   if (!meant.empty() || word.empty()) return meant;
-  for (const NodeName& it : nodes) {
+  for (const NodeAddress& it : nodes) {
     if (names_host_of(word, it.address)) add(it.id);
   }
   if (!meant.empty() || word.size() < id_digits_min) return meant;
-  for (const NodeName& it : nodes) {
+  for (const NodeAddress& it : nodes) {
     if (iequals(to_text(it.id).substr(0, word.size()), word)) add(it.id);
   }
   return meant;

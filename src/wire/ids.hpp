@@ -19,7 +19,7 @@ using duckduckgoose::to_text;
 [[nodiscard]] std::string to_text(ClusterId id);
 
 /// The id's first 8 hex digits, for narrow tables. The result is not necessarily unique.
-[[nodiscard]] std::string short_text(NodeId id);
+[[nodiscard]] std::string short_id(NodeId id);
 
 /// Parses exactly two hex digits for each element of `bytes`.
 [[nodiscard]] std::expected<void, WireError> parse_hex(std::string_view text,
@@ -32,7 +32,7 @@ using duckduckgoose::to_text;
 [[nodiscard]] std::expected<NodeId, WireError> parse_node_id(std::string_view text);
 
 /// A node and its advertised address.
-struct NodeName {
+struct NodeAddress {
   NodeId id;
   std::string address;
 };
@@ -43,7 +43,7 @@ struct NodeName {
 /// 3. The nodes whose id begins with `word`. This needs at least `id_digits_min` digits, because
 ///    otherwise `a` could mean any node.
 [[nodiscard]] std::vector<NodeId> match_nodes(std::string_view word,
-                                              const std::vector<NodeName>& nodes);
+                                              const std::vector<NodeAddress>& nodes);
 inline constexpr std::size_t id_digits_min = 4;
 
 /// A cluster's name: 1 to 64 letters, digits, '.', '_' or '-'.

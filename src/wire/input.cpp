@@ -182,7 +182,7 @@ std::vector<std::string> split_list(std::string_view list) {
   return items;
 }
 
-std::string common_mistake(std::string_view value) {
+std::string describe_mistake(std::string_view value) {
   const bool has_comment = value.starts_with('#') || value.contains(" #") || value.contains("\t#");
   if (has_comment) return "contains a comment; move the comment to its own line";
   if (value.contains("$") || value.contains("{{") || value.contains('<') ||

@@ -34,7 +34,7 @@ enum class Encoding : std::uint8_t {
 [[nodiscard]] std::vector<std::string> split_list(std::string_view list);
 
 /// Describes a common mistake in a rejected value: "contains a comment; ...". Empty: none found.
-[[nodiscard]] std::string common_mistake(std::string_view value);
+[[nodiscard]] std::string describe_mistake(std::string_view value);
 
 /// Changes the case of ASCII letters only. Host names have no other letters (RFC 4343).
 [[nodiscard]] std::string to_lower(std::string_view text);

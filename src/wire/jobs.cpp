@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(JobRecord, (),
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> validate(const JobRequest& request) {
-  if (!names::is_name(request.name)) return "invalid job name";
+  if (!names::is_valid_name(request.name)) return "invalid job name";
   if (request.period < period_min || request.period > wire::duration_max) return "invalid period";
   if (request.run > wire::integer_max / 2) return "invalid run";
   if (request.address.size() > wire::address_bytes_max) return "the address is too long";
@@ -29,7 +29,7 @@ std::optional<std::string> validate(const JobRequest& request) {
 static std::optional<std::string> validate(const JobTable& table) {
   const bool is_valid = table.jobs.size() <= jobs_max && table.clock <= clock_max &&
                         std::ranges::is_sorted(table.jobs, {}, &JobRecord::name) &&
-                        std::ranges::all_of(table.jobs, names::is_name, &JobRecord::name);
+                        std::ranges::all_of(table.jobs, names::is_valid_name, &JobRecord::name);
   return is_valid ? std::nullopt : std::optional<std::string>{"invalid table of jobs"};
 }
 
@@ -53,19 +53,19 @@ template <>
 inline constexpr bool json::omit_if_default<&JoinedRun::failed> = true;
 
 template <class Document>
-std::string job_json(const Document& document) {
+std::string to_job_json(const Document& document) {
   return json::stringify(document);
 }
-template std::string job_json(const jobs::JobRequest&);
-template std::string job_json(const jobs::JobResponse&);
-template std::string job_json(const jobs::JobTable&);
-template std::string job_json(const JobList&);
-template std::string job_json(const JobTableCall&);
-template std::string job_json(const SavedJobs&);
+template std::string to_job_json(const jobs::JobRequest&);
+template std::string to_job_json(const jobs::JobResponse&);
+template std::string to_job_json(const jobs::JobTable&);
+template std::string to_job_json(const JobList&);
+template std::string to_job_json(const JobTableCall&);
+template std::string to_job_json(const SavedJobs&);
 
 template <class Document>
 std::expected<Document, WireError> parse_job_json(std::string_view json) {
-  return json::from_text<Document>(json, frame_bytes_max);
+  return json::parse_as<Document>(json, frame_bytes_max);
 }
 template std::expected<jobs::JobRequest, WireError> parse_job_json(std::string_view);
 template std::expected<jobs::JobResponse, WireError> parse_job_json(std::string_view);

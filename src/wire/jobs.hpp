@@ -66,7 +66,7 @@ struct SavedJobs {
 /// The following two functions accept the documents above, as well as JobRequest, JobResponse and
 /// JobTable.
 template <class Document>
-[[nodiscard]] std::string job_json(const Document& document);
+[[nodiscard]] std::string to_job_json(const Document& document);
 template <class Document>
 [[nodiscard]] std::expected<Document, WireError> parse_job_json(std::string_view json);
 

@@ -94,7 +94,7 @@ class Reader {
     return read_bytes(from, to);
   }
   template <class Tag>
-  [[nodiscard]] bool read_as(const boost::json::value& from, Strong<Tag>& to) {
+  [[nodiscard]] bool read_as(const boost::json::value& from, StrongInt<Tag>& to) {
     return read_integer(from, integer_max, to.value);
   }
   template <std::integral T>
@@ -109,24 +109,24 @@ class Reader {
   [[nodiscard]] bool read_as(const boost::json::value& from, std::array<T, N>& to);
   template <Described T>
   [[nodiscard]] bool read_as(const boost::json::value& from, T& to);
-  template <Mirrored T>
+  template <JsonMapped T>
   [[nodiscard]] bool read_as(const boost::json::value& from, T& to);
 
   /// The path from the root to the value being read.
   std::vector<Step> path_;
   std::string reason_;
-  /// True inside a type for which informative<T> holds. An unknown enumerator in an optional member
+  /// True inside a type for which is_lenient<T> holds. An unknown enumerator in an optional member
   /// then leaves the member empty instead of causing an error.
-  bool lenient_ = false;
+  bool is_lenient_ = false;
   bool is_handwritten_;
 };
 
 template <class T>
 bool Reader::read(const boost::json::value& from, T& to) {
-  const bool lenient_before = lenient_;
-  lenient_ = lenient_ || is_lenient<T>;
+  const bool lenient_before = is_lenient_;
+  is_lenient_ = is_lenient_ || is_lenient<T>;
   bool good = read_as(from, to);
-  lenient_ = lenient_before;
+  is_lenient_ = lenient_before;
   if constexpr (requires { validate(to); }) {
     if (good) {
       if (auto flaw = validate(to)) good = fail(std::move(*flaw));
@@ -166,7 +166,7 @@ bool Reader::read_as(const boost::json::value& from, std::optional<T>& to) {
   to.reset();
   if (from.is_null()) return true;
   if constexpr (DescribedEnum<T>) {
-    if (lenient_ && from.is_string()) {
+    if (is_lenient_ && from.is_string()) {
       T known{};
       if (parse_enum(std::string_view{from.get_string()}, known)) to = known;
       return true;
@@ -220,7 +220,7 @@ bool Reader::read_as(const boost::json::value& from, T& to) {
   bool good = true;
   boost::mp11::mp_for_each<MembersOf<T>>([&](auto d) {
     using Member = std::remove_cvref_t<decltype(to.*d.pointer)>;
-    const Key& key = key_of<Member, decltype(d)>;
+    const Key& key = member_key<Member, decltype(d)>;
     if constexpr (omit_if_default<decltype(d)::pointer>) {
       // `to` is freshly constructed, so an omitted member keeps its default.
       const auto* const found = find_member(from.get_object(), key);
@@ -237,18 +237,18 @@ bool Reader::read_as(const boost::json::value& from, T& to) {
   return good;
 }
 
-template <Mirrored T>
+template <JsonMapped T>
 bool Reader::read_as(const boost::json::value& from, T& to) {
-  typename Mirror<T>::Text text;
-  if (!read(from, text)) return false;
-  to = Mirror<T>::value_of(std::move(text));
+  typename JsonMapping<T>::Shape shape;
+  if (!read(from, shape)) return false;
+  to = JsonMapping<T>::from_shape(std::move(shape));
   return true;
 }
 
 /// Parses a JSON document into a T.
 template <class T>
-[[nodiscard]] std::expected<T, WireError> from_text(std::string_view text, std::size_t bytes_max,
-                                                    Reader reader = Reader{}) {
+[[nodiscard]] std::expected<T, WireError> parse_as(std::string_view text, std::size_t bytes_max,
+                                                   Reader reader = Reader{}) {
   auto tree = parse(text, bytes_max);
   if (!tree) return std::unexpected(tree.error());
   T to{};

@@ -32,7 +32,7 @@ void write_integer(std::string& out, std::uint64_t number) {
   out.append(digits.data(), digits.size());
 }
 
-void write_text(std::string& out, std::string_view text) {
+void write_string(std::string& out, std::string_view text) {
   if (is_plain(text)) {  // the usual case, kept fast for /status
     out += '"';
     out += text;

@@ -22,24 +22,24 @@ namespace duckduckgoose::wire::json {
 void write_integer(std::string& out, std::uint64_t number);
 /// Writes a JSON string. Bytes that are not UTF-8 become U+FFFD, because a WebSocket peer closes
 /// the connection on invalid UTF-8.
-void write_text(std::string& out, std::string_view text);
+void write_string(std::string& out, std::string_view text);
 /// Appends `"key":`, preceded by a comma unless it is the first key of its object.
 void write_key(std::string& out, const Key& key);
 
-inline void write(std::string& out, bool truth) { out += truth ? "true" : "false"; }
-inline void write(std::string& out, const std::string& text) { write_text(out, text); }
-inline void write(std::string& out, NodeId id) { write_text(out, to_text(id)); }
-inline void write(std::string& out, ClusterId id) { write_text(out, to_text(id)); }
-inline void write(std::string& out, WallTime time) { write_text(out, to_text(time)); }
+inline void write(std::string& out, bool value) { out += value ? "true" : "false"; }
+inline void write(std::string& out, const std::string& text) { write_string(out, text); }
+inline void write(std::string& out, NodeId id) { write_string(out, to_text(id)); }
+inline void write(std::string& out, ClusterId id) { write_string(out, to_text(id)); }
+inline void write(std::string& out, WallTime time) { write_string(out, to_text(time)); }
 
 /// Bytes are written as hex digits.
 template <std::size_t N>
 void write(std::string& out, const std::array<std::uint8_t, N>& bytes) {
-  write_text(out, hex_text(bytes));
+  write_string(out, hex_text(bytes));
 }
 
 template <class Tag>
-void write(std::string& out, Strong<Tag> number) {
+void write(std::string& out, StrongInt<Tag> number) {
   write_integer(out, number.value);
 }
 
@@ -63,10 +63,10 @@ template <DescribedEnum E>
 
 template <DescribedEnum E>
 void write(std::string& out, E value) {
-  write_text(out, enum_text(value));
+  write_string(out, enum_text(value));
 }
 
-template <Mirrored T>
+template <JsonMapped T>
 void write(std::string& out, const T& value);
 template <Described T>
 void write(std::string& out, const T& object);
@@ -83,9 +83,9 @@ void write(std::string& out, const Items& items) {
   out += ']';
 }
 
-template <Mirrored T>
+template <JsonMapped T>
 void write(std::string& out, const T& value) {
-  write(out, Mirror<T>::text_of(value));
+  write(out, JsonMapping<T>::to_shape(value));
 }
 
 template <class T>
@@ -114,7 +114,7 @@ void write_members(std::string& out, const T& object) {
     if constexpr (omit_if_default<decltype(d)::pointer>) {
       if (object.*d.pointer == T{}.*d.pointer) return;
     }
-    const Key& key = key_of<Member, decltype(d)>;
+    const Key& key = member_key<Member, decltype(d)>;
     if constexpr (is_range<decltype(d)::pointer>) {
       write_member(out, key, std::array{(object.*d.pointer).min, (object.*d.pointer).max});
     } else {
@@ -123,9 +123,9 @@ void write_members(std::string& out, const T& object) {
   });
 }
 
-template <Mirrored T>
+template <JsonMapped T>
 void write_members(std::string& out, const T& value) {
-  write_members(out, Mirror<T>::text_of(value));
+  write_members(out, JsonMapping<T>::to_shape(value));
 }
 
 template <Described T>

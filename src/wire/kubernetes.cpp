@@ -81,8 +81,8 @@ std::string patch_of(const Lease& lease, WallTime acquired, WallTime renewed) {
   return with_lease(std::move(out), lease, acquired, renewed);
 }
 
-std::string new_lease(const std::string& name, const Lease& lease, WallTime acquired,
-                      WallTime renewed) {
+std::string new_lease_json(const std::string& name, const Lease& lease, WallTime acquired,
+                           WallTime renewed) {
   std::string out = R"({"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{)";
   json::write_member(out, "name", name);
   return with_lease(std::move(out), lease, acquired, renewed);

@@ -14,8 +14,8 @@
 namespace duckduckgoose::wire {
 
 /// The media types of a JSON merge patch (RFC 7396), and of a server-side apply.
-inline constexpr std::string_view merge_patch = "application/merge-patch+json";
-inline constexpr std::string_view apply_patch = "application/apply-patch+yaml";
+inline constexpr std::string_view merge_patch_type = "application/merge-patch+json";
+inline constexpr std::string_view apply_patch_type = "application/apply-patch+yaml";
 
 /// The fields that we read from a Kubernetes Lease (coordination.k8s.io/v1). Empty or 0: the field
 /// is absent.
@@ -36,8 +36,8 @@ struct Lease {
 
 /// A complete Lease with this name and no version. A PUT creates the Lease if it is missing, and
 /// fails with 422 if it exists.
-[[nodiscard]] std::string new_lease(const std::string& name, const Lease& lease, WallTime acquired,
-                                    WallTime renewed);
+[[nodiscard]] std::string new_lease_json(const std::string& name, const Lease& lease,
+                                         WallTime acquired, WallTime renewed);
 
 /// A port of the pods behind a Service.
 struct SlicePort {

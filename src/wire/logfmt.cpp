@@ -39,9 +39,9 @@ void append_field(std::string& line, std::string_view key, std::string_view valu
 
 void append_json_field(std::string& line, std::string_view key, std::string_view value) {
   if (!line.empty()) line += ',';
-  json::write_text(line, key);
+  json::write_string(line, key);
   line += ':';
-  json::write_text(line, value);
+  json::write_string(line, value);
 }
 
 }  // namespace duckduckgoose::wire

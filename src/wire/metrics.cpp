@@ -31,42 +31,42 @@ std::string_view content_type_of(MetricsFormat format) {
 }
 
 MetricsWriter& MetricsWriter::gauge(std::string_view name, std::string_view help) {
-  begin(name, "gauge", help);
+  begin_metric(name, "gauge", help);
   return *this;
 }
 
 MetricsWriter& MetricsWriter::counter(std::string_view name, std::string_view help) {
-  begin(name, "counter", help);
+  begin_metric(name, "counter", help);
   return *this;
 }
 
 MetricsWriter& MetricsWriter::add(std::uint64_t value, Labels labels) {
-  sample("", labels, std::to_string(value));
+  write_sample("", labels, std::to_string(value));
   return *this;
 }
 
 MetricsWriter& MetricsWriter::add(Duration value, Labels labels) {
-  sample("", labels, seconds_text(value));
+  write_sample("", labels, seconds_text(value));
   return *this;
 }
 
 void MetricsWriter::histogram(std::string_view name, std::string_view help,
                               const Histogram& histogram) {
-  begin(name, "histogram", help);
+  begin_metric(name, "histogram", help);
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < histogram.counts().size(); ++i) {
     count += histogram.counts().at(i);
     const bool is_last = i == Histogram::bounds.size();
     const std::string bound = is_last ? "+Inf" : seconds_text(Histogram::bounds.at(i));
-    sample("_bucket", {{"le", bound}}, std::to_string(count));
+    write_sample("_bucket", {{"le", bound}}, std::to_string(count));
   }
-  sample("_sum", {}, seconds_text(histogram.sum()));
-  sample("_count", {}, std::to_string(count));
+  write_sample("_sum", {}, seconds_text(histogram.sum()));
+  write_sample("_count", {}, std::to_string(count));
 }
 
 void MetricsWriter::tally(std::string_view name, std::string_view help, std::string_view label,
                           const Tally& tally) {
-  begin(name, "counter", help);
+  begin_metric(name, "counter", help);
   for (const auto& [word, count] : tally) add(count, {{label, word}});
 }
 
@@ -77,24 +77,25 @@ std::string MetricsWriter::finish() && {
 
 /// OpenMetrics omits "_total" from a counter's name in the metadata lines. The Prometheus text
 /// format keeps it.
-void MetricsWriter::begin(std::string_view name, std::string_view type, std::string_view help) {
+void MetricsWriter::begin_metric(std::string_view name, std::string_view type,
+                                 std::string_view help) {
   constexpr std::string_view total = "_total";
   name_ = name;
   const bool is_open = format_ == MetricsFormat::openmetrics;
   const std::string_view metric =
       is_open && name.ends_with(total) ? name.substr(0, name.size() - total.size()) : name;
-  describe("HELP", metric, help);
-  describe("TYPE", metric, type);
-  if (is_open && metric.ends_with("_seconds")) describe("UNIT", metric, "seconds");
-  if (is_open && metric.ends_with("_bytes")) describe("UNIT", metric, "bytes");
+  write_metadata("HELP", metric, help);
+  write_metadata("TYPE", metric, type);
+  if (is_open && metric.ends_with("_seconds")) write_metadata("UNIT", metric, "seconds");
+  if (is_open && metric.ends_with("_bytes")) write_metadata("UNIT", metric, "bytes");
 }
 
-void MetricsWriter::describe(std::string_view what, std::string_view metric,
-                             std::string_view text) {
+void MetricsWriter::write_metadata(std::string_view what, std::string_view metric,
+                                   std::string_view text) {
   text_.append("# ").append(what).append(" ").append(metric).append(" ").append(text).append("\n");
 }
 
-void MetricsWriter::sample(std::string_view suffix, Labels labels, std::string_view value) {
+void MetricsWriter::write_sample(std::string_view suffix, Labels labels, std::string_view value) {
   text_.append(name_).append(suffix);
   char before = '{';
   for (const auto& [label, word] : labels) {

@@ -64,20 +64,20 @@ struct Metric {
 };
 /// The gauges that both a node and a runner with an external store export, so that the same alerts
 /// work for both.
-inline constexpr Metric name_is_goose{"duckduckgoose_name_is_goose",
-                                      "1 if this machine is the service's active machine."};
-inline constexpr Metric name_healthy{"duckduckgoose_name_healthy",
-                                     "0 if the service cannot run on this machine."};
-inline constexpr Metric name_running{
+inline constexpr Metric is_goose_metric{"duckduckgoose_name_is_goose",
+                                        "1 if this machine is the service's active machine."};
+inline constexpr Metric healthy_metric{"duckduckgoose_name_healthy",
+                                       "0 if the service cannot run on this machine."};
+inline constexpr Metric running_metric{
     "duckduckgoose_name_running",
     "1 if the service is running here and has passed its health check."};
-inline constexpr Metric name_spare{
+inline constexpr Metric spare_metric{
     "duckduckgoose_name_spare",
     "1 if this machine is a spare that is ready to take over the service."};
-inline constexpr Metric name_expects_spare{
+inline constexpr Metric expects_spare_metric{
     "duckduckgoose_name_expects_spare",
     "1 if the service should have a spare; 0 if it has DUCK_EXPECT_SPARE=no on this machine."};
-inline constexpr Metric name_state{
+inline constexpr Metric state_metric{
     "duckduckgoose_name_state",
     "The state label gives the service's state on this machine. The value is always 1."};
 
@@ -108,9 +108,9 @@ class MetricsWriter {
   [[nodiscard]] std::string finish() &&;
 
  private:
-  void begin(std::string_view name, std::string_view type, std::string_view help);
-  void describe(std::string_view what, std::string_view metric, std::string_view text);
-  void sample(std::string_view suffix, Labels labels, std::string_view value);
+  void begin_metric(std::string_view name, std::string_view type, std::string_view help);
+  void write_metadata(std::string_view what, std::string_view metric, std::string_view text);
+  void write_sample(std::string_view suffix, Labels labels, std::string_view value);
 
   MetricsFormat format_;
   std::string_view name_;

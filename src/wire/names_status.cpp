@@ -15,7 +15,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(WaitingNode, (), (id, address, link_down))
 BOOST_DESCRIBE_STRUCT(MachineState, (), (id, address, state, why, unready))
-BOOST_DESCRIBE_STRUCT(Disabled, (), (since, because, stopped, ran_on))
+BOOST_DESCRIBE_STRUCT(DisabledStatus, (), (since, because, stopped, ran_on))
 BOOST_DESCRIBE_STRUCT(ServiceStatus, (),
                       (name, goose, cause, token, since_ms, longer, free_in_ms, leaves, runners,
                        waiting, state, why, state_ms, vips, differs, spare_optional, machines,
@@ -60,10 +60,10 @@ std::optional<NamePath> parse_name_path(std::string_view path) {
   path.remove_prefix(1);
   const std::size_t end = std::min(path.find('/'), path.size());
   const NamePath found{.name = path.substr(0, end), .rest = path.substr(end)};
-  return names::is_name(found.name) ? std::optional{found} : std::nullopt;
+  return names::is_valid_name(found.name) ? std::optional{found} : std::nullopt;
 }
 
-std::string target_of(std::string_view name, std::string_view rest) {
+std::string service_path(std::string_view name, std::string_view rest) {
   if (name.empty()) return std::string{rest};
   return std::string{names_path}.append("/").append(name).append(rest);
 }
@@ -71,7 +71,7 @@ std::string target_of(std::string_view name, std::string_view rest) {
 std::string to_json(const NamesPage& page) { return json::stringify(page); }
 
 std::expected<NamesPage, WireError> parse_names(std::string_view json) {
-  return json::from_text<NamesPage>(json, response_bytes_max);
+  return json::parse_as<NamesPage>(json, response_bytes_max);
 }
 
 std::string to_json(const NameStatus& status) {
@@ -79,15 +79,16 @@ std::string to_json(const NameStatus& status) {
                              : json::stringify(status);
 }
 
-std::expected<NameStatus, WireError> parse_status_of(std::string_view name, std::string_view json) {
-  if (!name.empty()) return json::from_text<NameStatus>(json, response_bytes_max);
+std::expected<NameStatus, WireError> parse_name_status(std::string_view name,
+                                                       std::string_view json) {
+  if (!name.empty()) return json::parse_as<NameStatus>(json, response_bytes_max);
   auto status = parse_status(json);
   if (!status) return std::unexpected(status.error());
   return NameStatus{*std::move(status)};
 }
 
 std::optional<std::string> validate(const ServiceStatus& name) {
-  if (names::is_name(name.name)) return std::nullopt;
+  if (names::is_valid_name(name.name)) return std::nullopt;
   return "name: " + wire::quoted(name.name) + " is not a valid service name";
 }
 
@@ -104,7 +105,7 @@ std::string describe_trouble(const ServiceStatus& name) {
   const std::string takeover = "; another machine can take over in " + left +
                                (delay.empty() ? "" : ", when " + delay + " ends");
   if (name.stopping) {
-    return name.stopping->address.value_or(short_text(name.stopping->id)) +
+    return name.stopping->address.value_or(short_id(name.stopping->id)) +
            " has not confirmed that the service has stopped" + takeover;
   }
   if (!name.goose) {
@@ -112,7 +113,7 @@ std::string describe_trouble(const ServiceStatus& name) {
            (delay.empty() ? " in case the service is still running somewhere"
                           : " for " + delay + " to end");
   }
-  return name.goose->address.value_or(short_text(name.goose->id)) + " is not responding" + takeover;
+  return name.goose->address.value_or(short_id(name.goose->id)) + " is not responding" + takeover;
 }
 
 }  // namespace duckduckgoose::wire

@@ -25,11 +25,11 @@ struct NamePath {
   std::string_view rest{};
 };
 /// Splits a service's path. None: the path is not under /names/, or the name is invalid
-/// (names::is_name()).
+/// (names::is_valid_name()).
 [[nodiscard]] std::optional<NamePath> parse_name_path(std::string_view path);
 /// The inverse of parse_name_path(). An empty name yields just `rest`, which refers to the whole
 /// cluster.
-[[nodiscard]] std::string target_of(std::string_view name, std::string_view rest);
+[[nodiscard]] std::string service_path(std::string_view name, std::string_view rest);
 
 /// A node whose machine is waiting for a name.
 struct WaitingNode {
@@ -50,14 +50,14 @@ struct MachineState {
 };
 
 /// The state of a service that an operator has disabled.
-struct Disabled {
+struct DisabledStatus {
   WallTime since{};
   std::optional<std::string> because{};  ///< The operator's reason, if any.
   /// True once a quorum has saved the decision and no machine can still be running the service.
   bool stopped = false;
   /// The machine on which the service was running. None: the goose does not know.
   std::optional<WaitingNode> ran_on{};
-  bool operator==(const Disabled&) const = default;
+  bool operator==(const DisabledStatus&) const = default;
 };
 
 /// The goose's view of one name.
@@ -104,15 +104,15 @@ struct ServiceStatus {
   /// A previous holder that has not confirmed that the service has stopped. If another machine has
   /// since acquired the name, the name cannot move.
   std::optional<WaitingNode> stopping{};
-  std::optional<Disabled> disabled{};  ///< None: the service is enabled.
+  std::optional<DisabledStatus> disabled{};  ///< None: the service is enabled.
   bool link_down = false;  ///< The network link for one of the virtual IPs is down on the holder.
   std::vector<std::string> units{};  ///< The service's systemd units on its holder.
   bool operator==(const ServiceStatus&) const = default;
 
   static constexpr std::size_t waiting_shown_max = 64;
 };
-/// Validates the name (names::is_name()), because it appears in commands that users are told to
-/// run. Returns the error, or none.
+/// Validates the name (names::is_valid_name()), because it appears in commands that users are told
+/// to run. Returns the error, or none.
 [[nodiscard]] std::optional<std::string> validate(const ServiceStatus& name);
 /// Explains why no machine is known to be running the service: "c:4001 is not responding; another
 /// machine can take over in 1.1 s". Empty: a machine holds the name or is about to.
@@ -151,15 +151,15 @@ struct NameStatus : Status {
   std::optional<bool> healthy{};
   /// The service's state on its holder, as in ServiceStatus. None: no machine holds the service.
   std::optional<names::ServiceState> state{};
-  std::optional<std::string> why{};    ///< The reason for `state`, as a clause.
-  std::vector<std::string> vips{};     ///< The virtual IP addresses of the service.
-  std::optional<Disabled> disabled{};  ///< None: the service is enabled.
+  std::optional<std::string> why{};          ///< The reason for `state`, as a clause.
+  std::vector<std::string> vips{};           ///< The virtual IP addresses of the service.
+  std::optional<DisabledStatus> disabled{};  ///< None: the service is enabled.
   bool operator==(const NameStatus&) const = default;
 };
 [[nodiscard]] std::string to_json(const NameStatus& status);
 /// Parses the response to GET /names/NAME/status. If `name` is empty, parses the response to GET
 /// /status.
-[[nodiscard]] std::expected<NameStatus, WireError> parse_status_of(std::string_view name,
-                                                                   std::string_view json);
+[[nodiscard]] std::expected<NameStatus, WireError> parse_name_status(std::string_view name,
+                                                                     std::string_view json);
 
 }  // namespace duckduckgoose::wire

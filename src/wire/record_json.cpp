@@ -5,7 +5,7 @@
 
 namespace duckduckgoose {
 
-BOOST_DESCRIBE_STRUCT(Seen, (), (who, saves))
+BOOST_DESCRIBE_STRUCT(SeenPeer, (), (who, saves))
 BOOST_DESCRIBE_STRUCT(Record::Node, (), (id, born, may_lead))
 BOOST_DESCRIBE_STRUCT(Record::Cluster, (), (name, id))
 BOOST_DESCRIBE_STRUCT(Record, (),

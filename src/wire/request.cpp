@@ -66,7 +66,7 @@ std::expected<Request, WireError> parse_request(std::string_view json) {
   constexpr bool may_be_empty =
       !key.empty() || std::same_as<Request, DisableRequest> || std::same_as<Request, EnableRequest>;
   if (may_be_empty && json.empty()) return Request{};
-  auto read = json::from_text<Request>(json, body_bytes_max, json::Reader{true});
+  auto read = json::parse_as<Request>(json, body_bytes_max, json::Reader{true});
   if (key.empty() || !read) return read;
   if (auto why = misspelt_node(json, key)) return std::unexpected(*std::move(why));
   return read;

@@ -98,7 +98,7 @@ Flaw validate_body(std::string_view body) {
 }
 
 Flaw validate_name(const std::string& name) {
-  if (names::is_name(name)) return {};
+  if (names::is_valid_name(name)) return {};
   return "invalid service name " + wire::quoted(name) + ": expected 1 to " +
          std::to_string(names::name_bytes_max) +
          " letters, digits, '.', '_' or '-', starting with a letter or digit";
@@ -202,9 +202,9 @@ Flaw validate(const Reply& reply) {
                    validate_body(reply.body)});
 }
 
-Flaw validate(const Unsupported& unsupported) { return validate(Unknown{unsupported.type}); }
+Flaw validate(const Unsupported& unsupported) { return validate(UnknownFrame{unsupported.type}); }
 
-Flaw validate(const Unknown& unknown) {
+Flaw validate(const UnknownFrame& unknown) {
   return validate_word("type", unknown.type, type_bytes_max);
 }
 

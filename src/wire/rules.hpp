@@ -30,7 +30,7 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> validate(const Call& call);
 [[nodiscard]] std::optional<std::string> validate(const Reply& reply);
 [[nodiscard]] std::optional<std::string> validate(const Unsupported& unsupported);
-[[nodiscard]] std::optional<std::string> validate(const Unknown& unknown);
+[[nodiscard]] std::optional<std::string> validate(const UnknownFrame& unknown);
 
 [[nodiscard]] std::optional<std::string> validate(const names::Claim& claim);
 [[nodiscard]] std::optional<std::string> validate(const names::RenewRequest& request);

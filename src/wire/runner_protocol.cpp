@@ -28,7 +28,7 @@ namespace wire {
 
 namespace {
 
-struct RunnerRequestText {
+struct RunnerRequestJson {
   std::uint64_t number = 0;
   names::ClaimState is = names::ClaimState::waits;
   std::optional<Token> token;
@@ -41,17 +41,17 @@ struct RunnerRequestText {
   names::CarrierState link = names::CarrierState::up;
   bool last_resort = false;
 };
-BOOST_DESCRIBE_STRUCT(RunnerRequestText, (),
+BOOST_DESCRIBE_STRUCT(RunnerRequestJson, (),
                       (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks,
                        link, last_resort))
 static_assert(json::arity<names::RunnerRequest>() == 11);
 
-std::optional<std::string> validate(const RunnerRequestText& text) {
-  if (!has_name(text.is) || (text.token && text.cluster_id && text.left_us)) return {};
+std::optional<std::string> validate(const RunnerRequestJson& shape) {
+  if (!holds_name(shape.is) || (shape.token && shape.cluster_id && shape.left_us)) return {};
   return "a runner that holds the lease must send token, cluster_id and left_us";
 }
 
-struct RunnerResponseText {
+struct RunnerResponseJson {
   std::uint64_t number = 0;
   std::optional<Token> token;
   std::optional<Duration> lasts_us;
@@ -64,15 +64,15 @@ struct RunnerResponseText {
   bool disabled = false;
   std::string conflict;
 };
-BOOST_DESCRIBE_STRUCT(RunnerResponseText, (),
+BOOST_DESCRIBE_STRUCT(RunnerResponseJson, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
                        disabled, conflict))
 static_assert(json::arity<names::RunnerResponse>() == 11);
 
-std::optional<std::string> validate(const RunnerResponseText& text) {
-  const bool has_token = text.token.has_value();
-  if (has_token == text.lasts_us.has_value() && has_token == text.promise_us.has_value() &&
-      has_token == text.cluster_id.has_value()) {
+std::optional<std::string> validate(const RunnerResponseJson& shape) {
+  const bool has_token = shape.token.has_value();
+  if (has_token == shape.lasts_us.has_value() && has_token == shape.promise_us.has_value() &&
+      has_token == shape.cluster_id.has_value()) {
     return {};
   }
   return "token, lasts_us, promise_us and cluster_id must be all present or all absent";
@@ -129,39 +129,39 @@ inline constexpr bool omit_if_default<&names::NodeHello::notices> = true;
 template <>
 inline constexpr bool omit_if_default<&names::NodeHello::holds> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::failed> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::failed> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::blocks> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::blocks> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::link> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::link> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::last_resort> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::last_resort> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::frees_vip> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::frees_vip> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerRequestText::stop> = true;
+inline constexpr bool omit_if_default<&RunnerRequestJson::stop> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::late> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::late> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::end> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::end> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::goose> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::goose> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::why> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::why> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::disabled> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::disabled> = true;
 template <>
-inline constexpr bool omit_if_default<&RunnerResponseText::conflict> = true;
+inline constexpr bool omit_if_default<&RunnerResponseJson::conflict> = true;
 
 template <>
-struct Mirror<names::RunnerRequest> {
-  using Text = RunnerRequestText;
-  static Text text_of(const names::RunnerRequest& it) {
+struct JsonMapping<names::RunnerRequest> {
+  using Shape = RunnerRequestJson;
+  static Shape to_shape(const names::RunnerRequest& it) {
     return {it.number,
             state_to_send(it.is, it.last_resort),
             it.token,
             it.cluster_id,
-            has_name(it.is) ? std::optional{it.left} : std::nullopt,
+            holds_name(it.is) ? std::optional{it.left} : std::nullopt,
             it.frees_vip,
             it.stop,
             it.failed,
@@ -169,20 +169,20 @@ struct Mirror<names::RunnerRequest> {
             it.link,
             it.last_resort};
   }
-  static names::RunnerRequest value_of(const Text& text) {
-    const Duration left = has_name(text.is) ? *text.left_us : Duration{0};
-    names::RunnerRequest request{text.number, text.is,        text.token,      text.cluster_id,
-                                 left,        text.frees_vip, text.stop,       text.failed,
-                                 text.blocks, text.link,      text.last_resort};
-    read_last_resort(request);
+  static names::RunnerRequest from_shape(const Shape& shape) {
+    const Duration left = holds_name(shape.is) ? *shape.left_us : Duration{0};
+    names::RunnerRequest request{shape.number, shape.is,        shape.token,      shape.cluster_id,
+                                 left,         shape.frees_vip, shape.stop,       shape.failed,
+                                 shape.blocks, shape.link,      shape.last_resort};
+    decode_last_resort(request);
     return request;
   }
 };
 
 template <>
-struct Mirror<names::RunnerResponse> {
-  using Text = RunnerResponseText;
-  static Text text_of(const names::RunnerResponse& it) {
+struct JsonMapping<names::RunnerResponse> {
+  using Shape = RunnerResponseJson;
+  static Shape to_shape(const names::RunnerResponse& it) {
     return {it.number,
             it.token,
             it.token ? std::optional{it.lasts} : std::nullopt,
@@ -195,18 +195,18 @@ struct Mirror<names::RunnerResponse> {
             it.disabled,
             it.conflict};
   }
-  static names::RunnerResponse value_of(const Text& text) {
-    return {text.number,
-            text.token,
-            text.lasts_us.value_or(Duration{0}),
-            text.promise_us.value_or(Duration{0}),
-            text.cluster_id,
-            text.late,
-            text.end,
-            text.goose,
-            text.why,
-            text.disabled,
-            text.conflict};
+  static names::RunnerResponse from_shape(const Shape& shape) {
+    return {shape.number,
+            shape.token,
+            shape.lasts_us.value_or(Duration{0}),
+            shape.promise_us.value_or(Duration{0}),
+            shape.cluster_id,
+            shape.late,
+            shape.end,
+            shape.goose,
+            shape.why,
+            shape.disabled,
+            shape.conflict};
   }
 };
 

@@ -16,13 +16,13 @@ BOOST_DESCRIBE_STRUCT(RunnerUpdate, (), (anew, runners, gone))
 BOOST_DESCRIBE_STRUCT(UnitRecord, (), (port, invocation, enabled, result, exit_status))
 
 std::optional<std::string> validate(const RunnerStatus& runner) {
-  if (names::is_name(runner.name)) return std::nullopt;
+  if (names::is_valid_name(runner.name)) return std::nullopt;
   return "name: " + wire::quoted(runner.name) + " is not a valid service name";
 }
 
 std::string_view enum_name(names::ServiceState state) { return json::enum_text(state); }
 
-std::uint16_t hash_of(const std::vector<std::string>& words) {
+std::uint16_t fingerprint_hash(const std::vector<std::string>& words) {
   constexpr std::uint32_t basis = 2166136261;
   constexpr std::uint32_t prime = 16777619;
   std::uint32_t hash = basis;
@@ -35,7 +35,7 @@ std::uint16_t hash_of(const std::vector<std::string>& words) {
 }
 
 std::string fingerprint_of(std::string_view key, const std::vector<std::string>& words) {
-  return fmt::format("{}={:04x}", key, hash_of(words));
+  return fmt::format("{}={:04x}", key, fingerprint_hash(words));
 }
 
 std::vector<std::string> fingerprint_values(const std::vector<std::string>& fingerprints,
@@ -59,7 +59,7 @@ std::vector<std::string> shared_fingerprints(const std::vector<std::string>& fin
 }
 
 /// An older node passes on only the runner's fingerprints, which omit a delay of 0.
-std::optional<Duration> delay_of(const RunnerStatus& runner) {
+std::optional<Duration> takeover_delay_of(const RunnerStatus& runner) {
   if (runner.delay || runner.job.empty()) return runner.delay;
   const std::vector<std::string> fingerprints = fingerprint_values(runner.job, "delay");
   if (fingerprints.empty()) return Duration{0};
@@ -83,7 +83,7 @@ bool expects_spare(const RunnerStatus& runner) {
 std::string to_json(const RunnerUpdate& update) { return json::stringify(update); }
 
 std::expected<RunnerUpdate, WireError> parse_runner_update(std::string_view json) {
-  return json::from_text<RunnerUpdate>(json, body_bytes_max);
+  return json::parse_as<RunnerUpdate>(json, body_bytes_max);
 }
 
 std::string describe_failure(const UnitRecord& record) {
@@ -99,7 +99,7 @@ std::string describe_failure(const UnitRecord& record) {
 std::string to_json(const UnitRecord& record) { return json::stringify(record); }
 
 std::expected<UnitRecord, WireError> parse_unit_record(std::string_view json) {
-  return json::from_text<UnitRecord>(json, UnitRecord::bytes_max);
+  return json::parse_as<UnitRecord>(json, UnitRecord::bytes_max);
 }
 
 }  // namespace duckduckgoose::wire

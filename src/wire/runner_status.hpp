@@ -28,7 +28,7 @@ struct RunnerStatus {
   std::optional<Token> unhealthy_token{};  ///< See names::Report::unhealthy_token.
   bool stop_failed = false;                ///< The last run of the on-duck hook failed.
   /// The takeover delay, from the runner or else from the service file. None: it is unknown, or the
-  /// node's version is too old to send it. Use delay_of().
+  /// node's version is too old to send it. Use takeover_delay_of().
   std::optional<Duration> delay{};
   std::vector<std::string> units{};  ///< See names::Report::units.
   bool operator==(const RunnerStatus&) const = default;
@@ -45,7 +45,7 @@ struct RunnerStatus {
 [[nodiscard]] std::string fingerprint_of(std::string_view key,
                                          const std::vector<std::string>& words);
 /// The hash that fingerprint_of() uses.
-[[nodiscard]] std::uint16_t hash_of(const std::vector<std::string>& words);
+[[nodiscard]] std::uint16_t fingerprint_hash(const std::vector<std::string>& words);
 /// The values of the fingerprints with this key: "10.0.0.7" for the key "vip".
 [[nodiscard]] std::vector<std::string> fingerprint_values(
     const std::vector<std::string>& fingerprints, std::string_view key);
@@ -53,7 +53,7 @@ struct RunnerStatus {
 [[nodiscard]] std::vector<std::string> shared_fingerprints(
     const std::vector<std::string>& fingerprints);
 /// The service's takeover delay on this machine. None: the delay is unknown.
-[[nodiscard]] std::optional<Duration> delay_of(const RunnerStatus& runner);
+[[nodiscard]] std::optional<Duration> takeover_delay_of(const RunnerStatus& runner);
 /// The resources that only one service at a time can use: "systemd unit nginx.service", "virtual IP
 /// 10.0.0.7".
 [[nodiscard]] std::vector<std::string> resources_of(const std::vector<std::string>& units,

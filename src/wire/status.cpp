@@ -20,8 +20,8 @@ BOOST_DESCRIBE_STRUCT(ProtocolRange, (), (min, max))
 BOOST_DESCRIBE_STRUCT(MemberStatus, (),
                       (id, address, voter, mode, connected, heard_ms, version, key, trouble,
                        trouble_code, cordoned, lacks))
-BOOST_DESCRIBE_STRUCT(FatalHost, (), (host, votes, better_voters))
-BOOST_DESCRIBE_STRUCT(SlowCount, (), (all, slow))
+BOOST_DESCRIBE_STRUCT(CriticalHost, (), (host, votes, better_voters))
+BOOST_DESCRIBE_STRUCT(SlowEventCounts, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
 BOOST_DESCRIBE_STRUCT(Diagnostics, (),
@@ -37,7 +37,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        vip_trouble, undone, insecure, secure, promise_ms, protocol, version,
                        started, starts, figures, held_for_ms, confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
-BOOST_DESCRIBE_STRUCT(Done, (), (in_force, detail))
+BOOST_DESCRIBE_STRUCT(ChangeResponse, (), (in_force, detail))
 BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
 namespace json {
@@ -89,18 +89,18 @@ const MemberStatus* Status::find(NodeId member) const {
 std::string to_json(const Status& status) { return json::stringify(status); }
 
 std::expected<Status, WireError> parse_status(std::string_view json) {
-  return json::from_text<Status>(json, response_bytes_max);
+  return json::parse_as<Status>(json, response_bytes_max);
 }
 
-std::optional<std::string> validate(const Diagnostics& figures) {
-  for (const auto& all : {figures.names, figures.ill_names, figures.foreign_names}) {
-    const auto wrong = std::ranges::find_if_not(all, names::is_name);
+std::optional<std::string> validate(const Diagnostics& diagnostics) {
+  for (const auto& all : {diagnostics.names, diagnostics.ill_names, diagnostics.foreign_names}) {
+    const auto wrong = std::ranges::find_if_not(all, names::is_valid_name);
     if (wrong != all.end()) return wire::quoted(*wrong) + " is not a valid service name";
   }
   return std::nullopt;
 }
 
-std::vector<std::string> variables_of(const Status& status) {
+std::vector<std::string> environment_of(const Status& status) {
   std::vector<std::string> variables;
   if (status.token) variables.push_back("DUCK_TOKEN=" + std::to_string(status.token->value));
   if (status.term) variables.push_back("DUCK_TERM=" + std::to_string(status.term->value));
@@ -112,19 +112,19 @@ std::vector<std::string> variables_of(const Status& status) {
 std::string to_json(const MembersPage& page) { return json::stringify(page); }
 
 std::expected<MembersPage, WireError> parse_members(std::string_view json) {
-  return json::from_text<MembersPage>(json, response_bytes_max);
+  return json::parse_as<MembersPage>(json, response_bytes_max);
 }
 
-std::string to_json(const Done& done) { return json::stringify(done); }
+std::string to_json(const ChangeResponse& response) { return json::stringify(response); }
 
-std::expected<Done, WireError> parse_done(std::string_view json) {
-  return json::from_text<Done>(json, response_bytes_max);
+std::expected<ChangeResponse, WireError> parse_change_response(std::string_view json) {
+  return json::parse_as<ChangeResponse>(json, response_bytes_max);
 }
 
 std::string to_json(const Problem& problem) { return json::stringify(problem); }
 
 std::expected<Problem, WireError> parse_problem(std::string_view json) {
-  return json::from_text<Problem>(json, response_bytes_max);
+  return json::parse_as<Problem>(json, response_bytes_max);
 }
 
 std::string options_text(const std::vector<std::string>& work) {

@@ -87,22 +87,22 @@ struct GooseStatus {
 };
 
 /// A single point of failure: a host with so many voters that losing it would break quorum.
-struct FatalHost {
+struct CriticalHost {
   std::string host{};
   std::uint64_t votes = 0;
   /// A smaller number of voters with which the cluster would survive the failure of any one host.
   /// None: only more nodes on other hosts would help.
   std::optional<std::uint64_t> better_voters{};
-  bool operator==(const FatalHost&) const = default;
+  bool operator==(const CriticalHost&) const = default;
 };
 
 /// How many events of one kind, such as saves, have occurred since the node started, and how many
 /// of them were slow. An event is slow if it took more than a tenth of the election timeout
 /// (Status::promise_ms).
-struct SlowCount {
+struct SlowEventCounts {
   std::uint64_t all = 0;
   std::uint64_t slow = 0;
-  bool operator==(const SlowCount&) const = default;
+  bool operator==(const SlowEventCounts&) const = default;
 };
 
 /// How long a voter took to acknowledge the last heartbeat.
@@ -122,8 +122,8 @@ struct Note {
 
 /// A node's diagnostic data, which `status --all` inspects for problems on that machine.
 struct Diagnostics {
-  SlowCount saves{};   ///< Saves of the node's state file.
-  SlowCount timers{};  ///< The node's timers, which count as slow if they fired late.
+  SlowEventCounts saves{};   ///< Saves of the node's state file.
+  SlowEventCounts timers{};  ///< The node's timers, which count as slow if they fired late.
   /// The round trip to each voter. Empty: the node is not the goose.
   std::vector<RoundTrip> round_trips{};
   /// The services that have a runner (a `run --name` process) on the node's machine.
@@ -140,9 +140,9 @@ struct Diagnostics {
   std::vector<std::string> disabled{};  ///< The disabled services in the node's configuration.
   bool operator==(const Diagnostics&) const = default;
 };
-/// Validates all names in `figures` (names::is_name()), because they appear in commands that users
-/// are told to run. Returns the error, or none.
-[[nodiscard]] std::optional<std::string> validate(const Diagnostics& figures);
+/// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands
+/// that users are told to run. Returns the error, or none.
+[[nodiscard]] std::optional<std::string> validate(const Diagnostics& diagnostics);
 
 /// Two excerpts of the sentence in Status::cause, for a client that shows the other details
 /// separately.
@@ -177,7 +177,7 @@ struct Status {
   /// How many hosts can fail simultaneously without losing quorum.
   std::optional<std::uint64_t> tolerates_hosts{};
   /// A host whose failure alone leaves the cluster without a goose. None: there is no such host.
-  std::optional<FatalHost> fatal_host{};
+  std::optional<CriticalHost> fatal_host{};
   std::optional<std::uint64_t> observers{};
   std::optional<ConfigVersion> config{};
   std::string cause{};
@@ -248,7 +248,7 @@ struct Status {
 
 /// The environment variables for a program that runs on the goose, each as "NAME=value"
 /// (docs/services.md).
-[[nodiscard]] std::vector<std::string> variables_of(const Status& status);
+[[nodiscard]] std::vector<std::string> environment_of(const Status& status);
 
 /// The CauseParts for a node that is unhealthy or sees no goose. Older nodes send no `cause_parts`,
 /// so this function then splits the text of `cause`. No other code should do that.
@@ -267,13 +267,13 @@ struct MembersPage {
 
 /// The response to a change request: 200 if the change has taken effect, or 202 if it has been
 /// accepted but is still pending.
-struct Done {
+struct ChangeResponse {
   bool in_force = true;
   std::string detail{};  ///< One sentence that says what was done.
-  bool operator==(const Done&) const = default;
+  bool operator==(const ChangeResponse&) const = default;
 };
-[[nodiscard]] std::string to_json(const Done& done);
-[[nodiscard]] std::expected<Done, WireError> parse_done(std::string_view json);
+[[nodiscard]] std::string to_json(const ChangeResponse& response);
+[[nodiscard]] std::expected<ChangeResponse, WireError> parse_change_response(std::string_view json);
 
 /// An HTTP error body of type application/problem+json (RFC 9457).
 struct Problem {

@@ -31,7 +31,7 @@ struct SurveyedNode {
 /// The combined results from all nodes.
 struct Survey {
   /// None (null in the JSON): there is no goose.
-  std::optional<NamedGoose> goose{};
+  std::optional<GooseIdentity> goose{};
   std::vector<Finding> findings{};  ///< All problems, most severe first.
   std::vector<Finding> notes{};     ///< Risky settings that have not caused a problem yet.
   std::vector<SurveyedNode> nodes{};

@@ -20,30 +20,30 @@
 namespace duckduckgoose::wire::json {
 
 /// A parsed JSON object, and the value of its key "type".
-struct Typed {
+struct TypedObject {
   boost::json::value tree;
   std::string type;
 };
 
 /// Parses a JSON object and reads its type. `what` describes the expected input in error messages,
 /// such as "a frame".
-[[nodiscard]] inline std::expected<Typed, WireError> parse_typed(std::string_view text,
-                                                                 std::size_t bytes_max,
-                                                                 std::string_view what) {
+[[nodiscard]] inline std::expected<TypedObject, WireError> parse_typed(std::string_view text,
+                                                                       std::size_t bytes_max,
+                                                                       std::string_view what) {
   auto tree = parse(text, bytes_max);
   if (!tree) return std::unexpected(tree.error());
   if (!tree->is_object()) {
     return invalid(std::string{what} + " must be an object");
   }
   Reader reader;
-  Typed typed{std::move(*tree), {}};
+  TypedObject typed{std::move(*tree), {}};
   if (reader.read_member(typed.tree.get_object(), "type", typed.type)) return typed;
   return std::unexpected(reader.error());
 }
 
 template <class V, std::size_t N>
 [[nodiscard]] std::expected<V, WireError> read_one_of(const std::array<std::string_view, N>& types,
-                                                      const Typed& typed) {
+                                                      const TypedObject& typed) {
   const auto place = static_cast<std::size_t>(std::ranges::find(types, typed.type) - types.begin());
   if (place == N) return std::variant_alternative_t<std::variant_size_v<V> - 1, V>{typed.type};
   return boost::mp11::mp_with_index<N>(place, [&](auto i) -> std::expected<V, WireError> {

@@ -73,14 +73,14 @@ std::optional<std::string> next::gossip_after(const wire::Hello& theirs, const w
   const auto agreed = wire::negotiate(wire::supported_protocol(), theirs.protocol);
   if (!to_all && agreed.value_or(0) < gossip_since) return std::nullopt;
   const bool is_fresh = std::holds_alternative<wire::Welcome>(frame);
-  if (!is_fresh && !std::holds_alternative<wire::Unbound>(frame)) return std::nullopt;
+  if (!is_fresh && !std::holds_alternative<wire::WireMessage>(frame)) return std::nullopt;
   return with_unknown_fields(R"({"type":"gossip","term":7,"body":{"about":[{"id":"a"},[]]}})");
 }
 
 bool next::is_gossip(const wire::Hello& theirs, const wire::Frame& frame) {
   const auto* answer = std::get_if<wire::Unsupported>(&frame);
   if (answer != nullptr && answer->type == gossip) say(theirs, "does not know");
-  const auto* unknown = std::get_if<wire::Unknown>(&frame);
+  const auto* unknown = std::get_if<wire::UnknownFrame>(&frame);
   if (unknown == nullptr || unknown->type != gossip) return false;
   say(theirs, "sends");
   return true;

@@ -19,18 +19,18 @@ CHANGES = {
     ],
     # Make the node send and receive gossip.
     "node/peers/frame_link.cpp": [
-        (1, "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {",
-         "  if (auto it = next::gossip_after(*theirs_, *frame)) link_.send(std::move(*it));\n"
-         "  if (next::is_gossip(*theirs_, *frame)) return;\n"
-         "  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {"),
+        (1, "  if (const auto* unknown = std::get_if<wire::UnknownFrame>(&*frame)) {",
+         "  if (auto it = next::gossip_after(*peer_hello_, *frame)) link_.send(std::move(*it));\n"
+         "  if (next::is_gossip(*peer_hello_, *frame)) return;\n"
+         "  if (const auto* unknown = std::get_if<wire::UnknownFrame>(&*frame)) {"),
     ],
     # Add unknown fields to the state file, and make its format number configurable.
     "datadir/format.cpp": [
         (1, "append(std::to_string(record_format))",
          "append(std::to_string(next::record_format()))"),
         (1, "append(written_by).append(version)", "append(written_by).append(next::version)"),
-        (1, "return sealed(head.text(), cold.text());",
-         "return sealed(head.text(), cold.text().append(next::fields_of_record));"),
+        (1, "return seal(head.text(), cold.text());",
+         "return seal(head.text(), cold.text().append(next::fields_of_record));"),
         (1, "format != std::to_string(record_format)",
          "format != \"2\" && format != std::to_string(next::record_format())"),
     ],

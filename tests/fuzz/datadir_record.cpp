@@ -15,8 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const std::size_t head = std::min(text.size(), text.find("\n\n") + 1);
   const std::string_view cold = text.substr(std::min(text.size(), head + 1));
-  for (const auto& record : {datadir::from_text(text),
-                             datadir::from_text(datadir::sealed(text.substr(0, head), cold))}) {
+  for (const auto& record :
+       {datadir::from_text(text), datadir::from_text(datadir::seal(text.substr(0, head), cold))}) {
     if (record) ensure(datadir::from_text(datadir::to_text(*record, "0")) == *record);
   }
   return 0;

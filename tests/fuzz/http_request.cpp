@@ -14,7 +14,7 @@ using duckduckgoose::ensure;
 /// Parses arbitrary bytes as HTTP requests. To imitate fragmentation by the network, the input is
 /// fed in pieces whose size is set by the first byte.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  constexpr net::RequestBounds bounds{
+  constexpr net::RequestLimits bounds{
       .header_bytes_max = 1024, .target_bytes_max = 256, .body_bytes_max = 512};
   if (size == 0) return 0;
   const std::size_t piece = std::size_t{data[0]} + 1;

@@ -9,10 +9,10 @@
 namespace duckduckgoose::wire {
 namespace {
 
-constexpr Binding binding{ClusterId{1}, {NodeId{2}, 3, {4}}, NodeId{5}};
+constexpr LinkEnds binding{ClusterId{1}, {NodeId{2}, 3, {4}}, NodeId{5}};
 
-std::string encoded(const Unbound& unbound) {
-  return encode(bound(unbound, binding), unbound.name_payload);
+std::string encoded(const WireMessage& unbound) {
+  return encode(to_message(unbound, binding), unbound.name_payload);
 }
 
 template <class F>
@@ -20,7 +20,7 @@ std::string encoded(const F& frame) {
   return encode(frame);
 }
 
-std::string encoded(const Unknown& unknown) { return R"({"type":")" + unknown.type + R"("})"; }
+std::string encoded(const UnknownFrame& unknown) { return R"({"type":")" + unknown.type + R"("})"; }
 
 }  // namespace
 }  // namespace duckduckgoose::wire
@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     ensure(!frame.error().reason.empty());
     return 0;
   }
-  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {
+  if (const auto* unknown = std::get_if<wire::UnknownFrame>(&*frame)) {
     if (unknown->type.find_first_of("\"\\") != std::string::npos) return 0;
   }
   const auto text = std::visit([](const auto& it) { return wire::encoded(it); }, *frame);

@@ -30,7 +30,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(wire::parse_request<wire::HoldRequest>, text);
   check(wire::parse_request<wire::DeathRequest>, text);
   check(wire::parse_members, text);
-  check(wire::parse_done, text);
+  check(wire::parse_change_response, text);
   check(wire::parse_problem, text);
   return 0;
 }

@@ -20,7 +20,7 @@ std::vector<Transition> listed_transitions() {
     for (const auto& from : Table::table) {
       for (const auto& to : Table::table) {
         const Transition it = StateMachine<Table>::describe(from.state, to.state);
-        if (it.is_listed) all.push_back(it);
+        if (it.is_allowed) all.push_back(it);
       }
     }
   };
@@ -34,7 +34,7 @@ TransitionCoverage& TransitionCoverage::install() {
   static TransitionCoverage coverage;
   transition_observer = [](const Transition& it) {
     coverage.seen_.insert(it);
-    if (it.is_listed || coverage.unlisted_) return;
+    if (it.is_allowed || coverage.unlisted_) return;
     coverage.unlisted_ = text_of_transition(it) + " is not in its table";
   };
   return coverage;

@@ -20,12 +20,12 @@ supervise::WorkloadSettings workload_of(const SupervisorWorld& setup) {
   os::Workload workload{.command = {"command"},
                         .on_goose = setup.has_hooks ? "on-goose" : "",
                         .on_duck = setup.has_hooks ? "on-duck" : "",
-                        .health = setup.has_check ? "health" : "",
+                        .health_check = setup.has_check ? "health" : "",
                         .containment = *os::Containment::choose({}, "")};
   if (setup.has_address) {
     workload.addresses.push_back({.text = "10.0.9.9", .interface = "eth0", .is_guarded = true});
   }
-  if (setup.is_warm) workload.warm = 1s;
+  if (setup.is_warm) workload.warm_stop_timeout = 1s;
   return {.programs = std::move(workload),
           .stop_timeout = 1500ms,
           .start_timeout = 0s,
@@ -54,7 +54,8 @@ SupervisedNode::Run::Run(SupervisedNode& node)
               node.keeper->shared(),
               {.beat = [this] { return keeper::Beat{.lease_end = until}; },
                .on_stop = [&node] { node.stop(); },
-               .on_work = [this](const auto& message) { driver->on_keeper_message(message); },
+               .on_workload_message =
+                   [this](const auto& message) { driver->on_keeper_message(message); },
                .on_silent =
                    [this, &node] {
                      node.listener_.on_input_of_node();
@@ -90,7 +91,7 @@ void SupervisedNode::begin() {
     deliver(packet);
   };
   run.directory.emplace(*datadir::Directory::open(run.files, "/data"));
-  static const supervise::MakePublisher no_publisher;
+  static const supervise::PublisherFactory no_publisher;
   run.driver.emplace(supervise::DriverContext{*loop,
                                               run.log,
                                               run.channel,
@@ -106,7 +107,7 @@ void SupervisedNode::begin() {
                          .on_done = [](int, ReleaseReason) {},
                          .on_change = [] {}});
   run.channel.beat();
-  run.channel.arm({.request = {}, .response = {}, .voters = {{"a voter"}}});
+  run.channel.set_proof({.request = {}, .response = {}, .voters = {{"a voter"}}});
   run.driver->start();
   step();
 }
@@ -138,7 +139,7 @@ void SupervisedNode::update_lease() {
   if (is_over && !(setup_.is_runner && run.works)) lose_lease();
   if (run.drain && !run.works && now >= run.held_until) {
     checker_.on_release();
-    const OnAnswer on_answer = std::move(run.on_answer);
+    const OnOfferResult on_answer = std::move(run.on_answer);
     lose_lease();
     if (on_answer) on_answer(true);
   }
@@ -165,26 +166,26 @@ void SupervisedNode::depose() {
 
 void SupervisedNode::save(Duration time) {
   run_->driver->follow_lease();
-  run_->channel.saving(run_->until);
+  run_->channel.begin_save(run_->until);
   world().spend(time);
-  run_->channel.saved();
+  run_->channel.end_save();
   step();
 }
 
 std::optional<supervise::LeaseSource::WorkLease> SupervisedNode::lease() const {
   if (!run_->until) return std::nullopt;
   WorkLease it{.until = *run_->until};
-  if (run_->drain) it.end = Revocation{.why = *run_->drain};
+  if (run_->drain) it.revocation = Revocation{.why = *run_->drain};
   return it;
 }
 
-bool SupervisedNode::work_begins() {
+bool SupervisedNode::try_begin_work() {
   if (std::exchange(run_->works, true)) checker_.fail("order", "the work begins twice");
   save(listener_.save_time());
   return true;
 }
 
-void SupervisedNode::work_ended(bool ok) {
+void SupervisedNode::on_work_ended(bool ok) {
   run_->works = false;
   if (!ok) run_->held_until = net::Loop::now() + promise();
   // A leader that has lost its lease must still send a release.
@@ -197,7 +198,7 @@ void SupervisedNode::stand_aside(Instant until) {
   step();
 }
 
-void SupervisedNode::give_back(ReleaseReason why, OnAnswer on_answer) {
+void SupervisedNode::give_back(ReleaseReason why, OnOfferResult on_answer) {
   if (!keeps_lease()) return;
   if (setup_.is_alone && net::Loop::now() >= run_->aside_until) {
     if (on_answer) on_answer(false);
@@ -210,7 +211,7 @@ void SupervisedNode::give_back(ReleaseReason why, OnAnswer on_answer) {
 
 void SupervisedNode::stop() {
   if (std::exchange(run_->is_stopping, true)) return;
-  run_->driver->stay_duck();
+  run_->driver->begin_shutdown();
   give_back(ReleaseReason::stopped, {});
   exit_when_done();
 }

@@ -51,7 +51,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
     std::optional<supervise::SupervisorDriver> driver;
     std::optional<Instant> until;
     std::optional<ReleaseReason> drain;
-    OnAnswer on_answer;
+    OnOfferResult on_answer;
     bool works = false;
     bool keeper_is_dead = false;  ///< The node has learned of the keeper's death.
     bool is_stopping = false;
@@ -74,11 +74,11 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   // LeaseSource
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return promise_default; }
-  [[nodiscard]] keeper::TakeAddresses addresses_free() const override { return {}; }
-  [[nodiscard]] bool work_begins() override;
-  void work_ended(bool ok) override;
+  [[nodiscard]] keeper::TakeAddresses address_free_times() const override { return {}; }
+  [[nodiscard]] bool try_begin_work() override;
+  void on_work_ended(bool ok) override;
   void stand_aside(Instant until) override;
-  void give_back(ReleaseReason why, OnAnswer on_answer) override;
+  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason /*why*/) const override { return {}; }
 
   void step();

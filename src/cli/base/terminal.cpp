@@ -40,7 +40,7 @@ Colorizer Colorizer::for_output(int file_descriptor, const Environment& environm
 
 std::string Colorizer::operator()(Style style, std::string_view text) const {
   std::string words = config::mask_control_chars(text, false);
-  if (!in_colour_ || style == Style::plain) return words;
+  if (!uses_colour_ || style == Style::plain) return words;
   return std::string{colours.at(std::to_underlying(style))} + words + "\x1b[0m";
 }
 
@@ -146,8 +146,8 @@ void print_body(std::string_view body) {
   print_line(body);
 }
 
-Expected<void> confirm(const Values& values, const std::string& cluster,
-                       std::string_view error_prefix) {
+Expected<void> confirm_cluster_name(const Values& values, const std::string& cluster,
+                                    std::string_view error_prefix) {
   std::string typed;
   const bool may_ask = !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json);
   if (const auto given = values.find(Opt::confirm)) {

@@ -18,16 +18,16 @@ enum class Style : std::uint8_t { plain, bold, dim, green, yellow, red, inverse 
 /// because the text might come from a malicious node, which could otherwise forge a line of output.
 class Colorizer {
  public:
-  explicit Colorizer(bool in_colour) : in_colour_{in_colour} {}
+  explicit Colorizer(bool uses_colour) : uses_colour_{uses_colour} {}
 
   /// Enables colour if config::wants_colour() says so.
   [[nodiscard]] static Colorizer for_output(int file_descriptor, const Environment& environment);
 
   [[nodiscard]] std::string operator()(Style style, std::string_view text) const;
-  [[nodiscard]] bool in_colour() const { return in_colour_; }
+  [[nodiscard]] bool uses_colour() const { return uses_colour_; }
 
  private:
-  bool in_colour_;
+  bool uses_colour_;
 };
 
 /// True if this process has a controlling terminal, and so gets SIGHUP when the session ends.
@@ -85,7 +85,7 @@ void print_body(std::string_view body);
 /// instead, or a script can write it to standard input within 5 s. There is no prompt with --quiet
 /// or --json. A wrong name fails with exit code 2 and a message that starts with `error_prefix`,
 /// such as "recovery cancelled".
-[[nodiscard]] Expected<void> confirm(const Values& values, const std::string& cluster,
-                                     std::string_view error_prefix);
+[[nodiscard]] Expected<void> confirm_cluster_name(const Values& values, const std::string& cluster,
+                                                  std::string_view error_prefix);
 
 }  // namespace duckduckgoose::cli

@@ -8,6 +8,7 @@
 namespace duckduckgoose::cli {
 
 // Nearly every command uses these, so they need no `config::`.
+using config::abbreviate_list;
 using config::Argument;
 using config::Command;
 using config::CommandError;
@@ -22,7 +23,6 @@ using config::print_error;
 using config::refuse;
 using config::Scope;
 using config::shell_quote;
-using config::short_list;
 using config::spec_of;
 using config::try_assign;
 using config::Values;

@@ -47,8 +47,8 @@ int exit_code_for(Kind kind) {
     case Kind::not_resolved:
     case Kind::lookup_timed_out:
     case Kind::unreachable:
-    case Kind::no_answer:
-      return exit_code::nobody;
+    case Kind::connect_timeout:
+      return exit_code::no_node;
     case Kind::timeout:
     case Kind::cut_off:
       return exit_code::try_again;
@@ -72,9 +72,9 @@ std::string names_of(const std::vector<wire::MemberStatus>& members) {
   std::vector<std::string> names;
   names.reserve(members.size());
   for (const wire::MemberStatus& it : members) {
-    names.push_back(fmt::format("{} ({})", it.address, wire::short_text(it.id)));
+    names.push_back(fmt::format("{} ({})", it.address, wire::short_id(it.id)));
   }
-  return short_list(names, 8);
+  return abbreviate_list(names, 8);
 }
 
 /// The members whose address matches what `word` resolves to on this machine. The cluster might
@@ -136,10 +136,10 @@ Expected<std::string> address_called(const Values& values, const std::string& na
   if (!port) return std::unexpected(port.error());
   const std::uint16_t usual = *port == 0 ? wire::port_default : *port;
   std::string address_there = name + ":" + std::to_string(usual);
-  const auto own = target_at(values, "localhost:" + std::to_string(usual), local_query_timeout);
+  const auto own = make_target(values, "localhost:" + std::to_string(usual), local_query_timeout);
   const auto known = own ? fetch_members(values, *own) : std::unexpected(own.error());
   if (known) {
-    const auto meant = resolve_node(name, known->members, known->incomplete);
+    const auto meant = resolve_node(name, known->members, known->incomplete_reason);
     if (!meant && meant.error().exit_code == exit_code::usage) {
       return std::unexpected(meant.error());
     }
@@ -177,7 +177,7 @@ std::string bracket_ipv6(const std::string& host) {
   return wire::parse_address(with_them + ":1") ? with_them : host;
 }
 
-Expected<TargetNode> target_at(const Values& values, std::string address, Duration timeout) {
+Expected<TargetNode> make_target(const Values& values, std::string address, Duration timeout) {
   const auto is_insecure = values.is_on(Opt::insecure);
   if (!is_insecure) return std::unexpected(is_insecure.error());
   TargetNode node{.address = std::move(address), .timeout = timeout};
@@ -195,12 +195,12 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
   if (!timeout) return std::unexpected(timeout.error());
   auto named = word.empty() ? values.find(Opt::node) : config::SettingValue{word, "NODE"};
   if (named) named->text = bracket_ipv6(named->text);
-  const bool is_name =
+  const bool is_valid_name =
       named && !wire::parse_address(named->text) && wire::parse_address(named->text + ":1");
-  auto address = is_name ? address_called(values, named->text) : values.node_address();
-  if (!is_name && !word.empty()) {
+  auto address = is_valid_name ? address_called(values, named->text) : values.node_address();
+  if (!is_valid_name && !word.empty()) {
     const auto read = wire::parse_address(word);
-    if (!read) return config::bad_value(*named, read.error().reason);
+    if (!read) return config::invalid_value_error(*named, read.error().reason);
     address = wire::to_text(*read);
   }
   if (!address && wire::parse_duration(word)) {
@@ -209,7 +209,7 @@ Expected<TargetNode> target_node(const Values& values, Duration timeout_default,
                                         "option such as --timeout or --since");
   }
   if (!address) return std::unexpected(address.error());
-  return target_at(values, *std::move(address), timeout->value_or(timeout_default));
+  return make_target(values, *std::move(address), timeout->value_or(timeout_default));
 }
 
 Expected<TargetNode> with_tls(const Values& values, TargetNode node) {
@@ -223,7 +223,7 @@ Expected<TargetNode> with_tls(const Values& values, TargetNode node) {
   return node;
 }
 
-Expected<TargetNode> as_operator(const Values& values, TargetNode node) {
+Expected<TargetNode> with_operator_cert(const Values& values, TargetNode node) {
   if (node.credentials) return node;
   const auto known = fetch_status(node);
   if (!known) return std::unexpected(known.error());
@@ -255,7 +255,7 @@ Expected<net::ClientResponse> send_request(const TargetNode& node, std::string_v
   const Kind kind = response.error().kind;
   if (kind == Kind::not_resolved || kind == Kind::lookup_timed_out) {
     message += "; check the hostname, or use the IP address instead";
-  } else if (exit_code_for(kind) == exit_code::nobody) {
+  } else if (exit_code_for(kind) == exit_code::no_node) {
     message += "; start that node, or query a different one with --node";
   }
   if (kind == Kind::not_a_peer && node.credentials) {
@@ -297,8 +297,8 @@ CommandError response_error(const TargetNode& node, const net::ClientResponse& r
 }
 
 Expected<StatusResponse> fetch_status(const TargetNode& node, const std::string& name) {
-  auto response = fetch(node, wire::target_of(name, "/status"),
-                        [&](std::string_view body) { return wire::parse_status_of(name, body); });
+  auto response = fetch(node, wire::service_path(name, "/status"),
+                        [&](std::string_view body) { return wire::parse_name_status(name, body); });
   if (!response && !name.empty() && response.error().exit_code == exit_code::no) {
     return std::unexpected(with_spelling_hint(node, name, response.error()));
   }
@@ -308,7 +308,7 @@ Expected<StatusResponse> fetch_status(const TargetNode& node, const std::string&
 
 Expected<StatusResponse> fetch_status_at(const Values& values, const std::string& address,
                                          Duration timeout, const std::string& name) {
-  const auto node = target_at(values, address, timeout);
+  const auto node = make_target(values, address, timeout);
   return node ? fetch_status(*node, name) : std::unexpected(node.error());
 }
 
@@ -316,7 +316,7 @@ Expected<GooseResponse> fetch_goose_status(const Values& values, const TargetNod
                                            wire::NameStatus own) {
   const auto goose = own.goose;
   if (own.mode == wire::Mode::goose || !goose || !goose->address) return GooseResponse{node, own};
-  auto there = target_at(values, *goose->address, std::min(node.timeout, goose_query_timeout));
+  auto there = make_target(values, *goose->address, std::min(node.timeout, goose_query_timeout));
   if (!there) return std::unexpected(there.error());
   auto response = fetch_status(*there);
   const bool is_goose = response && response->status.id == goose->id;
@@ -340,23 +340,24 @@ Expected<MembersResponse> fetch_members(const Values& values, const TargetNode& 
       return known_to_goose;
     }
   }
-  all->incomplete = "the member list might be missing some observers: " + name +
-                    " knows only the voters, and the goose is unreachable from this machine";
+  all->incomplete_reason = "the member list might be missing some observers: " + name +
+                           " knows only the voters, and the goose is unreachable from this machine";
   return all;
 }
 
 Expected<NodeId> resolve_node(const std::string& word,
                               const std::vector<wire::MemberStatus>& members,
-                              const std::string& incomplete) {
+                              const std::string& incomplete_reason) {
   if (const auto id = wire::parse_node_id(word)) return *id;
-  std::vector<wire::NodeName> names;
+  std::vector<wire::NodeAddress> names;
   names.reserve(members.size());
   for (const wire::MemberStatus& it : members) names.push_back({it.id, it.address});
   std::vector<NodeId> meant = wire::match_nodes(word, names);
   if (meant.empty()) meant = nodes_at(word, members);
   if (meant.size() == 1) return meant.front();
-  if (meant.empty() && !incomplete.empty()) {
-    return refuse(exit_code::try_again, "cannot find node {}; {}", wire::quoted(word), incomplete);
+  if (meant.empty() && !incomplete_reason.empty()) {
+    return refuse(exit_code::try_again, "cannot find node {}; {}", wire::quoted(word),
+                  incomplete_reason);
   }
   if (meant.empty()) {
     return refuse(exit_code::no, "the cluster has no node {}; its nodes are {}", wire::quoted(word),
@@ -377,7 +378,7 @@ void query_in_parallel(const std::vector<std::string>& addresses,
   const auto work = [&](const std::stop_token&) {
     for (std::size_t i = next++; i < addresses.size(); i = next++) query_one(i);
   };
-  const bool have_names = std::ranges::any_of(addresses, membership::has_name);
+  const bool have_names = std::ranges::any_of(addresses, membership::has_host_name);
   const auto most = std::min(addresses.size(), have_names ? named_nodes_max : parallel_nodes_max);
   std::vector<std::jthread> threads;
   while (threads.size() + 1 < most) {

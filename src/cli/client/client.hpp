@@ -34,8 +34,8 @@ struct TargetNode {
 /// Prepares requests to the node at `address`. If the node is remote and this user can read the
 /// secret, they use TLS, because a plaintext response can be forged in transit. --insecure turns
 /// TLS off.
-[[nodiscard]] Expected<TargetNode> target_at(const Values& values, std::string address,
-                                             Duration timeout);
+[[nodiscard]] Expected<TargetNode> make_target(const Values& values, std::string address,
+                                               Duration timeout);
 
 /// Determines which node to contact from `typed` (the NODE argument, or empty), --node, DUCK_NODE
 /// or DUCK_PORT. A host name without a port is first looked up among the members known to the local
@@ -51,7 +51,7 @@ struct TargetNode {
 /// Prepares `node` for a request that makes a change. If the node has a secret and this user can
 /// read it, the result carries an operator certificate. Otherwise the request is sent without one,
 /// and the node's response explains what is missing.
-[[nodiscard]] Expected<TargetNode> as_operator(const Values& values, TargetNode node);
+[[nodiscard]] Expected<TargetNode> with_operator_cert(const Values& values, TargetNode node);
 
 [[nodiscard]] bool is_on_this_machine(const TargetNode& node);
 
@@ -97,7 +97,7 @@ struct StatusResponse {
 [[nodiscard]] Expected<StatusResponse> fetch_status(const TargetNode& node,
                                                     const std::string& name = {});
 
-/// Combines target_at() and fetch_status().
+/// Combines make_target() and fetch_status().
 [[nodiscard]] Expected<StatusResponse> fetch_status_at(const Values& values,
                                                        const std::string& address, Duration timeout,
                                                        const std::string& name = {});
@@ -119,7 +119,7 @@ struct MembersResponse {
   std::vector<wire::MemberStatus> members;
   NodeId responder{};  ///< The ID of the contacted node, which the table marks with `*`.
   /// Explains why observers might be missing from `members`. Empty: the list is complete.
-  std::string incomplete{};
+  std::string incomplete_reason{};
 };
 /// Lists the members. If `node` is an observer, this queries the goose instead, because an
 /// observer is connected only to the voters.
@@ -132,10 +132,10 @@ void query_in_parallel(const std::vector<std::string>& addresses,
 
 /// Finds the member that `word` refers to: a 16-digit ID, an ID prefix, an address, or a host name
 /// that resolves to a member's address. A full ID need not be in `members`, because that node might
-/// be gone. `incomplete` is MembersResponse::incomplete. Fails with exit code 1 if no member
+/// be gone. `incomplete_reason` is from MembersResponse. Fails with exit code 1 if no member
 /// matches, 75 if none matches but the list is incomplete, and 2 if several match.
 [[nodiscard]] Expected<NodeId> resolve_node(const std::string& word,
                                             const std::vector<wire::MemberStatus>& members,
-                                            const std::string& incomplete = {});
+                                            const std::string& incomplete_reason = {});
 
 }  // namespace duckduckgoose::cli

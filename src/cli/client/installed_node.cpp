@@ -25,10 +25,10 @@ constexpr Duration localhost_timeout = std::chrono::seconds{1};
 /// The value that a systemd unit gets for `variable` from a file of `VARIABLE=value` lines.
 std::optional<std::string> setting_in(const std::filesystem::path& path,
                                       std::string_view variable) {
-  const std::string text = os::text_of_file(path, os::settings_bytes_max);
+  const std::string text = os::read_or_empty(path, os::settings_bytes_max);
   std::optional<std::string> value;
   for (const std::string_view line : config::split_lines(text)) {
-    const auto parts = config::key_and_value(line);
+    const auto parts = config::split_key_value(line);
     if (parts && wire::normalize(parts->first) == variable) value = wire::normalize(parts->second);
   }
   return value;
@@ -80,7 +80,7 @@ void find_port(ParsedCommand& call) {
     settings.emplace("STATE_DIRECTORY", "/var/lib/duckduckgoose");
     settings.emplace("DUCK_JOIN", installed_setting("DUCK_JOIN").value_or(""));
   }
-  call.values = call.values.with_environment(call.values.environment().modified({}, settings));
+  call.values = call.values.with_environment(call.values.environment().with_changes({}, settings));
   if (is_read_only(call.command) || call.values.has_flag(Opt::quiet)) return;
   print_error("using " + local(port) + " because " + std::string{config::settings_file} +
               " sets DUCK_PORT=" + std::to_string(port));
@@ -104,7 +104,7 @@ void find_host(ParsedCommand& call) {
   const bool may_search = call.command.name == "status" || call.command.name == "history";
   if (may_search && !fetch_status_at(call.values, address, localhost_timeout)) return;
   call.values = call.values.with_environment(
-      call.values.environment().modified({}, {{"DUCK_NODE", address}}));
+      call.values.environment().with_changes({}, {{"DUCK_NODE", address}}));
 }
 
 }  // namespace

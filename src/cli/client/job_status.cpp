@@ -12,8 +12,8 @@ Expected<std::vector<wire::JobStatus>> fetch_jobs(const TargetNode& node) {
   return std::move(response->second.jobs);
 }
 
-std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
-                                    const Colorizer& paint) {
+std::vector<std::string> job_table_lines(const std::vector<wire::JobStatus>& jobs,
+                                         const Colorizer& paint) {
   if (jobs.empty()) return {};
   Table table{{"  JOB", "EVERY", "LAST RUN", "ON", "TOOK", "RESULT"}};
   for (const wire::JobStatus& it : jobs) {
@@ -25,17 +25,17 @@ std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
                {duration_text(it.invoked_ms) + " ago"},
                {it.address.value_or("-")},
                {it.lasted_ms ? duration_text(*it.lasted_ms) : "-"},
-               {result, describe_trouble(it).empty() ? Style::plain : Style::red}});
+               {result, describe_job_problem(it).empty() ? Style::plain : Style::red}});
   }
   return table.lines(paint);
 }
 
 std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs) {
   return std::string{json.substr(0, json.rfind('}'))} + "," +
-         wire::job_json(wire::JobList{std::move(jobs)}).substr(1);
+         wire::to_job_json(wire::JobList{std::move(jobs)}).substr(1);
 }
 
-std::string describe_trouble(const wire::JobStatus& job) {
+std::string describe_job_problem(const wire::JobStatus& job) {
   using enum jobs::RunState;
   const auto run = fmt::format("job {}, invoked {} ago, ", job.name, duration_text(job.invoked_ms));
   const std::string on = " on " + job.address.value_or("another machine");

@@ -13,11 +13,11 @@ namespace duckduckgoose::cli {
 /// Requests the latest run of every job. Fails like fetch().
 [[nodiscard]] Expected<std::vector<wire::JobStatus>> fetch_jobs(const TargetNode& node);
 /// The table of jobs that `status` prints. Empty: the cluster has none.
-[[nodiscard]] std::vector<std::string> jobs_lines(const std::vector<wire::JobStatus>& jobs,
-                                                  const Colorizer& paint);
+[[nodiscard]] std::vector<std::string> job_table_lines(const std::vector<wire::JobStatus>& jobs,
+                                                       const Colorizer& paint);
 /// Adds the key `jobs` to the JSON object `json`.
 [[nodiscard]] std::string with_jobs(std::string_view json, std::vector<wire::JobStatus> jobs);
 /// What went wrong with the job's latest run, as a clause. Empty: nothing.
-[[nodiscard]] std::string describe_trouble(const wire::JobStatus& job);
+[[nodiscard]] std::string describe_job_problem(const wire::JobStatus& job);
 
 }  // namespace duckduckgoose::cli

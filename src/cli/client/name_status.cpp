@@ -86,7 +86,8 @@ Table::Row row_of(const wire::ServiceStatus& name, bool shows_addresses) {
                  {.text = is_sure ? address_or_id(*name.goose) : "-"},
                  {.text = std::string{name.goose ? wire::enum_name(state) : without_holder},
                   .style = is_bad ? Style::red : Style::plain}};
-  if (shows_addresses) row.push_back({.text = name.vips.empty() ? "-" : short_list(name.vips, 2)});
+  if (shows_addresses)
+    row.push_back({.text = name.vips.empty() ? "-" : abbreviate_list(name.vips, 2)});
   row.push_back({.text = is_sure && name.token ? std::to_string(name.token->value) : "-"});
   row.push_back(
       {.text = is_sure ? length_text(name.since_ms, name.longer) : length_text(silence, false)});
@@ -109,7 +110,7 @@ std::string state_text(const wire::NameStatus& status) {
 /// The service named `word`, or else one whose name differs only in case. None: there is no such
 /// service, or the request failed.
 std::optional<wire::ServiceStatus> name_like(TargetNode node, const std::string& word) {
-  if (!names::is_name(word)) return std::nullopt;
+  if (!names::is_valid_name(word)) return std::nullopt;
   node.timeout = std::min(node.timeout, goose_query_timeout);
   const auto names = fetch_services(node).value_or(std::vector<wire::ServiceStatus>{});
   auto found = std::ranges::find(names, word, &wire::ServiceStatus::name);
@@ -122,7 +123,7 @@ std::optional<wire::ServiceStatus> name_like(TargetNode node, const std::string&
 
 }  // namespace
 
-std::string disabled_text(const wire::Disabled& disabled) {
+std::string disabled_text(const wire::DisabledStatus& disabled) {
   return "disabled since " + local_time_text(disabled.since) +
          (disabled.because ? ": " + *disabled.because : "");
 }
@@ -201,7 +202,7 @@ std::vector<std::string> service_lines(const wire::NameStatus& status,
     const std::string since = is_switched_off(*known) ? "" : disabled_text(*known->disabled) + "; ";
     lines.push_back(paint(
         Style::plain, since + "run `duckduckgoose enable " + status.name +
-                          (is_without_runners(*known)
+                          (has_no_runners(*known)
                                ? "` to start the service, or to forget it if you have removed it"
                                : "` to start the service")));
   }
@@ -217,8 +218,8 @@ std::vector<std::string> service_lines(const wire::NameStatus& status,
   return lines;
 }
 
-std::vector<std::string> stranded_lines(const std::vector<wire::ServiceStatus>& names,
-                                        NodeId cordoned) {
+std::vector<std::string> stranded_service_lines(const std::vector<wire::ServiceStatus>& names,
+                                                NodeId cordoned) {
   std::vector<std::string> lines;
   for (const wire::ServiceStatus& it : names) {
     const bool is_there = it.goose && it.goose->id == cordoned;

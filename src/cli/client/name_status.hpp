@@ -11,10 +11,10 @@
 namespace duckduckgoose::cli {
 
 /// "disabled since 2026-12-26 09:30:00: restoring a backup"
-[[nodiscard]] std::string disabled_text(const wire::Disabled& disabled);
+[[nodiscard]] std::string disabled_text(const wire::DisabledStatus& disabled);
 /// True if no reachable machine has or expects a runner for the service, for example because the
 /// service has been removed.
-[[nodiscard]] inline bool is_without_runners(const wire::ServiceStatus& name) {
+[[nodiscard]] inline bool has_no_runners(const wire::ServiceStatus& name) {
   return !name.goose && name.waiting.empty() && name.machines.empty();
 }
 
@@ -51,8 +51,8 @@ namespace duckduckgoose::cli {
                                                      const Colorizer& paint);
 
 /// One line for each service that stays on the cordoned node because it has no spare.
-[[nodiscard]] std::vector<std::string> stranded_lines(const std::vector<wire::ServiceStatus>& names,
-                                                      NodeId cordoned);
+[[nodiscard]] std::vector<std::string> stranded_service_lines(
+    const std::vector<wire::ServiceStatus>& names, NodeId cordoned);
 
 /// Explains that `name` is a job and not a service. None: it is not a job, or the request failed.
 [[nodiscard]] std::optional<std::string> why_not_a_service(TargetNode node,

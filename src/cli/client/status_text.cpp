@@ -99,7 +99,7 @@ Table::Row row_of(const wire::MemberStatus& member, NodeId self) {
   const std::string mode = member.mode ? std::string{wire::enum_name(*member.mode)} : "-";
   const std::string heard = is_self || !member.heard_ms ? "-" : duration_text(*member.heard_ms);
   return {{.text = (is_self ? "* " : "  ") + member.address, .style = style},
-          {.text = wire::short_text(member.id), .style = Style::dim},
+          {.text = wire::short_id(member.id), .style = Style::dim},
           {.text = mode, .style = style},
           {.text = member.voter ? "yes" : "no"},
           {.text = is_away ? (heard == "-" ? "never" : heard + " ago") : heard,

@@ -24,7 +24,7 @@ namespace duckduckgoose::cli {
 /// A node's address, or its short ID if the address is unknown.
 template <class Node>
 [[nodiscard]] std::string address_or_id(const Node& node) {
-  return node.address.value_or(wire::short_text(node.id));
+  return node.address.value_or(wire::short_id(node.id));
 }
 
 /// The node's role, if it is unusual: observer, witness, waiting, joining, restarting or removed.

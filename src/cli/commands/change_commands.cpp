@@ -58,13 +58,13 @@ CommandError why_no_answer(const ParsedCommand& call, TargetNode node, CommandEr
                                ", must stop its workload before it can hand over.");
 }
 
-/// Requests a change as an operator, and prints the result with show_change().
+/// Requests a change as an operator, and prints the result with print_change_result().
 Expected<int> ask_change(const ParsedCommand& call, const TargetNode& node, std::string_view method,
                          const std::string& target, std::string_view body,
                          const std::string& consequence = {}) {
-  const auto by_operator = as_operator(call.values, node);
+  const auto by_operator = with_operator_cert(call.values, node);
   if (!by_operator) return std::unexpected(by_operator.error());
-  return show_change(
+  return print_change_result(
       call, *by_operator,
       send_request(*by_operator, method, with_node_check(*by_operator, target), body), consequence);
 }
@@ -78,10 +78,11 @@ Expected<int> ask_removal(const ParsedCommand& call, const TargetNode& node, Nod
   if (!goose) return std::unexpected(goose.error());
   const wire::Status& status = goose->status;
   const FaultTolerance tolerance = tolerance_without(status, gone);
-  if (is_risky(status, gone)) {
+  if (is_removal_risky(status, gone)) {
     const bool is_silent = call.values.has_flag(Opt::quiet) || call.values.has_flag(Opt::json);
     if (!is_silent) print_line(removal_warning(status, gone));
-    if (const auto sure = confirm(call.values, status.cluster, "removal cancelled"); !sure) {
+    if (const auto sure = confirm_cluster_name(call.values, status.cluster, "removal cancelled");
+        !sure) {
       return std::unexpected(sure.error());
     }
   }
@@ -101,7 +102,7 @@ Expected<wire::SettingsRequest> settings_asked_for(const std::string& word,
   std::ranges::replace(setting, '_', '-');  // accept the API's spelling, as in replace_after_ms
   const std::string value = wire::normalize(text);
   const auto refused = [&](const std::string& why) {
-    return config::bad_value({.text = value, .source = "set " + setting}, why);
+    return config::invalid_value_error({.text = value, .source = "set " + setting}, why);
   };
   wire::SettingsRequest request;
   const auto* const time =
@@ -142,9 +143,9 @@ void warn_of_stopped_jobs(TargetNode node) {
 
 }  // namespace
 
-Expected<int> show_change(const ParsedCommand& call, const TargetNode& node,
-                          const Expected<net::ClientResponse>& response,
-                          const std::string& consequence) {
+Expected<int> print_change_result(const ParsedCommand& call, const TargetNode& node,
+                                  const Expected<net::ClientResponse>& response,
+                                  const std::string& consequence) {
   const bool quiet = call.values.has_flag(Opt::quiet);
   const bool json = call.values.has_flag(Opt::json);
   if (!response) return std::unexpected(why_no_answer(call, node, response.error()));
@@ -152,7 +153,7 @@ Expected<int> show_change(const ParsedCommand& call, const TargetNode& node,
   if (response->status != 200 && response->status != http_accepted) {
     return std::unexpected(response_error(node, *response));
   }
-  const auto done = wire::parse_done(response->body);
+  const auto done = wire::parse_change_response(response->body);
   const std::string detail = done ? done->detail : std::string{"done"};
   if (response->status == http_accepted) return std::unexpected(unfinished(call, node, detail));
   if (json || quiet) return exit_code::success;
@@ -166,7 +167,7 @@ Expected<NodeId> find_node(const Values& values, const TargetNode& node, const s
   if (const auto id = wire::parse_node_id(word)) return *id;
   const auto known = fetch_members(values, node);
   if (!known) return std::unexpected(known.error());
-  auto meant = resolve_node(word, known->members, known->incomplete);
+  auto meant = resolve_node(word, known->members, known->incomplete_reason);
   if (meant || meant.error().exit_code == exit_code::usage) return meant;
   return std::unexpected(suggest_name_option(node, word, meant.error()).value_or(meant.error()));
 }

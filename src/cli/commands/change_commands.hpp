@@ -15,15 +15,15 @@ namespace duckduckgoose::cli {
 
 /// Prints the node's response to a change request, and returns the exit code. `consequence` is an
 /// extra line to print if the change has taken effect.
-[[nodiscard]] Expected<int> show_change(const ParsedCommand& call, const TargetNode& node,
-                                        const Expected<net::ClientResponse>& response,
-                                        const std::string& consequence = {});
+[[nodiscard]] Expected<int> print_change_result(const ParsedCommand& call, const TargetNode& node,
+                                                const Expected<net::ClientResponse>& response,
+                                                const std::string& consequence = {});
 
 /// The HTTP status for a change that was accepted but has not taken effect yet.
 inline constexpr unsigned http_accepted = 202;
 
 /// Turns the node's response to a handover request into an error or a successful exit code.
-using HandoverJudge = std::function<Expected<int>(const Expected<net::ClientResponse>&)>;
+using HandoverEvaluator = std::function<Expected<int>(const Expected<net::ClientResponse>&)>;
 
 /// Moves the leadership or a service to another machine. `before` is the status from before the
 /// handover. A node responds within 5 s, but the workload on the old machine might take longer to
@@ -34,11 +34,12 @@ using HandoverJudge = std::function<Expected<int>(const Expected<net::ClientResp
 [[nodiscard]] Expected<int> hand_over(const Values& values, const TargetNode& node,
                                       const wire::NameStatus& before,
                                       const wire::HandoverRequest& request,
-                                      const HandoverJudge& judge);
+                                      const HandoverEvaluator& judge);
 
 /// The extra time to wait for these services. It is their longest takeover delay, because a stop
 /// can take that long. 0: no service has a delay, or the user specified --timeout.
-[[nodiscard]] Duration extra_wait(const Values& values, std::span<const wire::ServiceStatus> names);
+[[nodiscard]] Duration extra_wait_time(const Values& values,
+                                       std::span<const wire::ServiceStatus> names);
 
 /// The time from now until `end`, in whole seconds: "35 s".
 [[nodiscard]] std::string time_until(std::chrono::steady_clock::time_point end);
@@ -51,8 +52,8 @@ using HandoverJudge = std::function<Expected<int>(const Expected<net::ClientResp
 
 /// Fails with exit code 1 if one of these services is blocked by a machine whose on-duck hook is
 /// failing, in which case there is no point in waiting for it to move.
-[[nodiscard]] Expected<void> check_blocks(const Values& values,
-                                          std::span<const wire::ServiceStatus> names);
+[[nodiscard]] Expected<void> check_not_blocked(const Values& values,
+                                               std::span<const wire::ServiceStatus> names);
 
 /// Finds the node that `text` refers to, like resolve_node(). Fetches the member list only if
 /// `text` is not a full ID.

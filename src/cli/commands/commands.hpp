@@ -21,7 +21,7 @@ namespace duckduckgoose::cli {
 /// runs CMD while it holds it. Without CMD, the service file says what to run.
 ///
 /// Fails with exit code 2 for an invalid name or a node-only option, and 78 if there is no command.
-/// Errors from read_work() are propagated.
+/// Errors from read_workload() are propagated.
 [[nodiscard]] Expected<int> run_service(const ParsedCommand& call);
 [[nodiscard]] Expected<int> run_validate(const ParsedCommand& call);
 /// Runs a hidden command, which is called only by other programs:
@@ -88,7 +88,7 @@ namespace duckduckgoose::cli {
 
 /// Returns the first error that would keep the node from starting, or else its warnings.
 [[nodiscard]] Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
-                                                            const config::Machine& machine);
+                                                            const config::MachineAccess& machine);
 
 // Used by `history`.
 

@@ -50,7 +50,7 @@ NameList leaving(NameList names, NodeId node) {
 std::string still_there_text(const NameList& left) {
   std::vector<std::string> names(left.size());
   std::ranges::transform(left, names.begin(), &wire::ServiceStatus::name);
-  return short_list(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
+  return abbreviate_list(names) + (left.size() == 1 ? " has" : " have") + " not moved yet";
 }
 
 std::string why_still_there(const TargetNode& target, const NameList& names, NodeId node) {
@@ -78,11 +78,11 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode target, Nod
   Duration extra{0};
   for (;; std::this_thread::sleep_for(names_poll_interval)) {
     const auto names = fetch_services(target);
-    if (names) extra = std::max(extra, extra_wait(call.values, leaving(*names, node)));
+    if (names) extra = std::max(extra, extra_wait_time(call.values, leaving(*names, node)));
     const bool is_over = Clock::now() >= end + extra;
     if (!names) {
       const int code = names.error().exit_code;
-      const bool may_answer_later = code == exit_code::try_again || code == exit_code::nobody;
+      const bool may_answer_later = code == exit_code::try_again || code == exit_code::no_node;
       if (!may_answer_later) return NameList{};  // a release that predates services
       if (!is_over) continue;
       return refuse(exit_code::try_again, "cannot check whether the services have moved: {}",
@@ -90,7 +90,7 @@ Expected<NameList> await_names(const ParsedCommand& call, TargetNode target, Nod
     }
     const auto left = leaving(*names, node);
     if (left.empty()) return *names;
-    if (auto can = check_blocks(call.values, left); !can) return std::unexpected(can.error());
+    if (auto can = check_not_blocked(call.values, left); !can) return std::unexpected(can.error());
     const std::string what = still_there_text(left);
     if (is_over) {
       return refuse(exit_code::try_again, "{} because {}", what,
@@ -120,7 +120,7 @@ Expected<void> await_jobs(const ParsedCommand& call, TargetNode target, NodeId n
     }
     if (jobs && running.empty()) return {};
     const std::string what =
-        jobs ? short_list(running) + (running.size() == 1 ? " is" : " are") + " still running"
+        jobs ? abbreviate_list(running) + (running.size() == 1 ? " is" : " are") + " still running"
              : "cannot check whether a job is running: " + jobs.error().message;
     if (Clock::now() >= end)
       return refuse(exit_code::try_again,
@@ -202,7 +202,7 @@ std::vector<OtherMember> ask_other_members(const Values& values,
     addresses.push_back(it.address);
   }
   query_in_parallel(addresses, [&](std::size_t i) {
-    const auto there = target_at(values, addresses[i], goose_query_timeout);
+    const auto there = make_target(values, addresses[i], goose_query_timeout);
     if (!there || !others[i].listed.connected) return;
     const auto response = fetch(*there, "/status?figures", wire::parse_status);
     if (response && response->second.id == others[i].listed.id) others[i].status = response->second;
@@ -294,7 +294,7 @@ Expected<std::vector<Obstacle>> await_drain(const ParsedCommand& call, const Tar
     });
     if (might_pass && Clock::now() < end) continue;
     if (!obstacles || !obstacles->empty() || call.values.has_flag(Opt::quiet)) return obstacles;
-    for (const std::string& line : stranded_lines(*names, node)) {
+    for (const std::string& line : stranded_service_lines(*names, node)) {
       call.values.has_flag(Opt::json) ? print_error(line) : print_line(line);
     }
     return obstacles;
@@ -313,7 +313,7 @@ std::unexpected<CommandError> refuse_drain(const std::vector<Obstacle>& obstacle
   return refuse(exit_code::no,
                 "cannot move {} to another machine: {}{}; the cordon remains in effect; fix the "
                 "problems that `duckduckgoose status --all` reports, then run this command again",
-                short_list(stuck), subject, short_list(causes));
+                abbreviate_list(stuck), subject, abbreviate_list(causes));
 }
 
 }  // namespace
@@ -325,12 +325,12 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   const auto id = subject_node(call, *target);
   if (!id) return std::unexpected(id.error());
   const NodeId node = *id;
-  const auto by_operator = as_operator(call.values, *target);
+  const auto by_operator = with_operator_cert(call.values, *target);
   if (!by_operator) return std::unexpected(by_operator.error());
   const std::string body = wire::to_json(wire::CordonRequest{.node = wire::to_text(node)});
   const bool is_cordon = call.command.name == "cordon";
   const std::vector<Held> held = is_cordon ? held_by(*target, node) : std::vector<Held>{};
-  auto done = show_change(
+  auto done = print_change_result(
       call, *by_operator,
       ask_until_cordoned(*by_operator, "/" + std::string{call.command.name}, body, end));
   if (!done || !is_cordon) return done;

@@ -30,7 +30,7 @@ struct Switch {
 
 Expected<Switch> switch_in(const ParsedCommand& call) {
   const std::string& name = call.arguments.front();
-  if (auto valid = config::check_name(name, config::Uppercase::allowed); !valid)
+  if (auto valid = config::check_name(name, config::UppercasePolicy::allowed); !valid)
     return std::unexpected(valid.error());
   const bool names_node = call.values.has_flag(Opt::node);
   if (const auto store = config::read_trusted_store(name);
@@ -42,7 +42,7 @@ Expected<Switch> switch_in(const ParsedCommand& call) {
   }
   const auto node = target_node(call.values, call.command.timeout);
   if (!node) return std::unexpected(node.error());
-  auto target = as_operator(call.values, *node);
+  auto target = with_operator_cert(call.values, *node);
   if (!target) return std::unexpected(target.error());
   const auto before = fetch_status(*target);
   if (!before) return std::unexpected(before.error());
@@ -50,8 +50,8 @@ Expected<Switch> switch_in(const ParsedCommand& call) {
 }
 
 Expected<net::ClientResponse> post(const Switch& it, std::string_view path, std::string_view body) {
-  return send_request(it.target, "POST", with_node_check(it.target, wire::target_of(it.name, path)),
-                      body);
+  return send_request(it.target, "POST",
+                      with_node_check(it.target, wire::service_path(it.name, path)), body);
 }
 
 /// The goose's view of the service. None: there is no goose, or it does not list the service.
@@ -104,7 +104,7 @@ Expected<void> await_stop(const Values& values, const Switch& it, Clock::time_po
       auto clean = check_stops(values, it.name, {address_or_id(*service->stopping)});
       if (!clean) return clean;
     }
-    extra = std::max(extra, extra_wait(values, std::span{&*service, 1}));
+    extra = std::max(extra, extra_wait_time(values, std::span{&*service, 1}));
     const bool is_silent = values.has_flag(Opt::quiet) || values.has_flag(Opt::json);
     if (!std::exchange(was_disabled, true) && !is_silent) {
       print_line("Waiting up to " + time_until(end + extra) + " for " + it.name + " to stop.");
@@ -152,17 +152,17 @@ Expected<int> run_disable(const ParsedCommand& call) {
     add_suspects(after, suspects);
     const auto clean = check_stops(call.values, it->name, suspects);
     if (!clean) return std::unexpected(clean.error());
-    response->body = wire::to_json(wire::Done{.detail = it->name + " is disabled and has stopped." +
-                                                        where_it_ran(before, after)});
+    response->body = wire::to_json(wire::ChangeResponse{
+        .detail = it->name + " is disabled and has stopped." + where_it_ran(before, after)});
   }
-  return show_change(call, it->target, response);
+  return print_change_result(call, it->target, response);
 }
 
 Expected<int> run_enable(const ParsedCommand& call) {
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
   const wire::EnableRequest request{it->config};
-  return show_change(call, it->target, post(*it, "/enable", wire::to_json(request)));
+  return print_change_result(call, it->target, post(*it, "/enable", wire::to_json(request)));
 }
 
 }  // namespace duckduckgoose::cli

@@ -35,7 +35,7 @@ class StoreClient {
     if (!elector) return std::unexpected(elector.error());
     std::unique_ptr<StoreClient> client{new StoreClient{*std::move(*elector)}};
     if (const auto named = config::read_trusted_store(client->name())) {
-      client->elector_.add_variables_of(*named, call.values.environment());
+      client->elector_.add_store_variables(*named, call.values.environment());
     }
     auto settings = client->elector_.start();
     if (!settings) return std::unexpected(settings.error());
@@ -57,7 +57,7 @@ class StoreClient {
     });
     loop_.run();
     if (shown) return *std::move(shown);
-    return refuse(exit_code::nobody, "{} is not responding: {}", place_, trouble_);
+    return refuse(exit_code::no_node, "{} is not responding: {}", place_, trouble_);
   }
 
   /// Tries to replace the record. Only the next read shows whether it succeeded.
@@ -103,19 +103,19 @@ std::string machine_in(const elector::ReadResult& read_result) {
   return read_result.record ? std::string{elector::machine_of(read_result.record->holder)} : "";
 }
 
-/// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::asks.
+/// The write that asks the holder to hand over to `to`: see elector::LeaseRecord::handover_to.
 Expected<elector::CompareAndSwap> handover_write(const elector::ReadResult& read_result,
                                                  const std::string& to) {
   const auto nonce = datadir::random_bits();
   if (!nonce) return refuse(exit_code::disk, nonce.error().message);
   elector::CompareAndSwap swap{.version = read_result.version, .record = *read_result.record};
-  swap.record.asks = to;
+  swap.record.handover_to = to;
   swap.record.nonce = *nonce;
   return swap;
 }
 
 /// Asks the holder to hand over, and waits until another machine holds the record. `to` is a
-/// machine or elector::anybody.
+/// machine or elector::any_machine.
 Expected<std::string> hand_over(StoreClient& store, const std::string& to, Duration timeout) {
   const Instant end = net::Loop::now() + timeout;
   const std::string& name = store.name();
@@ -132,8 +132,9 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
     const bool is_over = !machine.empty() && now->record->holder != before->record->holder;
     // After a failed hook, the holder frees the record when its lease expires, unless its successor
     // takes the record first.
-    const std::string_view why = is_over ? std::string_view{now->record->why} : "";
-    if (why == elector::not_undone || (why == elector::was_silent && has_begun_to_stop)) {
+    const std::string_view end_reason = is_over ? std::string_view{now->record->end_reason} : "";
+    if (end_reason == elector::reason_stop_failed ||
+        (end_reason == elector::reason_expired && has_begun_to_stop)) {
       return refuse(
           exit_code::no,
           "{0} is on {1}, but {2} has not confirmed that it stopped the service; check {2} "
@@ -141,17 +142,17 @@ Expected<std::string> hand_over(StoreClient& store, const std::string& to, Durat
           name, machine, from);
     }
     has_begun_to_stop = has_begun_to_stop || (machine == from && !now->record->successor.empty());
-    if (is_over && (to == elector::anybody || machine == to)) {
+    if (is_over && (to == elector::any_machine || machine == to)) {
       return fmt::format("{} is on {}", name, machine);
     }
     if (is_over) {
       return refuse(exit_code::no, "{} did not take over; {} is on {} instead", to, name, machine);
     }
-    if (machine.empty() || !now->record->asks.empty() || !now->record->successor.empty()) {
+    if (machine.empty() || !now->record->handover_to.empty() || !now->record->successor.empty()) {
       is_asked = true;
       std::this_thread::sleep_for(read_interval);
     } else if (is_asked) {  // the holder found no successor
-      const std::string who = to == elector::anybody
+      const std::string who = to == elector::any_machine
                                   ? "there is no spare"
                                   : fmt::format("{} is not a spare for this service", to);
       return refuse(exit_code::no, "cannot move {} from {}: {}", name, from, who);
@@ -260,7 +261,7 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
            "; the first `duckduckgoose run --elector` will create one";
   }
   const elector::LeaseRecord& record = *read_result.record;
-  const std::string cause = elector::cause_of(record);
+  const std::string cause = elector::describe_end(record);
   const std::string because = cause.empty() ? "" : " because " + cause;
   if (!record.holder.empty()) {
     return name + " is on " + machine_in(read_result) + " (since " +
@@ -269,9 +270,9 @@ std::string record_text(const std::string& name, const elector::ReadResult& read
   if (!record.successor.empty()) {
     return name + " is moving to " + std::string{elector::machine_of(record.successor)} + because;
   }
-  if (record.wait == Duration{0}) return name + " is down" + because;
+  if (record.ttl == Duration{0}) return name + " is down" + because;
   return "the lease record for " + name + " is new, so all machines wait " +
-         wire::format_duration(record.wait) +
+         wire::format_duration(record.ttl) +
          " before starting the service, in case it is still running somewhere";
 }
 
@@ -282,7 +283,7 @@ Expected<int> run_store_status(const ParsedCommand& call) {
   if (!read_result) return std::unexpected(read_result.error());
   const bool is_quiet = call.values.has_flag(Opt::quiet);
   if (!is_quiet) print_line(record_text((*store)->name(), *read_result));
-  const std::string here = is_quiet ? "" : systemd::state_of_store_runner((*store)->name());
+  const std::string here = is_quiet ? "" : systemd::describe_store_runner((*store)->name());
   if (!here.empty()) print_line(Colorizer{false}(Style::plain, "on this machine: " + here));
   const std::string machine = machine_in(*read_result);
   if (machine.empty()) return exit_code::try_again;
@@ -298,7 +299,7 @@ Expected<int> run_store_handover(const ParsedCommand& call) {
   const auto to = call.values.find(Opt::to);
   const std::string machine = to ? to->text : call.arguments.front();
   const auto done = hand_over(
-      **store, machine.empty() ? std::string{elector::anybody} : elector::sanitised(machine),
+      **store, machine.empty() ? std::string{elector::any_machine} : elector::sanitised(machine),
       timeout->value_or(call.command.timeout));
   if (!done) return std::unexpected(done.error());
   if (!call.values.has_flag(Opt::quiet)) print_line(*done);

@@ -25,7 +25,7 @@ FaultTolerance tolerance_without(const wire::Status& status, NodeId gone) {
   return {before, connected > majority ? connected - majority : 0};
 }
 
-bool is_risky(const wire::Status& status, NodeId gone) {
+bool is_removal_risky(const wire::Status& status, NodeId gone) {
   const wire::MemberStatus* const member = status.find(gone);
   const bool is_last = status.voters.value_or(0) == 1 && status.observers.value_or(0) == 0;
   const bool is_voter = member != nullptr && member->voter;

@@ -23,9 +23,9 @@ struct FaultTolerance {
 
 /// True if the cluster could not survive any voter failure once `gone` is removed. False if `gone`
 /// is the last node, because the goose refuses to remove that anyway.
-[[nodiscard]] bool is_risky(const wire::Status& status, NodeId gone);
+[[nodiscard]] bool is_removal_risky(const wire::Status& status, NodeId gone);
 
-/// The warning to show before a removal for which is_risky() is true.
+/// The warning to show before a removal for which is_removal_risky() is true.
 [[nodiscard]] std::string removal_warning(const wire::Status& status, NodeId gone);
 
 /// For example, "The cluster now survives 1 failure (previously it could survive 2)."

@@ -32,7 +32,7 @@ Expected<net::ClientResponse> outcome(const std::string& name, const wire::Hando
     return refuse(exit_code::no, "the requested node did not take over; {} instead", is_there);
   }
   return net::ClientResponse{.status = 200,
-                             .body = wire::to_json(wire::Done{.detail = is_there + "."})};
+                             .body = wire::to_json(wire::ChangeResponse{.detail = is_there + "."})};
 }
 
 /// The service `name`, if it has a takeover delay. Otherwise the list is empty.
@@ -66,18 +66,18 @@ Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode 
   Clock::time_point end = Clock::now() + node.timeout;
   const std::string& name = before.name;
   auto response =
-      send_request(node, "POST", with_node_check(node, wire::target_of(name, "/handover")),
+      send_request(node, "POST", with_node_check(node, wire::service_path(name, "/handover")),
                    wire::to_json(request));
   if (!response || response->status != http_accepted) return response;
   node.timeout = std::min(node.timeout, goose_query_timeout);
   const auto delayed = with_delay(node, name);
-  end += extra_wait(values, delayed);
+  end += extra_wait_time(values, delayed);
   if (!delayed.empty() && !values.has_flag(Opt::quiet) && !values.has_flag(Opt::json)) {
     print_line(name + " is still stopping; waiting up to " + time_until(end));
   }
   for (; Clock::now() < end; std::this_thread::sleep_for(handover_poll_interval)) {
     if (!delayed.empty()) {
-      const auto can = check_blocks(values, with_delay(node, name));
+      const auto can = check_not_blocked(values, with_delay(node, name));
       if (!can) return std::unexpected(can.error());
     }
     const auto now = fetch_status(node, name);
@@ -91,14 +91,14 @@ Expected<net::ClientResponse> request_and_wait(const Values& values, TargetNode 
 
 Expected<int> hand_over(const Values& values, const TargetNode& node,
                         const wire::NameStatus& before, const wire::HandoverRequest& request,
-                        const HandoverJudge& judge) {
+                        const HandoverEvaluator& judge) {
   auto done = judge(request_and_wait(values, node, before, request));
   if (!done || !before.goose) return done;
   const auto undone = check_on_duck_hook(values, address_or_id(*before.goose), before.name);
   return undone ? done : std::unexpected(undone.error());
 }
 
-Duration extra_wait(const Values& values, std::span<const wire::ServiceStatus> names) {
+Duration extra_wait_time(const Values& values, std::span<const wire::ServiceStatus> names) {
   Duration longest{0};
   if (values.has_flag(Opt::timeout)) return longest;
   for (const auto& it : names)
@@ -120,7 +120,7 @@ Expected<void> check_on_duck_hook(const Values& values, const std::string& addre
                 name.empty() ? "" : "for " + name + " ", address, *there->status.on_duck_failure);
 }
 
-Expected<void> check_blocks(const Values& values, std::span<const wire::ServiceStatus> names) {
+Expected<void> check_not_blocked(const Values& values, std::span<const wire::ServiceStatus> names) {
   for (const wire::ServiceStatus& it : names) {
     if (!it.stopping || it.free_in_ms) continue;
     const std::string address = address_or_id(*it.stopping);
@@ -156,11 +156,11 @@ Expected<int> run_handover(const ParsedCommand& call) {
     if (!id) return std::unexpected(id.error());
     request.to = wire::to_text(*id);
   }
-  const auto by_operator = as_operator(call.values, *node);
+  const auto by_operator = with_operator_cert(call.values, *node);
   if (!by_operator) return std::unexpected(by_operator.error());
   const auto before = fetch_status(*by_operator, name->value_or(""));
   const auto show = [&](const Expected<net::ClientResponse>& response) {
-    return show_change(call, *by_operator, response);
+    return print_change_result(call, *by_operator, response);
   };
   if (!before) return show(std::unexpected(before.error()));
   if (*name && request.to) warn_if_link_is_down(*by_operator, **name, *request.to);

@@ -55,10 +55,11 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& args) {
   }
   if (args.size() == 3 && args[0] == "turn") return runner::run_hook(args[1], args[2]);
   if (args.size() > 4 && args == systemd::guard_arguments(args[4]))
-    return systemd::check_start(args[4]);
+    return systemd::run_guard(args[4]);
   if (args == systemd::recorder_arguments()) return systemd::record_stop();
   if (args.size() == 3 && args[0] == "unit" && args[1] == "ended") {
-    if (names::is_name(args[2])) systemd::record_runner_exit(Environment::from_process(), args[2]);
+    if (names::is_valid_name(args[2]))
+      systemd::record_runner_exit(Environment::from_process(), args[2]);
     return exit_code::success;
   }
   if (args.size() == 3 && args[0] == "unit" && args[1] == "enter") {

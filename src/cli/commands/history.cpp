@@ -51,11 +51,11 @@ std::string gap_text(const wire::PastTenure& tenure) {
 /// the reasons that operators gave.
 Expected<wire::History> ask_history(const Values& values, const std::string& address,
                                     Duration timeout, const std::string& name) {
-  const auto node = target_at(values, address, timeout);
+  const auto node = make_target(values, address, timeout);
   if (!node) return std::unexpected(node.error());
-  const auto by_operator = as_operator(values, *node);
+  const auto by_operator = with_operator_cert(values, *node);
   if (!by_operator) return std::unexpected(by_operator.error());
-  auto response = fetch(*by_operator, wire::target_of(name, "/history"), wire::parse_history);
+  auto response = fetch(*by_operator, wire::service_path(name, "/history"), wire::parse_history);
   if (!response) return std::unexpected(response.error());
   return to_local_clock(std::move(response->second), wall_now());
 }
@@ -94,11 +94,11 @@ std::vector<NodeHistory> ask_all(const ParsedCommand& call, const TargetNode& no
 /// another member, because an operator investigating a crash is often on the machine that crashed.
 Expected<StatusResponse> ask_any_status(const ParsedCommand& call, TargetNode& node) {
   auto answer = fetch_status(node);
-  const bool is_silent = !answer && (answer.error().exit_code == exit_code::nobody ||
+  const bool is_silent = !answer && (answer.error().exit_code == exit_code::no_node ||
                                      answer.error().exit_code == exit_code::try_again);
   const auto seed = is_silent ? fallback_seed(call) : std::nullopt;
   if (!seed) return answer;
-  auto other = target_at(call.values, *seed, node.timeout);
+  auto other = make_target(call.values, *seed, node.timeout);
   if (!other) return answer;
   print_error(node.address + " is not responding; querying " + *seed + " instead");
   node = *std::move(other);
@@ -140,7 +140,7 @@ std::optional<wire::History> kept_history(const ParsedCommand& call) {
       has_explicit_node(call) ? Expected<std::string>{""} : config::node_data_directory(call);
   if (!data || data->empty()) return std::nullopt;
   auto history =
-      wire::parse_history(os::text_of_file(*data + "/history", wire::response_bytes_max));
+      wire::parse_history(os::read_or_empty(*data + "/history", wire::response_bytes_max));
   if (!history) return std::nullopt;
   if (!history->tenures.empty() && !history->tenures.front().until) {
     // The node died during this tenure, so only the last length that it saved is known.

@@ -86,7 +86,7 @@ Expected<int> run_init(const ParsedCommand& call) {
         *data, settings->data);
   }
   const auto done = node::init(*settings);
-  if (!done) return config::refused(done.error());
+  if (!done) return config::to_command_error(done.error());
   print_line(*done);
   return exit_code::success;
 }
@@ -100,9 +100,9 @@ Expected<int> run_reset(const ParsedCommand& call) {
   }
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, *data);
-  if (!directory) return config::refused(directory.error());
+  if (!directory) return config::to_command_error(directory.error());
   const auto kept = directory->reset();
-  if (!kept) return config::refused(kept.error());
+  if (!kept) return config::to_command_error(kept.error());
   if (*kept) {
     print_line("reset " + directory->path() +
                ": the node will start as a new node; the old state file was saved as " + **kept +
@@ -119,7 +119,7 @@ Expected<int> run_record(const ParsedCommand& call) {
   if (!data) return std::unexpected(data.error());
   datadir::SystemFiles files;
   const auto found = datadir::read_record(files, *data);
-  if (!found) return config::refused(found.error());
+  if (!found) return config::to_command_error(found.error());
   if (!found->record) {
     return refuse(exit_code::no,
                   "there is no state file in {}, so no node has run there; use --data to specify "

@@ -99,10 +99,10 @@ class Hold {
     const Instant sent = net::Loop::now();
     const std::uint64_t wanted = *status_.promise_ms;
     const auto response = send_request({node_.address, timeout, node_.credentials}, "POST",
-                                       with_node_check(node_, wire::target_of(name_, "/hold")),
+                                       with_node_check(node_, wire::service_path(name_, "/hold")),
                                        wire::to_json(wire::HoldRequest{wanted}));
     if (response && is_final(response->status)) final_error_ = response_error(node_, *response);
-    const auto held = response ? wire::parse_status_of(name_, response->body)
+    const auto held = response ? wire::parse_name_status(name_, response->body)
                                : std::unexpected(wire::WireError{});
     const bool had_full_hold = std::exchange(has_full_hold_, false);
     if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) {
@@ -137,7 +137,7 @@ class Hold {
   /// The promise with which the last hold was requested, or the node's promise if that is shorter.
   [[nodiscard]] Duration promise() const { return promise_; }
   [[nodiscard]] std::vector<std::string> variables() const {
-    std::vector<std::string> variables = wire::variables_of(status_);
+    std::vector<std::string> variables = wire::environment_of(status_);
     if (!name_.empty()) variables.push_back("DUCK_NAME=" + name_);
     return variables;
   }
@@ -184,7 +184,7 @@ class Run {
       : containment_{std::move(containment)},
         signals_{std::move(signals)},
         watchdog_{containment_, watchdog_deadline(hold), main_args} {}
-  ~Run() { containment_.end(); }
+  ~Run() { containment_.remove(); }
   Run(const Run&) = delete;
   Run& operator=(const Run&) = delete;
 

@@ -84,7 +84,7 @@ bool has_cluster_vip(const wire::Status& status) {
 void print_names(TargetNode node, const Colorizer& paint) {
   node.timeout = std::min(node.timeout, goose_query_timeout);
   if (const auto names = fetch_services(node)) print_lines(service_table_lines(*names, paint));
-  if (const auto jobs = fetch_jobs(node)) print_lines(jobs_lines(*jobs, paint));
+  if (const auto jobs = fetch_jobs(node)) print_lines(job_table_lines(*jobs, paint));
 }
 
 /// The node's status with the cluster's jobs added, unless the goose cannot list them.
@@ -121,7 +121,7 @@ Expected<int> run_status(const ParsedCommand& call) {
     // If the service has neither a holder nor a spare, avoid exit code 1, which would mean that
     // another machine holds it.
     if (*name && why.exit_code == exit_code::no) why.exit_code = exit_code::try_again;
-    if (!*name && why.exit_code == exit_code::nobody) {
+    if (!*name && why.exit_code == exit_code::no_node) {
       why.message += "; to query all nodes, run `duckduckgoose status --all`";
     }
     return std::unexpected(why);
@@ -213,7 +213,7 @@ Expected<int> run_members(const ParsedCommand& call) {
     print_lines(member_lines(all->members, all->responder,
                              Colorizer::for_output(STDOUT_FILENO, call.values.environment())));
   }
-  if (!all->incomplete.empty()) print_error(all->incomplete);
+  if (!all->incomplete_reason.empty()) print_error(all->incomplete_reason);
   return exit_code::success;
 }
 

@@ -109,7 +109,7 @@ std::optional<std::string> why_not(const Record& record, const std::string& path
   if (!record.config.has(record.node.id)) {
     return "the node in " + path + " was not a voter in cluster " + record.cluster.name + elsewhere;
   }
-  if (record.config.is_single()) {
+  if (record.config.has_single_voter()) {
     return "nothing to recover: this node is the only voter in cluster " + record.cluster.name +
            ", so just start it";
   }
@@ -169,9 +169,9 @@ Expected<int> run_recover(const ParsedCommand& call) {
   if (!config::may_exist(*data)) return no_record(*data);
   datadir::SystemFiles files;
   auto directory = datadir::Directory::open(files, *data);
-  if (!directory) return config::refused(directory.error());
+  if (!directory) return config::to_command_error(directory.error());
   const auto loaded = directory->load();
-  if (!loaded) return config::refused(loaded.error());
+  if (!loaded) return config::to_command_error(loaded.error());
   if (!*loaded) return no_record(directory->path());
   const Record& record = **loaded;
   if (const auto why = why_not(record, directory->path())) {
@@ -192,7 +192,7 @@ Expected<int> run_recover(const ParsedCommand& call) {
       "split brain (two geese). If the old cluster is still running elsewhere, do not recover:\n"
       "add one of its nodes to --join and start this node instead.",
       name));
-  if (const auto sure = confirm(call.values, name, "recovery cancelled"); !sure) {
+  if (const auto sure = confirm_cluster_name(call.values, name, "recovery cancelled"); !sure) {
     return std::unexpected(sure.error());
   }
   wait_for_grants(asked);
@@ -200,10 +200,11 @@ Expected<int> run_recover(const ParsedCommand& call) {
   if (const auto why = why_not_lost(ask_others(record), record)) {
     return refuse(exit_code::configuration, *why);
   }
-  const Record alone = membership::recovered(record, net::Loop::unix_ms());
-  if (const auto saved = directory->save(alone); !saved) return config::refused(saved.error());
+  const Record alone = membership::recovered_record(record, net::Loop::unix_ms());
+  if (const auto saved = directory->save(alone); !saved)
+    return config::to_command_error(saved.error());
   if (const auto noted = directory->set_cordoned(false); !noted)
-    return config::refused(noted.error());
+    return config::to_command_error(noted.error());
   print_line("recovered cluster " + name + " (" + wire::to_text(alone.cluster.id) + ") in " +
              directory->path() + "; start this node, then let the other nodes join it");
   return exit_code::success;

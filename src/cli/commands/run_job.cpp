@@ -26,8 +26,8 @@ Expected<std::uint16_t> port_for_job(const Values& values) {
   if (!node) return std::unexpected(node.error());
   if (!*node) return values.port();
   if (!net::is_remote_host((*node)->host)) return (*node)->port;
-  return config::bad_value(*values.find(Opt::node),
-                           "a job requires a node on this machine, such as localhost:4001");
+  return config::invalid_value_error(
+      *values.find(Opt::node), "a job requires a node on this machine, such as localhost:4001");
 }
 
 /// A job has no service file, and none of the variables that configure a service apply to it.
@@ -39,18 +39,18 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   }
   config.name = values.find(Opt::job).value_or(config::SettingValue{}).text;
   std::optional<std::string> level;
-  for (const auto& done :
-       {config::check_name(config.name, config::Uppercase::refused, "--job: invalid job name"),
-        try_assign(port_for_job(values), config.port),
-        try_assign(values.choice(Opt::contain), level),
-        config::check_program(call.program.front())}) {
+  for (const auto& done : {config::check_name(config.name, config::UppercasePolicy::refused,
+                                              "--job: invalid job name"),
+                           try_assign(port_for_job(values), config.port),
+                           try_assign(values.choice(Opt::contain), level),
+                           config::check_program(call.program.front())}) {
     if (!done) return done;
   }
   config.priority = names::priority_default;
-  config.work.contain = os::parse_level(level.value_or(""));
-  config.work.on_exit = supervise::OnExit::stop;
-  config.work.programs.command = call.program;
-  config.work.programs.is_foreground = true;
+  config.workload.containment_level = os::parse_level(level.value_or(""));
+  config.workload.on_exit = supervise::OnExit::stop;
+  config.workload.programs.command = call.program;
+  config.workload.programs.is_foreground = true;
   const bool debugs = values.choice(Opt::log_level) == "debug";
   config.log.level = debugs ? LogLevel::debug : LogLevel::error;
   return {};

@@ -107,26 +107,29 @@ Expected<void> check_membership(const node::Settings& settings) {
   record.node.may_lead = !settings.witness;
   if (config::may_exist(settings.data)) {
     auto found = datadir::read_record(files, settings.data);
-    if (!found) return config::refused(found.error());
+    if (!found) return config::to_command_error(found.error());
     if (found->record) record = *std::move(found->record);
   }
-  if (auto can = node::check_grace(settings, record); !can) return config::refused(can.error());
-  if (auto can = node::decide(record, settings, false); !can) return config::refused(can.error());
+  if (auto can = node::check_grace(settings, record); !can)
+    return config::to_command_error(can.error());
+  if (auto can = node::plan_start(record, settings, false); !can)
+    return config::to_command_error(can.error());
   return {};
 }
 
 }  // namespace
 
 Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
-                                              const config::Machine& machine) {
+                                              const config::MachineAccess& machine) {
   auto settings = settings_without_workload(call);
   if (!settings) return std::unexpected(settings.error());
-  const auto work = config::read_work(call, machine);
+  const auto work = config::read_workload(call, machine);
   if (!work) return std::unexpected(work.error());
   if (config::wants_workload(call))
     settings->workload = static_cast<const supervise::WorkloadSettings&>(*work);
-  if (auto can = node::check(*settings); !can) return config::refused(can.error());
-  if (auto can = node::read_secret(*settings); !can) return config::refused(can.error());
+  if (auto can = node::check_security(*settings); !can)
+    return config::to_command_error(can.error());
+  if (auto can = node::read_secret(*settings); !can) return config::to_command_error(can.error());
   if (auto can = check_membership(*settings); !can) return std::unexpected(can.error());
   return work->warnings;
 }
@@ -143,7 +146,7 @@ Expected<int> run_node(const ParsedCommand& call) {
   }
   if (!settings) return std::unexpected(settings.error());
   const bool has_no_keeper = *call.values.is_on(Opt::no_keeper);
-  const auto work = config::read_work(call, local_machine());
+  const auto work = config::read_workload(call, local_machine());
   if (!work) return std::unexpected(work.error());
   const auto on_change = config::start_change_hook(call, call.values, settings->log, false);
   if (!on_change) return std::unexpected(on_change.error());
@@ -153,14 +156,14 @@ Expected<int> run_node(const ParsedCommand& call) {
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
     for (const std::string& it : work->warnings)
-      config::report(&call.command, call.values, LogLevel::warn, it);
+      config::print_problem(&call.command, call.values, LogLevel::warn, it);
   }
-  settings->port_of_runner = [usual = installed_port()](const std::string& name) {
+  settings->read_runner_port = [usual = installed_port()](const std::string& name) {
     const bool is_readable =
         access((std::string{config::names_directory} + "/" + name).c_str(), R_OK) == 0;
-    return is_readable ? systemd::port_in_file(name, usual) : std::nullopt;
+    return is_readable ? systemd::configured_port(name, usual) : std::nullopt;
   };
-  settings->delay_of_runner = systemd::delay_in_file;
+  settings->read_takeover_delay = systemd::configured_takeover_delay;
   // Otherwise a broken log pipe or reaching the file size limit would kill the node. With SIGXFSZ
   // ignored, the save fails instead.
   std::signal(SIGPIPE, SIG_IGN);
@@ -172,13 +175,13 @@ Expected<int> run_node(const ParsedCommand& call) {
     settings->liveness = std::move(liveness);
     return config::log_exit(settings->log, node::run(*settings));
   };
-  Log log = config::exit_log(settings->log);
+  Log log = config::make_exit_log(settings->log);
   if (!has_terminal() && call.program.empty()) settings->ignore = log_ignored_signals(log);
   std::optional<os::Workload> kept;
   if (settings->workload) kept = settings->workload->programs;
   const int exit_code = has_no_keeper
                             ? node_main({}, {})
-                            : keeper::keep(std::move(kept), log, node_main, settings->ignore);
+                            : keeper::run_keeper(std::move(kept), log, node_main, settings->ignore);
   if (exit_code != 0) return refuse(exit_code, {});  // the node has already logged why
   return exit_code::success;
 }

@@ -30,7 +30,7 @@ Expected<int> run_service(const ParsedCommand& call) {
   // The runner normally logs these warnings at startup. One of them might explain this failure.
   const auto refusal = [&](const CommandError& why) {
     for (const auto& it : config.file.warnings)
-      config::report(&call.command, call.values, LogLevel::warn, it);
+      config::print_problem(&call.command, call.values, LogLevel::warn, it);
     return std::unexpected(why);
   };
   if (auto can = read_service(call, local_machine(), config); !can) return refusal(can.error());
@@ -44,7 +44,8 @@ Expected<int> run_service(const ParsedCommand& call) {
   if (*on_change) settings->on_change = std::bind_front(os::notify_change, **on_change);
   std::ranges::copy(config.file.warnings, std::back_inserter(settings->workload->warnings));
   if (systemd::is_runner_unit(config.values.environment(), name) && !os::is_runner_enabled(name)) {
-    config::report(&call.command, call.values, LogLevel::warn, os::not_enabled_warning(name));
+    config::print_problem(&call.command, call.values, LogLevel::warn,
+                          os::not_enabled_warning(name));
   }
   if (auto it = config::ignored_variables_warning(call, config.values, name,
                                                   node_unit_name(config.port))) {

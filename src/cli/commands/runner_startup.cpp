@@ -58,7 +58,7 @@ std::vector<std::string> marker_directories_for(const Values& values, const std:
 /// release's unit, listens in its unit's data directory.
 std::vector<std::string> places_of_node(std::uint16_t port, const std::string& data,
                                         const std::string& unit) {
-  std::vector<std::string> paths = net::local_paths(port, data);
+  std::vector<std::string> paths = net::runner_socket_paths(port, data);
   if (port == wire::port_default || unit != "duckduckgoose") {
     paths.push_back("/var/lib/" + unit + "/runners.sock");
   }
@@ -67,15 +67,15 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
 
 /// The work settings in effect. A service that only holds its name ignores the settings for
 /// programs, so its fingerprints must omit them too.
-config::WorkSettings workload_of(const ServiceConfig& config) {
-  if (config.has_workload) return config.work;
-  config::WorkSettings work;
-  work.ready = config.work.ready;
-  work.health_interval = config.work.health_interval;
-  work.expects_spare = config.work.expects_spare;
-  work.contain = config.work.contain;
-  work.warnings = config.work.warnings;
-  return work;
+config::ParsedWorkload workload_of(const ServiceConfig& config) {
+  if (config.has_workload) return config.workload;
+  config::ParsedWorkload workload;
+  workload.ready = config.workload.ready;
+  workload.health_interval = config.workload.health_interval;
+  workload.expects_spare = config.workload.expects_spare;
+  workload.containment_level = config.workload.containment_level;
+  workload.warnings = config.workload.warnings;
+  return workload;
 }
 
 /// The fingerprints of the settings as the user wrote them.
@@ -98,12 +98,12 @@ std::vector<std::string> service_fingerprints(const ParsedCommand& call,
 Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConfig& config,
                                           const std::vector<systemd::Unit>& units) {
   if (!units.empty()) {
-    config.work.programs.command = systemd::unit_command("follow", units);
-    config.work.unit = (units.size() > 1 ? "one of " : "") + joined(systemd::names_of(units));
+    config.workload.programs.command = systemd::unit_command("follow", units);
+    config.workload.unit = (units.size() > 1 ? "one of " : "") + joined(systemd::names_of(units));
   }
   // Start the readiness check's process first. Otherwise it would inherit the sockets to the
   // store's helper processes and keep them open.
-  const auto ready = config::start_ready_check(call, config.name, config.work);
+  const auto ready = config::start_ready_check(call, config.name, config.workload);
   if (!ready) return std::unexpected(ready.error());
   std::optional<runner::StoreSettings> external_store;
   if (config.elector) {
@@ -132,13 +132,13 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
       .marker_directories = marker_directories_for(config.values, config.name, key, directory),
       .take_lock = {},
       .ready = *ready,
-      .expects_spare = config.work.expects_spare,
+      .expects_spare = config.workload.expects_spare,
       .fingerprints = service_fingerprints(call, config, units),
-      .uses_library = config.work.uses_library(),
+      .uses_library = config.workload.uses_library(),
       .workload = *std::move(workload),
       .make_publisher = config.make_publisher,
       .keeper = {},
-      .ignore = {},
+      .on_ignored_signal = {},
       .log = config.log};
   std::ranges::transform(units, std::back_inserter(settings.units), &systemd::Unit::id);
   if (config.elector) settings.take_lock = config.elector->open_lock(settings.marker_directories);
@@ -156,16 +156,16 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
       std::filesystem::path{settings.marker_directories.front()}.parent_path();
   std::error_code ignored;  // the runner reports the failure or uses another directory
   std::filesystem::create_directories(shared, ignored);
-  Log log = config::exit_log(settings.log);
+  Log log = config::make_exit_log(settings.log);
   if (!has_terminal() && !settings.workload->has_command()) {
-    settings.ignore = [&log](int signal) {
+    settings.on_ignored_signal = [&log](int signal) {
       log.info("signal", fmt::format("ignoring {}: this runner has no command to forward it to; "
                                      "use SIGTERM to stop the runner",
                                      signal == SIGHUP ? "SIGHUP" : "SIGUSR1"));
     };
   }
   const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
-    os::set_title(names::runner_process, call.main_args);
+    os::set_title(names::runner_process_name, call.main_args);
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<systemd::UnitWatcher> watcher;  // Its thread must start after the fork.
@@ -183,25 +183,26 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
   const Environment& environment = config.values.environment();
   const auto port = elector ? std::nullopt : std::optional{config.port};
   if (systemd::is_runner_unit(environment, settings.name)) {
-    settings.record_hook = std::bind_front(systemd::record_last_hook, settings.name);
+    settings.record_hook_result = std::bind_front(systemd::record_hook_result, settings.name);
   }
   if (!settings.schedule) {
     settings.record_units = [&] {
       return systemd::record_units(settings.name, units, *settings.workload);
     };
   }
-  systemd::record_runner(environment, settings.name, port, std::nullopt);
-  const int exit_code = keeper::keep(
-      settings.workload->programs, log, runner_main, settings.ignore,
+  systemd::record_runner_state(environment, settings.name, port, std::nullopt);
+  const int exit_code = keeper::run_keeper(
+      settings.workload->programs, log, runner_main, settings.on_ignored_signal,
       {.child = "the runner",
        .owner = settings.name,
-       .notified = elector ? "a lease release was requested" : "its node was notified",
-       .not_notified = elector ? "its lease was not released" : "its node could not be reached"});
+       .notified_phrase = elector ? "a lease release was requested" : "its node was notified",
+       .not_notified_phrase =
+           elector ? "its lease was not released" : "its node could not be reached"});
   if (elector) {
     elector->release_lease(*settings.external_store,
                            settings.workload->programs.containment.run_id(), log_error);
   }
-  systemd::record_runner(environment, settings.name, port, exit_code);
+  systemd::record_runner_state(environment, settings.name, port, exit_code);
   return exit_code;
 }
 

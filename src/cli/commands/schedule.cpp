@@ -41,11 +41,12 @@ Expected<Duration> period_of_job(const Values& values) {
   const auto parsed =
       wire::parse_duration(is_weeks && !number.empty() ? number + "d" : value->text);
   if (!parsed)
-    return config::bad_value(*value, parsed.error().reason + "; for a weekly job, write 1w");
+    return config::invalid_value_error(*value,
+                                       parsed.error().reason + "; for a weekly job, write 1w");
   const Duration period = *parsed * (is_weeks ? 7 : 1);
   if (period < jobs::period_min || period > wire::duration_max) {
-    return config::refuse_value(*value, "the minimum is " + wire::to_text(jobs::period_min) +
-                                            ", and the maximum is 366 days");
+    return config::quoted_value_error(*value, "the minimum is " + wire::to_text(jobs::period_min) +
+                                                  ", and the maximum is 366 days");
   }
   if (unit == "M")
     inform("--every " + value->text +
@@ -56,7 +57,7 @@ Expected<Duration> period_of_job(const Values& values) {
 /// Cron does not pass on the variables in the configuration file.
 bool uses_external_store(const Values& values) {
   const std::string file =
-      os::text_of_file(std::string{config::settings_file}, os::settings_bytes_max);
+      os::read_or_empty(std::string{config::settings_file}, os::settings_bytes_max);
   const Environment configured{config::variables_in_environment_file(file)};
   return std::ranges::any_of(std::array{&values.environment(), &configured}, [](const auto* it) {
     return !it->find("DUCK_ELECTOR").value_or("").empty();
@@ -112,12 +113,12 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
       .exit_code_elsewhere = exit_code_elsewhere,
       .warn = [](const std::string& message) { print_error(message); },
       .inform = inform,
-      .is_now = values.has_flag(Opt::now),
+      .runs_now = values.has_flag(Opt::now),
       .service = service->value_or(""),
       .expects_node = !uses_external_store(values),
       .rewind_input = [input = std::make_shared<os::StandardInput>()] { return input->rewind(); },
       .is_shutting_down = [query = std::make_shared<ShutdownQuery>()] { return query->poll(); }};
-  if (*service && os::RunDirectory{**service}.has(os::RunDirectory::groups))
+  if (*service && os::RunDirectory{**service}.has(os::RunDirectory::cgroups_file))
     schedule.service_lag += systemd::unit_poll_interval;
   return schedule;
 }

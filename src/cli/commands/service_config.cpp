@@ -57,12 +57,12 @@ Expected<void> check_options(const ParsedCommand& call, bool has_elector) {
 /// inherits the on-change hook, which means something different for a node.
 Environment environment_for(const ParsedCommand& call, const Environment::Variables& own) {
   std::vector<std::string_view> without{spec_of(Opt::on_change).variable};
-  if (call.values.find(Opt::elector)) return call.values.environment().modified(without, own);
+  if (call.values.find(Opt::elector)) return call.values.environment().with_changes(without, own);
   without.push_back(spec_of(Opt::priority).variable);
-  for (const Opt opt : config::settings_in_scopes({Scope::work, Scope::run, Scope::service})) {
+  for (const Opt opt : config::settings_in_scopes({Scope::workload, Scope::run, Scope::service})) {
     without.push_back(spec_of(opt).variable);
   }
-  return call.values.environment().modified(without, own);
+  return call.values.environment().with_changes(without, own);
 }
 
 /// Prefixes the error with the file's path if it concerns one of the file's settings. Otherwise
@@ -73,14 +73,14 @@ CommandError with_place(CommandError why, const config::ServiceFile& file) {
 }
 
 /// A --warm command might pass its name to the library, which accepts uppercase letters.
-config::Uppercase capitals_for(const ParsedCommand& call, const std::string& name,
-                               const config::Machine& machine) {
-  if (call.values.is_on(Opt::warm).value_or(false)) return config::Uppercase::allowed;
-  if (!call.program.empty() || !config::check_name(name, config::Uppercase::allowed))
-    return config::Uppercase::refused;
-  const auto file = machine.read_file(name);
-  return file && file->settings.contains("DUCK_WARM") ? config::Uppercase::allowed
-                                                      : config::Uppercase::refused;
+config::UppercasePolicy capitals_for(const ParsedCommand& call, const std::string& name,
+                                     const config::MachineAccess& machine) {
+  if (call.values.is_on(Opt::warm).value_or(false)) return config::UppercasePolicy::allowed;
+  if (!call.program.empty() || !config::check_name(name, config::UppercasePolicy::allowed))
+    return config::UppercasePolicy::refused;
+  const auto file = machine.read_service_file(name);
+  return file && file->settings.contains("DUCK_WARM") ? config::UppercasePolicy::allowed
+                                                      : config::UppercasePolicy::refused;
 }
 
 bool is_local_url(const std::string& check) {
@@ -89,17 +89,17 @@ bool is_local_url(const std::string& check) {
 }
 
 /// Warns about each of the service's virtual IPs that is also set in another file in names.d.
-void warn_of_shared_addresses(ServiceConfig& config, const config::Machine& machine) {
-  if (config.work.programs.addresses.empty()) return;
+void warn_of_shared_addresses(ServiceConfig& config, const config::MachineAccess& machine) {
+  if (config.workload.programs.addresses.empty()) return;
   for (const auto& [other, text] : machine.service_files()) {
     if (other == config.name) continue;
     for (const std::string& word :
          wire::split_list(config::value_in_service_file(text, "DUCK_VIP"))) {
       const auto address = os::parse_virtual_address(word);
-      if (!address || std::ranges::count(config.work.programs.addresses, address->bytes,
+      if (!address || std::ranges::count(config.workload.programs.addresses, address->bytes,
                                          &os::VirtualAddress::bytes) == 0)
         continue;
-      config.work.warnings.push_back(fmt::format(
+      config.workload.warnings.push_back(fmt::format(
           "the virtual IP {} is also set in {}/{}, so two machines might hold it at the same time; "
           "if that file is a backup copy, move it to another directory",
           address->text, config::names_directory, other));
@@ -107,14 +107,14 @@ void warn_of_shared_addresses(ServiceConfig& config, const config::Machine& mach
   }
 }
 
-void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
-  config::WorkSettings& work = config.work;
-  if (!work.has_command() && !work.ready.empty() && work.programs.health.empty()) {
+void warn_of_risks(ServiceConfig& config, const config::MachineAccess& machine) {
+  config::ParsedWorkload& work = config.workload;
+  if (!work.has_command() && !work.ready.empty() && work.programs.health_check.empty()) {
     work.warnings.emplace_back(
         "DUCK_READY runs only on spares, so nothing checks the active machine; set DUCK_HEALTH "
         "too, for example to the same check");
   }
-  if (work.has_command() && !work.is_warm && work.ready == work.programs.health &&
+  if (work.has_command() && !work.is_warm && work.ready == work.programs.health_check &&
       is_local_url(work.ready)) {
     work.warnings.emplace_back(
         "DUCK_READY probes the same local URL as DUCK_HEALTH, but the service does not run on a "
@@ -128,7 +128,7 @@ void warn_of_risks(ServiceConfig& config, const config::Machine& machine) {
 }
 
 /// Reads everything that the service file can affect.
-Expected<void> read_settings(const ParsedCommand& call, const config::Machine& machine,
+Expected<void> read_settings(const ParsedCommand& call, const config::MachineAccess& machine,
                              ServiceConfig& config) {
   const config::ServiceFile& file = config.file;
   const Values& values = config.values =
@@ -146,13 +146,13 @@ Expected<void> read_settings(const ParsedCommand& call, const config::Machine& m
       return can;
   }
   if (config.elector)
-    config.elector->add_variables_of(file.external_store, call.values.environment());
+    config.elector->add_store_variables(file.external_store, call.values.environment());
   int priority = 0;
   for (const auto& done :
        {try_assign(config::read_publisher(values), config.make_publisher),
         try_assign(values.port(), config.port), try_assign(config::read_priority(values), priority),
         try_assign(config::read_log_settings(values), config.log),
-        try_assign(config::read_work(whole, machine), config.work)}) {
+        try_assign(config::read_workload(whole, machine), config.workload)}) {
     if (!done) return done;
   }
   config.priority = static_cast<std::uint8_t>(priority);
@@ -167,7 +167,7 @@ Expected<void> read_settings(const ParsedCommand& call, const config::Machine& m
 
 }  // namespace
 
-Expected<void> read_service(const ParsedCommand& call, const config::Machine& machine,
+Expected<void> read_service(const ParsedCommand& call, const config::MachineAccess& machine,
                             ServiceConfig& config) {
   if (auto can = try_assign(config::Elector::from_command(call), config.elector); !can) return can;
   const auto given = call.values.find(Opt::name);
@@ -179,24 +179,26 @@ Expected<void> read_service(const ParsedCommand& call, const config::Machine& ma
     return can;
   if (auto can = check_options(call, config.elector.has_value()); !can) return can;
   if (call.program.empty() && !call.values.has_flag(Opt::unit)) {
-    if (auto can = try_assign(machine.read_file(config.name), config.file); !can) return can;
+    if (auto can = try_assign(machine.read_service_file(config.name), config.file); !can)
+      return can;
   }
   const auto can = read_settings(call, machine, config);
   return can ? can : std::unexpected(with_place(can.error(), config.file));
 }
 
-config::Machine local_machine() {
+config::MachineAccess local_machine() {
   return {.is_root = geteuid() == 0,
           .check_address = os::check_virtual_address,
           .has_interface = os::has_interface,
           .check_program = config::check_program,
-          .read_file = [](const std::string& name) { return config::read_service_file_for(name); },
+          .read_service_file =
+              [](const std::string& name) { return config::read_service_file_for(name); },
           .service_files = config::service_file_texts,
           .has_runner =
               [](const std::string& name) {
-                return systemd::has_runner(name, systemd::startup_seconds_max);
+                return systemd::has_runner(name, systemd::startup_timeout_seconds);
               },
-          .units = systemd::query_units_at_startup};
+          .query_units = systemd::query_units_at_startup};
 }
 
 }  // namespace duckduckgoose::cli

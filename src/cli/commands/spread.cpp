@@ -54,7 +54,8 @@ std::uint64_t priority_of(const Values& values, const wire::WaitingNode& node,
 }
 
 /// Moves the service, and returns all services once another machine holds it.
-Expected<NameList> carry_out(const Values& values, const TargetNode& target, const Move& move) {
+Expected<NameList> carry_out(const Values& values, const TargetNode& target,
+                             const ServiceMove& move) {
   const auto before = fetch_status(target, move.name);
   if (!before) return std::unexpected(before.error());
   const auto judge = [&](const Expected<net::ClientResponse>& response) -> Expected<int> {
@@ -76,19 +77,19 @@ Expected<NameList> carry_out(const Values& values, const TargetNode& target, con
 
 }  // namespace
 
-std::optional<Move> next_move(const NameList& names, const ForbiddenMoves& forbidden) {
+std::optional<ServiceMove> next_move(const NameList& names, const ForbiddenMoves& forbidden) {
   const auto shares = shares_of(names);
-  std::optional<Move> best;
+  std::optional<ServiceMove> best;
   int most = 1;  // a difference of one is already balanced
   for (const wire::ServiceStatus& it : names) {
     const auto from = machine_of(it);
-    if (!from || forbidden.moved.contains(it.name)) continue;
+    if (!from || forbidden.moved_services.contains(it.name)) continue;
     for (const wire::WaitingNode& to : it.waiting) {
       const int difference = shares.at(from->id).names - shares.at(to.id).names;
-      if (difference <= most || forbidden.excluded.contains({it.name, to.id})) continue;
+      if (difference <= most || forbidden.excluded_targets.contains({it.name, to.id})) continue;
       if (wire::would_lose_link(it, to)) continue;
       most = difference;
-      best = Move{it.name, *from, to};
+      best = ServiceMove{it.name, *from, to};
     }
   }
   return best;
@@ -106,7 +107,7 @@ std::string distribution_text(const NameList& names) {
 Expected<int> run_spread(const ParsedCommand& call) {
   const auto target = target_node(call.values, call.command.timeout);
   if (!target) return std::unexpected(target.error());
-  const auto by_operator = as_operator(call.values, *target);
+  const auto by_operator = with_operator_cert(call.values, *target);
   if (!by_operator) return std::unexpected(by_operator.error());
   auto names = fetch_services(*by_operator);
   const bool is_quiet = call.values.has_flag(Opt::quiet);
@@ -119,14 +120,14 @@ Expected<int> run_spread(const ParsedCommand& call) {
       return priority_of(call.values, node, move->name);
     };
     if (priority(move->from) != priority(move->to)) {
-      forbidden.excluded.insert({move->name, move->to.id});
+      forbidden.excluded_targets.insert({move->name, move->to.id});
       continue;
     }
     if (!is_quiet) {
       print_line("moving " + move->name + " from " + address_or_id(move->from) + " to " +
                  address_or_id(move->to));
     }
-    forbidden.moved.insert(move->name);
+    forbidden.moved_services.insert(move->name);
     names = carry_out(call.values, *by_operator, *move);
   }
   if (!names) return std::unexpected(names.error());

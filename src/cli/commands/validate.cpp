@@ -42,10 +42,10 @@ class Validator {
                                      : std::generic_category().message(defaults_.error())));
     }
     const Environment environment =
-        Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}.modified(
-            {}, variables_);
+        Environment{{{"DUCK_ALONE", "no"}, {"STATE_DIRECTORY", "/var/lib/duckduckgoose"}}}
+            .with_changes({}, variables_);
     const ParsedCommand call{.command = node_, .values = {{}, environment}};
-    warn(path, config::ignored_settings(call.values, path));
+    warn(path, config::ignored_setting_warnings(call.values, path));
     // A machine whose services use an external store needs no node.
     const bool has_node = std::ranges::any_of(config::node_options(), [this](Opt it) {
       return it != Opt::log_level && it != Opt::log_format &&
@@ -92,7 +92,7 @@ class Validator {
     }
     std::ranges::sort(paths);
     for (const std::string& path : paths) {
-      if (names::is_name(std::filesystem::path{path}.filename().string())) {
+      if (names::is_valid_name(std::filesystem::path{path}.filename().string())) {
         check_service_file(path, "");
       } else {
         warn(path, {"skipping this file because its name is not a valid service name"});
@@ -105,8 +105,8 @@ class Validator {
  private:
   [[nodiscard]] Expected<Warnings> check_service(const config::ServiceFile& file,
                                                  const std::string& name) const {
-    config::Machine machine = machine_of_units();
-    machine.read_file = [&file](const std::string& /*service*/) { return file; };
+    config::MachineAccess machine = machine_of_units();
+    machine.read_service_file = [&file](const std::string& /*service*/) { return file; };
     Values::Flags flags{{Opt::name, name.empty() ? "name" : name}};
     if (name.empty()) {
       // The file might replace any of the installed ones, so it cannot be compared with them.
@@ -120,12 +120,12 @@ class Validator {
     if (auto can = read_service(call, machine, config); !can) return std::unexpected(can.error());
     // The runner collects these notes in the background, because they take many calls to systemd.
     Warnings warnings;
-    for (const config::UnitProperties& it : config.units.states) {
-      std::ranges::copy(systemd::notes_on_dependencies(it, machine.units).value_or(Warnings{}),
+    for (const config::UnitProperties& it : config.units.properties) {
+      std::ranges::copy(systemd::dependency_warnings(it, machine.query_units).value_or(Warnings{}),
                         std::back_inserter(warnings));
-      std::ranges::copy(systemd::notes_on_settings(it), std::back_inserter(warnings));
+      std::ranges::copy(systemd::setting_warnings(it), std::back_inserter(warnings));
     }
-    std::ranges::copy(config.work.warnings, std::back_inserter(warnings));
+    std::ranges::copy(config.workload.warnings, std::back_inserter(warnings));
     return warnings;
   }
 
@@ -142,8 +142,8 @@ class Validator {
   }
 
   /// The packaged units get their privileges from systemd, so the caller's do not matter.
-  [[nodiscard]] config::Machine machine_of_units() const {
-    config::Machine machine = local_machine();
+  [[nodiscard]] config::MachineAccess machine_of_units() const {
+    config::MachineAccess machine = local_machine();
     machine.is_root = true;
     machine.check_program = std::bind_front(&Validator::check_program_of_unit, this);
     machine.check_address = os::check_address_is_free;

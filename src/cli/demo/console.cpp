@@ -33,26 +33,26 @@ Descriptor block_signals() {
 
 }  // namespace
 
-Console::Console(bool wants_full_screen, const Colorizer& paint)
-    : paint_{paint}, signals_{block_signals()} {
+Console::Console(bool wants_full_screen, const Colorizer& colorizer)
+    : colorizer_{colorizer}, signals_{block_signals()} {
   termios now{};
   if (!wants_full_screen || !config::is_terminal(STDIN_FILENO) ||
       !config::is_terminal(STDOUT_FILENO) || tcgetattr(STDIN_FILENO, &now) != 0) {
     return;
   }
-  saved_ = now;
+  saved_termios_ = now;
   now.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   tcsetattr(STDIN_FILENO, TCSANOW, &now);
   write_terminal(enter);
 }
 
 Console::~Console() {
-  if (!saved_) return;
+  if (!saved_termios_) return;
   write_terminal(leave);
-  tcsetattr(STDIN_FILENO, TCSANOW, &*saved_);
+  tcsetattr(STDIN_FILENO, TCSANOW, &*saved_termios_);
 }
 
-Size Console::size() {
+ScreenSize Console::size() {
   winsize window{};
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) != 0 || window.ws_col == 0) return {};
   return {.columns = terminal_width(STDOUT_FILENO), .rows = window.ws_row};

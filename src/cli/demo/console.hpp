@@ -19,14 +19,14 @@ class Console {
   /// Blocks SIGINT, SIGTERM, SIGHUP and SIGQUIT, so that wait() reports them and they do not
   /// terminate the process. Create this object before starting any thread. Uses the full-screen
   /// view if `wants_full_screen` is true and there is a terminal.
-  Console(bool wants_full_screen, const Colorizer& paint);
+  Console(bool wants_full_screen, const Colorizer& colorizer);
   ~Console();
   Console(const Console&) = delete;
   Console& operator=(const Console&) = delete;
 
-  [[nodiscard]] bool is_full_screen() const { return saved_.has_value(); }
-  [[nodiscard]] const Colorizer& paint() const { return paint_; }
-  [[nodiscard]] static Size size();
+  [[nodiscard]] bool is_full_screen() const { return saved_termios_.has_value(); }
+  [[nodiscard]] const Colorizer& colorizer() const { return colorizer_; }
+  [[nodiscard]] static ScreenSize size();
 
   void draw(const std::vector<std::string>& lines);
 
@@ -38,10 +38,10 @@ class Console {
   [[nodiscard]] Input wait(Duration limit);
 
  private:
-  Colorizer paint_;
+  Colorizer colorizer_;
   Descriptor signals_;  ///< A signalfd for the signals that stop the demo.
   /// The original terminal settings. None: the full-screen view is not in use.
-  std::optional<termios> saved_;
+  std::optional<termios> saved_termios_;
   bool input_has_ended_ = false;
 };
 

@@ -49,7 +49,7 @@ std::uint64_t voters_among(int nodes) {
 }
 
 bool all_vote(std::span<const DemoNode> nodes, int count) {
-  const DemoNode* const goose = goose_among(nodes);
+  const DemoNode* const goose = find_goose(nodes);
   return goose != nullptr && goose->status->voters == voters_among(count) &&
          goose->status->voters_connected == goose->status->voters;
 }
@@ -66,7 +66,8 @@ class DemoUi {
   /// Starts `count` nodes, and handles keys until `q` or a signal.
   [[nodiscard]] Expected<int> live(int count) {
     if (auto started = start(count); !started) return std::unexpected(started.error());
-    if (!console_.is_full_screen()) log_event("reading keys from stdin; " + std::string{keys_text});
+    if (!console_.is_full_screen())
+      log_event("reading keys from stdin; " + std::string{key_help_text});
     while (!is_over_) {
       poll();
       const Console::Input input =
@@ -85,13 +86,13 @@ class DemoUi {
     if (!ready) return std::unexpected(ready.error());
     print_table();
 
-    const int old_goose = goose_among(cluster_.nodes())->number;
+    const int old_goose = find_goose(cluster_.nodes())->number;
     cluster_.signal(old_goose, SIGKILL);
     const Duration killed = now();
     log_event("killing node " + std::to_string(old_goose) + ", the goose (kill -9)");
     const auto replaced = poll_until(
         [&] {
-          const DemoNode* const goose = goose_among(cluster_.nodes());
+          const DemoNode* const goose = find_goose(cluster_.nodes());
           return goose != nullptr && goose->number != old_goose;
         },
         measure_interval, election_max, "another node to become the goose");
@@ -99,7 +100,7 @@ class DemoUi {
     const Duration gap = now() - killed;
     print_table();
     log_event(fmt::format("failover from node {} to node {} took {} ms", old_goose,
-                          goose_among(cluster_.nodes())->number, gap / 1ms));
+                          find_goose(cluster_.nodes())->number, gap / 1ms));
     return exit_code::success;
   }
 
@@ -111,8 +112,8 @@ class DemoUi {
       const auto number = cluster_.add();
       if (!number) return refuse(exit_code::disk, "cannot start a node: {}", number.error());
       const DemoNode& node = cluster_.nodes().back();
-      log_event(fmt::format("started node {} on localhost:{} (PID {})", *number, node.port,
-                            node.process));
+      log_event(
+          fmt::format("started node {} on localhost:{} (PID {})", *number, node.port, node.pid));
     }
     return {};
   }
@@ -127,7 +128,7 @@ class DemoUi {
     }
     switch (key) {
       case 'g':
-        if (const DemoNode* const goose = goose_among(cluster_.nodes())) chosen_ = goose->number;
+        if (const DemoNode* const goose = find_goose(cluster_.nodes())) chosen_ = goose->number;
         return;
       case 'k':
         if (!lives) return;
@@ -140,8 +141,8 @@ class DemoUi {
         log_event("froze " + name + " (SIGSTOP): it is alive but unresponsive");
         return;
       case 'c':
-        if (node.is_cut) return;
-        cluster_.cut(chosen_, true);
+        if (node.is_cut_off) return;
+        cluster_.set_cut_off(chosen_, true);
         log_event("disconnected " + name + " from the other nodes (network partition)");
         return;
       case 't':
@@ -167,8 +168,8 @@ class DemoUi {
   void bring_back(const DemoNode& node) {
     const int number = node.number;
     const std::string name = "node " + std::to_string(number);
-    if (node.is_cut) {
-      cluster_.cut(number, false);
+    if (node.is_cut_off) {
+      cluster_.set_cut_off(number, false);
       log_event("reconnected " + name + " to the network");
     }
     if (node.state == NodeState::stopped) {
@@ -187,7 +188,7 @@ class DemoUi {
     for (const std::string& news : narrator_.narrate(cluster_.nodes(), now())) log_event(news);
     if (console_.is_full_screen()) {
       console_.draw(
-          render_screen(cluster_.nodes(), chosen_, events_, Console::size(), console_.paint()));
+          render_screen(cluster_.nodes(), chosen_, events_, Console::size(), console_.colorizer()));
     }
   }
 
@@ -201,7 +202,7 @@ class DemoUi {
 
   void log_exits() {
     for (const NodeExit& ended : cluster_.reap()) {
-      std::string text = "node " + std::to_string(ended.number) + " " + ended.how;
+      std::string text = "node " + std::to_string(ended.number) + " " + ended.description;
       if (!ended.was_expected) {
         died_ = ended.number;
         const std::string last = last_log_line(ended.number);
@@ -212,7 +213,7 @@ class DemoUi {
   }
 
   void print_table() {
-    for (const std::string& line : node_lines(cluster_.nodes(), 0, console_.paint()))
+    for (const std::string& line : node_lines(cluster_.nodes(), 0, console_.colorizer()))
       print_line(line);
   }
 

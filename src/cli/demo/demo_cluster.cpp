@@ -102,12 +102,12 @@ std::string DemoCluster::log_path(int number) const {
 DemoCluster::~DemoCluster() {
   for (const DemoNode& node : nodes_) {
     if (node.state == NodeState::dead) continue;
-    if (node.process != 0) kill(node.process, SIGKILL);
-    kill(node.keeper, SIGKILL);
+    if (node.pid != 0) kill(node.pid, SIGKILL);
+    kill(node.keeper_pid, SIGKILL);
   }
   for (const DemoNode& node : nodes_) {
     if (node.state == NodeState::dead) continue;
-    while (waitpid(node.keeper, nullptr, 0) < 0 && errno == EINTR) continue;
+    while (waitpid(node.keeper_pid, nullptr, 0) < 0 && errno == EINTR) continue;
   }
 }
 
@@ -143,13 +143,13 @@ std::expected<int, std::string> DemoCluster::add() {
 
 std::expected<void, std::string> DemoCluster::restart(int number) {
   DemoNode& node = at(number);
-  const auto keeper = start_own_program(arguments_for(node), log_path(number));
-  if (!keeper) return std::unexpected(keeper.error());
-  node.keeper = *keeper;
-  node.process = child_of(*keeper);
+  const auto keeper_pid = start_own_program(arguments_for(node), log_path(number));
+  if (!keeper_pid) return std::unexpected(keeper_pid.error());
+  node.keeper_pid = *keeper_pid;
+  node.pid = child_of(*keeper_pid);
   node.state = NodeState::running;
   node.is_exit_expected = false;
-  relay_.set_pid(number, node.process);
+  relay_.set_pid(number, node.pid);
   return {};
 }
 
@@ -157,17 +157,17 @@ void DemoCluster::signal(int number, int signal) {
   DemoNode& node = at(number);
   if (node.state == NodeState::dead) return;
   const bool to_node = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT;
-  if (to_node && node.process != 0) kill(node.process, signal);
-  if (signal != SIGKILL || node.process == 0) kill(node.keeper, signal);
+  if (to_node && node.pid != 0) kill(node.pid, signal);
+  if (signal != SIGKILL || node.pid == 0) kill(node.keeper_pid, signal);
   node.is_exit_expected = node.is_exit_expected || signal == SIGKILL || signal == SIGTERM;
   if (signal == SIGSTOP) node.state = NodeState::stopped;
   if (signal == SIGCONT) node.state = NodeState::running;
   if (signal == SIGSTOP || signal == SIGKILL) node.status.reset();
 }
 
-void DemoCluster::cut(int number, bool is_cut) {
-  at(number).is_cut = is_cut;
-  relay_.cut(number, is_cut);
+void DemoCluster::set_cut_off(int number, bool is_cut_off) {
+  at(number).is_cut_off = is_cut_off;
+  relay_.set_cut_off(number, is_cut_off);
 }
 
 std::vector<NodeExit> DemoCluster::reap() {
@@ -175,14 +175,14 @@ std::vector<NodeExit> DemoCluster::reap() {
   for (DemoNode& node : nodes_) {
     int wait_status = 0;
     if (node.state == NodeState::dead ||
-        waitpid(node.keeper, &wait_status, WNOHANG) != node.keeper) {
+        waitpid(node.keeper_pid, &wait_status, WNOHANG) != node.keeper_pid) {
       continue;
     }
     node.state = NodeState::dead;
     node.status.reset();
     relay_.set_pid(node.number, 0);
     ended.push_back({.number = node.number,
-                     .how = how_it_ended(wait_status),
+                     .description = how_it_ended(wait_status),
                      .was_expected = node.is_exit_expected});
   }
   return ended;

@@ -27,10 +27,10 @@ struct DemoNode {
   int number = 0;                ///< The number that the user selects it by, starting at 1.
   std::uint16_t port = 0;        ///< The port that the node itself listens on.
   std::uint16_t relay_port = 0;  ///< The relay port that the other nodes connect to.
-  pid_t keeper = 0;
-  pid_t process = 0;  ///< The node's PID (the keeper's child). 0: unknown.
+  pid_t keeper_pid = 0;
+  pid_t pid = 0;  ///< The node's PID (the keeper's child). 0: unknown.
   NodeState state = NodeState::dead;
-  bool is_cut = false;            ///< True while the relay is blocking the node's traffic.
+  bool is_cut_off = false;        ///< True while the relay is blocking the node's traffic.
   bool is_exit_expected = false;  ///< True if the user has sent the node SIGKILL or SIGTERM.
   /// The response to the last poll. None: the node did not respond.
   std::optional<wire::Status> status{};
@@ -42,7 +42,7 @@ struct DemoNode {
 /// Describes a node's exit.
 struct NodeExit {
   int number = 0;
-  std::string how;            ///< For example "was killed (signal 9)" or "exited (exit code 0)".
+  std::string description;    ///< For example "was killed (signal 9)" or "exited (exit code 0)".
   bool was_expected = false;  ///< True if the user stopped or killed the node.
 };
 
@@ -71,7 +71,7 @@ class DemoCluster {
   /// that the keeper sees. SIGSTOP and SIGCONT go to both the node and its keeper, to simulate a
   /// frozen machine. All other signals go to the keeper.
   void signal(int number, int signal);
-  void cut(int number, bool is_cut);
+  void set_cut_off(int number, bool is_cut_off);
 
   /// The nodes that have exited since the last call.
   [[nodiscard]] std::vector<NodeExit> reap();

@@ -33,9 +33,9 @@ class Relay {
 
   /// Sets the PID of node `number`, or 0 if the node is dead. The relay uses it to find out which
   /// node opened a connection.
-  void set_pid(int number, pid_t process);
+  void set_pid(int number, pid_t pid);
 
-  void cut(int number, bool is_cut);
+  void set_cut_off(int number, bool is_cut_off);
 
  private:
   /// A node and the listening socket that forwards to it.
@@ -43,18 +43,18 @@ class Relay {
     int number = 0;
     std::uint16_t port = 0;
     Descriptor listener;
-    pid_t process = 0;
-    bool is_cut = false;
+    pid_t pid = 0;
+    bool is_cut_off = false;
   };
   /// One direction of a connection.
   struct Flow {
-    std::string waiting;     ///< Data that has been read but not yet forwarded.
+    std::string unsent;      ///< Data that has been read but not yet forwarded.
     bool has_ended = false;  ///< The sender has closed its end, or the receiver is gone.
   };
   /// One TCP connection through the relay.
   struct Connection {
-    int from = 0;  ///< The node that opened the connection. 0: some other process.
-    int to = 0;    ///< The destination node.
+    int source_node = 0;  ///< The node that opened the connection. 0: some other process.
+    int target_node = 0;  ///< The destination node.
     Descriptor dialler;
     Descriptor target;
     Flow outbound;  ///< From the dialler to the target.
@@ -62,26 +62,26 @@ class Relay {
   };
   /// The socket behind one entry in the poll() array: either the listener for `node` or one end of
   /// `connection`.
-  struct Watched {
+  struct PollEntry {
     Node* node = nullptr;
     Connection* connection = nullptr;
     bool is_dialler = false;
   };
 
-  void work(const std::stop_token& stop);
-  void wait_for_events(std::vector<Watched>& watched, std::vector<short>& events);
+  void run_loop(const std::stop_token& stop);
+  void wait_for_events(std::vector<PollEntry>& watched, std::vector<short>& events);
   void accept_from(Node& node);
-  void move_bytes(Connection& connection, bool from_dialler, short events);
+  void forward_bytes(Connection& connection, bool from_dialler, short events);
   void drop_closed();
   void wake();
-  [[nodiscard]] int number_of_dialler(const Node& target, std::uint16_t port) const;
-  [[nodiscard]] bool is_passable(const Connection& connection) const;
+  [[nodiscard]] int identify_dialler(const Node& target, std::uint16_t port) const;
+  [[nodiscard]] bool can_forward(const Connection& connection) const;
 
   /// Protects `nodes_` and `connections_`. The thread holds it except while waiting for events.
   std::mutex mutex_;
   std::map<int, Node> nodes_;
   std::list<Connection> connections_;
-  Descriptor wake_up_;  ///< An eventfd that interrupts the thread's poll().
+  Descriptor wake_fd_;  ///< An eventfd that interrupts the thread's poll().
   std::jthread thread_;
 };
 

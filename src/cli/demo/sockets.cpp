@@ -145,7 +145,7 @@ std::expected<Descriptor, std::string> reserve_port() {
   return std::unexpected(std::string{"no port is free on both 127.0.0.1 and ::1"});
 }
 
-std::string socket_between(std::uint16_t local, std::uint16_t remote) {
+std::string find_socket_name(std::uint16_t local, std::uint16_t remote) {
   std::uint64_t inode = asked_of_kernel(local, remote);
   if (inode == 0) inode = found_in_table(local, remote);
   return inode == 0 ? "" : fmt::format("socket:[{}]", inode);

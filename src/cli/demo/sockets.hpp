@@ -31,7 +31,7 @@ namespace duckduckgoose::cli::demo {
 /// Finds the socket that is bound to 127.0.0.1:`local` and connected to 127.0.0.1:`remote`. Returns
 /// its name in /proc/PID/fd, "socket:[INODE]", or "" if there is none. Source: sock_diag(7),
 /// proc(5).
-[[nodiscard]] std::string socket_between(std::uint16_t local, std::uint16_t remote);
+[[nodiscard]] std::string find_socket_name(std::uint16_t local, std::uint16_t remote);
 
 /// True if the process has the file `wanted` open. Source: proc(5), /proc/PID/fd.
 [[nodiscard]] bool has_open_file(pid_t process, const std::string& wanted);

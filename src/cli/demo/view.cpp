@@ -24,9 +24,9 @@ std::string cut_to(std::string text, std::size_t columns) {
 std::string state_text(const DemoNode& node) {
   switch (node.state) {
     case NodeState::running:
-      return node.is_cut ? "cut off" : "running";
+      return node.is_cut_off ? "cut off" : "running";
     case NodeState::stopped:
-      return node.is_cut ? "stopped, cut off" : "stopped (SIGSTOP)";
+      return node.is_cut_off ? "stopped, cut off" : "stopped (SIGSTOP)";
     case NodeState::dead:
       return "dead";
   }
@@ -36,7 +36,7 @@ std::string state_text(const DemoNode& node) {
 /// True if `node` is receiving traffic from `other`. A connection stays open for a while after a
 /// node is partitioned or frozen, but carries no data.
 bool hears(const DemoNode& node, const DemoNode& other) {
-  if (!node.status || node.is_cut || other.is_cut || other.state != NodeState::running)
+  if (!node.status || node.is_cut_off || other.is_cut_off || other.state != NodeState::running)
     return false;
   return std::ranges::any_of(node.status->members, [&](const wire::MemberStatus& member) {
     return member.address == relay_address(other) && member.connected;
@@ -57,7 +57,7 @@ std::string heard_by(const DemoNode& node, std::span<const DemoNode> nodes) {
 }
 
 Style style_of(const DemoNode& node) {
-  if (node.state != NodeState::running || node.is_cut) return Style::red;
+  if (node.state != NodeState::running || node.is_cut_off) return Style::red;
   return node.status && node.status->mode == wire::Mode::goose ? Style::green : Style::plain;
 }
 
@@ -80,7 +80,7 @@ std::string votes_text(const wire::Status& goose) {
 }
 
 std::string heading(std::span<const DemoNode> nodes) {
-  const DemoNode* const goose = goose_among(nodes);
+  const DemoNode* const goose = find_goose(nodes);
   if (goose == nullptr) return "no goose";
   std::string text = "the goose is " + name_of(*goose);
   if (goose->status->term) text += ", term " + std::to_string(goose->status->term->value);
@@ -95,9 +95,9 @@ std::string heading(std::span<const DemoNode> nodes) {
 /// Why the current goose was elected, or why there is no goose. The reason comes from the goose, or
 /// otherwise from a node that has noticed its loss.
 std::string because(std::span<const DemoNode> nodes) {
-  const DemoNode* source = goose_among(nodes);
+  const DemoNode* source = find_goose(nodes);
   for (const DemoNode& node : nodes) {
-    if (source == nullptr && node.status && !node.status->goose && !node.is_cut) source = &node;
+    if (source == nullptr && node.status && !node.status->goose && !node.is_cut_off) source = &node;
   }
   if (source == nullptr) return {};
   return with_node_names(source->status->cause, nodes);
@@ -121,7 +121,7 @@ std::string with_node_names(std::string text, std::span<const DemoNode> nodes) {
   return text;
 }
 
-const DemoNode* goose_among(std::span<const DemoNode> nodes) {
+const DemoNode* find_goose(std::span<const DemoNode> nodes) {
   const DemoNode* goose = nullptr;
   for (const DemoNode& node : nodes) {
     if (!node.status || node.status->mode != wire::Mode::goose) continue;
@@ -142,16 +142,16 @@ std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                {.text = role_of(node), .style = style},
                {.text = has_term ? std::to_string(node.status->term->value) : "-"},
                {.text = heard_by(node, nodes)},
-               {.text = node.state == NodeState::dead ? "-" : std::to_string(node.process)},
+               {.text = node.state == NodeState::dead ? "-" : std::to_string(node.pid)},
                {.text = state_text(node), .style = style}});
   }
   return table.lines(paint);
 }
 
 std::vector<std::string> render_screen(std::span<const DemoNode> nodes, int chosen,
-                                       std::span<const std::string> events, Size size,
+                                       std::span<const std::string> events, ScreenSize size,
                                        const Colorizer& paint) {
-  const bool has_goose = goose_among(nodes) != nullptr;
+  const bool has_goose = find_goose(nodes) != nullptr;
   std::vector<std::string> lines;
   lines.push_back(
       paint(Style::bold, "DuckDuckGoose") + "  " +
@@ -168,7 +168,7 @@ std::vector<std::string> render_screen(std::span<const DemoNode> nodes, int chos
     lines.push_back(cut_to(event, size.columns));
   }
   if (size.rows > lines.size() + 1) lines.resize(size.rows - 1);
-  lines.push_back(paint(Style::inverse, cut_to(std::string{keys_text}, size.columns)));
+  lines.push_back(paint(Style::inverse, cut_to(std::string{key_help_text}, size.columns)));
   return lines;
 }
 
@@ -176,39 +176,40 @@ std::string ChangeNarrator::describe_election(const DemoNode& goose,
                                               std::span<const DemoNode> nodes) const {
   std::string text = name_of(goose) + " is the goose";
   if (goose.status->term) text += ", term " + std::to_string(goose.status->term->value);
-  if (gap_) {
-    text += fmt::format(", after {} ms without a goose", *gap_ / std::chrono::milliseconds{1});
+  if (leaderless_time_) {
+    text += fmt::format(", after {} ms without a goose",
+                        *leaderless_time_ / std::chrono::milliseconds{1});
   }
   return text + ": " + with_node_names(goose.status->cause, nodes);
 }
 
 std::vector<std::string> ChangeNarrator::narrate(std::span<const DemoNode> nodes, Duration now) {
   std::vector<std::string> news;
-  const DemoNode* const goose = goose_among(nodes);
+  const DemoNode* const goose = find_goose(nodes);
   if (goose == nullptr) {
     if (goose_ != 0) {
       lost_at_ = now;
       goose_ = 0;
-      has_reported_gap_ = false;
+      has_reported_no_goose_ = false;
     }
     const std::string why = because(nodes);
-    if (lost_at_ && !has_reported_gap_ && !why.empty()) {
+    if (lost_at_ && !has_reported_no_goose_ && !why.empty()) {
       news.push_back("no goose: " + why);
-      has_reported_gap_ = true;
+      has_reported_no_goose_ = true;
     }
     return news;
   }
   const Term term = goose->status->term.value_or(Term{});
   if (goose->number != goose_ || term != term_) {
-    gap_ = lost_at_ ? std::optional{now - *lost_at_} : std::nullopt;
+    leaderless_time_ = lost_at_ ? std::optional{now - *lost_at_} : std::nullopt;
     lost_at_.reset();
     goose_ = goose->number;
     term_ = term;
     news.push_back(describe_election(*goose, nodes));
   }
   std::string votes = votes_text(*goose->status);
-  if (votes != votes_) {
-    votes_ = votes;
+  if (votes != last_voters_message_) {
+    last_voters_message_ = votes;
     news.push_back(std::move(votes));
   }
   return news;

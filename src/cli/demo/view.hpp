@@ -19,17 +19,17 @@ namespace duckduckgoose::cli::demo {
 
 /// The node that claims to be the goose, or null. Responses arrive at different times, so if
 /// several nodes claim it, the one with the highest term wins.
-[[nodiscard]] const DemoNode* goose_among(std::span<const DemoNode> nodes);
+[[nodiscard]] const DemoNode* find_goose(std::span<const DemoNode> nodes);
 
 /// One row per node: its name, its state, and the nodes that it can reach.
 [[nodiscard]] std::vector<std::string> node_lines(std::span<const DemoNode> nodes, int chosen,
                                                   const Colorizer& paint);
 
-inline constexpr std::string_view keys_text =
+inline constexpr std::string_view key_help_text =
     "pick 1-9/[g]oose: [k]ill [s]uspend [t]erminate [c]ut [b]ring back [a]dd [q]uit";
 
 /// The size of the screen, in characters.
-struct Size {
+struct ScreenSize {
   std::size_t columns = 80;
   std::size_t rows = 24;
 };
@@ -37,8 +37,8 @@ struct Size {
 /// The whole screen: the heading, the nodes, the last `events` and the keys. No line is wider than
 /// the screen.
 [[nodiscard]] std::vector<std::string> render_screen(std::span<const DemoNode> nodes, int chosen,
-                                                     std::span<const std::string> events, Size size,
-                                                     const Colorizer& paint);
+                                                     std::span<const std::string> events,
+                                                     ScreenSize size, const Colorizer& paint);
 
 /// Describes what has changed between two polls of the nodes, for the demo's list of events.
 class ChangeNarrator {
@@ -48,7 +48,7 @@ class ChangeNarrator {
 
   /// How long the cluster had no goose before the current one was elected. None: no poll saw a gap
   /// after the previous goose.
-  [[nodiscard]] std::optional<Duration> gap() const { return gap_; }
+  [[nodiscard]] std::optional<Duration> leaderless_time() const { return leaderless_time_; }
   [[nodiscard]] bool has_goose() const { return goose_ != 0; }
 
  private:
@@ -59,10 +59,10 @@ class ChangeNarrator {
   Term term_;      ///< The term of the last goose that was reported.
   /// When a poll first found the goose gone. None: there is a goose, or there never was one.
   std::optional<Duration> lost_at_;
-  std::optional<Duration> gap_;
-  std::string votes_;  ///< The last message about the voters, to avoid repeating it.
+  std::optional<Duration> leaderless_time_;
+  std::string last_voters_message_;  ///< The last message about the voters, to avoid repeating it.
   /// True once narrate() has explained the current lack of a goose.
-  bool has_reported_gap_ = false;
+  bool has_reported_no_goose_ = false;
 };
 
 }  // namespace duckduckgoose::cli::demo

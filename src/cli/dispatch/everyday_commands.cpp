@@ -15,7 +15,7 @@ const std::vector<Command> everyday_table{
                 "already has data stays in its existing cluster and ignores --join. On SIGTERM or "
                 "SIGINT, the node hands over if it is the goose, and then exits.\n\n"
                 "Run `duckduckgoose help COMMAND` for details of a command.",
-     .options = config::settings_in_scopes({Scope::node, Scope::process, Scope::work}),
+     .options = config::settings_in_scopes({Scope::node, Scope::node_or_runner, Scope::workload}),
      .examples = {{"duckduckgoose --port 4001", "Create a cluster, with this node as the goose"},
                   {"DUCK_PORT=4002 DUCK_JOIN=localhost:4001 duckduckgoose",
                    "Join that cluster with a second node"},
@@ -131,10 +131,10 @@ const std::vector<Command> everyday_table{
          "CMD, /etc/duckduckgoose/names.d/NAME defines what to run.\n\n"
          "With --elector, no node is needed: a lease record in an external store determines "
          "which machine runs CMD. Two machines are enough.",
-     .options =
-         concat_options({std::array{Opt::name},
-                         config::settings_in_scopes({Scope::node, Scope::process, Scope::work,
-                                                     Scope::run, Scope::service})}),
+     .options = concat_options(
+         {std::array{Opt::name},
+          config::settings_in_scopes(
+              {Scope::node, Scope::node_or_runner, Scope::workload, Scope::run, Scope::service})}),
      .examples = {{"duckduckgoose run --port 4001 -- worker --queue mail",
                    "Run one worker for the whole cluster"},
                   {"duckduckgoose run --once --port 4002 --join localhost:4001 \\\n"

@@ -129,7 +129,7 @@ std::string option_sections(const Command& command, HelpStyle style) {
 std::string example_section(const Command& command) {
   std::string text = "\nExamples:";
   for (const config::Example& example : command.examples) {
-    text += "\n" + prefixed("  # ", example.effect) + prefixed("  ", example.line);
+    text += "\n" + prefixed("  # ", example.description) + prefixed("  ", example.line);
   }
   return text;
 }
@@ -142,7 +142,7 @@ std::string exit_code_section() {
   add(exit_code::success, "Success, or the answer is yes");
   add(exit_code::no, "The answer is no");
   add(exit_code::usage, "Invalid command line");
-  add(exit_code::nobody, "No node responded");
+  add(exit_code::no_node, "No node responded");
   add(exit_code::system, "Operating system error");
   add(exit_code::in_use, "The data directory or the port is in use");
   add(exit_code::disk, "A disk read or write failed");

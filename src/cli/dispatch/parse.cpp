@@ -140,7 +140,7 @@ CommandError not_expected(const Command& command, const std::string& word,
     return usage("the command must come first: duckduckgoose " + word + " ...");
   }
   const auto here = std::ranges::find(all, word);
-  if (config::yes_or_no(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
+  if (config::parse_bool(word) && here != all.begin() && std::prev(here)->starts_with('-')) {
     return usage(*std::prev(here) + " takes no value: omit " + wire::quoted(word) +
                  " to turn the option on, or omit the option to leave it off" + see_help(command));
   }

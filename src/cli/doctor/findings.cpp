@@ -24,7 +24,7 @@ void Findings::add(std::string_view code, const std::string& node, const std::st
   finding.nodes.push_back(node);
   finding.what = finding.nodes.front() + " " + clause;
   const std::vector<std::string> others(finding.nodes.begin() + 1, finding.nodes.end());
-  if (!others.empty()) finding.what += "; the same applies to " + short_list(others);
+  if (!others.empty()) finding.what += "; the same applies to " + abbreviate_list(others);
   const auto host = remedy.is_on_node ? remote_host(node) : std::nullopt;
   if (host && std::ranges::count(finding.on, *host) == 0) finding.on.push_back(*host);
 }
@@ -38,7 +38,7 @@ void Findings::blame(const ProbedNode& node, std::string_view code, const std::s
 std::optional<std::string> manual_node_port(const Evidence& it, const std::string& address) {
   const auto place = wire::parse_address(address);
   if (!place || !net::is_loopback(place->host)) return std::nullopt;
-  if (place->port == it.results.service_port) return std::nullopt;
+  if (place->port == it.results.installed_node_port) return std::nullopt;
   return std::to_string(place->port);
 }
 
@@ -72,7 +72,8 @@ Remedy on_its_machine(const Evidence& it, const std::string& address, std::strin
     return {fmt::format(fmt::runtime(by_hand), *port), true};
   }
   const auto place = wire::parse_address(address);
-  if (place && place->port != it.results.service_port.value_or(wire::port_default)) return {};
+  if (place && place->port != it.results.installed_node_port.value_or(wire::port_default))
+    return {};
   return {std::string{of_service}, true};
 }
 
@@ -93,8 +94,8 @@ Remedy reset_of(const Evidence& it, const std::string& address) {
 }
 
 /// Nodes that respond at one of the cluster's addresses, but are not members.
-Members outsiders_in(const Evidence& it) {
-  Members outsiders;
+ProbedNodes outsiders_in(const Evidence& it) {
+  ProbedNodes outsiders;
   for (const ProbedNode& node : it.results.nodes) {
     const bool is_member = std::ranges::find(it.members, &node) != it.members.end();
     if (node.status && !is_member) outsiders.push_back(&node);
@@ -314,7 +315,7 @@ Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_al
   if (place && hears_here(it, node.id)) return inbound_trouble(it, node, *place);
   if (node.error_kind == QueryError::refused) {
     // A stopped node cannot say where its data is, so there is no command that is safe to paste.
-    if (manual_node_port(it, node.address) && !node.has_default_data) {
+    if (manual_node_port(it, node.address) && !node.has_default_data_dir) {
       return {node.error +
               "; if it has run before, restart it with the same --data option, or it might create "
               "a new cluster"};
@@ -353,7 +354,7 @@ void find_disagreements(const Evidence& it, Findings& found) {
   if (!it.goose) return;
   for (const ProbedNode* const member : it.members) {
     const auto& known = member->status->goose;
-    if ((known && known->id == it.goose->id) || found.blames(member->id)) continue;
+    if ((known && known->id == it.goose->id) || found.is_blamed(member->id)) continue;
     const std::string clause = known ? "sees a different goose: " + address_or_id(*known)
                                      : "sees no goose: " + member->status->cause;
     const auto host = remote_host(it.goose->name);
@@ -371,7 +372,7 @@ void find_cut_links(const Evidence& it, Findings& found) {
       const bool results =
           std::ranges::find(it.members, other.id, &ProbedNode::id) != it.members.end();
       if (other.connected || !results || other.id == member->id) continue;
-      if (found.blames(member->id) || found.blames(other.id)) continue;
+      if (found.is_blamed(member->id) || found.is_blamed(other.id)) continue;
       const std::string why = other.trouble.value_or("no response");
       cuts[member->id].try_emplace(other.id, why);
       cuts[other.id].try_emplace(member->id, why);
@@ -392,14 +393,14 @@ void find_cut_links(const Evidence& it, Findings& found) {
     }
     cuts.erase(node);
     found.add("cut_off", address_of(node),
-              "is not connected to " + short_list(names) + ": " + others.begin()->second,
+              "is not connected to " + abbreviate_list(names) + ": " + others.begin()->second,
               {"duckduckgoose status " + names.front(), true});
   }
 }
 
 void find_unhealthy(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
-    if (member->status->healthy || found.blames(member->id)) continue;
+    if (member->status->healthy || found.is_blamed(member->id)) continue;
     const std::string why = wire::cause_parts_of(*member->status).own;
     found.blame(*member, "unhealthy", "is unhealthy" + (why.empty() ? "" : ": " + why),
                 log_of(it, member->address));
@@ -408,7 +409,7 @@ void find_unhealthy(const Evidence& it, Findings& found) {
 
 /// Finds forgotten cordons that leave no node able to take over from the goose.
 void find_no_successor(const Evidence& it, Findings& found) {
-  Members cordoned;
+  ProbedNodes cordoned;
   for (const ProbedNode* const member : it.members) {
     if (!may_lead(*member->status) || (it.goose && member->id == it.goose->id)) continue;
     if (!is_cordoned(*member->status)) return;
@@ -460,7 +461,7 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
 std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   rules::Findings found;
   for (const ProbedNode* const member : responding_members(results)) {
-    for (const wire::Note& it : member->figures.notes) {
+    for (const wire::Note& it : member->diagnostics.notes) {
       found.add("settings", member->address,
                 "reports" + (it.name ? " for service " + *it.name : "") + ": " + it.what, {});
     }

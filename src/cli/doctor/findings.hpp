@@ -28,8 +28,8 @@ namespace duckduckgoose::cli {
 /// find_*() function in findings*.cpp.
 namespace rules {
 
-/// A subset of Answers::nodes.
-using Members = std::vector<const ProbedNode*>;
+/// A subset of ProbeResults::nodes.
+using ProbedNodes = std::vector<const ProbedNode*>;
 
 /// The shell command that fixes a finding, and where to run it.
 struct Remedy {
@@ -48,10 +48,10 @@ class Findings {
            const Remedy& remedy);
 
   /// Like add(), but also marks the finding as the root cause for this node. Later rules check
-  /// blames() and skip any of the node's problems that might be mere symptoms.
+  /// is_blamed() and skip any of the node's problems that might be mere symptoms.
   void blame(const ProbedNode& node, std::string_view code, const std::string& clause,
              const Remedy& remedy);
-  [[nodiscard]] bool blames(NodeId id) const { return blamed_.contains(id); }
+  [[nodiscard]] bool is_blamed(NodeId id) const { return blamed_.contains(id); }
 
   [[nodiscard]] std::vector<wire::Finding> all() && { return std::move(all_); }
 
@@ -68,7 +68,7 @@ class Findings {
 struct Evidence {
   const ProbeResults& results;
   /// The nodes that responded and are in the same cluster as the seed node.
-  Members members;
+  ProbedNodes members;
   /// The goose with the highest token that any node reports. None: no node sees a goose.
   std::optional<KnownGoose> goose;
 };
@@ -104,7 +104,7 @@ void find_unreachable_services(const Evidence& it, Findings& found);
 void find_service_mismatches(const Evidence& it, Findings& found);
 /// Adds notes about services: minor differences in their settings, and failures that might have
 /// been resolved.
-void note_services(const Members& members, Findings& found);
+void note_services(const ProbedNodes& members, Findings& found);
 /// Adds a note for each disabled service.
 void note_disabled_services(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run failed or was missed.

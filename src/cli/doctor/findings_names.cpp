@@ -28,21 +28,21 @@ std::vector<std::string> cordoned_runners(const Evidence& it, const wire::Servic
 }
 
 std::string cordon_text(const std::vector<std::string>& cordoned) {
-  return short_list(cordoned) + (cordoned.size() == 1 ? " is cordoned" : " are cordoned");
+  return abbreviate_list(cordoned) + (cordoned.size() == 1 ? " is cordoned" : " are cordoned");
 }
 
 /// True if some machine has a runner for the service but is temporarily refusing to take it.
 bool is_refused_somewhere(const Evidence& it, const std::string& name) {
   return std::ranges::any_of(it.members, [&](const ProbedNode* member) {
-    const auto& ill = member->figures.ill_names;
+    const auto& ill = member->diagnostics.ill_names;
     return std::ranges::find(ill, name) != ill.end();
   });
 }
 
 /// The service's state on a machine. Null: the node does not report it.
 const wire::RunnerStatus* runner_on(const ProbedNode& node, const std::string& name) {
-  const auto runner = std::ranges::find(node.figures.runners, name, &wire::RunnerStatus::name);
-  return runner == node.figures.runners.end() ? nullptr : &*runner;
+  const auto runner = std::ranges::find(node.diagnostics.runners, name, &wire::RunnerStatus::name);
+  return runner == node.diagnostics.runners.end() ? nullptr : &*runner;
 }
 
 bool is_stopped_somewhere(const Evidence& it, const std::string& name) {
@@ -93,7 +93,7 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
 
 void find_unheld_services(const Evidence& it, Findings& found) {
   if (!it.goose) return;
-  for (const wire::ServiceStatus& name : it.results.names) {
+  for (const wire::ServiceStatus& name : it.results.services) {
     if (name.goose && !name.free_in_ms) continue;
     if (name.disabled && !name.goose && !name.stopping) continue;
     std::string why = wire::describe_trouble(name);
@@ -117,10 +117,10 @@ void find_unheld_services(const Evidence& it, Findings& found) {
 
 void note_disabled_services(const ProbeResults& results, Findings& found) {
   const auto goose = find_goose(results);
-  for (const wire::ServiceStatus& it : results.names) {
+  for (const wire::ServiceStatus& it : results.services) {
     if (!goose || !it.disabled) continue;
     const std::string_view hint =
-        is_without_runners(it)
+        has_no_runners(it)
             ? "; no machine has a runner for it, and `enable` removes it from this list"
             : "";
     found.add(
@@ -134,7 +134,7 @@ void note_jobs(const ProbeResults& results, Findings& found) {
   const auto goose = find_goose(results);
   if (!goose || !results.jobs) return;
   for (const wire::JobStatus& it : *results.jobs) {
-    const std::string trouble = describe_trouble(it);
+    const std::string trouble = describe_job_problem(it);
     if (trouble.empty()) continue;
     found.add(it.state == jobs::RunState::failed ? "job_failed" : "job_missed", goose->name,
               "reports that " + trouble, {});
@@ -144,10 +144,10 @@ void note_jobs(const ProbeResults& results, Findings& found) {
 void find_unhealthy_services(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
     const std::string& address = member->status->address;
-    for (const std::string& name : member->figures.ill_names) {
-      const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
+    for (const std::string& name : member->diagnostics.ill_names) {
+      const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
       // Already reported as down, with the reason.
-      const bool is_listed = shared != it.results.names.end() && !shared->disabled;
+      const bool is_listed = shared != it.results.services.end() && !shared->disabled;
       if (is_listed && shared->cause && shared->runners == 0) continue;
       // Already reported by find_unreachable_services().
       if (is_listed && shared->link_down && shared->goose && shared->goose->id == member->id)
@@ -167,7 +167,7 @@ void find_unhealthy_services(const Evidence& it, Findings& found) {
 void find_services_without_spare(const Evidence& it, Findings& found) {
   if (it.members.size() < 2) return;
   std::map<std::pair<std::string, std::vector<std::string>>, std::vector<std::string>> names;
-  for (const wire::ServiceStatus& name : it.results.names) {
+  for (const wire::ServiceStatus& name : it.results.services) {
     const auto cordoned = cordoned_runners(it, name);
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
     if (name.disabled || is_spare_optional(it, name.name)) continue;
@@ -177,7 +177,7 @@ void find_services_without_spare(const Evidence& it, Findings& found) {
   }
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
-    const std::string clause = "is the only machine that can run " + short_list(alone);
+    const std::string clause = "is the only machine that can run " + abbreviate_list(alone);
     if (cordoned.empty()) {
       found.add("name_alone", machine, clause + "; start a spare on another machine",
                 start_of(it, alone));

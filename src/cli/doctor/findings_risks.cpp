@@ -15,7 +15,7 @@ namespace {
 constexpr Duration clock_difference_min = std::chrono::seconds{2};
 
 /// "since the node started, 3 of 9 writes took more than 100 ms"
-std::string share_text(const wire::SlowCount& slowness, const std::string& noun,
+std::string share_text(const wire::SlowEventCounts& slowness, const std::string& noun,
                        const std::string& verb, Duration promise) {
   return "since the node started, " + std::to_string(slowness.slow) + " of " +
          std::to_string(slowness.all) + " " + noun + " " + verb + " more than " +
@@ -30,8 +30,8 @@ void find_slow(const Evidence& it, Findings& found) {
   constexpr std::uint64_t timers_part = 10;
   for (const ProbedNode* const member : it.members) {
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
-    const wire::SlowCount& saves = member->figures.saves;
-    const wire::SlowCount& timers = member->figures.timers;
+    const wire::SlowEventCounts& saves = member->diagnostics.saves;
+    const wire::SlowEventCounts& timers = member->diagnostics.timers;
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
     const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
@@ -45,7 +45,7 @@ void find_slow(const Evidence& it, Findings& found) {
                     share_text(timers, "internal timers", "were delayed by", promise),
                 cordon);
     }
-    for (const auto& [voter, took] : member->figures.round_trips) {
+    for (const auto& [voter, took] : member->diagnostics.round_trips) {
       const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
       if (at == it.results.nodes.end() || at->error_kind || took < promise / 10) continue;
       const auto host = remote_host(at->address);
@@ -61,7 +61,7 @@ void find_slow(const Evidence& it, Findings& found) {
 /// cannot write their logs.
 void find_full_disks(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
-    if (!member->figures.disk_full) continue;
+    if (!member->diagnostics.disk_full) continue;
     found.add("disk_full", member->address,
               "has no space left on the disk that holds its data directory",
               {"df -h; df -i", true});
@@ -86,7 +86,7 @@ void find_short_lease(const Evidence& it, Findings& found) {
 
 void find_fatal_host(const Evidence& it, Findings& found) {
   if (!it.goose || !it.goose->best_status->fatal_host) return;
-  const wire::FatalHost& host = *it.goose->best_status->fatal_host;
+  const wire::CriticalHost& host = *it.goose->best_status->fatal_host;
   found.add("fatal_host", host.host,
             "hosts " + std::to_string(host.votes) + " of the " +
                 std::to_string(it.goose->best_status->voters.value_or(0)) +
@@ -131,7 +131,7 @@ void find_old_versions(const Evidence& it, Findings& found) {
 /// Detects that an operator changed the command on only some machines, or did not restart every
 /// node. Older versions do not report their workload.
 void find_other_jobs(const Evidence& it, Findings& found) {
-  std::map<std::vector<std::string>, Members> workloads;
+  std::map<std::vector<std::string>, ProbedNodes> workloads;
   for (const ProbedNode* const member : it.members) {
     const wire::Status& status = *member->status;
     const bool is_silent = !status.job && status.containment.value_or("none") != "none";
@@ -173,12 +173,12 @@ void find_other_jobs(const Evidence& it, Findings& found) {
 void find_wrong_clocks(const Evidence& it, Findings& found) {
   std::vector<Duration> all;
   for (const ProbedNode& node : it.results.nodes) {
-    if (node.clock_ahead) all.push_back(*node.clock_ahead);
+    if (node.clock_offset) all.push_back(*node.clock_offset);
   }
   std::ranges::sort(all);
   const Duration right = all.size() < 3 ? Duration{0} : all[all.size() / 2];
   for (const ProbedNode& node : it.results.nodes) {
-    const Duration ahead = node.clock_ahead.value_or(right) - right;
+    const Duration ahead = node.clock_offset.value_or(right) - right;
     if (std::chrono::abs(ahead) < clock_difference_min) continue;
     found.add("wrong_clock", node.address,
               "has a clock that is " + wire::format_duration(std::chrono::abs(ahead)) +

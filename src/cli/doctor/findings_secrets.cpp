@@ -26,7 +26,7 @@ void find_secret_mismatches(const Evidence& it, Findings& found) {
   const auto secure = static_cast<std::size_t>(std::ranges::count_if(it.members, has_secret));
   const auto copy_to = [&](const ProbedNode& node) -> Remedy {
     if (const auto port = manual_node_port(it, node.address)) {
-      const char* const data = node.has_default_data ? "" : " --data DIR";
+      const char* const data = node.has_default_data_dir ? "" : " --data DIR";
       return {"DUCK_SECRET_FILE=FILE DUCK_PORT=" + *port + " duckduckgoose" + data, true};
     }
     const auto other = std::ranges::find_if_not(
@@ -41,7 +41,7 @@ void find_secret_mismatches(const Evidence& it, Findings& found) {
                        : "scp -p /etc/duckduckgoose/secret " + there};
   };
   // Assume that the majority is right. A local node is not counted, as it needs no secret.
-  Members mismatched;
+  ProbedNodes mismatched;
   std::ptrdiff_t matching = 0;
   for (const ProbedNode& node : it.results.nodes) {
     if (node.error_kind == QueryError::secret_mismatch) mismatched.push_back(&node);

@@ -23,10 +23,10 @@ using Fingerprints = std::vector<std::string>;
 using Reported = std::pair<const ProbedNode*, const wire::RunnerStatus*>;
 
 /// The runners that reported their settings, by service name.
-std::map<std::string, std::vector<Reported>> with_settings(const Members& members) {
+std::map<std::string, std::vector<Reported>> with_settings(const ProbedNodes& members) {
   std::map<std::string, std::vector<Reported>> services;
   for (const ProbedNode* const member : members) {
-    for (const wire::RunnerStatus& it : member->figures.runners) {
+    for (const wire::RunnerStatus& it : member->diagnostics.runners) {
       if (!it.job.empty()) services[it.name].emplace_back(member, &it);
     }
   }
@@ -55,7 +55,7 @@ std::string identity_text(const Fingerprints& fingerprints) {
   const Fingerprints addresses = wire::fingerprint_values(fingerprints, "vip");
   const Fingerprints delay = wire::fingerprint_values(fingerprints, "delay");
   return (kinds.contains(kind) ? kinds.at(kind) : kind) +
-         (addresses.empty() ? ", no virtual IP" : ", virtual IP " + short_list(addresses)) +
+         (addresses.empty() ? ", no virtual IP" : ", virtual IP " + abbreviate_list(addresses)) +
          (delay.empty() ? "" : ", DUCK_TAKEOVER_DELAY=" + delay.front());
 }
 
@@ -85,10 +85,10 @@ Remedy file_of(const Evidence& it, const ProbedNode& node, const std::string& na
 /// would not report the delay. A witness is never the goose.
 void find_ignored_delay(const Evidence& it, const std::string& name, Findings& found) {
   for (const ProbedNode* const member : it.members) {
-    const auto& runners = member->figures.runners;
+    const auto& runners = member->diagnostics.runners;
     const auto runner = std::ranges::find(runners, name, &wire::RunnerStatus::name);
-    const bool has_runner = std::ranges::count(member->figures.names, name) > 0;
-    if (!member->figures.delays &&
+    const bool has_runner = std::ranges::count(member->diagnostics.names, name) > 0;
+    if (!member->diagnostics.delays &&
         (has_runner || member->status->role != wire::NodeRole::witness)) {
       found.add("name_differs", member->address,
                 "runs an older version that ignores DUCK_TAKEOVER_DELAY, so " + name +
@@ -135,7 +135,7 @@ Fingerprints in_common(const wire::RunnerStatus& one, const wire::RunnerStatus& 
 /// A runner refuses a unit that another runner on its machine is using, but it cannot detect a
 /// conflict with another machine. Each service is represented by its active runner, if it has one,
 /// and by each spare whose settings differ.
-std::vector<Overlap> overlaps_in(const Members& members) {
+std::vector<Overlap> overlaps_in(const ProbedNodes& members) {
   std::vector<Reported> all;
   for (auto& [name, runners] : with_settings(members)) {
     std::ranges::partition(runners, [](const auto& it) { return is_active(it.second->state); });
@@ -176,7 +176,7 @@ void find_broken_services(const Evidence& it, Findings& found) {
   using enum names::ServiceState;
   std::set<std::string> unexplained = services_not_running(it.results);
   for (const ProbedNode* const member : it.members) {
-    for (const wire::RunnerStatus& runner : member->figures.runners) {
+    for (const wire::RunnerStatus& runner : member->diagnostics.runners) {
       const std::string why = runner.why.empty() ? "" : ": " + runner.why;
       Remedy log{fmt::format("journalctl -u duckduckgoose@{} -n 20", runner.name), true};
       if (runner.state == failed && !runner.stop_failed && is_disabled(it.results, runner.name))
@@ -200,11 +200,12 @@ void find_broken_services(const Evidence& it, Findings& found) {
   // The goose was queried just after the runners, so it might already report an active machine, or
   // no runner at all.
   for (const std::string& name : unexplained) {
-    const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
-    const bool is_lost = shared != it.results.names.end() && (!shared->goose || shared->free_in_ms);
+    const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
+    const bool is_lost =
+        shared != it.results.services.end() && (!shared->goose || shared->free_in_ms);
     if (is_lost) continue;  // Already reported by find_unheld_services().
     // The goose said nothing, and the service might be running on its machine.
-    if (shared == it.results.names.end() && it.goose->status == nullptr) continue;
+    if (shared == it.results.services.end() && it.goose->status == nullptr) continue;
     found.add("name_down", it.goose->name,
               "reports that " + name + " is not running on any machine",
               {"duckduckgoose status --name " + name});
@@ -212,7 +213,7 @@ void find_broken_services(const Evidence& it, Findings& found) {
 }
 
 void find_unreachable_services(const Evidence& it, Findings& found) {
-  for (const wire::ServiceStatus& name : it.results.names) {
+  for (const wire::ServiceStatus& name : it.results.services) {
     if (!name.link_down || !name.goose || name.free_in_ms || name.disabled) continue;
     found.add("vip_trouble", address_or_id(*name.goose),
               "is the active machine for " + name.name +
@@ -223,14 +224,14 @@ void find_unreachable_services(const Evidence& it, Findings& found) {
 
 void find_service_mismatches(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
-    for (const std::string& name : member->figures.foreign_names) {
-      const auto shared = std::ranges::find(it.results.names, name, &wire::ServiceStatus::name);
+    for (const std::string& name : member->diagnostics.foreign_names) {
+      const auto shared = std::ranges::find(it.results.services, name, &wire::ServiceStatus::name);
       // Nodes on the same machine see the same units.
       const bool is_ours = std::ranges::any_of(it.members, [&](const ProbedNode* other) {
         return remote_host(other->address) == remote_host(member->address) &&
-               std::ranges::count(other->figures.names, name) > 0;
+               std::ranges::count(other->diagnostics.names, name) > 0;
       });
-      if (shared == it.results.names.end() || is_ours) continue;
+      if (shared == it.results.services.end() || is_ours) continue;
       found.add("name_differs", member->address,
                 "runs " + name +
                     " outside this cluster (with a different DUCK_PORT, or with DUCK_ELECTOR), so "
@@ -261,7 +262,7 @@ void find_service_mismatches(const Evidence& it, Findings& found) {
   }
 }
 
-void note_services(const Members& members, Findings& found) {
+void note_services(const ProbedNodes& members, Findings& found) {
   for (const auto& [name, runners] : with_settings(members)) {
     const auto [usual_node, usual] = usual_of(runners, std::identity{});
     // If the service has no spare, find_unready_spares() reports the machines that are not ready.
@@ -269,7 +270,7 @@ void note_services(const Members& members, Findings& found) {
       return it.second->state == names::ServiceState::waiting;
     });
     for (const auto& [node, runner] : runners) {
-      const bool is_ill = std::ranges::count(node->figures.ill_names, name) > 0;
+      const bool is_ill = std::ranges::count(node->diagnostics.ill_names, name) > 0;
       const bool is_spare = runner->state == names::ServiceState::waiting ||
                             (runner->unready && has_spare && wire::expects_spare(*runner));
       if (is_spare && !runner->why.empty() && !is_ill) {

@@ -31,7 +31,7 @@ QueryError silence_of(const net::DialError& error) {
     case Kind::lookup_timed_out:
       return QueryError::unresolved;
     case Kind::unreachable:
-    case Kind::no_answer:
+    case Kind::connect_timeout:
       return QueryError::silent;
     case Kind::timeout:
     case Kind::cut_off:
@@ -53,7 +53,8 @@ Failure failure_of(const net::DialError& error) {
   if (error.kind == Kind::timeout) {
     return {QueryError::stuck, "accepts connections but is not responding"};
   }
-  return {silence_of(error), error.kind == Kind::no_answer ? "is not responding" : error.clause};
+  return {silence_of(error),
+          error.kind == Kind::connect_timeout ? "is not responding" : error.reason};
 }
 
 /// Sends several requests to one node under a shared deadline.
@@ -109,7 +110,7 @@ void ask_for_status(const NodeProbe& probe, ProbedNode& node) {
         {QueryError::bad_response, "reports an invalid address: " + wire::quoted(status->address)});
   }
   node.id = status->id;  // a host that has lost its data responds with a new ID
-  node.figures = status->figures.value_or(wire::Diagnostics{});
+  node.diagnostics = status->figures.value_or(wire::Diagnostics{});
   node.status = *std::move(status);
   node.body = *std::move(body);
 }
@@ -124,7 +125,7 @@ void ask_for_history(const NodeProbe& probe, ProbedNode& node) {
   // The node could have read its clock at any point during the request, so ignore slow responses.
   constexpr milliseconds trip_max{1000};
   if (history->now && after - before <= trip_max) {
-    node.clock_ahead = history->now->time_since_epoch() - (before + after) / 2;
+    node.clock_offset = history->now->time_since_epoch() - (before + after) / 2;
   }
   node.history = to_local_clock(*std::move(history), wire::WallTime{after});
 }
@@ -135,7 +136,7 @@ std::string first_hop_of(const ProbedNode& node) {
 
 /// A node that sent its status counts as alive, even if it does not send its history.
 void probe_node(const Values& values, Duration limit, ProbeDepth depth, ProbedNode& node) {
-  auto asked = target_at(values, first_hop_of(node), limit);
+  auto asked = make_target(values, first_hop_of(node), limit);
   if (!asked) {
     node.error_kind = QueryError::bad_response;
     node.error = "cannot be queried: " + asked.error().message;
@@ -174,7 +175,7 @@ void probe_through_relays(const Values& values, Duration limit, ProbeResults& re
 
 std::vector<wire::ServiceStatus> probe_services(const Values& values, Duration limit,
                                                 const ProbedNode& node) {
-  auto asked = target_at(values, first_hop_of(node), limit);
+  auto asked = make_target(values, first_hop_of(node), limit);
   if (!asked) return {};
   if (!node.relay) return fetch_services(*asked).value_or(std::vector<wire::ServiceStatus>{});
   const auto body = NodeProbe{*std::move(asked), node}.get("/names");

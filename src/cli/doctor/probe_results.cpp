@@ -62,12 +62,12 @@ std::optional<KnownGoose> find_goose(const ProbeResults& results) {
   const std::string address = latest->goose->address.value_or("");
   KnownGoose goose{
       .id = latest->goose->id,
-      .name = wire::parse_address(address) ? address : wire::short_text(latest->goose->id),
+      .name = wire::parse_address(address) ? address : wire::short_id(latest->goose->id),
       .best_status = latest};
   for (const ProbedNode* const it : members) {
     const wire::Status& status = *it->status;
     if (!status.goose || status.goose->id != goose.id) continue;
-    ++goose.recognised_by;
+    ++goose.recognition_count;
     if (status.id == goose.id && status.mode == wire::Mode::goose) {
       goose.status = goose.best_status = &status;
     }
@@ -79,7 +79,7 @@ bool is_disabled(const ProbeResults& results, const std::string& name) {
   // A partitioned node might have a stale list, so trust only the goose.
   const auto goose = find_goose(results);
   return goose && std::ranges::any_of(results.nodes, [&](const ProbedNode& it) {
-           return it.id == goose->id && std::ranges::count(it.figures.disabled, name) > 0;
+           return it.id == goose->id && std::ranges::count(it.diagnostics.disabled, name) > 0;
          });
 }
 
@@ -88,9 +88,10 @@ std::set<std::string> services_not_running(const ProbeResults& results) {
   std::set<std::string> wanted;
   std::set<std::string> may_run;
   for (const ProbedNode* const member : responding_members(results)) {
-    const wire::Diagnostics& figures = member->figures;
-    if (figures.runners.empty()) may_run.insert(figures.names.begin(), figures.names.end());
-    for (const wire::RunnerStatus& it : figures.runners) {
+    const wire::Diagnostics& diagnostics = member->diagnostics;
+    if (diagnostics.runners.empty())
+      may_run.insert(diagnostics.names.begin(), diagnostics.names.end());
+    for (const wire::RunnerStatus& it : diagnostics.runners) {
       // A library client that does not want the service reports `aside` without giving a reason.
       if (it.state != aside || !it.why.empty()) wanted.insert(it.name);
       if (it.state == running || it.state == unknown) may_run.insert(it.name);

@@ -51,10 +51,10 @@ struct ProbedNode {
   std::optional<wire::Status> status{};  ///< The parsed `body`. None: the node did not respond.
   /// The node's measurements, its services, and warnings about its own settings. Empty if the
   /// node's version does not report them.
-  wire::Diagnostics figures{};
+  wire::Diagnostics diagnostics{};
   /// How far the node's wall clock is ahead of this machine's. Negative: it is behind. None: the
   /// difference is unknown.
-  std::optional<Duration> clock_ahead{};
+  std::optional<Duration> clock_offset{};
   /// The tenures that the node has seen, with times converted to this machine's clock. None: the
   /// node did not send them.
   std::optional<wire::History> history{};
@@ -64,7 +64,7 @@ struct ProbedNode {
   /// True if the node is on this machine, and `DUCK_PORT=PORT duckduckgoose` would find its state
   /// file. False for a node that was started with --data, because that command would not restart
   /// it.
-  bool has_default_data = false;
+  bool has_default_data_dir = false;
 };
 
 /// The address that this machine uses to query the node.
@@ -75,19 +75,19 @@ struct ProbeResults {
   std::vector<ProbedNode> nodes{};
   std::vector<wire::PastTenure> tenures{};  ///< The merged history of all nodes.
   /// The cluster's services. Empty: there are none, or there is no goose.
-  std::vector<wire::ServiceStatus> names{};
+  std::vector<wire::ServiceStatus> services{};
   /// The latest run of each scheduled job. None: the goose could not list them.
   std::optional<std::vector<wire::JobStatus>> jobs{};
   /// The node that supplied the member list. 0: no node responded.
   NodeId seed{};
   /// The port of the node that systemd starts on this machine. None: its unit is not installed.
-  std::optional<std::uint16_t> service_port{};
+  std::optional<std::uint16_t> installed_node_port{};
 };
 
 /// The nodes that responded and are in the same cluster as ProbeResults::seed.
 [[nodiscard]] std::vector<const ProbedNode*> responding_members(const ProbeResults& results);
 
-/// The goose, according to the nodes that responded. The pointers refer into Answers.
+/// The goose, according to the nodes that responded. The pointers refer into ProbeResults.
 struct KnownGoose {
   NodeId id{};
   std::string name{};  ///< The goose's address, or its short ID if no valid address is known.
@@ -96,7 +96,7 @@ struct KnownGoose {
   /// The best source of information about the goose: `status` if set, otherwise the status of a
   /// node that sees the goose. Never null.
   const wire::Status* best_status{};
-  std::size_t recognised_by = 0;  ///< How many nodes recognise this goose, including itself.
+  std::size_t recognition_count = 0;  ///< How many nodes recognise this goose, including itself.
 };
 /// Finds the goose with the highest token, because all earlier tenures are over. None: no node sees
 /// a goose.

@@ -93,7 +93,7 @@ const ProbedNode* best_seed(const std::vector<ProbedNode>& nodes, NodeId preferr
 /// Replaces `answers.nodes` with the members of the seed's cluster, plus any other expected nodes.
 void list_nodes(const ParsedCommand& call, const ProbedNode& seed, ProbeResults& results) {
   results.seed = seed.id;
-  const auto target = target_at(call.values, dial_address_of(seed), discovery_timeout);
+  const auto target = make_target(call.values, dial_address_of(seed), discovery_timeout);
   const auto list = target ? fetch_members(call.values, *target) : std::unexpected(target.error());
   std::vector<ProbedNode> nodes = listed_by(seed, list.value_or(MembersResponse{}));
   for (ProbedNode& it : results.nodes) {
@@ -173,9 +173,9 @@ void find_seeds(const ParsedCommand& call, const TargetNode& own, ProbeResults& 
 void add_cordoned_runners(ProbeResults& results) {
   for (const ProbedNode* const member : responding_members(results)) {
     if (!rules::is_cordoned(*member->status)) continue;
-    for (const std::string& name : member->figures.names) {
-      auto it = std::ranges::find(results.names, name, &wire::ServiceStatus::name);
-      if (it == results.names.end()) it = results.names.insert(it, {.name = name});
+    for (const std::string& name : member->diagnostics.names) {
+      auto it = std::ranges::find(results.services, name, &wire::ServiceStatus::name);
+      if (it == results.services.end()) it = results.services.insert(it, {.name = name});
       const bool has_it = it->goose && it->goose->id == member->id;
       if (!has_it) it->waiting.push_back({.id = member->id, .address = member->address});
     }
@@ -186,18 +186,18 @@ void add_cordoned_runners(ProbeResults& results) {
 /// runners' own nodes know about them.
 void add_names_not_taken(const ParsedCommand& call, ProbeResults& results) {
   const auto is_new = [&](const std::string& name) {
-    return std::ranges::find(results.names, name, &wire::ServiceStatus::name) ==
-           results.names.end();
+    return std::ranges::find(results.services, name, &wire::ServiceStatus::name) ==
+           results.services.end();
   };
   for (const ProbedNode* const member : responding_members(results)) {
-    if (std::ranges::none_of(member->figures.ill_names, is_new)) continue;
+    if (std::ranges::none_of(member->diagnostics.ill_names, is_new)) continue;
     for (wire::ServiceStatus& it : probe_services(call.values, discovery_timeout, *member)) {
-      if (is_new(it.name)) results.names.push_back(std::move(it));
+      if (is_new(it.name)) results.services.push_back(std::move(it));
     }
   }
 }
 
-/// Computes ProbedNode::has_default_data. The directory might be left over from an earlier node on
+/// Computes has_default_data_dir. The directory might be left over from an earlier node on
 /// the same port, so the ids must match if the node's id is known.
 bool finds_default_data(const Environment& environment, const ProbedNode& node) {
   const auto place = wire::parse_address(node.address);
@@ -240,7 +240,7 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   ProbeResults results;
   if (config::may_exist("/var/lib/duckduckgoose") ||
       config::may_exist("/lib/systemd/system/duckduckgoose.service")) {
-    results.service_port = installed_port();
+    results.installed_node_port = installed_port();
   }
   ask_all(call, *own, results);
   drop_stale_addresses(results);
@@ -256,7 +256,7 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
     is_outdated = false;
   }
   for (ProbedNode& it : results.nodes) {
-    it.has_default_data = finds_default_data(call.values.environment(), it);
+    it.has_default_data_dir = finds_default_data(call.values.environment(), it);
   }
   std::vector<NodeHistory> seen;
   for (const ProbedNode* const it : responding_members(results)) {
@@ -267,8 +267,8 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
   if (goose) {
     const auto seed = std::ranges::find(results.nodes, results.seed, &ProbedNode::id);
     if (seed != results.nodes.end()) {
-      results.names = probe_services(call.values, discovery_timeout, *seed);
-      if (const auto target = target_at(call.values, dial_address_of(*seed), discovery_timeout)) {
+      results.services = probe_services(call.values, discovery_timeout, *seed);
+      if (const auto target = make_target(call.values, dial_address_of(*seed), discovery_timeout)) {
         if (auto jobs = fetch_jobs(*target)) results.jobs = *std::move(jobs);
       }
     }
@@ -298,15 +298,16 @@ Expected<int> run_status_all(const ParsedCommand& call) {
   const auto results = collect_answers(call);
   if (!results) return std::unexpected(results.error());
   const std::vector<wire::Finding> findings = diagnose(*results);
-  const int exit_code = exit_code_of(*results, findings);
+  const int exit_code = status_all_exit_code(*results, findings);
   if (call.values.has_flag(Opt::quiet)) return exit_code;
   if (call.values.has_flag(Opt::json)) {
     print_line(status_all_json(*results, findings));
     return exit_code;
   }
-  const PageFormat page{.unix_ms = net::Loop::unix_ms(),
-                        .columns = terminal_width(STDOUT_FILENO),
-                        .paint = Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
+  const PageFormat page{
+      .unix_ms = net::Loop::unix_ms(),
+      .columns = terminal_width(STDOUT_FILENO),
+      .colorize = Colorizer::for_output(STDOUT_FILENO, call.values.environment())};
   for (const std::string& line : status_all_lines(*results, findings, page)) print_line(line);
   return exit_code;
 }

@@ -21,14 +21,14 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::optional<std::string> fallback_seed(const ParsedCommand& call);
 
 /// Runs `status --all`, which prints the goose, any problems with their fixes, and the nodes. See
-/// exit_code_of() for the exit code.
+/// status_all_exit_code() for the exit code.
 [[nodiscard]] Expected<int> run_status_all(const ParsedCommand& call);
 
 /// The formatting parameters for `status --all`.
 struct PageFormat {
   std::uint64_t unix_ms = 0;  ///< The current Unix time.
   std::size_t columns = 80;   ///< The width at which lines are wrapped.
-  Colorizer paint{false};
+  Colorizer colorize{false};
 };
 
 /// The output of `status --all`, written for an operator who has been paged at night. It starts
@@ -46,7 +46,7 @@ struct PageFormat {
 
 /// The exit code of `status --all`. 0: the cluster is healthy; 1: there is a goose, but something
 /// is wrong; 75: there is no goose; 69: no node responded.
-[[nodiscard]] int exit_code_of(const ProbeResults& results,
-                               const std::vector<wire::Finding>& findings);
+[[nodiscard]] int status_all_exit_code(const ProbeResults& results,
+                                       const std::vector<wire::Finding>& findings);
 
 }  // namespace duckduckgoose::cli

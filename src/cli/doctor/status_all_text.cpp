@@ -67,12 +67,12 @@ std::string last_goose_text(const ProbeResults& results) {
 
 /// The goose, when and why it was elected, and how many more failures the cluster can survive.
 Lines headline(const ProbeResults& results, const PageFormat& page) {
-  const Colorizer& paint = page.paint;
+  const Colorizer& colorize = page.colorize;
   const auto members = responding_members(results);
   const std::size_t all = results.nodes.size();
   if (members.empty()) {
     return {
-        paint(Style::red, "NO ANSWER") + "  from " +
+        colorize(Style::red, "NO ANSWER") + "  from " +
         (all == 1 ? results.nodes.front().address : "any of " + std::to_string(all) + " nodes")};
   }
   const auto goose = find_goose(results);
@@ -84,8 +84,8 @@ Lines headline(const ProbeResults& results, const PageFormat& page) {
     };
     const wire::Status& oldest = *(*std::ranges::max_element(members, {}, since))->status;
     const wire::Status& linked = *(*std::ranges::max_element(members, {}, links))->status;
-    return {paint(Style::red, "NO GOOSE") + "  " + since_text(oldest, page.unix_ms),
-            paint(Style::plain, last_goose_text(results)), voters_text(linked),
+    return {colorize(Style::red, "NO GOOSE") + "  " + since_text(oldest, page.unix_ms),
+            colorize(Style::plain, last_goose_text(results)), voters_text(linked),
             day_text(results, page.unix_ms)};
   }
   // If only the connection between two voters is down, the third voter sees no problem. A voter
@@ -97,11 +97,11 @@ Lines headline(const ProbeResults& results, const PageFormat& page) {
     if (has_majority) status.tolerates = std::min(seen.tolerates, status.tolerates);
   }
   const std::string voters = voters_text(status);
-  return {paint(Style::green, "GOOSE") + "  " + paint(Style::bold, goose->name) + "  " +
+  return {colorize(Style::green, "GOOSE") + "  " + colorize(Style::bold, goose->name) + "  " +
               since_text(status, page.unix_ms),
-          status.cause.empty() ? "" : paint(Style::plain, "because " + status.cause),
+          status.cause.empty() ? "" : colorize(Style::plain, "because " + status.cause),
           fmt::format("{}{}goose recognised by {} of {}", voters, voters.empty() ? "" : "; ",
-                      goose->recognised_by, count_text(all, "node")),
+                      goose->recognition_count, count_text(all, "node")),
           day_text(results, page.unix_ms)};
 }
 
@@ -110,15 +110,15 @@ Lines lines_of(const wire::Finding& finding, std::size_t number, const PageForma
   constexpr std::size_t lines_max = 3;  // one node must not fill the screen
   constexpr std::size_t indent = 3;
   const std::string begin = std::to_string(number) + ". ";
-  Lines lines = wrap_line(begin + page.paint(Style::plain, finding.what), page.columns, indent);
+  Lines lines = wrap_line(begin + page.colorize(Style::plain, finding.what), page.columns, indent);
   if (lines.size() > lines_max) {
     lines.resize(lines_max);
     lines.back() = wrap_line(lines.back(), page.columns - 4, indent).front() + " ...";
   }
-  for (std::string& it : lines) it = page.paint(Style::red, it);
+  for (std::string& it : lines) it = page.colorize(Style::red, it);
   if (!finding.command) return lines;
-  const std::string place = finding.on.empty() ? "" : "on " + short_list(finding.on) + ", ";
-  lines.push_back("   " + place + "run: " + page.paint(Style::bold, *finding.command));
+  const std::string place = finding.on.empty() ? "" : "on " + abbreviate_list(finding.on) + ", ";
+  lines.push_back("   " + place + "run: " + page.colorize(Style::bold, *finding.command));
   return lines;
 }
 
@@ -148,7 +148,7 @@ Lines lines_of_notes(const std::vector<wire::Finding>& notes, const PageFormat& 
   const std::size_t shown = notes.size() > notes_max + 1 ? notes_max : notes.size();
   Lines lines;
   for (std::size_t i = 0; i < shown; ++i) {
-    add(lines, wrap_line("note: " + page.paint(Style::plain, notes[i].what), page.columns, 3));
+    add(lines, wrap_line("note: " + page.colorize(Style::plain, notes[i].what), page.columns, 3));
   }
   if (notes.size() > shown) lines.push_back(more_text(notes.size() - shown));
   return lines;
@@ -201,7 +201,7 @@ Lines lines_of_nodes(const ProbeResults& results, const PageFormat& page) {
   }
   Table table{{"  NODE", "ROLE", "ITS GOOSE", "VERSION"}};
   for (const ProbedNode* const it : nodes) table.add(row_of(*it, results));
-  Lines lines = table.lines(page.paint, page.columns);
+  Lines lines = table.lines(page.colorize, page.columns);
   if (nodes.size() < results.nodes.size()) {
     lines.push_back("  " + more_text(results.nodes.size() - nodes.size()));
   }
@@ -218,7 +218,7 @@ std::vector<std::string> status_all_lines(const ProbeResults& results,
     if (!it.empty()) add(lines, wrap_line(it, page.columns, 2));
   }
   lines.emplace_back();
-  add(lines, findings.empty() ? Lines{page.paint(Style::green, "nothing is wrong")}
+  add(lines, findings.empty() ? Lines{page.colorize(Style::green, "nothing is wrong")}
                               : lines_of(findings, page));
   add(lines, lines_of_notes(collect_notes(results), page));
   lines.emplace_back();
@@ -230,7 +230,7 @@ std::string status_all_json(const ProbeResults& results,
                             const std::vector<wire::Finding>& findings) {
   wire::Survey survey{.findings = findings, .notes = collect_notes(results)};
   if (const auto goose = find_goose(results)) {
-    survey.goose = wire::NamedGoose{goose->id, goose->best_status->goose->address};
+    survey.goose = wire::GooseIdentity{goose->id, goose->best_status->goose->address};
   }
   for (const ProbedNode& it : results.nodes) {
     survey.nodes.push_back({.address = it.address,
@@ -241,10 +241,10 @@ std::string status_all_json(const ProbeResults& results,
   return results.jobs ? with_jobs(json, *results.jobs) : json;
 }
 
-int exit_code_of(const ProbeResults& results, const std::vector<wire::Finding>& findings) {
+int status_all_exit_code(const ProbeResults& results, const std::vector<wire::Finding>& findings) {
   const bool has_answer = std::ranges::any_of(
       results.nodes, [](const ProbedNode& it) { return it.status.has_value(); });
-  if (!has_answer) return exit_code::nobody;
+  if (!has_answer) return exit_code::no_node;
   if (!find_goose(results)) return exit_code::try_again;
   return findings.empty() ? exit_code::success : exit_code::no;
 }

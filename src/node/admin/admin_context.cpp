@@ -29,7 +29,8 @@ void AdminContext::retry(const std::function<void(Engine::OnAnswer)>& attempt,
 }
 
 void AdminContext::edit(const std::function<Edit()>& make_edit, Engine::OnAnswer on_answer) {
-  retry([this, make_edit](Engine::OnAnswer then) { engine.change(make_edit(), std::move(then)); },
+  retry([this,
+         make_edit](Engine::OnAnswer then) { engine.change_config(make_edit(), std::move(then)); },
         blocks_edit_briefly, net::Loop::now() + change_timeout, std::move(on_answer));
 }
 
@@ -38,15 +39,15 @@ Result AdminContext::edit_refusal(const Answer& answer, const std::string& what)
   if (answer.outcome == Outcome::change_in_flight) {
     return conflict("change_in_flight", "Another cluster change is still in progress; try again.");
   }
-  return conflict("voters_silent",
-                  "The change requires a quorum, but " + describe_silent(answer.silent) + ".");
+  return conflict("voters_silent", "The change requires a quorum, but " +
+                                       describe_silent(answer.silent_voters) + ".");
 }
 
 Result core_refusal(Outcome outcome, const std::string& what) {
   switch (outcome) {
     case Outcome::not_leader:
       return not_goose();
-    case Outcome::lost:
+    case Outcome::leadership_lost:
       return goose_was_lost();
     case Outcome::draining:
     case Outcome::change_in_flight:
@@ -83,7 +84,7 @@ std::string AdminContext::describe_silent(const std::vector<NodeId>& silent) con
 }
 
 std::expected<NodeId, Result> AdminContext::find_node(const std::string& word) const {
-  std::vector<wire::NodeName> known;
+  std::vector<wire::NodeAddress> known;
   for (const Member& it : engine.config().members) known.push_back({it.id, it.address});
   for (const NodeId id : peers.ids()) known.push_back({id, peers.find(id)->hello.address});
   const std::vector<NodeId> found = wire::match_nodes(word, known);

@@ -17,7 +17,7 @@ struct AdminContext {
   const Context& context;
   Engine& engine;
   Peers& peers;
-  const Names& names;  ///< Maps node IDs to the addresses shown in responses.
+  const NodeNamer& names;  ///< Maps node IDs to the addresses shown in responses.
   PendingRequests pending{context.loop};
 
   /// Calls `attempt`, which requests a change from the core. While `is_transient` is true for the

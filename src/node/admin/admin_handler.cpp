@@ -77,7 +77,7 @@ std::span<const AdminHandler::Operation> AdminHandler::operations() {
        perform_by<&Admin::members_, &MembershipChanges::remove>},
       {"POST", "/members", check_invitation,
        perform_by<&Admin::members_, &MembershipChanges::invite>},
-      {"POST", "/handover", prepare_handover<&AdminRequest::wants_another_goose>,
+      {"POST", "/handover", prepare_handover<&AdminRequest::is_untargeted_handover>,
        perform_by<&Admin::handover_, &Handover::hand_over>},
       {"POST", "/names/NAME/handover", prepare_handover<&AdminRequest::at_most_once>,
        perform_by<&Admin::names_, &NameRequests::move>},
@@ -120,7 +120,7 @@ void AdminHandler::perform(const AdminRequest& request, OnResult on_result) {
   });
   if (!node_.engine.leads(net::Loop::now())) {
     const bool is_cordon = operation != table.end() && operation->prepare == prepare_cordon;
-    return on_result(is_cordon ? cordons_.set_own(request) : not_goose());
+    return on_result(is_cordon ? cordons_.set_own_cordon(request) : not_goose());
   }
   if (node_.pending.size() + members_.prune_invitations() >= pending_max)
     return on_result(too_many_changes());

@@ -11,7 +11,7 @@ namespace {
 
 /// The response for a witness that has not stored a cordon.
 Result cordon_of_witness(const std::string& name, bool is_cordoned) {
-  if (is_cordoned) return in_force(name + " is a witness, so it never becomes the goose anyway.");
+  if (is_cordoned) return applied(name + " is a witness, so it never becomes the goose anyway.");
   return conflict("witness", name +
                                  " is not cordoned. It was started with --witness, so it votes but "
                                  "never becomes the goose.");
@@ -36,8 +36,8 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
   if (!id) return on_result(id.error());
   const std::string name = node_.names.name_of(*id);
   const Configuration& config = engine_.config();
-  if (!is_cordoned && *id == engine_.id() && cordoned_in_) {
-    cordoned_in_.reset();
+  if (!is_cordoned && *id == engine_.id() && cordon_term_) {
+    cordon_term_.reset();
     node_.pending.refuse_own_cordons(
         conflict("change_in_flight",
                  "The cordon was cancelled because " + name + " was uncordoned in the meantime."));
@@ -51,8 +51,8 @@ void Cordons::set(const AdminRequest& request, OnResult on_result) {
   }
   if (config.may_lead(*id) != is_cordoned) {
     return on_result(
-        in_force(name + (is_cordoned ? " is already cordoned."
-                                     : " is not cordoned, so there is nothing to do.")));
+        applied(name + (is_cordoned ? " is already cordoned."
+                                    : " is not cordoned, so there is nothing to do.")));
   }
   if (is_cordoned && membership::why_not_cordon(config, *id) == Outcome::last_leader) {
     return on_result(conflict("last_leader", name + " is the only voter that can be the goose. "
@@ -76,8 +76,8 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
   node_.edit(make_edit, [=, this, on_result = std::move(on_result)](const Answer& answer) mutable {
     const std::string what = name + " cannot be " + (is_cordoned ? "cordoned: " : "uncordoned: ");
     if (answer.outcome != Outcome::in_force) return on_result(node_.edit_refusal(answer, what));
-    if (is_cordoned) return on_result(in_force(cordoned_text(id)));
-    on_result(in_force(
+    if (is_cordoned) return on_result(applied(cordoned_text(id)));
+    on_result(applied(
         name + " is uncordoned and can become the goose again. To make it the goose now, run " +
         "`duckduckgoose handover --to " + name + "`."));
   });
@@ -87,11 +87,11 @@ void Cordons::set_for_voter(NodeId id, bool is_cordoned, OnResult on_result) {
 /// cordon. The goose's command must exit first, which can take longer than the caller waits.
 void Cordons::cordon_self(OnResult on_result) {
   const Term term = engine_.record().term;
-  const bool is_in_progress = std::exchange(cordoned_in_, term) == term;
+  const bool is_in_progress = std::exchange(cordon_term_, term) == term;
   const NodeId me = engine_.id();
   const auto outcome = [this, me, term]() -> std::optional<Result> {
     if (engine_.config().has(me) && !engine_.config().may_lead(me)) {
-      return in_force(cordoned_text(me));
+      return applied(cordoned_text(me));
     }
     const Leadership now = engine_.leadership();
     const bool is_goose_again = now.leader && now.leader->id == me && now.term > term;
@@ -111,9 +111,9 @@ void Cordons::cordon_self(OnResult on_result) {
   handover_.drain(std::nullopt, [this](const Answer& answer) {
     const std::string& name = context_.address;
     if (answer.outcome == Outcome::in_force) {
-      return context_.history.explain(name + " was cordoned");
+      return context_.history.set_next_reason(name + " was cordoned");
     }
-    cordoned_in_.reset();
+    cordon_term_.reset();
     node_.pending.refuse_own_cordons(
         core_refusal(answer.outcome, name + " is the goose, and no other node can take over: "));
   });
@@ -121,18 +121,18 @@ void Cordons::cordon_self(OnResult on_result) {
 
 /// Tells the next goose that this node was cordoned, and retries with the one after it if that
 /// goose is lost.
-void Cordons::ask_next_goose() {
-  if (!cordoned_in_ || is_call_pending_) return;
+void Cordons::notify_next_goose() {
+  if (!cordon_term_ || is_call_pending_) return;
   const Leadership now = engine_.leadership();
-  if (!now.leader || now.term <= *cordoned_in_) return;
+  if (!now.leader || now.term <= *cordon_term_) return;
   const NodeId me = engine_.id();
-  if (now.leader->id == me || !engine_.config().may_lead(me)) return cordoned_in_.reset();
+  if (now.leader->id == me || !engine_.config().may_lead(me)) return cordon_term_.reset();
   const auto on_reply = [this](std::optional<wire::Reply> reply) {
     is_call_pending_ = false;
     if (!reply) return;
-    const Result result = received(*std::move(reply));
+    const Result result = result_from(*std::move(reply));
     if (is_not_goose(result)) return;
-    cordoned_in_.reset();
+    cordon_term_.reset();
     if (result.status >= 400) node_.pending.refuse_own_cordons(result);
   };
   is_call_pending_ = call_cordon(node_.peers, now.leader->id, me, true, on_reply);
@@ -151,7 +151,7 @@ void Cordons::request_cordon(NodeId id, bool is_cordoned, OnResult on_result) {
   };
   const auto on_reply = [answer, refuse](std::optional<wire::Reply> reply) {
     if (!reply) return refuse("the connection to it was lost; try again.");
-    Result result = received(*std::move(reply));
+    Result result = result_from(*std::move(reply));
     // The node runs a version without cordons, or has become a voter in the meantime.
     if (is_not_goose(result))
       return refuse("it did not accept the request; check whether it needs an upgrade.");
@@ -162,7 +162,7 @@ void Cordons::request_cordon(NodeId id, bool is_cordoned, OnResult on_result) {
         "it is not responding. Because it is not a voter, it must be reachable for this change.");
 }
 
-Result Cordons::set_own(const AdminRequest& request) {
+Result Cordons::set_own_cordon(const AdminRequest& request) {
   const bool is_cordoned = request.target == wire::cordon_path;
   const auto wanted = wire::parse_request<wire::CordonRequest>(request.body);
   const bool is_mine = wanted && wanted->node == wire::to_text(engine_.id());
@@ -183,26 +183,26 @@ Result Cordons::set_own(const AdminRequest& request) {
   node_.peers.resend_hello();
   const std::string until = " until you run `duckduckgoose uncordon " + name + "`.";
   if (is_witness || context_.settings.observer) {
-    if (!is_cordoned) return in_force(name + " is not cordoned, so its machine can run services.");
-    return in_force(
+    if (!is_cordoned) return applied(name + " is not cordoned, so its machine can run services.");
+    return applied(
         name + " is cordoned: its machine will not run services" + until +
         (is_witness ? " The node is a witness" : " The node was started with --observer") +
         ", so it never becomes the goose anyway.");
   }
   if (is_cordoned)
-    return in_force(name +
-                    " is cordoned. It is not currently a voter, and even if it is promoted, it "
-                    "will not become the goose" +
-                    until);
-  return in_force(name +
-                  " is not cordoned. It is not currently a voter, but can become the goose once it "
-                  "is promoted.");
+    return applied(name +
+                   " is cordoned. It is not currently a voter, and even if it is promoted, it "
+                   "will not become the goose" +
+                   until);
+  return applied(name +
+                 " is not cordoned. It is not currently a voter, but can become the goose once it "
+                 "is promoted.");
 }
 
 /// The configuration is authoritative, but the node keeps a copy in its data directory. If the node
 /// is down long enough to lose its vote, it rejoins under a new ID that the configuration does not
 /// know.
-void Cordons::copy_to_directory() {
+void Cordons::persist_cordon() {
   const Configuration& config = engine_.config();
   const bool is_witness = !engine_.record().node.may_lead;
   if (is_witness || !config.has(engine_.id())) return;
@@ -229,8 +229,8 @@ std::string Cordons::cordoned_text(NodeId id) const {
 }
 
 void Cordons::reconcile() {
-  copy_to_directory();
-  ask_next_goose();
+  persist_cordon();
+  notify_next_goose();
 }
 
 }  // namespace duckduckgoose::node

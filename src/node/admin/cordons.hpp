@@ -20,7 +20,7 @@ class Cordons {
   /// Handles POST /cordon and POST /uncordon on an observer or a witness. The goose sends the
   /// request to make this node store its own cordon. Returns not_goose() if the request is about
   /// another node, or if this node is a voter other than a witness.
-  [[nodiscard]] Result set_own(const AdminRequest& request);
+  [[nodiscard]] Result set_own_cordon(const AdminRequest& request);
 
   /// Copies this voter's cordon from the configuration to the data directory. If this node was
   /// cordoned while it was the goose, also asks the next goose to add the cordon to the
@@ -31,8 +31,8 @@ class Cordons {
   void set_for_voter(NodeId id, bool is_cordoned, OnResult on_result);
   void request_cordon(NodeId id, bool is_cordoned, OnResult on_result);
   void cordon_self(OnResult on_result);
-  void copy_to_directory();
-  void ask_next_goose();
+  void persist_cordon();
+  void notify_next_goose();
   [[nodiscard]] std::string cordoned_text(NodeId id) const;
 
   AdminContext& node_;
@@ -41,8 +41,8 @@ class Cordons {
   Handover& handover_;
   /// The term in which an operator cordoned this node while it was the goose. A goose of a later
   /// term has to write that cordon into the configuration. None: no such cordon is pending.
-  std::optional<Term> cordoned_in_;
-  /// True while ask_next_goose() is awaiting a response, even if `cordoned_in_` has been reset.
+  std::optional<Term> cordon_term_;
+  /// True while notify_next_goose() is awaiting a response, even if `cordon_term_` has been reset.
   bool is_call_pending_ = false;
 };
 

@@ -17,7 +17,7 @@ void Handover::hand_over(const AdminRequest& request, OnResult on_result) {
     const Leader* const leader = engine_.raft().leader();
     if (leader != nullptr && !leader->drain) {
       return on_result(
-          in_force(node_.context.address + " is the goose, so there is nothing to hand over."));
+          applied(node_.context.address + " is the goose, so there is nothing to hand over."));
     }
     return on_result(conflict(
         "change_in_flight",
@@ -55,32 +55,32 @@ std::optional<Result> Handover::why_ineligible(NodeId successor) const {
 
 /// A node must not campaign for one promise after it starts (rule 6). If n1 handed over to n2
 /// during that time, n3 would become the goose, so n1 waits until n2 can campaign.
-void Handover::begin_when_ready(NodeId to, const Reason& because, OnResult on_result) {
+void Handover::begin_when_ready(NodeId to, const Reason& reason, OnResult on_result) {
   const auto peer = node_.peers.find(to);
   const auto leader_view = engine_.leader_view();
   if (!leader_view) return on_result(not_goose());
   const std::string name = node_.names.name_of(to);
   const auto seen =
       std::ranges::find(leader_view->peers, to, [](const auto& it) { return it.member.id; });
-  const bool is_voter = seen != leader_view->peers.end() && seen->voter;
+  const bool is_voter = seen != leader_view->peers.end() && seen->is_voter;
   if (!peer || (is_voter && !membership::is_responsive(*seen, engine_.config().promise))) {
     return on_result(
         conflict("voters_silent", name + " cannot become the goose: it is not responding."));
   }
   const Instant now = net::Loop::now();
   const Instant ready = peer->since + engine_.config().promise;
-  if (ready <= now) return begin(to, because, std::move(on_result));
+  if (ready <= now) return begin(to, reason, std::move(on_result));
   if (ready - now > change_timeout / 2) {
     return on_result(conflict("just_started",
                               name + " has just started and cannot become the goose for another " +
                                   wire::format_duration(ready - now) + "."));
   }
   node_.pending.run_at(ready, [=, this, on_result = std::move(on_result)]() mutable {
-    begin(to, because, std::move(on_result));
+    begin(to, reason, std::move(on_result));
   });
 }
 
-void Handover::begin(std::optional<NodeId> to, const Reason& because, OnResult on_result) {
+void Handover::begin(std::optional<NodeId> to, const Reason& reason, OnResult on_result) {
   const Term term = engine_.record().term;
   const std::string what = to ? node_.names.name_of(*to) + " cannot become the goose: "
                               : std::string{"No other node can become the goose: "};
@@ -91,7 +91,7 @@ void Handover::begin(std::optional<NodeId> to, const Reason& because, OnResult o
           conflict("no_successor", what + (votes ? "it is a witness." : "it is not a voter.")));
     }
     if (answer.outcome != Outcome::in_force) return on_result(core_refusal(answer.outcome, what));
-    node_.context.history.explain(because);
+    node_.context.history.set_next_reason(reason);
     await_successor(to, term, std::move(on_result));
   });
 }
@@ -122,7 +122,7 @@ void Handover::await_successor(std::optional<NodeId> to, Term term, OnResult on_
       return conflict("no_successor",
                       "No other node took over, so " + goose + " is the goose again.");
     }
-    return in_force(goose + " is the goose (term " + std::to_string(now.term.value) + ").");
+    return applied(goose + " is the goose (term " + std::to_string(now.term.value) + ").");
   };
   const auto on_timeout = [this] {
     return accepted(engine_.leads(net::Loop::now())
@@ -141,7 +141,7 @@ bool Handover::is_successor_behind(std::optional<NodeId> to) const {
   return std::ranges::any_of(leader_view->peers, [&](const membership::PeerView& it) {
     const NodeId id = it.member.id;
     return id != engine_.id() && (!to || id == *to) && config.may_lead(id) &&
-           membership::is_responsive(it, config.promise) && !it.in_configuration;
+           membership::is_responsive(it, config.promise) && !it.has_current_config;
   });
 }
 

@@ -20,8 +20,8 @@ class Handover {
  private:
   using Reason = std::optional<std::string>;  ///< The operator's reason, if any.
   [[nodiscard]] std::optional<Result> why_ineligible(NodeId successor) const;
-  void begin_when_ready(NodeId to, const Reason& because, OnResult on_result);
-  void begin(std::optional<NodeId> to, const Reason& because, OnResult on_result);
+  void begin_when_ready(NodeId to, const Reason& reason, OnResult on_result);
+  void begin(std::optional<NodeId> to, const Reason& reason, OnResult on_result);
   void await_successor(std::optional<NodeId> to, Term term, OnResult on_result);
   [[nodiscard]] bool is_successor_behind(std::optional<NodeId> to) const;
 

@@ -32,7 +32,7 @@ void JobRelay::forward(jobs::JobRequest request, const OnResponse& on_response) 
   if (joins && !request.now &&
       (unassigned_.size() < jobs::jobs_max || unassigned_.contains(request.name)))
     unassigned_[request.name] = {request, net::Loop::now() - request.age};
-  if (joins) inputs_.jobs.replica().add_previous(request);
+  if (joins) inputs_.jobs.replica().add_previous_run(request);
   send(request, [=, this](jobs::JobResponse response) {
     if (joins && response.run != 0) inputs_.jobs.replica().record_joined(request, response);
     if (is_cordoned && response.verdict == JobVerdict::waiting)
@@ -61,7 +61,7 @@ void JobRelay::send(const jobs::JobRequest& request, const OnResponse& on_respon
   };
   forwarder_.run({.method = "POST",
                   .target = std::string{wire::job_request_target},
-                  .body = wire::job_json(request),
+                  .body = wire::to_job_json(request),
                   .until = net::Loop::now() + JobCoordinator::timeout},
                  on_result);
 }
@@ -71,8 +71,8 @@ void JobRelay::report_missed(const std::string& name) {
   const auto found = unassigned_.find(name);
   if (found == unassigned_.end()) return;
   Unassigned& it = found->second;
-  it.request.age = net::Loop::now() - it.began;
-  it.has_exited = it.request.age >= jobs::window_of(it.request.period) * 9 / 10;
+  it.request.age = net::Loop::now() - it.started_at;
+  it.has_exited = it.request.age >= jobs::join_window(it.request.period) * 9 / 10;
   if (it.has_exited) send(jobs::JobRequest{it.request}, [](const jobs::JobResponse&) {});
 }
 

@@ -22,7 +22,7 @@ class JobRelay {
   /// later, so that it can show the run as missed.
   struct Unassigned {
     jobs::JobRequest request;
-    Instant began;
+    Instant started_at;
     bool has_exited = false;
   };
 

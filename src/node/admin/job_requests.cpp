@@ -9,7 +9,7 @@ void NameRequests::list_jobs(const AdminRequest& /*request*/, OnResult on_result
       std::nullopt, [this, on_result = std::move(on_result)](const auto& response) mutable {
         if (!response) return on_result(not_goose());
         if (response->verdict != jobs::JobVerdict::unconfirmed)
-          return on_result({200, wire::job_json(inputs_.jobs.list())});
+          return on_result({200, wire::to_job_json(inputs_.jobs.list())});
         on_result(unavailable("no_quorum", "Timed out reading the job records from a quorum."));
       });
 }
@@ -20,10 +20,10 @@ void NameRequests::decide_job(const AdminRequest& request, OnResult on_result) {
   if (!read) return on_result(invalid_request(read.error().reason));
   const auto decide = [this, read](OnResult then) {
     inputs_.jobs.decide(*read, [then = std::move(then)](const auto& response) mutable {
-      then(response ? Result{200, wire::job_json(*response)} : not_goose());
+      then(response ? Result{200, wire::to_job_json(*response)} : not_goose());
     });
   };
-  when_names_are_known(decide, std::move(on_result));
+  run_once_names_known(decide, std::move(on_result));
 }
 
 }  // namespace duckduckgoose::node

@@ -26,18 +26,18 @@ void LeaderForwarder::send(Id id) {
   if (!leadership.leader) return;
   const NodeId goose = leadership.leader->id;
   if (!pending.first_goose) pending.first_goose = goose;
-  if (pending.request.wants_another_goose && goose != *pending.first_goose) {
-    return finish(id, in_force(inputs_.names.name_of(goose) + " is the goose now."));
+  if (pending.request.is_untargeted_handover && goose != *pending.first_goose) {
+    return finish(id, applied(inputs_.names.name_of(goose) + " is the goose now."));
   }
   const std::uint64_t attempt = ++pending.attempt;
   pending.is_in_flight = true;
   // Copied because a synchronous response destroys `pending`.
   const AdminRequest request = pending.request;
-  if (leadership.mine)
+  if (leadership.own_tenure)
     return admin_.perform(request,
                           std::bind_front(&LeaderForwarder::on_response, this, id, attempt));
   const auto on_reply = [this, id, attempt](std::optional<wire::Reply> reply) {
-    on_response(id, attempt, reply ? received(*std::move(reply)) : goose_was_lost());
+    on_response(id, attempt, reply ? result_from(*std::move(reply)) : goose_was_lost());
   };
   pending.call = peers_.call(goose, request.method, request.target, request.body, on_reply);
   pending.is_in_flight = pending.call.has_value();
@@ -61,7 +61,7 @@ void LeaderForwarder::on_response(Id id, std::uint64_t attempt, Result result) {
   const bool must_retry =
       pending.may_be_applied && result.status == 409 && net::Loop::now() < pending.until;
   if (!is_not_goose(result) && !must_retry) {
-    return finish(id, in_doubt(pending, std::move(result)));
+    return finish(id, soften_refusal(pending, std::move(result)));
   }
   pending.may_be_applied = pending.may_be_applied || may_be_applied(result);
   if (pending.request.at_most_once && pending.may_be_applied) {
@@ -77,7 +77,7 @@ void LeaderForwarder::on_response(Id id, std::uint64_t attempt, Result result) {
 
 /// Suppose that n1 starts a change and is lost, and the next goose n2 refuses the retry. n1's
 /// change might have been applied, so the caller must not be told that it was refused.
-Result LeaderForwarder::in_doubt(const Pending& pending, Result result) {
+Result LeaderForwarder::soften_refusal(const Pending& pending, Result result) {
   const bool is_refused = result.status >= 400;
   if (!pending.may_be_applied || !is_refused || pending.request.method == "GET") return result;
   const auto problem = body_as_problem(result);
@@ -136,11 +136,11 @@ std::string LeaderForwarder::why_no_goose() const {
   if (goose->id == inputs_.engine.id() || peers_.has(goose->id)) {
     return "The goose " + name + " did not accept the request within 5 s; try again.";
   }
-  const std::string why = peers_.why_not(goose->id);
+  const std::string why = peers_.why_unreachable(goose->id);
   return "This node is not connected to the goose " + name + (why.empty() ? "" : ": " + why) + ".";
 }
 
-void LeaderForwarder::end() {
+void LeaderForwarder::fail_all() {
   while (!pending_.empty()) {
     const auto& [id, pending] = *pending_.begin();
     if (pending.request.method == "GET") {

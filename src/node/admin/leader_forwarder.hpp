@@ -18,7 +18,7 @@ class LeaderForwarder {
   void run(AdminRequest request, OnResult on_result);
 
   /// Answers all pending requests. Call this when the node stops or takes a new ID.
-  void end();
+  void fail_all();
 
   /// Retries all requests that are waiting for a reachable goose. Call this when the goose changes
   /// or a link comes up.
@@ -51,7 +51,7 @@ class LeaderForwarder {
 
   void send(Id id);
   void on_response(Id id, std::uint64_t attempt, Result result);
-  [[nodiscard]] static Result in_doubt(const Pending& pending, Result result);
+  [[nodiscard]] static Result soften_refusal(const Pending& pending, Result result);
   void finish(Id id, Result result);
   void on_timeout(Id id);
   [[nodiscard]] std::string why_no_goose() const;

@@ -14,11 +14,11 @@ void MembershipChanges::remove(const AdminRequest& request, OnResult on_result) 
   const std::string name = node_.names.name_of(*id);
   const auto removed_by = engine_.config().removed_by(*id);
   if (removed_by && !engine_.raft().leader()->change) {
-    return on_result(in_force(removed_by == RemovedBy::operator_
-                                  ? name + " has already been removed."
-                                  : name + " was already removed automatically because it was "
-                                           "unreachable or had lost its data. If it comes back, it "
-                                           "will join as a new node, which you can then remove."));
+    return on_result(applied(removed_by == RemovedBy::operator_
+                                 ? name + " has already been removed."
+                                 : name + " was already removed automatically because it was "
+                                          "unreachable or had lost its data. If it comes back, it "
+                                          "will join as a new node, which you can then remove."));
   }
   const auto leader_view = engine_.leader_view();
   if (!leader_view) return on_result(not_goose());
@@ -45,16 +45,16 @@ void MembershipChanges::remove(const AdminRequest& request, OnResult on_result) 
     const Leader* const leader = engine_.raft().leader();
     if (leader == nullptr) return goose_was_lost();
     if (leader->change || !engine_.config().removed_by(id)) return std::nullopt;
-    return in_force(name + " has been removed.");
+    return applied(name + " has been removed.");
   };
   node_.pending.wait({.outcome = outcome,
-                      .on_timeout = [this, id = *id, name] { return why_not_removed(id, name); },
+                      .on_timeout = [this, id = *id, name] { return on_removal_timeout(id, name); },
                       .on_result = std::move(on_result),
                       .timeout = removal_timeout(engine_.config().promise)});
 }
 
 /// The response to a removal that has timed out, possibly because a required voter is down.
-Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
+Result MembershipChanges::on_removal_timeout(NodeId id, const std::string& name) {
   const auto leader_view = engine_.leader_view();
   const bool is_stuck = leader_view && !leader_view->in_flight &&
                         !membership::handover_due(engine_.config(), *leader_view) &&
@@ -63,7 +63,7 @@ Result MembershipChanges::why_not_removed(NodeId id, const std::string& name) {
   engine_.cancel_removal(id);
   std::vector<NodeId> silent;
   for (const auto& it : leader_view->peers) {
-    if (it.voter && !membership::is_responsive(it, engine_.config().promise)) {
+    if (it.is_voter && !membership::is_responsive(it, engine_.config().promise)) {
       silent.push_back(it.member.id);
     }
   }
@@ -88,13 +88,13 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
     const Greeting greeting = greet(me_.hello(), theirs, link.is_remote());
     const std::string name = engine_.record().cluster.name;
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
-      reply(conflict("other_cluster", address + " cannot be invited: " + refused->here + "."));
+      reply(conflict("other_cluster", address + " cannot be invited: " + refused->to_log + "."));
     } else if (engine_.config().removed_by(id) == RemovedBy::operator_) {
       reply(conflict("removed", address + " (ID " + wire::to_text(id) +
                                     ") was removed from the cluster; run `duckduckgoose reset` "
                                     "on that machine so that it can join as a new node."));
     } else if (!std::holds_alternative<WelcomePeer>(greeting)) {
-      reply(in_force(address + " is already in the cluster with ID " + wire::to_text(id) + "."));
+      reply(applied(address + " is already in the cluster with ID " + wire::to_text(id) + "."));
     } else if (theirs.cluster != name) {
       reply(conflict("other_cluster", address + " is configured to join cluster \"" +
                                           theirs.cluster + "\", but this cluster is named \"" +
@@ -103,7 +103,7 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
       link.send(wire::encode(wire::Invite{node_.context.address}));
       const auto outcome = [this, address, id]() -> std::optional<Result> {
         if (!node_.peers.has(id)) return std::nullopt;
-        return in_force(address + " has joined with ID " + wire::to_text(id) + ".");
+        return applied(address + " has joined with ID " + wire::to_text(id) + ".");
       };
       const auto on_timeout = [address] {
         return accepted(address + " was invited but has not joined yet.");

@@ -25,7 +25,7 @@ class MembershipChanges {
   }
 
  private:
-  [[nodiscard]] Result why_not_removed(NodeId id, const std::string& name);
+  [[nodiscard]] Result on_removal_timeout(NodeId id, const std::string& name);
 
   AdminContext& node_;
   Engine& engine_ = node_.engine;

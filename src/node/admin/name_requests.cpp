@@ -39,8 +39,8 @@ std::string why_no_spare(const StatusInputs& inputs, const names::NameAllocator:
   // The backoff began no later than the runner entered the state `aside`, so this is an upper
   // bound.
   const Instant since = inputs.name_exchange.sync().services().at(name.name).at(machine->id).since;
-  const Duration left =
-      std::max<Duration>(since + supervise::StandAside::aside_time - now, std::chrono::seconds{1});
+  const Duration left = std::max<Duration>(since + supervise::StandAside::stand_aside_time - now,
+                                           std::chrono::seconds{1});
   return text + " That machine will become a spare again within " +
          wire::format_duration(std::chrono::ceil<std::chrono::seconds>(left)) +
          ", or immediately if you restart its runner (`systemctl restart duckduckgoose@" +
@@ -50,19 +50,19 @@ std::string why_no_spare(const StatusInputs& inputs, const names::NameAllocator:
 }  // namespace
 
 void NameRequests::list(const AdminRequest& request, OnResult on_result) {
-  const std::string after{net::value_of(request.target, "after").value_or("")};
-  when_names_are_known([this, after](OnResult then) { then(page_after(after)); },
+  const std::string after{net::query_value(request.target, "after").value_or("")};
+  run_once_names_known([this, after](OnResult then) { then(page_after(after)); },
                        std::move(on_result));
 }
 
 void NameRequests::move(const AdminRequest& request, OnResult on_result) {
-  when_names_are_known(std::bind_front(&NameRequests::begin_move, this, request),
+  run_once_names_known(std::bind_front(&NameRequests::begin_move, this, request),
                        std::move(on_result));
 }
 
 /// Nodes report their names to a new goose as soon as they hear from it. Until then the goose would
 /// report that there are no names, so it waits for about two heartbeats.
-void NameRequests::when_names_are_known(std::function<void(OnResult)> action, OnResult on_result) {
+void NameRequests::run_once_names_known(std::function<void(OnResult)> action, OnResult on_result) {
   if (deferred_.size() >= deferred_max) {
     return on_result(
         unavailable("too_many", "Too many concurrent requests about services; try again."));
@@ -134,13 +134,13 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   }
   const std::string from = node_.names.name_of(*view->holder);
   if (to == view->holder)
-    return on_result(in_force(name + " is on " + from + ", so there is nothing to move."));
+    return on_result(applied(name + " is on " + from + ", so there is nothing to move."));
   using MoveResult = names::NameAllocator::MoveResult;
   const auto moved = inputs_.name_exchange.move(name, to);
   if (!moved) return on_result(not_goose());
   const std::string unready = why_no_spare(inputs_, *view, to);
   switch (*moved) {
-    case MoveResult::begun:
+    case MoveResult::started:
       break;
     case MoveResult::not_held:
       return on_result(
@@ -180,7 +180,7 @@ void NameRequests::await_move(const MovingName& moving, Instant until, OnResult 
   if (view != nullptr && view->holder && view->token != moving.token) {
     const std::string here = node_.names.name_of(*view->holder);
     if (view->holder != moving.from)
-      return on_result(in_force(moving.name + " is on " + here + "."));
+      return on_result(applied(moving.name + " is on " + here + "."));
     return on_result(conflict("no_successor", "No other machine took over " + moving.name +
                                                   ", so it is on " + here + " again."));
   }

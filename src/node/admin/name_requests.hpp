@@ -27,7 +27,7 @@ class NameRequests {
     /// The token with which the old machine holds the name.
     Token token{};
   };
-  void when_names_are_known(std::function<void(OnResult)> action, OnResult on_result);
+  void run_once_names_known(std::function<void(OnResult)> action, OnResult on_result);
   [[nodiscard]] Result page_after(std::string_view name) const;
   void begin_move(const AdminRequest& request, OnResult on_result);
   void await_move(const MovingName& moving, Instant until, OnResult on_result);
@@ -35,7 +35,7 @@ class NameRequests {
   // name_switches.cpp
   [[nodiscard]] std::optional<Duration> known_delay(const std::string& name) const;
   [[nodiscard]] std::optional<names::NameAllocator::View> view_of(const std::string& name) const;
-  [[nodiscard]] std::optional<Result> why_not_disable(const std::string& name) const;
+  [[nodiscard]] std::optional<Result> disable_refusal(const std::string& name) const;
   void begin_disable(const AdminRequest& request, OnResult on_result);
   void await_stop(const std::string& name, Instant until, OnResult on_result);
   [[nodiscard]] std::string placement_text(const std::string& name,

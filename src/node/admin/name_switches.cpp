@@ -67,12 +67,12 @@ Result too_many_disabled() {
 }  // namespace
 
 void NameRequests::disable(const AdminRequest& request, OnResult on_result) {
-  when_names_are_known(std::bind_front(&NameRequests::begin_disable, this, request),
+  run_once_names_known(std::bind_front(&NameRequests::begin_disable, this, request),
                        std::move(on_result));
 }
 
 void NameRequests::enable(const AdminRequest& request, OnResult on_result) {
-  when_names_are_known(std::bind_front(&NameRequests::begin_enable, this, request),
+  run_once_names_known(std::bind_front(&NameRequests::begin_enable, this, request),
                        std::move(on_result));
 }
 
@@ -87,7 +87,7 @@ std::optional<Duration> NameRequests::known_delay(const std::string& name) const
   const auto service = services.find(name);
   if (service == services.end()) return longest;
   for (const auto& [id, runner] : service->second) {
-    longest = std::max(longest, wire::delay_of(runner.status));
+    longest = std::max(longest, wire::takeover_delay_of(runner.status));
   }
   return std::min(longest.value_or(names::delay_max), names::delay_max);
 }
@@ -102,7 +102,7 @@ std::optional<names::NameAllocator::View> NameRequests::view_of(const std::strin
 /// A voter that has been down since before this node started might also run a version that is too
 /// old. That is still safe, because such a voter never receives the list of disabled services and
 /// so cannot win an election.
-std::optional<Result> NameRequests::why_not_disable(const std::string& name) const {
+std::optional<Result> NameRequests::disable_refusal(const std::string& name) const {
   const Configuration& config = node_.engine.config();
   if (config.find_disabled(name) != nullptr) return std::nullopt;
   std::set<NodeId> affected;
@@ -116,7 +116,7 @@ std::optional<Result> NameRequests::why_not_disable(const std::string& name) con
   for (const NodeId id : affected) {
     const membership::Profile* const profile = node_.engine.profile_of(id);
     const bool is_known = profile != nullptr && profile->protocol != 0;
-    if (is_known && profile->protocol < wire::disabled_since) too_old.push_back(id);
+    if (is_known && profile->protocol < wire::disable_min_version) too_old.push_back(id);
   }
   if (too_old.empty()) return std::nullopt;
   return conflict(
@@ -140,7 +140,7 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
                  name + " remains enabled because someone enabled it while this request "
                         "was in progress. Try again if you still want to disable the service."));
   }
-  if (auto refusal = why_not_disable(name)) return on_result(*std::move(refusal));
+  if (auto refusal = disable_refusal(name)) return on_result(*std::move(refusal));
   const DisabledName entry{name, net::Loop::unix_ms(), wanted->because.value_or(""), *delay};
   const Instant until = net::Loop::now() + 4 * change_timeout / 5;
   node_.edit([this, entry] { return with_disabled(node_.engine.config(), entry); },
@@ -155,8 +155,8 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
 void NameRequests::await_stop(const std::string& name, Instant until, OnResult on_result) {
   const Instant now = net::Loop::now();
   if (inputs_.name_exchange.has_stopped(name, now))
-    return on_result(in_force(name + " is disabled and has stopped."));
-  if (const auto id = inputs_.name_exchange.failed_stop_of(name)) {
+    return on_result(applied(name + " is disabled and has stopped."));
+  if (const auto id = inputs_.name_exchange.find_failed_stop(name)) {
     return on_result(accepted(name + " is disabled, but did not stop cleanly on " +
                               node_.names.name_of(*id) + " and might still be running there."));
   }
@@ -212,7 +212,7 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
         if (node_.engine.config().find_disabled(name) == nullptr) {
           inputs_.name_exchange.disables().record_enabled(name, node_.engine.config().stamp);
           const std::string place = was_disabled ? " " + placement_text(name, last) : "";
-          return on_result(in_force(name + " is enabled." + place));
+          return on_result(applied(name + " is enabled." + place));
         }
         on_result(conflict(
             "stale_enable",

@@ -54,8 +54,10 @@ bool is_problem(const Result& result, std::string_view type) {
 
 }  // namespace
 
-Result in_force(std::string detail) { return {200, wire::Done{true, std::move(detail)}}; }
-Result accepted(std::string detail) { return {202, wire::Done{false, std::move(detail)}}; }
+Result applied(std::string detail) { return {200, wire::ChangeResponse{true, std::move(detail)}}; }
+Result accepted(std::string detail) {
+  return {202, wire::ChangeResponse{false, std::move(detail)}};
+}
 Result bad_request(std::string detail) { return problem(400, "bad_request", std::move(detail)); }
 Result invalid_request(const std::string& reason) {
   return bad_request("Invalid request: " + reason + ".");
@@ -99,11 +101,12 @@ Result too_many_changes() {
   return unavailable("too_many", "Too many concurrent change requests; try again.");
 }
 
-Result received(wire::Reply reply) { return {reply.status, std::move(reply.body)}; }
+Result result_from(wire::Reply reply) { return {reply.status, std::move(reply.body)}; }
 
 std::string json_of(Result result) {
   if (auto* const json = std::get_if<std::string>(&result.content)) return std::move(*json);
-  if (const auto* const done = std::get_if<wire::Done>(&result.content)) return to_json(*done);
+  if (const auto* const done = std::get_if<wire::ChangeResponse>(&result.content))
+    return to_json(*done);
   if (const auto* const why = std::get_if<wire::Problem>(&result.content)) return to_json(*why);
   return wire::to_json(std::get<wire::Status>(result.content));
 }

@@ -20,7 +20,7 @@ struct AdminRequest {
   std::string body{};
   /// True for a handover without a named successor. It has succeeded as soon as there is a new
   /// goose, even if the first goose's response was lost.
-  bool wants_another_goose = false;
+  bool is_untargeted_handover = false;
   /// True if the request is not idempotent. Such a request is not retried if a goose was lost after
   /// receiving it.
   bool at_most_once = false;
@@ -38,11 +38,11 @@ struct Result {
   /// The body, which is a Problem if `status` is 400 or higher. A string holds JSON that is sent
   /// verbatim. Responses from other nodes are kept as strings, because parsing would drop any keys
   /// added by a newer version.
-  std::variant<wire::Done, wire::Problem, wire::Status, std::string> content{};
+  std::variant<wire::ChangeResponse, wire::Problem, wire::Status, std::string> content{};
 };
 using OnResult = std::move_only_function<void(Result)>;
 
-[[nodiscard]] Result in_force(std::string detail);     ///< 200: the change has taken effect.
+[[nodiscard]] Result applied(std::string detail);      ///< 200: the change has taken effect.
 [[nodiscard]] Result accepted(std::string detail);     ///< 202: not yet in effect.
 [[nodiscard]] Result bad_request(std::string detail);  ///< 400: the request is malformed.
 /// A bad_request for a parser's `reason`, which is a lowercase phrase rather than a sentence.
@@ -65,7 +65,7 @@ using OnResult = std::move_only_function<void(Result)>;
 /// 503: this node is temporarily unable to answer. `type` is the Problem's type.
 [[nodiscard]] Result unavailable(std::string_view type, std::string detail);
 
-[[nodiscard]] Result received(wire::Reply reply);
+[[nodiscard]] Result result_from(wire::Reply reply);
 
 [[nodiscard]] std::string json_of(Result result);
 [[nodiscard]] net::Response response_of(Result result);

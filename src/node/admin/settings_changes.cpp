@@ -24,7 +24,7 @@ Limits limits_of(const wire::SettingsRequest& request, Limits limits) {
 }
 
 std::string settings_text(const Configuration& config, const wire::Histogram& delays) {
-  const auto warning = why_too_short(config.promise, delays);
+  const auto warning = why_promise_is_too_short(config.promise, delays);
   return "The election timeout (promise) is " + wire::to_text(config.promise) + ", and at most " +
          std::to_string(config.limits.voters) +
          " nodes vote. An unreachable voter is replaced after " +
@@ -39,7 +39,7 @@ std::string settings_text(const Configuration& config, const wire::Histogram& de
 struct SettingsChanges::NewSettings {
   wire::SettingsRequest request;
   std::optional<Duration> promise;
-  std::uint64_t serial;  ///< `promises_set_` at the time of the request.
+  std::uint64_t serial;  ///< `promise_requests_` at the time of the request.
   Instant until;         ///< The deadline for responding to the caller.
   /// Empty: the response has been sent, but the change is still in progress.
   OnResult on_result;
@@ -51,10 +51,10 @@ void SettingsChanges::set(const AdminRequest& request, OnResult on_result) {
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   const auto promise =
       wanted->promise_ms ? std::optional{duration_of(*wanted->promise_ms)} : std::nullopt;
-  if (promise) ++promises_set_;
+  if (promise) ++promise_requests_;
   const Instant until = net::Loop::now() + 4 * change_timeout / 5;
   set_in_steps(std::make_shared<NewSettings>(
-      NewSettings{*wanted, promise, promises_set_, until, std::move(on_result)}));
+      NewSettings{*wanted, promise, promise_requests_, until, std::move(on_result)}));
 }
 
 /// In a cluster with names, each step can at most halve the promise, and the grants must be
@@ -74,7 +74,7 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
   }
   const auto edit = [this, wanted] {
     const Limits limits = limits_of(wanted->request, node_.engine.config().limits);
-    const bool sets_promise = wanted->promise && wanted->serial == promises_set_;
+    const bool sets_promise = wanted->promise && wanted->serial == promise_requests_;
     const auto promise =
         sets_promise ? name_exchange_.next_promise(*wanted->promise) : std::nullopt;
     return ChangeSettings{.promise = promise, .limits = limits};
@@ -88,9 +88,9 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
     wanted->request = {};
     const Configuration& config = node_.engine.config();
     if (!wanted->promise || config.promise == *wanted->promise) {
-      return answer(in_force(settings_text(config, node_.context.loop.delays())));
+      return answer(applied(settings_text(config, node_.context.loop.delays())));
     }
-    if (wanted->serial != promises_set_) {
+    if (wanted->serial != promise_requests_) {
       return answer(
           conflict("change_in_flight",
                    "Another request changed the election timeout (promise) in the meantime."));

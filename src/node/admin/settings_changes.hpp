@@ -22,7 +22,7 @@ class SettingsChanges {
   NameExchange& name_exchange_;
   /// Counts the requests that have set the promise. A change can take several steps, and only the
   /// latest request is allowed to continue.
-  std::uint64_t promises_set_ = 0;
+  std::uint64_t promise_requests_ = 0;
 };
 
 }  // namespace duckduckgoose::node

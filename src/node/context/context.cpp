@@ -15,7 +15,7 @@ bool is_loopback_address(const std::string& address) {
   return parsed && net::is_loopback(parsed->host);
 }
 
-std::vector<std::string> hosts_of(const Context& context) {
+std::vector<std::string> own_hosts(const Context& context) {
   std::vector<std::string> hosts = trust::own_names();
   const auto add = [&hosts](const std::string& host) {
     if (std::ranges::find(hosts, host) == hosts.end()) hosts.push_back(host);
@@ -28,8 +28,8 @@ std::vector<std::string> hosts_of(const Context& context) {
   return hosts;
 }
 
-std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
-                                            const Settings& settings) {
+std::vector<std::string> allowed_host_headers(std::vector<std::string> hosts,
+                                              const Settings& settings) {
   for (const std::string& text : settings.join) {
     if (const auto address = wire::parse_address(text)) hosts.push_back(address->host);
   }

@@ -56,7 +56,7 @@ struct Context {
 
 /// The hosts by which clients reach this node: the machine's own names and addresses, the hosts in
 /// the node's address and --advertise, and DUCK_ALLOWED_HOSTS.
-[[nodiscard]] std::vector<std::string> hosts_of(const Context& context);
+[[nodiscard]] std::vector<std::string> own_hosts(const Context& context);
 
 /// The hosts allowed in a request's Host header (net/browser_rules.hpp): `hosts` plus those in
 /// --join.
@@ -64,11 +64,11 @@ struct Context {
 /// The --join hosts are needed because a node finds its own entry by dialling every entry. On
 /// Debian, /etc/hosts resolves the machine's own name to 127.0.1.1, and a node refuses loopback
 /// requests for an unknown host. Without these hosts, it would therefore refuse its own request.
-[[nodiscard]] std::vector<std::string> hosts_for_browsers(std::vector<std::string> hosts,
-                                                          const Settings& settings);
+[[nodiscard]] std::vector<std::string> allowed_host_headers(std::vector<std::string> hosts,
+                                                            const Settings& settings);
 
 /// True if `node` refers to this node, either by its `id` or by an address at which other machines
-/// can reach it. `hosts` is the result of hosts_of().
+/// can reach it. `hosts` is the result of own_hosts().
 [[nodiscard]] bool is_this_node(std::string_view node, const Context& context, NodeId id,
                                 const std::vector<std::string>& hosts);
 

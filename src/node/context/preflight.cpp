@@ -13,7 +13,7 @@
 
 namespace duckduckgoose::node {
 
-ProcessExit failure_of(const datadir::Error& error) {
+ProcessExit to_process_exit(const datadir::Error& error) {
   using Kind = datadir::ErrorKind;
   switch (error.kind) {
     case Kind::in_use:
@@ -30,9 +30,11 @@ ProcessExit failure_of(const datadir::Error& error) {
   std::unreachable();
 }
 
-ProcessExit failure_of(const net::ListenError& error) { return {error.exit_code(), error.text}; }
+ProcessExit to_process_exit(const net::ListenError& error) {
+  return {error.exit_code(), error.text};
+}
 
-ProcessExit failure_of(const membership::StartError& refuse) {
+ProcessExit to_process_exit(const membership::StartError& refuse) {
   using Reason = membership::StartErrorKind;
   switch (refuse.reason) {
     case Reason::options:
@@ -45,7 +47,7 @@ ProcessExit failure_of(const membership::StartError& refuse) {
   std::unreachable();
 }
 
-std::expected<void, ProcessExit> check(const Settings& settings) {
+std::expected<void, ProcessExit> check_security(const Settings& settings) {
   if (net::is_loopback(settings.listen) || settings.insecure || settings.secret_file) return {};
   const std::string why =
       settings.remote_join_entry
@@ -89,7 +91,7 @@ bool is_in_join(const Settings& settings, const std::string& address) {
       settings.join, [&address](const std::string& it) { return wire::iequals(it, address); });
 }
 
-std::optional<std::string> slot_of(const Record& record, const Settings& settings) {
+std::optional<std::string> saved_join_entry(const Record& record, const Settings& settings) {
   const bool is_gone = record.slot && !settings.join.empty() && !is_in_join(settings, *record.slot);
   return is_gone ? std::nullopt : record.slot;
 }
@@ -108,7 +110,7 @@ std::optional<std::string> stale_name_hint(const Settings& settings, const std::
          "--advertise HOST:PORT";
 }
 
-std::string own_address(const Settings& settings, std::uint16_t port, const Record& record) {
+std::string advertised_address(const Settings& settings, std::uint16_t port, const Record& record) {
   if (settings.advertise) return *settings.advertise;
   std::string listening = wire::to_text(wire::Address{settings.listen, port});
   if (has_explicit_address(settings)) return listening;
@@ -120,18 +122,18 @@ std::string own_address(const Settings& settings, std::uint16_t port, const Reco
     const bool has_moved = !is_in_join(settings, member->address) && is_in_join(settings, now);
     return has_moved ? now : member->address;
   }
-  return slot_of(record, settings).value_or(listening);
+  return saved_join_entry(record, settings).value_or(listening);
 }
 
 std::expected<Record, ProcessExit> load_or_create(datadir::Directory& directory,
                                                   const Settings& settings) {
   auto loaded = directory.load();
-  if (!loaded) return std::unexpected{failure_of(loaded.error())};
+  if (!loaded) return std::unexpected{to_process_exit(loaded.error())};
   if (*loaded) return std::move(**loaded);
   auto made = datadir::fresh_record(
       settings.cluster.value_or(std::string{membership::cluster_name_default}), !settings.witness,
       net::Loop::unix_ms());
-  if (!made) return std::unexpected{failure_of(made.error())};
+  if (!made) return std::unexpected{to_process_exit(made.error())};
   return std::move(*made);
 }
 
@@ -174,12 +176,12 @@ membership::StartSettings start_inputs(const Settings& settings, const Record& r
           .init = init,
           .data = settings.data,
           .joins_other_host = std::ranges::any_of(settings.join, is_elsewhere),
-          .known_on_loopback = member != nullptr && is_loopback_address(member->address)};
+          .is_saved_on_loopback = member != nullptr && is_loopback_address(member->address)};
 }
 
 std::optional<std::string> single_node_warning(const Settings& settings, const Record& record) {
   const Configuration& config = record.config;
-  const bool is_alone = config.is_single() && config.has(record.node.id);
+  const bool is_alone = config.has_single_voter() && config.has(record.node.id);
   if (!settings.needs_cluster || !is_alone) return std::nullopt;
   if (!settings.join.empty()) {
     return "this node is the only member of its cluster, and --join lists no other node; " +
@@ -193,7 +195,8 @@ std::optional<std::string> single_node_warning(const Settings& settings, const R
 
 std::optional<ProcessExit> single_node_error(const Settings& settings, const Configuration& config,
                                              NodeId self) {
-  if (!settings.needs_cluster || !config.is_single() || !config.has(self)) return std::nullopt;
+  if (!settings.needs_cluster || !config.has_single_voter() || !config.has(self))
+    return std::nullopt;
   return ProcessExit{exit_code::configuration,
                      "--join lists only this node, which would create a single-node cluster; " +
                          *settings.needs_cluster};
@@ -201,14 +204,15 @@ std::optional<ProcessExit> single_node_error(const Settings& settings, const Con
 
 /// A cluster's tokens start at the `born` time of the node that creates it. The stored time might
 /// be too old, because another cluster might have existed since that node first started.
-std::expected<membership::Decision, ProcessExit> decide(Record& record, const Settings& settings,
-                                                        bool init) {
-  membership::Decision decision =
+std::expected<membership::StartDecision, ProcessExit> plan_start(Record& record,
+                                                                 const Settings& settings,
+                                                                 bool init) {
+  membership::StartDecision decision =
       membership::decide_start(record, start_inputs(settings, record, init));
   if (const auto* refuse = std::get_if<membership::StartError>(&decision)) {
-    return std::unexpected{failure_of(*refuse)};
+    return std::unexpected{to_process_exit(*refuse)};
   }
-  if (std::holds_alternative<membership::FoundAlone>(decision)) {
+  if (std::holds_alternative<membership::BootstrapAlone>(decision)) {
     record.node.born = std::max(record.node.born, net::Loop::unix_ms());
   }
   return decision;

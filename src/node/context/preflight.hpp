@@ -16,13 +16,13 @@
 namespace duckduckgoose::node {
 
 /// Maps an error to the process's exit code and message.
-[[nodiscard]] ProcessExit failure_of(const datadir::Error& error);
-[[nodiscard]] ProcessExit failure_of(const net::ListenError& error);
-[[nodiscard]] ProcessExit failure_of(const membership::StartError& refuse);
+[[nodiscard]] ProcessExit to_process_exit(const datadir::Error& error);
+[[nodiscard]] ProcessExit to_process_exit(const net::ListenError& error);
+[[nodiscard]] ProcessExit to_process_exit(const membership::StartError& refuse);
 
 /// Refuses to run without a secret if other machines can reach the node, because any process on
 /// them could join the cluster.
-[[nodiscard]] std::expected<void, ProcessExit> check(const Settings& settings);
+[[nodiscard]] std::expected<void, ProcessExit> check_security(const Settings& settings);
 
 /// Reads the secret file. None: no secret file is configured.
 [[nodiscard]] std::expected<std::optional<trust::SecretFile>, ProcessExit> read_secret(
@@ -39,7 +39,8 @@ namespace duckduckgoose::node {
 
 /// The --join entry that pointed to this node in an earlier run, as saved in the record. None:
 /// --join does not currently contain such an entry.
-[[nodiscard]] std::optional<std::string> slot_of(const Record& record, const Settings& settings);
+[[nodiscard]] std::optional<std::string> saved_join_entry(const Record& record,
+                                                          const Settings& settings);
 
 /// True if this node should be listed in --join (it runs with --expect), but its current `address`
 /// is not. That happens if the node joined before its host name resolved to its machine.
@@ -54,8 +55,8 @@ namespace duckduckgoose::node {
 /// The address to advertise for this node, which is listening on `port`. If neither the settings
 /// nor the record has one, returns the listening address, which the node uses until its first link
 /// reveals the real one.
-[[nodiscard]] std::string own_address(const Settings& settings, std::uint16_t port,
-                                      const Record& record);
+[[nodiscard]] std::string advertised_address(const Settings& settings, std::uint16_t port,
+                                             const Record& record);
 
 /// Loads the record from the data directory, or creates one for a new node. Does not save it.
 [[nodiscard]] std::expected<Record, ProcessExit> load_or_create(datadir::Directory& directory,
@@ -87,8 +88,7 @@ namespace duckduckgoose::node {
 
 /// Decides how the node starts, or why it cannot. If it is going to create a cluster alone, sets
 /// `record.born` to the current time. `init` is true for `duckduckgoose init`.
-[[nodiscard]] std::expected<membership::Decision, ProcessExit> decide(Record& record,
-                                                                      const Settings& settings,
-                                                                      bool init);
+[[nodiscard]] std::expected<membership::StartDecision, ProcessExit> plan_start(
+    Record& record, const Settings& settings, bool init);
 
 }  // namespace duckduckgoose::node

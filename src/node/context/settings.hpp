@@ -70,16 +70,16 @@ struct Settings {
   os::SharedLiveness liveness{};  ///< Shared memory that tells the keeper the node is alive.
   /// The goose's command, hooks and virtual IPs. None: the node runs nothing.
   std::optional<supervise::WorkloadSettings> workload;
-  supervise::MakePublisher make_publisher{};  ///< Empty: there is no --kubernetes-service.
+  supervise::PublisherFactory make_publisher{};  ///< Empty: there is no --kubernetes-service.
   /// The descriptor through which the node triggers its on-change hook (os::start_change_hook()).
   /// None: there is no such hook.
   std::optional<int> on_change;
   /// Returns the port of the node that a service's runner is configured to use. None: the service
   /// uses an external store, or its settings cannot be read. If this function is empty, as in the
   /// simulator, the node reads no files about duckduckgoose@NAME units.
-  std::function<std::optional<std::uint16_t>(const std::string& name)> port_of_runner;
+  std::function<std::optional<std::uint16_t>(const std::string& name)> read_runner_port;
   /// Returns the takeover delay from a service file. None: it cannot be determined from the file.
-  std::function<std::optional<Duration>(const std::string& name)> delay_of_runner;
+  std::function<std::optional<Duration>(const std::string& name)> read_takeover_delay;
   bool leave_on_stop = false;  ///< True if the node leaves its cluster when it stops.
   /// The path of the secret file, which is reloaded whenever it changes. None: there is no secret.
   std::optional<std::string> secret_file;

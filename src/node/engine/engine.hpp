@@ -27,10 +27,10 @@ class EngineOwner {
   virtual ~EngineOwner() = default;
 
   /// Called when this node has stopped being the goose. The node must no longer claim that role.
-  virtual void withdrawn() = 0;
+  virtual void on_withdraw() = 0;
 
   /// Called just before the record is written. The write blocks the event loop.
-  virtual void saving() = 0;
+  virtual void before_save() = 0;
 
   /// Sends the messages to their recipients, and the notice that announces the goose to all other
   /// nodes. Nodes that are not connected are skipped.
@@ -38,11 +38,11 @@ class EngineOwner {
 
   /// Called after each step of the core, once its effects have been performed. Only the OnAnswer
   /// callbacks run later.
-  virtual void stepped(const Effects& effects) = 0;
+  virtual void on_step(const Effects& effects) = 0;
 
   /// Called when a disk write has failed, so the node must exit. The engine has sent nothing that
   /// depends on the write, and does nothing further.
-  virtual void disk_failed(const datadir::Error& error) = 0;
+  virtual void on_disk_error(const datadir::Error& error) = 0;
 };
 
 /// Drives the Raft core for one run of the node. It feeds the core events and the time, performs
@@ -59,7 +59,7 @@ class Engine {
   struct StepResult {
     std::optional<RefusedNode> refused{};  ///< The node whose link or message the core has refused.
     /// When the granted hold (see hold()) expires. None: no hold was granted.
-    std::optional<Instant> held{};
+    std::optional<Instant> held_until{};
 
     /// Why the core refused node `id`. None: it was not refused.
     [[nodiscard]] std::optional<Refusal> refusal_of(NodeId id) const {
@@ -75,12 +75,12 @@ class Engine {
   /// if it was not granted.
   [[nodiscard]] std::optional<Instant> hold(Duration wanted);
 
-  /// Receives the core's response to confirm(), change() or drain(), possibly before they return.
+  /// Receives the response to confirm(), change_config() or drain(), possibly before they return.
   using OnAnswer = std::move_only_function<void(const Answer&)>;
   /// Asks a majority of the voters to confirm that this node is still the goose.
   void confirm(OnAnswer on_answer);
   /// Changes the configuration.
-  void change(const Edit& edit, OnAnswer on_answer);
+  void change_config(const Edit& edit, OnAnswer on_answer);
   /// Ends this node's tenure by handing over to `successor`, or to a voter chosen by the core.
   void drain(
       ReleaseReason reason, std::optional<NodeId> successor = {},
@@ -108,10 +108,10 @@ class Engine {
   /// The goose's view of the other nodes and itself. None: this node is not the goose, or is
   /// handing over.
   [[nodiscard]] std::optional<membership::LeaderView> leader_view() const {
-    return leader_view(membership::Observers::all);
+    return leader_view(membership::ObserverFilter::all);
   }
   /// True if the record could not be saved, so the engine has stopped.
-  [[nodiscard]] bool has_failed() const { return failed_; }
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
   /// The promise from which the goose computes its lease and its command's deadlines. On a duck,
   /// this is the configured promise.
   [[nodiscard]] Duration lease_promise() const {
@@ -123,7 +123,7 @@ class Engine {
   /// stale copy and be refused permanently.
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// The latency of saving the record.
-  [[nodiscard]] const wire::Histogram& record_writes() const { return record_writes_; }
+  [[nodiscard]] const wire::Histogram& save_latency() const { return save_latency_; }
   /// Tells the keeper how to prove this node's death, and to which voters. With the proof, failover
   /// after a crash takes milliseconds. Without it, the voters wait a second for their promises to
   /// expire.
@@ -140,22 +140,22 @@ class Engine {
   static constexpr std::size_t events_max = 4096;
   /// The maximum number of automatic configuration changes in one step(), after which the loop must
   /// get a chance to handle other events.
-  static constexpr int changes_in_step_max = 16;
+  static constexpr int changes_per_step_max = 16;
   /// Up to this many links, the engine compares all profiles whenever a node connects or
   /// disconnects. With more links, it compares them at most once per heartbeat. Otherwise a
   /// thousand nodes connecting simultaneously would block the loop for longer than the goose can
   /// afford to be silent.
-  static constexpr std::size_t few_links_max = 64;
+  static constexpr std::size_t eager_links_max = 64;
 
   // The interface through which perform() applies the core's effects.
   using Error = datadir::Error;
   void withdraw(const Tenure& tenure) {
-    watcher_.withdrawn(tenure);
-    owner_.withdrawn();
+    watcher_.on_withdraw(tenure);
+    owner_.on_withdraw();
   }
   [[nodiscard]] std::expected<void, Error> persist(const Record& record);
   void send(const Effects& effects) {
-    watcher_.sends(effects);
+    watcher_.on_send(effects);
     owner_.send(effects);
   }
   void announce(const Effects& effects);
@@ -163,19 +163,19 @@ class Engine {
  private:
   StepResult process_events();
   StepResult apply(const Event& event);
-  using Written = std::expected<void, datadir::Error>;
-  [[nodiscard]] Written write(const std::function<Written()>& write_it);
-  void profiles_changed(bool at_once);
+  using WriteResult = std::expected<void, datadir::Error>;
+  [[nodiscard]] WriteResult write(const std::function<WriteResult()>& do_write);
+  void on_profiles_changed(bool at_once);
   void choose_preferred();
   void stand_aside();
   bool reconcile_once();
   void hand_over_to(NodeId successor);
   bool apply_change(const membership::Reconciliation& change,
                     const membership::LeaderView& leader_view);
-  void arm();
+  void arm_timer();
   void refresh_record();
-  [[nodiscard]] bool may_cost_lease() const;
-  [[nodiscard]] bool is_dispensable() const;
+  [[nodiscard]] bool save_risks_lease() const;
+  [[nodiscard]] bool others_have_quorum() const;
   [[nodiscard]] Duration first_refresh_delay() const;
   void record_save_time(Duration took);
   [[nodiscard]] std::optional<datadir::Error> disk_error() const;
@@ -183,7 +183,7 @@ class Engine {
   void fail(const datadir::Error& error);
   [[nodiscard]] Ticket ticket_for(OnAnswer on_answer);
   [[nodiscard]] std::optional<membership::LeaderView> leader_view(
-      membership::Observers observers) const;
+      membership::ObserverFilter observers) const;
   [[nodiscard]] membership::PeerView own_view() const;
 
   const Context& context_;
@@ -201,20 +201,20 @@ class Engine {
   membership::Profiles profiles_;
   /// The union of what the nodes in `profiles_` run as the goose, such as "command" or
   /// "vip=10.0.0.5".
-  std::vector<std::string> work_;
+  std::vector<std::string> all_work_;
   /// When choose_preferred() has to compare the profiles again, because nodes, votes or the goose
   /// have changed. None: nothing has changed.
   std::optional<Instant> profiles_due_at_ = Instant::min();
   /// When choose_preferred() last compared the profiles.
-  Instant profiles_seen_at_ = Instant::min();
+  Instant profiles_compared_at_ = Instant::min();
   /// The nodes that the core was told to prefer as the next goose.
   std::vector<NodeId> preferred_;
-  bool only_watches_;  ///< True with --observer: this node does not want a vote.
+  bool is_observer_only_;  ///< True with --observer: this node does not want a vote.
   /// True while the core is barred from leading because of --observer.
-  bool stands_aside_ = false;
+  bool is_standing_aside_ = false;
   /// The deadline of the last StandAside event from another component. It is overridden while
-  /// `stands_aside_` is true, and restored afterwards.
-  Instant aside_until_;
+  /// `is_standing_aside_` is true, and restored afterwards.
+  Instant stand_aside_until_;
   /// The last automatic change, if the core refused it. The engine retries after each step, but
   /// logs the change only once.
   std::optional<membership::Reconciliation> refused_change_;
@@ -225,11 +225,11 @@ class Engine {
   Instant refresh_at_;  ///< When refresh_record() next checks the record.
   /// The record as of the last refresh_record(), which skips the save if nothing has changed.
   std::optional<Record> last_refreshed_;
-  wire::Histogram record_writes_;
+  wire::Histogram save_latency_;
   bool is_processing_ = false;  ///< A step is in progress, so new events are queued.
   /// True if the voters might need to change, so reconcile_once() must run.
-  bool reconcile_is_due_ = false;
-  bool failed_ = false;
+  bool is_reconcile_due_ = false;
+  bool has_failed_ = false;
 };
 
 }  // namespace duckduckgoose::node

@@ -11,29 +11,29 @@ namespace duckduckgoose::node {
 /// expires.
 class LeaderLeaseSource final : public supervise::LeaseSource {
  public:
-  LeaderLeaseSource(Engine& engine, const Names& names) : engine_{engine}, names_{names} {}
+  LeaderLeaseSource(Engine& engine, const NodeNamer& names) : engine_{engine}, names_{names} {}
 
-  /// If the promise has increased, remembers the old one in `shorter_promise_`. Call this after
+  /// If the promise has increased, remembers the old one in `old_promise_`. Call this after
   /// each step of the core, before SupervisorDriver::reconcile().
   void on_core_step();
 
   [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return engine_.lease_promise(); }
-  [[nodiscard]] keeper::TakeAddresses addresses_free() const override;
-  [[nodiscard]] bool work_begins() override;
-  void work_ended(bool ok) override { engine_.step(WorkEnded{ok}); }
+  [[nodiscard]] keeper::TakeAddresses address_free_times() const override;
+  [[nodiscard]] bool try_begin_work() override;
+  void on_work_ended(bool ok) override { engine_.step(WorkEnded{ok}); }
   void stand_aside(Instant until) override { engine_.step(StandAside{until}); }
-  void give_back(ReleaseReason why, OnAnswer on_answer) override;
+  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
   Engine& engine_;
-  const Names& names_;
+  const NodeNamer& names_;
   Duration promise_{0};  ///< The promise after the last step of the core.
-  /// The promise before it was increased. Until `shorter_until_`, the previous goose might still
-  /// have virtual IPs whose lifetime was computed from it.
-  Duration shorter_promise_{0};
-  Instant shorter_until_;
+  /// The promise before it was increased. Until `old_promise_until_`, the previous goose might
+  /// still have virtual IPs whose lifetime was computed from it.
+  Duration old_promise_{0};
+  Instant old_promise_until_;
 };
 
 [[nodiscard]] supervise::DriverContext driver_context_of(const Context& context);

@@ -13,12 +13,13 @@ class StepWatcher {
   StepWatcher(const StepWatcher&) = delete;
   StepWatcher& operator=(const StepWatcher&) = delete;
 
-  virtual void before(const Raft& /*core*/, const Event& /*event*/) {}
-  virtual void after(const Raft& /*core*/, const Event& /*event*/, const Effects& /*effects*/) {}
-  virtual void withdrawn(const Tenure& /*tenure*/) {}
-  virtual void saved(const Record& /*record*/) {}
-  virtual void sends(const Effects& /*effects*/) {}
-  virtual void announces(const Effects& /*effects*/) {}
+  virtual void before_step(const Raft& /*core*/, const Event& /*event*/) {}
+  virtual void after_step(const Raft& /*core*/, const Event& /*event*/,
+                          const Effects& /*effects*/) {}
+  virtual void on_withdraw(const Tenure& /*tenure*/) {}
+  virtual void on_saved(const Record& /*record*/) {}
+  virtual void on_send(const Effects& /*effects*/) {}
+  virtual void on_announce(const Effects& /*effects*/) {}
 };
 
 }  // namespace duckduckgoose::node

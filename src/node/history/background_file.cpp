@@ -15,7 +15,7 @@ namespace duckduckgoose::node {
 namespace {
 
 datadir::Result<void> replace_file(const std::string& parent, const std::string& name,
-                                   std::string_view text, BackgroundFile::Rename rename) {
+                                   std::string_view text, BackgroundFile::Durability durability) {
   datadir::SystemFiles files;
   const auto opened = files.open_directory(parent);
   if (!opened) return std::unexpected{opened.error()};
@@ -27,8 +27,9 @@ datadir::Result<void> replace_file(const std::string& parent, const std::string&
   // Without this sync, a power failure could leave the renamed file empty.
   if (auto synced = files.sync(file.handle()); !synced) return synced;
   auto renamed = files.rename(directory.handle(), name + ".new", name);
-  return renamed && rename == BackgroundFile::Rename::synced ? files.sync(directory.handle())
-                                                             : renamed;
+  return renamed && durability == BackgroundFile::Durability::synced
+             ? files.sync(directory.handle())
+             : renamed;
 }
 
 }  // namespace
@@ -36,7 +37,7 @@ datadir::Result<void> replace_file(const std::string& parent, const std::string&
 struct BackgroundFile::Shared {
   std::string parent;
   std::string name;
-  Rename rename{};
+  Durability durability{};
   std::mutex mutex;  ///< Guards the members below. Never held during disk I/O.
   std::condition_variable is_done;
   std::optional<std::string> due;  ///< The next text to write.
@@ -49,7 +50,7 @@ struct BackgroundFile::Shared {
     std::unique_lock lock{mutex};
     while (const auto text = std::exchange(due, std::nullopt)) {
       lock.unlock();
-      const auto done = replace_file(parent, name, *text, rename);
+      const auto done = replace_file(parent, name, *text, durability);
       lock.lock();
       write_error = done ? std::error_code{} : done.error();
     }
@@ -58,11 +59,11 @@ struct BackgroundFile::Shared {
   }
 };
 
-BackgroundFile::BackgroundFile(std::string parent, std::string name, Rename rename)
+BackgroundFile::BackgroundFile(std::string parent, std::string name, Durability durability)
     : shared_{std::make_shared<Shared>()} {
   shared_->parent = std::move(parent);
   shared_->name = std::move(name);
-  shared_->rename = rename;
+  shared_->durability = durability;
 }
 
 BackgroundFile::~BackgroundFile() {
@@ -72,7 +73,7 @@ BackgroundFile::~BackgroundFile() {
 
 std::string BackgroundFile::path() const { return shared_->path(); }
 
-std::optional<wire::WallTime> BackgroundFile::time() const {
+std::optional<wire::WallTime> BackgroundFile::modified_at() const {
   struct stat file{};
   if (stat(path().c_str(), &file) != 0) return std::nullopt;
   const auto since_1970 =

@@ -16,9 +16,10 @@ namespace duckduckgoose::node {
 class BackgroundFile {
  public:
   /// Whether a write is complete only once it would survive a power failure.
-  enum class Rename : bool { unsynced, synced };
+  enum class Durability : bool { unsynced, synced };
   /// `parent`: the data directory.
-  BackgroundFile(std::string parent, std::string name, Rename rename = Rename::unsynced);
+  BackgroundFile(std::string parent, std::string name,
+                 Durability durability = Durability::unsynced);
   /// Waits up to `final_write_timeout` for the last write to complete.
   ~BackgroundFile();
   BackgroundFile(const BackgroundFile&) = delete;
@@ -30,7 +31,7 @@ class BackgroundFile {
   [[nodiscard]] datadir::Result<std::optional<std::string>> read() const;
 
   /// The file's modification time. None: it does not exist. Blocks on the disk.
-  [[nodiscard]] std::optional<wire::WallTime> time() const;
+  [[nodiscard]] std::optional<wire::WallTime> modified_at() const;
 
   /// Replaces the file atomically in the background. Of several pending texts, only the last is
   /// written.

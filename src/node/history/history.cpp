@@ -27,7 +27,7 @@ History::History(net::Loop& loop, Log& log, std::string directory)
     : loop_{loop}, log_{log}, file_{std::move(directory), datadir::history_name} {}
 
 void History::load() {
-  confirm_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { confirm(); });
+  touch_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { touch(); });
   const auto text = file_.read();
   if (text && !*text) return;  // a new node
   auto kept =
@@ -38,55 +38,55 @@ void History::load() {
     return;
   }
   cluster_ = kept->cluster_id;
-  for (wire::PastTenure& it : kept->tenures) seen_.push_back({.tenure = std::move(it)});
+  for (wire::PastTenure& it : kept->tenures) entries_.push_back({.tenure = std::move(it)});
   disabled_ = std::move(kept->disabled);
   if (kept->names) names_.load(*std::move(kept->names));
   if (!has_goose()) return;
-  // began() reverts this if that goose is still leading.
-  wire::PastTenure& last = seen_.front().tenure;
-  last.until = file_.time().value_or(last.from + milliseconds{last.lasted_ms.value_or(0)});
+  // record_start() reverts this if that goose is still leading.
+  wire::PastTenure& last = entries_.front().tenure;
+  last.until = file_.modified_at().value_or(last.from + milliseconds{last.lasted_ms.value_or(0)});
   last.mark_estimate("until");
   if (last.lasted_ms) last.mark_estimate("lasted_ms");
 }
 
 bool History::has_goose() const {
-  return !seen_.empty() && !seen_.front().ended && !seen_.front().tenure.until;
+  return !entries_.empty() && !entries_.front().ended_at && !entries_.front().tenure.until;
 }
 
 /// Discards the tenures of a different cluster, unless this one is its continuation.
-void History::enter(ClusterId cluster) {
-  const bool continues = std::exchange(continues_, false);
-  if (std::exchange(cluster_, cluster) == cluster || seen_.empty()) return;
+void History::enter_cluster(ClusterId cluster) {
+  const bool continues = std::exchange(keeps_history_, false);
+  if (std::exchange(cluster_, cluster) == cluster || entries_.empty()) return;
   if (continues) {
     log_.info("history", "keeping the history from before the cluster was recovered");
     return save();  // otherwise the next run would discard these tenures
   }
   log_.warn("history", "the history in " + file_.path() +
                            " belongs to a different cluster; starting a new history");
-  seen_.clear();
+  entries_.clear();
   names_ = {};
   disabled_.clear();
 }
 
-bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) {
-  enter(cluster);
-  if (!seen_.empty() && seen_.front().tenure.token == tenure.token) {
-    Seen& last = seen_.front();
+bool History::record_start(ClusterId cluster, wire::PastTenure tenure, bool took_part) {
+  enter_cluster(cluster);
+  if (!entries_.empty() && entries_.front().tenure.token == tenure.token) {
+    Entry& last = entries_.front();
     const bool had_ended = !has_goose();
-    last.ended.reset();
+    last.ended_at.reset();
     last.tenure.until.reset();
     last.tenure.mark_estimate("until", false);
     if (had_ended) save_later();
     return false;
   }
-  if (has_goose()) ended(net::Loop::now(), false);
+  if (has_goose()) record_end(net::Loop::now(), false);
   tenure.from = wall_time_of(net::Loop::now());
-  tenure.because = std::exchange(because_, std::nullopt);
+  tenure.because = std::exchange(next_reason_, std::nullopt);
   record_gap(tenure, took_part);
   // This node voted for the next goose, so it knows that the previous one was gone.
-  if (took_part && !seen_.empty()) seen_.front().is_over = true;
-  seen_.insert(seen_.begin(), {.tenure = std::move(tenure), .began = net::Loop::now()});
-  if (seen_.size() > tenures_max) seen_.resize(tenures_max);
+  if (took_part && !entries_.empty()) entries_.front().is_over = true;
+  entries_.insert(entries_.begin(), {.tenure = std::move(tenure), .began_at = net::Loop::now()});
+  if (entries_.size() > tenures_max) entries_.resize(tenures_max);
   save_later();
   return true;
 }
@@ -96,13 +96,13 @@ bool History::began(ClusterId cluster, wire::PastTenure tenure, bool took_part) 
 /// this node first heard from it.
 void History::record_gap(wire::PastTenure& next, bool took_part) const {
   const Instant now = net::Loop::now();
-  if (seen_.empty()) {
+  if (entries_.empty()) {
     if (!took_part) next.mark_estimate("from");
     return;
   }
-  const Seen& last = seen_.front();
-  if (last.ended) {
-    const Duration gap = now - *last.ended;
+  const Entry& last = entries_.front();
+  if (last.ended_at) {
+    const Duration gap = now - *last.ended_at;
     next.gap_ms = ms_of(gap);
     if (took_part || gap <= exact_gap_max) return;
     next.mark_estimate("from");
@@ -115,17 +115,17 @@ void History::record_gap(wire::PastTenure& next, bool took_part) const {
   next.mark_estimate("gap_ms");
 }
 
-void History::ended(Instant at, bool is_over) {
+void History::record_end(Instant at, bool is_over) {
   if (!has_goose()) return;
-  Seen& last = seen_.front();
-  last.ended = last.began ? std::max(*last.began, at) : at;
+  Entry& last = entries_.front();
+  last.ended_at = last.began_at ? std::max(*last.began_at, at) : at;
   last.is_over = is_over;
   save_later();
 }
 
 void History::learn(const wire::PastTenure& theirs) {
-  if (seen_.empty() || seen_.front().tenure.token != theirs.token) return;
-  wire::PastTenure& mine = seen_.front().tenure;
+  if (entries_.empty() || entries_.front().tenure.token != theirs.token) return;
+  wire::PastTenure& mine = entries_.front().tenure;
   mine.cause = theirs.cause;
   mine.cause_code = theirs.cause_code;
   // Every guess is an upper bound.
@@ -140,28 +140,30 @@ void History::learn(const wire::PastTenure& theirs) {
 }
 
 std::optional<Token> History::token_before_absence(Duration time) const {
-  if (seen_.size() < 2) return std::nullopt;
-  const wire::PastTenure& newest = seen_.front().tenure;
+  if (entries_.size() < 2) return std::nullopt;
+  const wire::PastTenure& newest = entries_.front().tenure;
   const bool was_away = newest.is_estimate("gap_ms") && newest.gap_ms >= ms_of(time);
-  return was_away ? std::optional{seen_[1].tenure.token} : std::nullopt;
+  return was_away ? std::optional{entries_[1].tenure.token} : std::nullopt;
 }
 
 void History::catch_up(const std::vector<wire::PastTenure>& theirs) {
-  if (seen_.size() < 2 || theirs.empty() || theirs.front().token != seen_.front().tenure.token)
+  if (entries_.size() < 2 || theirs.empty() ||
+      theirs.front().token != entries_.front().tenure.token)
     return;
   learn(theirs.front());
-  Seen& newest = seen_.front();
-  if (newest.tenure.is_estimate("from") && newest.began &&
+  Entry& newest = entries_.front();
+  if (newest.tenure.is_estimate("from") && newest.began_at &&
       theirs.front().from < newest.tenure.from) {
-    *newest.began -= newest.tenure.from - theirs.front().from;
+    *newest.began_at -= newest.tenure.from - theirs.front().from;
     newest.tenure.from = theirs.front().from;
     newest.tenure.mark_estimate("from", theirs.front().is_estimate("from"));
   }
   for (const wire::PastTenure& it : theirs | std::views::drop(1) | std::views::reverse) {
-    const bool was_missed = seen_[1].tenure.token < it.token && it.token < seen_[0].tenure.token;
-    if (was_missed) seen_.insert(seen_.begin() + 1, {.tenure = it});
+    const bool was_missed =
+        entries_[1].tenure.token < it.token && it.token < entries_[0].tenure.token;
+    if (was_missed) entries_.insert(entries_.begin() + 1, {.tenure = it});
   }
-  if (seen_.size() > tenures_max) seen_.resize(tenures_max);
+  if (entries_.size() > tenures_max) entries_.resize(tenures_max);
 }
 
 void History::record_disabled(const std::vector<DisabledName>& disabled) {
@@ -195,40 +197,42 @@ void History::record_disabled(const std::vector<DisabledName>& disabled) {
 }
 
 std::optional<NameHistory::LastGoose> History::last_goose() const {
-  if (seen_.size() < 2) return std::nullopt;
-  const Seen& newest = seen_.front();
-  if (!newest.began || !newest.tenure.gap_ms) return std::nullopt;
+  if (entries_.size() < 2) return std::nullopt;
+  const Entry& newest = entries_.front();
+  if (!newest.began_at || !newest.tenure.gap_ms) return std::nullopt;
   return NameHistory::LastGoose{
-      .id = seen_[1].tenure.goose.id,
-      .until = wall_time_of(*newest.began) - milliseconds{*newest.tenure.gap_ms},
+      .id = entries_[1].tenure.goose.id,
+      .until = wall_time_of(*newest.began_at) - milliseconds{*newest.tenure.gap_ms},
       .is_estimate = newest.tenure.is_estimate("gap_ms")};
 }
 
-wire::PastTenure History::with_times(const Seen& seen) const {
-  wire::PastTenure tenure = seen.tenure;
-  const bool goes_on = &seen == &seen_.front() && has_goose();
-  if (!seen.began && !seen.ended && !goes_on) return tenure;
-  const Instant end = seen.ended.value_or(net::Loop::now());
-  if (!seen.began) {
+wire::PastTenure History::with_times(const Entry& entry) const {
+  wire::PastTenure tenure = entry.tenure;
+  const bool goes_on = &entry == &entries_.front() && has_goose();
+  if (!entry.began_at && !entry.ended_at && !goes_on) return tenure;
+  const Instant end = entry.ended_at.value_or(net::Loop::now());
+  if (!entry.began_at) {
     // The tenure began before this run, so only the wall clock is available.
     tenure.lasted_ms = ms_of(wall_time_of(end) - tenure.from);
     tenure.mark_estimate("lasted_ms");
   } else {
-    const wire::WallTime from = wall_time_of(*seen.began);
-    if (from - tenure.from >= jump_min || tenure.from - from >= jump_min) tenure.from = from;
-    tenure.lasted_ms = ms_of(end - *seen.began);
-    tenure.mark_estimate("lasted_ms", tenure.is_estimate("from") || !seen.is_over);
+    const wire::WallTime from = wall_time_of(*entry.began_at);
+    if (from - tenure.from >= clock_jump_min || tenure.from - from >= clock_jump_min)
+      tenure.from = from;
+    tenure.lasted_ms = ms_of(end - *entry.began_at);
+    tenure.mark_estimate("lasted_ms", tenure.is_estimate("from") || !entry.is_over);
   }
   if (goes_on) return tenure;
   tenure.until = tenure.from + milliseconds{*tenure.lasted_ms};
-  tenure.mark_estimate("until", !seen.is_over);
+  tenure.mark_estimate("until", !entry.is_over);
   return tenure;
 }
 
-wire::History History::of(ClusterId cluster, std::size_t limit) const {
+wire::History History::latest(ClusterId cluster, std::size_t limit) const {
   wire::History history{.cluster_id = cluster};
-  if (cluster_ != cluster && !continues_) return history;
-  for (const Seen& it : seen_ | std::views::take(limit)) history.tenures.push_back(with_times(it));
+  if (cluster_ != cluster && !keeps_history_) return history;
+  for (const Entry& it : entries_ | std::views::take(limit))
+    history.tenures.push_back(with_times(it));
   return history;
 }
 
@@ -243,7 +247,7 @@ void History::save() {
     log_.repeat(LogLevel::warn, "history", "history",
                 "cannot write the history to " + file_.path() + ": " + write_error.message());
   }
-  wire::History all = of(cluster_, tenures_max);
+  wire::History all = latest(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);
   all.disabled = disabled_;
   std::string text = wire::to_json(all);
@@ -256,9 +260,9 @@ void History::save() {
   file_.write(std::move(text));
 }
 
-void History::confirm() {
+void History::touch() {
   if (has_goose()) save();
-  confirm_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { confirm(); });
+  touch_timer_ = loop_.timer_at(net::Loop::now() + touch_interval, [this] { touch(); });
 }
 
 void History::finish() {

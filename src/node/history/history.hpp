@@ -34,11 +34,11 @@ class History {
   /// Records that this node has learnt of a goose, and fills in the times of `tenure`. `took_part`
   /// is true if this node is that goose or voted for it, so the tenure has just begun. Otherwise it
   /// might have begun long ago. Returns false if the tenure was already known.
-  bool began(ClusterId cluster, wire::PastTenure tenure, bool took_part);
+  bool record_start(ClusterId cluster, wire::PastTenure tenure, bool took_part);
   /// Records that this node no longer has a goose. `at` is the last time the goose was known to
   /// lead. `is_over` is true if the goose has stepped down or died, and false if this node might
   /// only have lost contact with it.
-  void ended(Instant at, bool is_over);
+  void record_end(Instant at, bool is_over);
   /// Copies the latest tenure's cause, and the length of the leaderless gap before it, from another
   /// node's entry. This node lacks both if it had only just started when the tenure began.
   void learn(const wire::PastTenure& theirs);
@@ -50,12 +50,12 @@ class History {
   void catch_up(const std::vector<wire::PastTenure>& theirs);
   /// Records the reason for the next tenure, such as an operator's comment. None: no reason was
   /// given.
-  void explain(std::optional<std::string> because) { because_ = std::move(because); }
+  void set_next_reason(std::optional<std::string> reason) { next_reason_ = std::move(reason); }
 
   /// Keeps the tenures when this node enters its next cluster, which would normally start with an
   /// empty history. Call this if that cluster replaces a lost one, for example after `duckduckgoose
   /// recover`.
-  void continue_in_next_cluster() { continues_ = true; }
+  void continue_in_next_cluster() { keeps_history_ = true; }
 
   /// Call names_changed() after modifying this, so that the change is saved.
   [[nodiscard]] NameHistory& names() { return names_; }
@@ -68,7 +68,7 @@ class History {
   [[nodiscard]] std::optional<NameHistory::LastGoose> last_goose() const;
 
   /// The latest `limit` tenures of this cluster, newest first.
-  [[nodiscard]] wire::History of(ClusterId cluster, std::size_t limit) const;
+  [[nodiscard]] wire::History latest(ClusterId cluster, std::size_t limit) const;
 
   /// The error from the last write. Empty: it succeeded, or is still in progress.
   [[nodiscard]] std::error_code write_error() const { return file_.write_error(); }
@@ -88,38 +88,39 @@ class History {
   /// times are treated as exact even if it did not vote. Otherwise they are a guess.
   static constexpr Duration exact_gap_max = std::chrono::milliseconds{100};
   /// If the wall clock jumps by at least this much, this run's timestamps are corrected.
-  static constexpr Duration jump_min = std::chrono::seconds{1};
+  static constexpr Duration clock_jump_min = std::chrono::seconds{1};
 
  private:
   /// For a tenure loaded from the file, only `tenure` is set.
-  struct Seen {
-    /// The tenure, without the times that are computed from `began` and `ended`.
+  struct Entry {
+    /// The tenure, without the times that are computed from `began_at` and `ended_at`.
     wire::PastTenure tenure;
     /// When the tenure began. None: it began in an earlier run of the node.
-    std::optional<Instant> began{};
-    std::optional<Instant> ended{};  ///< None: this run has not seen the tenure end.
-    bool is_over = true;             ///< False if the tenure might have continued after `ended`.
+    std::optional<Instant> began_at{};
+    std::optional<Instant> ended_at{};  ///< None: this run has not seen the tenure end.
+    bool is_over = true;  ///< False if the tenure might have continued after `ended_at`.
   };
 
-  void enter(ClusterId cluster);
+  void enter_cluster(ClusterId cluster);
   [[nodiscard]] bool has_goose() const;
   void record_gap(wire::PastTenure& next, bool took_part) const;
-  [[nodiscard]] wire::PastTenure with_times(const Seen& seen) const;
+  [[nodiscard]] wire::PastTenure with_times(const Entry& entry) const;
   void save_later();
   void save();
-  void confirm();
+  void touch();
 
   net::Loop& loop_;
   Log& log_;
   BackgroundFile file_;
-  ClusterId cluster_;       ///< The cluster to which the tenures belong.
-  std::vector<Seen> seen_;  ///< Newest first.
-  bool continues_ = false;  ///< See continue_in_next_cluster().
+  ClusterId cluster_;           ///< The cluster to which the tenures belong.
+  std::vector<Entry> entries_;  ///< Newest first.
+  bool keeps_history_ = false;  ///< See continue_in_next_cluster().
   NameHistory names_;
   std::vector<wire::DisabledPeriod> disabled_;
-  std::optional<std::string> because_;  ///< The reason for the next tenure: see explain().
-  net::Timer timer_;                    ///< Starts the next write. Unset: nothing is unsaved.
-  net::Timer confirm_timer_;            ///< Fires every `touch_interval`.
+  /// The reason for the next tenure: see set_next_reason().
+  std::optional<std::string> next_reason_;
+  net::Timer timer_;        ///< Starts the next write. Unset: nothing is unsaved.
+  net::Timer touch_timer_;  ///< Fires every `touch_interval`.
 };
 
 }  // namespace duckduckgoose::node

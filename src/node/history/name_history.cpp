@@ -13,8 +13,8 @@ using std::chrono::milliseconds;
 
 }  // namespace
 
-void NameHistory::load(std::vector<wire::NamedHistory> kept) {
-  for (wire::NamedHistory& it : kept) {
+void NameHistory::load(std::vector<wire::ServiceHistory> kept) {
+  for (wire::ServiceHistory& it : kept) {
     if (turns_.size() < names_max) turns_[it.name] = std::move(it.tenures);
   }
 }
@@ -23,28 +23,28 @@ bool NameHistory::update(const std::vector<wire::ServiceStatus>& names, Term ter
                          wire::WallTime now, const std::optional<LastGoose>& last_goose) {
   last_goose_ = last_goose;
   for (const wire::ServiceStatus& it : names) {
-    NameState& last = last_[it.name];
+    NameState& last = states_[it.name];
     const auto token = it.goose ? it.token : std::nullopt;
     if (it.disabled) last.was_disabled = true;
     if (token == last.token) {
-      if (it.goose) last.heard = now - milliseconds{it.goose->heard_ms.value_or(0)};
+      if (it.goose) last.heard_at = now - milliseconds{it.goose->heard_ms.value_or(0)};
       if (token) record_silence(it.name, last, it.free_in_ms.has_value());
       last.is_link_down = it.link_down;
       record_outage(it, last, now);
       if (milliseconds{it.since_ms.value_or(0)} >= report_timeout) count_change(it.name, last);
       continue;
     }
-    if (last.token) end(it.name, last, now);
-    if (token) begin(it, last, term, now);
+    if (last.token) end_turn(it.name, last, now);
+    if (token) begin_turn(it, last, term, now);
   }
   // A name that no machine holds or wants is not listed.
   const auto is_listed = [&names](const std::string& name) {
     return std::ranges::binary_search(names, name, {}, &wire::ServiceStatus::name);
   };
-  for (auto& [name, last] : last_) {
-    if (last.token && !is_listed(name)) end(name, last, now);
+  for (auto& [name, last] : states_) {
+    if (last.token && !is_listed(name)) end_turn(name, last, now);
   }
-  std::erase_if(last_, [&](const auto& it) {
+  std::erase_if(states_, [&](const auto& it) {
     return !it.second.token && !turns_.contains(it.first) && !is_listed(it.first);
   });
   return !changed_names_.empty();
@@ -55,7 +55,7 @@ void NameHistory::record_silence(const std::string& name, NameState& last, bool 
   if (std::exchange(last.is_silent, is_silent) == is_silent) return;
   wire::PastTenure* const turn = find_turn(name, last);
   if (turn == nullptr) return;
-  turn->until = is_silent ? std::optional{last.heard} : std::nullopt;
+  turn->until = is_silent ? std::optional{last.heard_at} : std::nullopt;
   turn->mark_estimate("until", is_silent);
   changed_names_.insert(name);
 }
@@ -102,8 +102,8 @@ std::vector<wire::PastTenure>& NameHistory::turns_of(const std::string& name) {
 /// currently holds.
 void NameHistory::make_room() {
   const auto age = [this](const auto& it) {
-    const auto last = last_.find(it.first);
-    return std::pair{last != last_.end() && last->second.token.has_value(),
+    const auto last = states_.find(it.first);
+    return std::pair{last != states_.end() && last->second.token.has_value(),
                      it.second.empty() ? wire::WallTime{} : it.second.front().from};
   };
   const auto oldest = std::ranges::min_element(turns_, {}, age);
@@ -112,13 +112,13 @@ void NameHistory::make_room() {
   turns_.erase(oldest);
 }
 
-void NameHistory::record_move(const std::string& name, std::optional<std::string> because) {
-  NameState& last = last_[name];
+void NameHistory::record_move(const std::string& name, std::optional<std::string> reason) {
+  NameState& last = states_[name];
   last.is_moving = true;
-  last.because = std::move(because);
+  last.reason = std::move(reason);
 }
 
-void NameHistory::check_failed(const std::string& name, Token token) {
+void NameHistory::record_failed_check(const std::string& name, Token token) {
   const auto found = turns_.find(name);
   if (found == turns_.end()) return;
   std::vector<wire::PastTenure>& turns = found->second;
@@ -128,7 +128,7 @@ void NameHistory::check_failed(const std::string& name, Token token) {
   if (next.cause_code != "ended") return;
   next.cause_code = "unhealthy";
   next.cause = "its health check failed on " +
-               failed->goose.address.value_or(wire::short_text(failed->goose.id));
+               failed->goose.address.value_or(wire::short_id(failed->goose.id));
   changed_names_.insert(name);
 }
 
@@ -139,13 +139,13 @@ void NameHistory::count_change(const std::string& name, NameState& last) {
   }
 }
 
-void NameHistory::begin(const wire::ServiceStatus& name, NameState& last, Term term,
-                        wire::WallTime now) {
+void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, Term term,
+                             wire::WallTime now) {
   std::vector<wire::PastTenure>& turns = turns_of(name.name);
   changed_names_.insert(name.name);
   const bool longer = name.longer.value_or(false);
   last.token = name.token;
-  last.machine = name.goose->address.value_or(wire::short_text(name.goose->id));
+  last.machine = name.goose->address.value_or(wire::short_id(name.goose->id));
   last.is_silent = last.is_moving = false;
   last.is_link_down = name.link_down;
   if (!turns.empty() && turns.front().token == name.token) {
@@ -155,8 +155,9 @@ void NameHistory::begin(const wire::ServiceStatus& name, NameState& last, Term t
     turns.front().lasted_ms.reset();
     return;
   }
-  if (!longer && !last.ended && !turns.empty()) recall(name, turns.front(), last);
-  if (std::exchange(last.was_disabled, false)) last.why = {"enabled", "an operator enabled it"};
+  if (!longer && !last.ended_at && !turns.empty()) infer_turn_end(name, turns.front(), last);
+  if (std::exchange(last.was_disabled, false))
+    last.end_cause = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{
       .goose = {.id = name.goose->id, .address = name.goose->address},
       .term = term,
@@ -164,17 +165,17 @@ void NameHistory::begin(const wire::ServiceStatus& name, NameState& last, Term t
       .from = now - milliseconds{name.since_ms.value_or(0)},
       .cause = longer ? "the service was already active when a new goose was elected; the original "
                         "cause is unknown"
-                      : last.why.second,
-      .cause_code = longer ? "earlier" : std::string{last.why.first},
-      .because = longer ? std::nullopt : std::exchange(last.because, std::nullopt)};
+                      : last.end_cause.second,
+      .cause_code = longer ? "earlier" : std::string{last.end_cause.first},
+      .because = longer ? std::nullopt : std::exchange(last.reason, std::nullopt)};
   if (longer) {
     turn.mark_estimate("from");
   } else {
-    const bool has_gap = last.ended && turn.from - *last.ended >= poll_interval;
-    if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended);
+    const bool has_gap = last.ended_at && turn.from - *last.ended_at >= poll_interval;
+    if (has_gap) turn.gap_ms = ms_of(turn.from - *last.ended_at);
     turn.mark_estimate("gap_ms", has_gap && last.is_estimate);
-    last.is_uncounted = last.why.first == "ended";
-    if (!last.is_uncounted) ++changes_[name.name][last.why.first];
+    last.is_uncounted = last.end_cause.first == "ended";
+    if (!last.is_uncounted) ++changes_[name.name][last.end_cause.first];
   }
   turns.insert(turns.begin(), std::move(turn));
   trim(turns);
@@ -183,68 +184,71 @@ void NameHistory::begin(const wire::ServiceStatus& name, NameState& last, Term t
 /// Handles a name that this goose has not seen any machine hold, but whose previous `turn` it
 /// knows. Either that turn's machine died with the previous goose, or there was no goose for so
 /// long that the command had to stop.
-void NameHistory::recall(const wire::ServiceStatus& name, const wire::PastTenure& turn,
-                         NameState& last) const {
+void NameHistory::infer_turn_end(const wire::ServiceStatus& name, const wire::PastTenure& turn,
+                                 NameState& last) const {
   const NodeId id = turn.goose.id;
-  const std::string machine = turn.goose.address.value_or(wire::short_text(id));
+  const std::string machine = turn.goose.address.value_or(wire::short_id(id));
   const bool is_back =
       name.goose->id == id ||
       std::ranges::find(name.waiting, id, &wire::WaitingNode::id) != name.waiting.end();
-  last.ended = turn.until;
+  last.ended_at = turn.until;
   if (turn.until && !turn.is_estimate("until")) {
-    last.why = {"free", "the service was not active on any machine; it last ran on " + machine};
+    last.end_cause = {"free",
+                      "the service was not active on any machine; it last ran on " + machine};
     return;
   }
-  last.why = {"silent", machine + " stopped responding"};
+  last.end_cause = {"silent", machine + " stopped responding"};
   if (is_back)
-    last.why = {"ended", "the service stopped on " + machine + " while there was no goose"};
+    last.end_cause = {"ended", "the service stopped on " + machine + " while there was no goose"};
   if (turn.until || !last_goose_) return;
   const bool was_goose = last_goose_->id == id;
   last.is_estimate = last_goose_->is_estimate || !was_goose;
-  last.ended = last_goose_->until;
-  if (!was_goose) *last.ended -= std::chrono::floor<milliseconds>(last_goose_->unnoticed);
+  last.ended_at = last_goose_->until;
+  if (!was_goose) *last.ended_at -= std::chrono::floor<milliseconds>(last_goose_->detection_delay);
 }
 
-void NameHistory::end(const std::string& name, NameState& last, wire::WallTime now) {
+void NameHistory::end_turn(const std::string& name, NameState& last, wire::WallTime now) {
   count_change(name, last);
-  last.why = {"ended", "the service stopped on " + last.machine};
+  last.end_cause = {"ended", "the service stopped on " + last.machine};
   if (last.is_link_down)
-    last.why.second = "the network interface for its virtual IP was down on " + last.machine;
-  if (last.is_silent) last.why = {"silent", last.machine + " stopped responding"};
-  if (last.is_moving) last.why = {"moved", "an operator moved the service from " + last.machine};
+    last.end_cause.second = "the network interface for its virtual IP was down on " + last.machine;
+  if (last.is_silent) last.end_cause = {"silent", last.machine + " stopped responding"};
+  if (last.is_moving)
+    last.end_cause = {"moved", "an operator moved the service from " + last.machine};
   // An unresponsive machine either died when it was last heard from, or stopped the command soon
   // after.
-  const wire::WallTime ended = last.is_silent ? last.heard : now;
-  last.ended = ended;
+  const wire::WallTime ended_at = last.is_silent ? last.heard_at : now;
+  last.ended_at = ended_at;
   last.is_estimate = false;
   changed_names_.insert(name);
   if (wire::PastTenure* const turn = find_turn(name, last)) {
-    turn->until = ended;
+    turn->until = ended_at;
     turn->mark_estimate("until", false);
-    turn->lasted_ms = ms_of(ended - turn->from);
+    turn->lasted_ms = ms_of(ended_at - turn->from);
     turn->mark_estimate("lasted_ms", turn->is_estimate("from"));
   }
   last.token.reset();
 }
 
-std::vector<wire::NamedHistory> NameHistory::changed_turns() {
-  std::vector<wire::NamedHistory> updates = last_turns();
-  std::erase_if(updates,
-                [this](const wire::NamedHistory& it) { return !changed_names_.contains(it.name); });
+std::vector<wire::ServiceHistory> NameHistory::changed_turns() {
+  std::vector<wire::ServiceHistory> updates = last_turns();
+  std::erase_if(updates, [this](const wire::ServiceHistory& it) {
+    return !changed_names_.contains(it.name);
+  });
   changed_names_.clear();
   return updates;
 }
 
-std::vector<wire::NamedHistory> NameHistory::last_turns() const {
-  std::vector<wire::NamedHistory> all;
+std::vector<wire::ServiceHistory> NameHistory::last_turns() const {
+  std::vector<wire::ServiceHistory> all;
   for (const auto& [name, turns] : turns_) {
     if (!turns.empty()) all.push_back({.name = name, .tenures = {turns.front()}});
   }
   return all;
 }
 
-void NameHistory::learn(std::vector<wire::NamedHistory> updates) {
-  for (wire::NamedHistory& it : updates) {
+void NameHistory::learn(std::vector<wire::ServiceHistory> updates) {
+  for (wire::ServiceHistory& it : updates) {
     std::vector<wire::PastTenure>& turns = turns_of(it.name);
     for (wire::PastTenure& turn : it.tenures) {
       const auto at = std::ranges::lower_bound(turns, turn.token, std::ranges::greater{},
@@ -259,13 +263,13 @@ void NameHistory::learn(std::vector<wire::NamedHistory> updates) {
   }
 }
 
-std::vector<wire::PastTenure> NameHistory::of(const std::string& name) const {
+std::vector<wire::PastTenure> NameHistory::turns_for(const std::string& name) const {
   const auto found = turns_.find(name);
   return found == turns_.end() ? std::vector<wire::PastTenure>{} : found->second;
 }
 
-std::vector<wire::NamedHistory> NameHistory::all() const {
-  std::vector<wire::NamedHistory> all;
+std::vector<wire::ServiceHistory> NameHistory::all() const {
+  std::vector<wire::ServiceHistory> all;
   all.reserve(turns_.size());
   for (const auto& [name, turns] : turns_) all.push_back({.name = name, .tenures = turns});
   return all;

@@ -28,7 +28,7 @@ namespace duckduckgoose::node {
 class NameHistory {
  public:
   /// Loads the turns that an earlier run of this node has saved.
-  void load(std::vector<wire::NamedHistory> kept);
+  void load(std::vector<wire::ServiceHistory> kept);
 
   /// The previous goose. If its machine failed, the turns on that machine ended with its tenure.
   struct LastGoose {
@@ -37,34 +37,34 @@ class NameHistory {
     bool is_estimate = false;  ///< True if that goose might have led after `until`.
     /// How long a goose takes to notice that a machine is unresponsive. A machine might have died
     /// this long before `until` without that goose reporting it.
-    Duration unnoticed{0};
+    Duration detection_delay{0};
   };
   /// Records the changes in `names`, this goose's current view of all names. Call this on every
   /// change and every `poll_interval`. Returns true if there are changes to report.
   [[nodiscard]] bool update(const std::vector<wire::ServiceStatus>& names, Term term,
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Records an operator's move of a name as the cause of its next turn.
-  void record_move(const std::string& name, std::optional<std::string> because);
+  void record_move(const std::string& name, std::optional<std::string> reason);
   /// Records that turn `token` ended because of a failed health check, which becomes the cause of
   /// the next turn. The old machine's report usually arrives just after the next turn has begun, so
   /// call this before each update().
-  void check_failed(const std::string& name, Token token);
+  void record_failed_check(const std::string& name, Token token);
   /// Forgets the current holders, because this node is not the goose. Past turns are kept.
   void forget_holders() {
-    last_.clear();
+    states_.clear();
     changed_names_.clear();
   }
 
   /// The latest turn of each name that has changed since the previous call.
-  [[nodiscard]] std::vector<wire::NamedHistory> changed_turns();
+  [[nodiscard]] std::vector<wire::ServiceHistory> changed_turns();
   /// The latest turn of every name.
-  [[nodiscard]] std::vector<wire::NamedHistory> last_turns() const;
+  [[nodiscard]] std::vector<wire::ServiceHistory> last_turns() const;
   /// Merges turns received from the goose into this node's history.
-  void learn(std::vector<wire::NamedHistory> updates);
+  void learn(std::vector<wire::ServiceHistory> updates);
 
   /// A name's turns, newest first.
-  [[nodiscard]] std::vector<wire::PastTenure> of(const std::string& name) const;
-  [[nodiscard]] std::vector<wire::NamedHistory> all() const;
+  [[nodiscard]] std::vector<wire::PastTenure> turns_for(const std::string& name) const;
+  [[nodiscard]] std::vector<wire::ServiceHistory> all() const;
 
   /// How many turns have begun since this node started, by name and cause.
   using MoveCounts = std::map<std::string, wire::Tally>;
@@ -91,30 +91,31 @@ class NameHistory {
     bool is_silent = false;        ///< The machine has stopped renewing the name.
     bool was_disabled = false;     ///< The name has been disabled since the last turn began.
     bool is_link_down = false;     ///< A virtual IP's network interface is down on the machine.
-    wire::WallTime heard{};        ///< When the machine last reported holding the name.
+    wire::WallTime heard_at{};     ///< When the machine last reported holding the name.
     bool is_moving = false;        ///< An operator has asked to move the name.
-    /// True while changes() omits this turn, because check_failed() might correct its cause.
+    /// True while changes() omits this turn, because record_failed_check() might correct its cause.
     bool is_uncounted = false;
-    std::optional<std::string> because{};   ///< The operator's reason, if any.
-    std::optional<wire::WallTime> ended{};  ///< When the last turn ended. None: unknown.
-    bool is_estimate = false;               ///< True if the turn might have ended after `ended`.
+    std::optional<std::string> reason{};       ///< The operator's reason, if any.
+    std::optional<wire::WallTime> ended_at{};  ///< When the last turn ended. None: unknown.
+    bool is_estimate = false;  ///< True if the turn might have ended after `ended_at`.
     /// Why the last turn ended, as a code and a sentence. This becomes the cause of the next turn.
-    std::pair<std::string_view, std::string> why{"free",
-                                                 "the service was not active on any machine"};
+    std::pair<std::string_view, std::string> end_cause{"free",
+                                                       "the service was not active on any machine"};
   };
-  void begin(const wire::ServiceStatus& name, NameState& last, Term term, wire::WallTime now);
-  void recall(const wire::ServiceStatus& name, const wire::PastTenure& turn, NameState& last) const;
+  void begin_turn(const wire::ServiceStatus& name, NameState& last, Term term, wire::WallTime now);
+  void infer_turn_end(const wire::ServiceStatus& name, const wire::PastTenure& turn,
+                      NameState& last) const;
   void record_silence(const std::string& name, NameState& last, bool is_silent);
   void record_outage(const wire::ServiceStatus& name, const NameState& last, wire::WallTime now);
   void count_change(const std::string& name, NameState& last);
   static void trim(std::vector<wire::PastTenure>& turns);
-  void end(const std::string& name, NameState& last, wire::WallTime now);
+  void end_turn(const std::string& name, NameState& last, wire::WallTime now);
   [[nodiscard]] wire::PastTenure* find_turn(const std::string& name, const NameState& last);
   [[nodiscard]] std::vector<wire::PastTenure>& turns_of(const std::string& name);
   void make_room();
 
-  std::map<std::string, NameState>
-      last_;  ///< The state of each name, while this node is the goose.
+  /// The state of each name, while this node is the goose.
+  std::map<std::string, NameState> states_;
   std::optional<LastGoose> last_goose_;
   std::set<std::string> changed_names_;  ///< The names that changed_turns() returns next.
   /// Each name's turns, newest first.

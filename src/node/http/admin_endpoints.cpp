@@ -6,7 +6,7 @@
 
 namespace duckduckgoose::node {
 
-void AdminEndpoints::ask_goose(AdminRequest request, net::Responder responder) {
+void AdminEndpoints::send_to_goose(AdminRequest request, net::Responder responder) {
   forwarder_.run(std::move(request), [responder = std::move(responder)](Result result) mutable {
     responder.answer(response_of(std::move(result)));
   });
@@ -17,12 +17,12 @@ void AdminEndpoints::forward(const AdminHandler::Operation& operation, const net
   AdminRequest forwarded{std::string{operation.method}, std::string{request.path()}, request.body};
   const auto flaw = operation.prepare(forwarded, engine_.record());
   if (flaw) return responder.answer(response_of(invalid_request(flaw->reason)));
-  ask_goose(std::move(forwarded), std::move(responder));
+  send_to_goose(std::move(forwarded), std::move(responder));
 }
 
 void AdminEndpoints::leave(const net::Request& /*request*/, net::Responder responder) {
-  ask_goose({"DELETE", std::string{wire::members_path} + wire::to_text(engine_.id())},
-            std::move(responder));
+  send_to_goose({"DELETE", std::string{wire::members_path} + wire::to_text(engine_.id())},
+                std::move(responder));
 }
 
 void AdminEndpoints::joincluster(const net::Request& request, net::Responder responder) {
@@ -31,12 +31,12 @@ void AdminEndpoints::joincluster(const net::Request& request, net::Responder res
         net::problem_response(403, "forbidden", "Local requests only",
                               "/joincluster only accepts requests over loopback."));
   }
-  const std::string address = net::decoded(request.path().substr(join_path.size()));
+  const std::string address = net::percent_decode(request.path().substr(join_path.size()));
   if (const auto read = wire::parse_address(address); !read) {
     return responder.answer(response_of(invalid_request(read.error().reason)));
   }
-  ask_goose({"POST", "/members", wire::to_json(wire::InviteRequest{address})},
-            std::move(responder));
+  send_to_goose({"POST", "/members", wire::to_json(wire::InviteRequest{address})},
+                std::move(responder));
 }
 
 }  // namespace duckduckgoose::node

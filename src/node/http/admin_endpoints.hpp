@@ -22,7 +22,7 @@ class AdminEndpoints {
   static constexpr std::string_view join_path = "/joincluster/";
 
  private:
-  void ask_goose(AdminRequest request, net::Responder responder);
+  void send_to_goose(AdminRequest request, net::Responder responder);
 
   const Engine& engine_;
   LeaderForwarder& forwarder_;

@@ -13,7 +13,7 @@ namespace duckduckgoose::node {
 namespace {
 
 using net::Method;
-using net::value_of;
+using net::query_value;
 using trust::Action;
 
 constexpr std::size_t members_page_max = 500;
@@ -25,7 +25,7 @@ net::Response plain(std::string text) {
 /// Parses the `limit` query parameter, which defaults to `max`.
 std::expected<std::size_t, Result> limit_in(std::string_view target, std::size_t max) {
   std::size_t limit = max;
-  const auto text = value_of(target, "limit");
+  const auto text = query_value(target, "limit");
   if (!text) return limit;
   const auto [end, error] = std::from_chars(text->begin(), text->end(), limit);
   if (error == std::errc{} && end == text->end() && limit > 0 && limit <= max) return limit;
@@ -36,13 +36,13 @@ std::expected<std::size_t, Result> limit_in(std::string_view target, std::size_t
 
 net::Response get_page(const StatusInputs& inputs, const net::Request& request) {
   const Instant now = net::Loop::now();
-  return request.accepts_html ? page_for(status_of(inputs, now))
-                              : plain(list_of_paths(knows_names(inputs, now)));
+  return request.accepts_html ? page_response(status_of(inputs, now))
+                              : plain(endpoint_list(knows_names(inputs, now)));
 }
 
 net::Response get_members(const StatusInputs& inputs, const net::Request& request) {
   NodeId after{};
-  if (const auto text = value_of(request.target, "after")) {
+  if (const auto text = query_value(request.target, "after")) {
     const auto id = wire::parse_node_id(*text);
     if (!id) return response_of(invalid_request("after: " + id.error().reason));
     after = *id;
@@ -58,11 +58,11 @@ net::Response get_history(const StatusInputs& inputs, const net::Request& reques
   const auto limit = limit_in(request.target, History::tenures_max);
   if (!limit) return response_of(limit.error());
   const std::string name = requested_name(request);
-  wire::History history = inputs.context.history.of(inputs.engine.record().cluster.id, *limit);
-  if (!name.empty()) history.tenures = inputs.context.history.names().of(name);
+  wire::History history = inputs.context.history.latest(inputs.engine.record().cluster.id, *limit);
+  if (!name.empty()) history.tenures = inputs.context.history.names().turns_for(name);
   history.now = wall_now();
   const bool may_change =
-      inputs.context.keyring.may(request.caller, request.from_loopback, Action::change);
+      inputs.context.keyring.allows(request.caller, request.from_loopback, Action::change);
   const auto cut = [&](std::vector<wire::PastTenure>& tenures) {
     tenures.resize(std::min(tenures.size(), *limit));
     for (wire::PastTenure& it : tenures) {
@@ -75,9 +75,9 @@ net::Response get_history(const StatusInputs& inputs, const net::Request& reques
     history.disabled.push_back(it);
     if (!may_change) history.disabled.back().because.reset();
   }
-  if (name.empty() && value_of(request.target, "names")) {
+  if (name.empty() && query_value(request.target, "names")) {
     history.names = inputs.context.history.names().all();
-    for (wire::NamedHistory& it : *history.names) cut(it.tenures);
+    for (wire::ServiceHistory& it : *history.names) cut(it.tenures);
   }
   return {.body = wire::to_json(history)};
 }
@@ -100,10 +100,10 @@ std::string why_command_fails(const supervise::Supervisor& supervisor, Instant n
     if (state != names::ServiceState::running) return why.empty() ? "its command is starting" : why;
     return supervisor.service().keeps_crashing(now) ? "its command keeps crashing" : "";
   }
-  if (const auto* const moved = supervisor.aside().moved(now)) return moved->why();
+  if (const auto* const moved = supervisor.stand_aside().recent_failover(now)) return moved->why();
   if (const auto& hook = supervisor.last_hook().failure())
     return "its on-duck hook failed: " + *hook;
-  return supervisor.is_warm() ? supervisor.service().crash_loop(now) : std::string{};
+  return supervisor.is_warm() ? supervisor.service().crash_loop_text(now) : std::string{};
 }
 
 net::Response get_command_readyz(const StatusInputs& inputs, const net::Request& request) {
@@ -114,7 +114,7 @@ net::Response get_command_readyz(const StatusInputs& inputs, const net::Request&
 }
 
 void get_names(NameFinder& finder, const net::Request& /*request*/, net::Responder responder) {
-  finder.list_all([responder = std::move(responder)](const NameFinder::Names& names) mutable {
+  finder.list_all([responder = std::move(responder)](const NameFinder::NamesResult& names) mutable {
     if (!names) return responder.answer(response_of(names.error()));
     responder.answer({.body = wire::to_json(wire::NamesPage{.names = *names})});
   });
@@ -124,7 +124,7 @@ void get_jobs(LeaderForwarder& forwarder, const net::Request& /*request*/,
               net::Responder responder) {
   forwarder.run({"GET", std::string{wire::jobs_path}},
                 [responder = std::move(responder)](Result result) mutable {
-                  if (is_older_goose(result)) result = {200, wire::job_json(wire::JobList{})};
+                  if (is_older_goose(result)) result = {200, wire::to_job_json(wire::JobList{})};
                   responder.answer(response_of(std::move(result)));
                 });
 }
@@ -132,7 +132,7 @@ void get_jobs(LeaderForwarder& forwarder, const net::Request& /*request*/,
 void get_events(EventStream& events, const net::Request& request, net::Responder responder) {
   if (request.method != Method::get) return responder.answer(EventStream::head());
   events.add(requested_name(request), std::move(responder),
-             value_of(request.target, "state").has_value());
+             query_value(request.target, "state").has_value());
 }
 
 /// The response does not reveal whether the proof was valid. A keeper could do nothing about an
@@ -248,16 +248,17 @@ std::optional<net::Response> Api::refusal_of(const net::Request& request, const 
   const Context& context = inputs_.context;
   const std::string_view target = request.target;
   Action action = route.action;
-  if (route.path.ends_with("/status") && (value_of(target, "hold") || value_of(target, "confirm")))
+  if (route.path.ends_with("/status") &&
+      (query_value(target, "hold") || query_value(target, "confirm")))
     action = Action::hold;
   if (request.method == Method::options) action = Action::read;
   if (auto refusal = context.keyring.refusal_of(request, action)) return refusal;
-  const auto node = value_of(target, "node");
+  const auto node = query_value(target, "node");
   if (node && net::Loop::now() >= hosts_until_) {
-    hosts_ = hosts_of(context);
+    hosts_ = own_hosts(context);
     hosts_until_ = net::Loop::now() + hosts_ttl;
   }
-  if (node && !is_this_node(net::decoded(*node), context, inputs_.engine.id(), hosts_)) {
+  if (node && !is_this_node(net::percent_decode(*node), context, inputs_.engine.id(), hosts_)) {
     return net::problem_response(
         421, "wrong_node", "The request is for another node",
         "This node is " + context.address + ", not " + std::string{*node} +

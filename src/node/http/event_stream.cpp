@@ -7,7 +7,7 @@
 
 namespace duckduckgoose::node {
 
-EventStream::EventStream(net::Loop& loop, const History& history, Find find)
+EventStream::EventStream(net::Loop& loop, const History& history, FindFn find)
     : loop_{loop}, history_{history}, find_{std::move(find)} {}
 
 net::Response EventStream::head() {
@@ -18,8 +18,8 @@ net::Response EventStream::head() {
 void EventStream::Reader::send(std::string_view text) {
   const auto sent = feed.send(text);
   last_sent = net::Loop::now();
-  is_behind = sent == net::Feed::Sent::not_now;
-  is_gone = sent == net::Feed::Sent::never;
+  is_behind = sent == net::ResponseStream::SendResult::would_block;
+  is_gone = sent == net::ResponseStream::SendResult::closed;
 }
 
 void EventStream::add(const std::string& name, net::Responder responder, bool wants_full_state) {
@@ -36,8 +36,9 @@ void EventStream::add(const std::string& name, net::Responder responder, bool wa
                                                   std::to_string(most) + " clients; try again.")));
     }
     send_changes(name, *status);  // brings the existing readers up to the new reader's state
-    readers_.push_back(
-        {.feed = responder.begin(head()), .name = name, .wants_full_state = wants_full_state});
+    readers_.push_back({.feed = responder.begin_stream(head()),
+                        .name = name,
+                        .wants_full_state = wants_full_state});
     readers_.back().send(wire::state_event(*status));
     if (!timer_.was_set()) poll();
   });
@@ -57,7 +58,7 @@ void EventStream::find(const std::string& name) {
 
 void EventStream::send_changes(const std::string& name, const wire::NameStatus& now) {
   const wire::NameStatus before = std::exchange(states_[name], now);
-  const auto history = history_.of(now.cluster_id.value_or(ClusterId{}), 2);
+  const auto history = history_.latest(now.cluster_id.value_or(ClusterId{}), 2);
   const std::string events = wire::events_between(before, now, history);
   if (events.empty()) return;
   for (Reader& it : readers_) {
@@ -73,12 +74,12 @@ void EventStream::poll() {
   for (const std::string& name : names) find(name);
   for (Reader& it : readers_) {
     const Duration silence = net::Loop::now() - it.last_sent;
-    if (it.is_behind || (it.wants_full_state && silence >= full_interval)) {
+    if (it.is_behind || (it.wants_full_state && silence >= full_state_interval)) {
       it.send(wire::state_event(states_.at(it.name)));
     } else if (silence >= keepalive_interval) {
-      it.send(wire::comment_line);
+      it.send(wire::keep_alive_line);
     } else {
-      it.is_gone = it.feed.send({}) == net::Feed::Sent::never;
+      it.is_gone = it.feed.send({}) == net::ResponseStream::SendResult::closed;
     }
   }
   readers_.remove_if([](const Reader& it) { return it.is_gone; });

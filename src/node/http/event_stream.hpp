@@ -25,8 +25,8 @@ class EventStream {
   using OnStatus =
       std::move_only_function<void(const std::expected<wire::NameStatus, Result>& status)>;
   /// Looks up a name's status, or the cluster's if `name` is empty.
-  using Find = std::function<void(const std::string& name, OnStatus on_status)>;
-  EventStream(net::Loop& loop, const History& history, Find find);
+  using FindFn = std::function<void(const std::string& name, OnStatus on_status)>;
+  EventStream(net::Loop& loop, const History& history, FindFn find);
   EventStream(const EventStream&) = delete;
   EventStream& operator=(const EventStream&) = delete;
 
@@ -52,14 +52,14 @@ class EventStream {
   static constexpr Duration poll_interval = std::chrono::milliseconds{200};
   /// After this long, the next poll resends the full state to an `wants_full_state` reader. The
   /// value is 1 s minus half a `poll_interval`, so that the state is sent once a second.
-  static constexpr Duration full_interval = std::chrono::milliseconds{900};
+  static constexpr Duration full_state_interval = std::chrono::milliseconds{900};
   /// How long a stream can be idle before a comment line is sent as a keepalive.
   static constexpr Duration keepalive_interval = std::chrono::seconds{10};
 
  private:
   /// One client with an open stream.
   struct Reader {
-    net::Feed feed;
+    net::ResponseStream feed;
     std::string name;               ///< The name that the reader subscribed to. Empty: the cluster.
     bool wants_full_state = false;  ///< The reader gets full states instead of changes.
     Instant last_sent{};
@@ -74,7 +74,7 @@ class EventStream {
 
   net::Loop& loop_;
   const History& history_;
-  Find find_;
+  FindFn find_;
   std::list<Reader> readers_;
   /// The last published state of each name. Every reader has seen it, unless `is_behind` is set.
   std::map<std::string, wire::NameStatus> states_;

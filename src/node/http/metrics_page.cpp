@@ -106,7 +106,7 @@ void show_history(wire::MetricsWriter& out, const Metrics& metrics, const Config
 
 void show_traffic(wire::MetricsWriter& out, const StatusInputs& inputs) {
   out.histogram("duckduckgoose_record_write_seconds", "Time taken to save this node's state file.",
-                inputs.engine.record_writes());
+                inputs.engine.save_latency());
   const LinkCounts& links = inputs.peers.counts();
   out.counter("duckduckgoose_messages_total", "Number of messages exchanged with other nodes.");
   for (const auto& [type, count] : links.sent) {
@@ -144,7 +144,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   for (const auto& [name, causes] : changes) {
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
   }
-  const RunnerSync::MachineRunners runners = exchange.runners_here();
+  const RunnerSync::MachineRunners runners = exchange.local_runners();
   if (runners.empty()) return;
   using enum names::ServiceState;
   // `value_of` returns the value for one runner, or none if the runner does not report it.
@@ -155,24 +155,25 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
       if (value) out.add(*value, {{"name", name}});
     }
   };
-  const auto is_here = [&](const auto& it) { return turn_here(agent, it.name, now) != nullptr; };
-  each(wire::name_is_goose, is_here);
-  each(wire::name_healthy, [&](const auto& it) { return !exchange.needs_attention(it); });
-  each(wire::name_running, [&](const auto& it) {
+  const auto is_here = [&](const auto& it) { return local_turn(agent, it.name, now) != nullptr; };
+  each(wire::is_goose_metric, is_here);
+  each(wire::healthy_metric, [&](const auto& it) { return !exchange.needs_attention(it); });
+  each(wire::running_metric, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });
-  each(wire::name_spare, [](const auto& it) {
+  each(wire::spare_metric, [](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == waiting};
   });
-  each(wire::name_expects_spare, wire::expects_spare);
+  each(wire::expects_spare_metric, wire::expects_spare);
   each({"duckduckgoose_name_settings",
         "Hash of the service's type (such as UNIT= or CMD=), virtual IPs and takeover delay; it "
         "should be the same on all machines."},
        [](const auto& it) {
-         return it.job.empty() ? std::nullopt
-                               : std::optional{wire::hash_of(wire::shared_fingerprints(it.job))};
+         return it.job.empty()
+                    ? std::nullopt
+                    : std::optional{wire::fingerprint_hash(wire::shared_fingerprints(it.job))};
        });
-  out.gauge(wire::name_state);
+  out.gauge(wire::state_metric);
   for (const auto& [name, runner] : runners) {
     out.add(1, {{"name", name}, {"state", std::string{wire::enum_name(runner.status.state)}}});
   }

@@ -19,9 +19,9 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
 }  // namespace
 
 void NameFinder::list_all(OnNames on_names) {
-  ask_goose([this, on_names = std::move(on_names)](Names names) mutable {
+  query_goose([this, on_names = std::move(on_names)](NamesResult names) mutable {
     if (!names) return on_names(names);
-    for (const auto& [name, runner] : inputs_.name_exchange.runners_here()) {
+    for (const auto& [name, runner] : inputs_.name_exchange.local_runners()) {
       const auto at = std::ranges::lower_bound(*names, name, {}, &wire::ServiceStatus::name);
       if (at != names->end() && at->name == name) continue;
       if (auto here = blocked_service(inputs_, name)) names->insert(at, *std::move(here));
@@ -30,30 +30,30 @@ void NameFinder::list_all(OnNames on_names) {
   });
 }
 
-void NameFinder::ask_goose(OnNames on_names) {
+void NameFinder::query_goose(OnNames on_names) {
   if (!inputs_.engine.leadership().leader) {
     return on_names(std::unexpected{
         unavailable("no_goose", explain_cause(inputs_, net::Loop::now()).message + ".")});
   }
-  if (waiting_.size() >= waiting_max) {
+  if (next_callers_.size() >= waiting_max) {
     return on_names(std::unexpected{
         unavailable("too_many", "Too many concurrent requests about services; try again.")});
   }
-  waiting_.push_back(std::move(on_names));
+  next_callers_.push_back(std::move(on_names));
   query_when_due();
 }
 
 void NameFinder::query_when_due() {
-  if (waiting_.empty() || !asking_.empty() || next_.was_set()) return;
+  if (next_callers_.empty() || !current_callers_.empty() || query_timer_.was_set()) return;
   const Instant now = net::Loop::now();
-  const bool costs_a_message = !inputs_.engine.leadership().mine;
+  const bool costs_a_message = !inputs_.engine.leadership().own_tenure;
   const Instant due = costs_a_message ? std::max(now, asked_at_ + query_interval) : now;
-  next_ = inputs_.context.loop.timer_at(due, [this] { ask(); });
+  query_timer_ = inputs_.context.loop.timer_at(due, [this] { start_query(); });
 }
 
-void NameFinder::ask() {
-  next_.cancel();
-  asking_ = std::exchange(waiting_, {});
+void NameFinder::start_query() {
+  query_timer_.cancel();
+  current_callers_ = std::exchange(next_callers_, {});
   partial_ = {};
   asked_at_ = net::Loop::now();
   read_page();
@@ -66,19 +66,20 @@ void NameFinder::read_page() {
   forwarder_.run({"GET", std::move(target)}, [this](Result result) {
     const bool is_older = is_older_goose(result);
     unsupported_error_ = is_older ? why_no_names(inputs_) : "";
-    if (is_older) return answered(local_services(inputs_, unsupported_error_, net::Loop::now()));
+    if (is_older)
+      return on_goose_response(local_services(inputs_, unsupported_error_, net::Loop::now()));
     auto page = page_in(std::move(result));
-    if (!page) return answered(std::unexpected{std::move(page.error())});
+    if (!page) return on_goose_response(std::unexpected{std::move(page.error())});
     const bool has_more = page->next && page->next > partial_.next;
     std::ranges::move(page->names, std::back_inserter(partial_.names));
     partial_.next = page->next;
     if (has_more) return read_page();
-    answered(std::exchange(partial_.names, {}));
+    on_goose_response(std::exchange(partial_.names, {}));
   });
 }
 
-void NameFinder::answered(const Names& names) {
-  for (OnNames& it : std::exchange(asking_, {})) it(names);
+void NameFinder::on_goose_response(const NamesResult& names) {
+  for (OnNames& it : std::exchange(current_callers_, {})) it(names);
   query_when_due();
 }
 
@@ -86,7 +87,7 @@ void NameFinder::find(const std::string& name, EventStream::OnStatus on_status) 
   if (name.empty()) return on_status(wire::NameStatus{status_of(inputs_, net::Loop::now())});
   if (auto here = local_name_status(inputs_, name, net::Loop::now()))
     return on_status(*std::move(here));
-  ask_goose([this, name, on_status = std::move(on_status)](const Names& names) mutable {
+  query_goose([this, name, on_status = std::move(on_status)](const NamesResult& names) mutable {
     const Instant now = net::Loop::now();
     // This machine might have acquired the name in the meantime.
     if (auto here = local_name_status(inputs_, name, now)) return on_status(*std::move(here));
@@ -135,8 +136,8 @@ void NameFinder::find_conflict(wire::RunnerStatus runner,
                                std::function<void(std::string)> on_found) {
   std::vector<std::string> own = wire::resources_of(runner);
   if (own.empty()) return;
-  ask_goose([name = std::move(runner.name), own = std::move(own),
-             on_found = std::move(on_found)](const Names& names) {
+  query_goose([name = std::move(runner.name), own = std::move(own),
+               on_found = std::move(on_found)](const NamesResult& names) {
     if (!names) return;
     for (const wire::ServiceStatus& other : *names) {
       if (other.name == name || !other.goose) continue;

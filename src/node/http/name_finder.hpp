@@ -18,8 +18,8 @@ class NameFinder {
   NameFinder(const StatusInputs& inputs, LeaderForwarder& forwarder)
       : inputs_{inputs}, forwarder_{forwarder} {}
 
-  using Names = std::expected<std::vector<wire::ServiceStatus>, Result>;
-  using OnNames = std::move_only_function<void(const Names& names)>;
+  using NamesResult = std::expected<std::vector<wire::ServiceStatus>, Result>;
+  using OnNames = std::move_only_function<void(const NamesResult& names)>;
   /// Calls `on_names` with all names, as the goose sees them at some point after this call. The
   /// list also includes names that a local runner is waiting for but cannot get, for example
   /// because this machine is cordoned. The goose might not know about those.
@@ -39,21 +39,21 @@ class NameFinder {
   void find_conflict(wire::RunnerStatus runner, std::function<void(std::string)> on_found);
 
  private:
-  void ask_goose(OnNames on_names);
+  void query_goose(OnNames on_names);
   void query_when_due();
-  void ask();
+  void start_query();
   void read_page();
-  void answered(const Names& names);
+  void on_goose_response(const NamesResult& names);
 
   const StatusInputs& inputs_;
   LeaderForwarder& forwarder_;
-  std::vector<OnNames> asking_;   ///< The callers served by the request in flight.
-  std::vector<OnNames> waiting_;  ///< Later callers, which are waiting for the next request.
-  wire::NamesPage partial_;       ///< The names from the pages received so far.
+  std::vector<OnNames> current_callers_;  ///< The callers served by the request in flight.
+  std::vector<OnNames> next_callers_;  ///< Later callers, which are waiting for the next request.
+  wire::NamesPage partial_;            ///< The names from the pages received so far.
   /// The error text if the goose runs an old version that does not support names. Otherwise empty.
   std::string unsupported_error_;
-  Instant asked_at_;  ///< When the last request to the goose started.
-  net::Timer next_;   ///< Starts the next request to the goose.
+  Instant asked_at_;        ///< When the last request to the goose started.
+  net::Timer query_timer_;  ///< Starts the next request to the goose.
 
   /// The minimum interval between a duck's requests to the goose. Any client can look up a name,
   /// and each request makes the goose list all names, so waiting callers share a single request.

@@ -94,7 +94,7 @@ Services:
 
 }  // namespace
 
-net::Response page_for(const wire::Status& status) {
+net::Response page_response(const wire::Status& status) {
   return {.body = std::string{page_text()},
           .content_type = "text/html; charset=utf-8",
           .headers = {{"Content-Security-Policy", policy_for(status)},
@@ -102,7 +102,7 @@ net::Response page_for(const wire::Status& status) {
                       {"Referrer-Policy", "no-referrer"}}};
 }
 
-std::string list_of_paths(bool has_names) {
+std::string endpoint_list(bool has_names) {
   return std::string{paths}.append(has_names ? paths_of_names : "");
 }
 

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 /// Parses the `hold` query parameter of a GET, in milliseconds. None: it is absent, or the method
 /// is HEAD or OPTIONS. Those methods must have no side effects, and are allowed without the secret.
 std::expected<std::optional<std::uint64_t>, Result> hold_in(const net::Request& request) {
-  const auto hold = net::value_of(request.target, "hold");
+  const auto hold = net::query_value(request.target, "hold");
   if (!hold || request.method != net::Method::get) return std::nullopt;
   std::uint64_t wanted_ms = 0;
   const auto [end, error] = std::from_chars(hold->begin(), hold->end(), wanted_ms);
@@ -33,7 +33,7 @@ std::optional<std::uint64_t> hold_to_report(wire::Mode mode, std::optional<std::
 std::optional<std::string> why_no_confirm(const net::Request& request, std::string_view value) {
   if (!requested_name(request).empty())
     return "Services do not support the confirm parameter; use hold instead.";
-  if (net::value_of(request.target, "hold")) return "Use either confirm or hold, not both.";
+  if (net::query_value(request.target, "hold")) return "Use either confirm or hold, not both.";
   if (value == "quorum") return std::nullopt;
   return "Invalid confirm \"" + std::string{value} + "\": expected quorum.";
 }
@@ -53,10 +53,10 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   const auto slowness_in = [&config](const wire::Histogram& all) {
     const auto& bounds = wire::Histogram::bounds;
     const auto limit = std::ranges::lower_bound(bounds, config.promise / 10) - bounds.begin();
-    return wire::SlowCount{.all = all.counts().front() + count_above(all, 0),
-                           .slow = count_above(all, static_cast<std::size_t>(limit))};
+    return wire::SlowEventCounts{.all = all.counts().front() + count_above(all, 0),
+                                 .slow = count_above(all, static_cast<std::size_t>(limit))};
   };
-  wire::Diagnostics figures{.saves = slowness_in(inputs.engine.record_writes()),
+  wire::Diagnostics figures{.saves = slowness_in(inputs.engine.save_latency()),
                             .timers = slowness_in(inputs.context.loop.delays()),
                             .delays = true};
   for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
@@ -65,7 +65,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   inputs.name_exchange.units().refresh();
   figures.foreign_names = inputs.name_exchange.units().foreign();
   figures.disk_full = os::is_disk_full(inputs.context.directory.path());
-  for (const auto& [name, runner] : inputs.name_exchange.runners_here()) {
+  for (const auto& [name, runner] : inputs.name_exchange.local_runners()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
     // Older versions of `status --all` read only `ill_names`.
     if (inputs.name_exchange.needs_attention(runner.status)) figures.ill_names.push_back(name);
@@ -73,9 +73,9 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   const auto old_kernel = os::old_kernel_warning();
   for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
-    if (entry.runners.empty() || inputs.name_exchange.is_job_here(name)) continue;
+    if (entry.runners.empty() || inputs.name_exchange.is_local_job(name)) continue;
     figures.names.push_back(name);
-    const names::Report report = inputs.name_exchange.report_on(name);
+    const names::Report report = inputs.name_exchange.report_for(name);
     for (const std::string& it : report.notes) {
       if (it != old_kernel) figures.notes.push_back({name, it});  // once per machine is enough
     }
@@ -101,7 +101,7 @@ std::string requested_name(const net::Request& request) {
 
 void StatusEndpoints::status(const net::Request& request, net::Responder responder) {
   const std::string name = requested_name(request);
-  const auto confirm = net::value_of(request.target, "confirm");
+  const auto confirm = net::query_value(request.target, "confirm");
   if (confirm && request.method != net::Method::options) {
     if (auto why = why_no_confirm(request, *confirm))
       return responder.answer(response_of(bad_request(*why)));
@@ -114,9 +114,9 @@ void StatusEndpoints::status(const net::Request& request, net::Responder respond
   if (!wanted) return responder.answer(response_of(wanted.error()));
   const auto held_for_ms = *wanted ? std::optional{grant_hold(name, **wanted)} : std::nullopt;
   if (!name.empty()) return status_of_name(name, held_for_ms, std::move(responder));
-  const bool with_figures = net::value_of(request.target, "figures").has_value();
-  responder.answer(held_for_ms || with_figures ? uncached_status(held_for_ms, with_figures)
-                                               : cached_status());
+  const bool with_diagnostics = net::query_value(request.target, "figures").has_value();
+  responder.answer(held_for_ms || with_diagnostics ? uncached_status(held_for_ms, with_diagnostics)
+                                                   : cached_status());
 }
 
 void StatusEndpoints::hold(const net::Request& request, net::Responder responder) {
@@ -131,7 +131,7 @@ void StatusEndpoints::hold(const net::Request& request, net::Responder responder
 void StatusEndpoints::status_of_name(const std::string& name,
                                      std::optional<std::uint64_t> held_for_ms,
                                      net::Responder responder) {
-  respond_about(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
+  respond_for_name(name, std::move(responder), [this, held_for_ms](wire::NameStatus status) {
     status.held_for_ms = hold_to_report(status.mode, held_for_ms);
     return status.mode == wire::Mode::goose ? holder_response(status)
                                             : net::Response{.body = wire::to_json(status)};
@@ -139,8 +139,8 @@ void StatusEndpoints::status_of_name(const std::string& name,
 }
 
 /// Responds as soon as the name's status is known, or the cluster's if `name` is empty.
-void StatusEndpoints::respond_about(const std::string& name, net::Responder responder,
-                                    MakeResponse make) {
+void StatusEndpoints::respond_for_name(const std::string& name, net::Responder responder,
+                                       MakeResponse make) {
   finder_.find(
       name, [responder = std::move(responder), make = std::move(make)](const auto& status) mutable {
         responder.answer(status ? make(*status) : response_of(status.error()));
@@ -152,7 +152,7 @@ void StatusEndpoints::respond_about(const std::string& name, net::Responder resp
 net::Response StatusEndpoints::holder_response(const wire::NameStatus& status) const {
   net::Response answer{.body = wire::to_json(status)};
   const Instant now = net::Loop::now();
-  const auto* const turn = turn_here(inputs_.name_exchange.agent(), status.name, now);
+  const auto* const turn = local_turn(inputs_.name_exchange.agent(), status.name, now);
   answer.valid_until = turn == nullptr ? now : turn->until;
   answer.refresh = [name = status.name] {
     return response_of(
@@ -178,16 +178,16 @@ std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t
 
 /// A status that includes a hold or figures, which the cached status lacks.
 net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held_for_ms,
-                                               bool with_figures) {
+                                               bool with_diagnostics) {
   const Instant now = net::Loop::now();  // read once, or the claim could expire between its uses
   wire::Status status = status_of(inputs_, now);
   status.held_for_ms = hold_to_report(status.mode, held_for_ms);
-  if (with_figures && status.promise_ms) status.figures = figures_of(inputs_);
+  if (with_diagnostics && status.promise_ms) status.figures = figures_of(inputs_);
   net::Response answer{.body = wire::to_json(status)};
   answer.valid_until = claim_deadline(engine_, now);
   if (held_for_ms) held_for_ms = 0;  // a refreshed response guarantees no hold
   if (answer.valid_until)
-    answer.refresh = [=, this] { return uncached_status(held_for_ms, with_figures); };
+    answer.refresh = [=, this] { return uncached_status(held_for_ms, with_diagnostics); };
   return answer;
 }
 
@@ -222,7 +222,7 @@ net::Response StatusEndpoints::not_goose_response(const wire::NameStatus& status
   const auto& address = status.goose->address;
   if (redirect && address) {
     // Omit the scheme so that a client that used TLS stays on TLS (RFC 3986 4.2).
-    const std::string location = "//" + *address + wire::target_of(status.name, "/goose");
+    const std::string location = "//" + *address + wire::service_path(status.name, "/goose");
     return {.status = 307, .headers = {{"Location", location}}};
   }
   const std::string where =
@@ -233,10 +233,10 @@ net::Response StatusEndpoints::not_goose_response(const wire::NameStatus& status
 }
 
 void StatusEndpoints::goose(const net::Request& request, net::Responder responder) {
-  const bool redirect = net::value_of(request.target, "redirect").has_value();
+  const bool redirect = net::query_value(request.target, "redirect").has_value();
   const std::string name = requested_name(request);
   if (name.empty()) return responder.answer(goose_response(redirect));
-  respond_about(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
+  respond_for_name(name, std::move(responder), [this, redirect](const wire::NameStatus& status) {
     return status.mode == wire::Mode::goose ? holder_response(status)
                                             : not_goose_response(status, redirect);
   });
@@ -249,7 +249,7 @@ void StatusEndpoints::running(const net::Request& request, net::Responder respon
         net::problem_response(404, "not_found", "No such path",
                               "There is no endpoint /running; use /names/NAME/running."));
   }
-  respond_about(name, std::move(responder), [this](const wire::NameStatus& status) {
+  respond_for_name(name, std::move(responder), [this](const wire::NameStatus& status) {
     if (status.mode != wire::Mode::goose) return not_goose_response(status, false);
     if (status.state == names::ServiceState::running) return holder_response(status);
     return response_of(
@@ -260,18 +260,19 @@ void StatusEndpoints::running(const net::Request& request, net::Responder respon
 }
 
 void StatusEndpoints::duck(const net::Request& request, net::Responder responder) {
-  respond_about(requested_name(request), std::move(responder), [](const wire::NameStatus& status) {
-    if (status.mode == wire::Mode::goose) {
-      return response_of(unavailable("not_duck", status.name.empty()
-                                                     ? "This node is the goose."
-                                                     : status.name + " is on this machine."));
-    }
-    if (status.role == wire::NodeRole::removed) {
-      return response_of(unavailable("removed", status.cause + "."));
-    }
-    return status.goose ? net::Response{.body = wire::to_json(status)}
-                        : response_of(on_no_machine(status));
-  });
+  respond_for_name(
+      requested_name(request), std::move(responder), [](const wire::NameStatus& status) {
+        if (status.mode == wire::Mode::goose) {
+          return response_of(unavailable("not_duck", status.name.empty()
+                                                         ? "This node is the goose."
+                                                         : status.name + " is on this machine."));
+        }
+        if (status.role == wire::NodeRole::removed) {
+          return response_of(unavailable("removed", status.cause + "."));
+        }
+        return status.goose ? net::Response{.body = wire::to_json(status)}
+                            : response_of(on_no_machine(status));
+      });
 }
 
 /// Builds the response once the goose has replied to a confirmation request. A duck returns its own

@@ -34,21 +34,21 @@ class StatusEndpoints {
   static constexpr Duration status_ttl = std::chrono::milliseconds{1};
 
   /// The last body of GET /status.
-  struct Cached {
+  struct CachedBody {
     std::string body;
     Instant until{};                   ///< When the body expires.
     std::optional<Instant> lease_end;  ///< Set if the body says that this node is the goose.
   };
 
   using MakeResponse = std::move_only_function<net::Response(const wire::NameStatus& status)>;
-  void respond_about(const std::string& name, net::Responder responder, MakeResponse make);
+  void respond_for_name(const std::string& name, net::Responder responder, MakeResponse make);
   void status_of_name(const std::string& name, std::optional<std::uint64_t> held_for_ms,
                       net::Responder responder);
   [[nodiscard]] net::Response holder_response(const wire::NameStatus& status) const;
   [[nodiscard]] std::uint64_t grant_hold(const std::string& name, std::uint64_t wanted_ms);
   [[nodiscard]] net::Response cached_status();
   [[nodiscard]] net::Response uncached_status(std::optional<std::uint64_t> held_for_ms,
-                                              bool with_figures = false);
+                                              bool with_diagnostics = false);
   [[nodiscard]] net::Response confirmed_status(const Result& result) const;
   [[nodiscard]] net::Response goose_response(bool redirect);
   [[nodiscard]] net::Response not_goose_response(const wire::NameStatus& status,
@@ -58,7 +58,7 @@ class StatusEndpoints {
   Engine& engine_;  ///< Grants holds.
   LeaderForwarder& forwarder_;
   NameFinder& finder_;
-  Cached cached_;
+  CachedBody cached_;
 };
 
 /// The name that the request refers to. Empty: it refers to the cluster's goose.

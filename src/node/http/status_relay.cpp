@@ -57,28 +57,29 @@ void StatusRelay::forward(const net::Request& request, net::Responder responder)
 void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply) {
   auto entry = pending_.extract(number);
   peers_.cancel_call(entry.mapped().call);
-  Result result =
-      reply ? received(*std::move(reply)) : unavailable("unreachable", "The node did not respond.");
+  Result result = reply ? result_from(*std::move(reply))
+                        : unavailable("unreachable", "The node did not respond.");
   if (is_not_goose(result) || is_unknown_request(result)) {
     result = unavailable("older_node", "The node runs an older version; query it directly.");
   }
   entry.mapped().responder.answer(response_of(std::move(result)));
 }
 
-void StatusRelay::answer(const wire::Call& call, OnResult on_result) {
+void StatusRelay::serve(const wire::Call& call, OnResult on_result) {
   if (call.target == local_status) return on_result(within_body_limit(status_.diagnostic_status()));
   if (call.target == local_history) {
     wire::History history =
-        inputs_.context.history.of(inputs_.engine.record().cluster.id, History::tenures_max);
+        inputs_.context.history.latest(inputs_.engine.record().cluster.id, History::tenures_max);
     history.now = wall_now();
     // The client might not be permitted to see the reasons that operators gave.
     for (wire::PastTenure& it : history.tenures) it.because.reset();
     return on_result(within_body_limit(wire::to_json(history)));
   }
-  finder_.list_all([on_result = std::move(on_result)](const NameFinder::Names& names) mutable {
-    on_result(names ? within_body_limit(wire::to_json(wire::NamesPage{.names = *names}))
-                    : names.error());
-  });
+  finder_.list_all(
+      [on_result = std::move(on_result)](const NameFinder::NamesResult& names) mutable {
+        on_result(names ? within_body_limit(wire::to_json(wire::NamesPage{.names = *names}))
+                        : names.error());
+      });
 }
 
 }  // namespace duckduckgoose::node

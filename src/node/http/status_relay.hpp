@@ -23,7 +23,7 @@ class StatusRelay {
   /// True if `call` is a request that another node has forwarded with forward().
   [[nodiscard]] static bool is_relayed(const wire::Call& call);
   /// Responds to a call for which is_relayed() is true.
-  void answer(const wire::Call& call, OnResult on_result);
+  void serve(const wire::Call& call, OnResult on_result);
 
   static constexpr std::string_view path = "/peers/";
 

@@ -27,7 +27,7 @@ wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobL
                          .attempts = job.attempts,
                          .exit_code = job.exit_code,
                          .last_success = job.succeeded.transform(wall_time)};
-  if (job.skipped > job.invoked + jobs::window_of(job.period))
+  if (job.skipped > job.invoked + jobs::join_window(job.period))
     status.skipped = wall_time(*job.skipped);
   if (job.exit_code) status.lasted_ms = ms_of(job.lasted);
   if (job.attempts == 0) return status;
@@ -67,7 +67,7 @@ void JobCoordinator::decide(std::optional<jobs::JobRequest> request, OnResponse 
 }
 
 /// A node that has just connected might have been upgraded, or might have missed a write.
-void JobCoordinator::cluster_changed(NodeId linked) {
+void JobCoordinator::on_cluster_change(NodeId linked) {
   if (!voters_.empty()) resume_at(net::Loop::now());
   voters_.erase(linked);
 }
@@ -91,20 +91,21 @@ void JobCoordinator::resume() {
     voters_.clear();
     table_ = {};
     updated_at_ = now;
-    lead_.reset();
+    clock_lead_.reset();
     is_loaded_ = false;
   }
   if (leads && !pending_.empty() && !is_loaded_ && has_quorum(&Voter::has_sent_table)) {
     is_loaded_ = true;
-    table_.limit_lead(lead_.value_or(Duration{0}));
+    table_.limit_clock_lead(clock_lead_.value_or(Duration{0}));
   }
   std::list<Pending> done;
   for (auto next = pending_.begin(); next != pending_.end();) {
     const auto it = next++;
     if (!leads || is_new_term) it->response.reset();
     if (leads && !it->response) apply(*it);
-    const bool is_saved =
-        it->response && has_quorum([&](const Voter& voter) { return voter.saved >= it->needs; });
+    const bool is_saved = it->response && has_quorum([&](const Voter& voter) {
+                            return voter.saved_stamp >= it->needed_stamp;
+                          });
     if (leads && !is_saved && now < it->until) continue;
     if (leads && !is_saved) it->response = {.why = "a quorum has not saved the job's record"};
     done.splice(done.end(), pending_, it);
@@ -141,26 +142,29 @@ void JobCoordinator::apply(Pending& pending) {
   // The table that was read might be on only one voter, so it has to be written back as well.
   if (table_.jobs != before || table_.stamp.term != term_)
     table_.stamp = {.term = term_, .version = table_.stamp.version + 1};
-  pending.needs = table_.stamp;
+  pending.needed_stamp = table_.stamp;
 }
 
 /// Reads the voter's table, or brings it up to date.
 void JobCoordinator::call(NodeId id) {
   Voter& voter = voters_[id];
-  const bool is_done = is_loaded_ ? voter.saved >= table_.stamp : voter.has_sent_table;
+  const bool is_done = is_loaded_ ? voter.saved_stamp >= table_.stamp : voter.has_sent_table;
   if (is_done || voter.call || voter.is_too_old) return;
   wire::JobTableCall body{.term = term_};
   if (is_loaded_) body.table = table();
   const auto written = body.table.transform([](const auto& it) { return it.stamp; });
-  voter.call = ++calls_;
-  auto reply_to = [this, id, written, number = calls_](const std::optional<wire::Reply>& reply) {
+  voter.call = ++last_call_;
+  auto reply_to = [this, id, written,
+                   number = last_call_](const std::optional<wire::Reply>& reply) {
     const auto found = voters_.find(id);
     if (found == voters_.end() || found->second.call != number) return;
     found->second.call.reset();
-    if (reply && reply->status != JobReplica::wrong_term) on_reply(found->second, written, *reply);
+    if (reply && reply->status != JobReplica::wrong_term_status)
+      on_reply(found->second, written, *reply);
   };
   if (id == engine_.id()) return replica_.serve(std::move(body), reply_to);
-  if (!peers_.call(id, "POST", std::string{wire::job_table_target}, wire::job_json(body), reply_to))
+  if (!peers_.call(id, "POST", std::string{wire::job_table_target}, wire::to_job_json(body),
+                   reply_to))
     voter.call.reset();
 }
 
@@ -172,15 +176,16 @@ void JobCoordinator::on_reply(Voter& voter, const std::optional<ConfigVersion>& 
   resume_at(now);
   voter.is_too_old = reply.status != 200;
   if (voter.is_too_old) return;
-  if (written) voter.saved = *written;
+  if (written) voter.saved_stamp = *written;
   if (written || is_loaded_) return;
   auto theirs = wire::parse_job_json<jobs::JobTable>(reply.body).value_or(jobs::JobTable{});
   voter.has_sent_table = true;
   if (theirs.stamp == ConfigVersion{}) return;
   table_.advance(now - std::exchange(updated_at_, now));
-  const Duration slowest = lead_ ? std::min(table_.clock - *lead_, theirs.clock) : theirs.clock;
+  const Duration slowest =
+      clock_lead_ ? std::min(table_.clock - *clock_lead_, theirs.clock) : theirs.clock;
   table_.clock = theirs.clock = std::max(table_.clock, theirs.clock);
-  lead_ = table_.clock - slowest;
+  clock_lead_ = table_.clock - slowest;
   if (theirs.stamp > table_.stamp) table_ = std::move(theirs);
 }
 

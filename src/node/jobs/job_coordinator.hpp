@@ -22,7 +22,7 @@ class JobCoordinator {
   /// the verdict `waiting`.
   void decide(std::optional<jobs::JobRequest> request, OnResponse on_response);
   /// Must be called when the goose or the voters have changed, or when node `linked` has connected.
-  void cluster_changed(NodeId linked = {});
+  void on_cluster_change(NodeId linked = {});
 
   /// The latest runs. They come from this node's own copy unless it has read them from a quorum.
   [[nodiscard]] wire::JobList list();
@@ -37,14 +37,14 @@ class JobCoordinator {
     std::optional<std::uint64_t> call{};  ///< The number of the call in progress.
     bool has_sent_table = false;
     bool is_too_old = false;
-    ConfigVersion saved{};  ///< The stamp of the last table that the voter has saved.
+    ConfigVersion saved_stamp{};  ///< The stamp of the last table that the voter has saved.
   };
   struct Pending {
     std::optional<jobs::JobRequest> request;
     OnResponse on_response;
     Instant until;
     std::optional<jobs::JobResponse> response{};
-    ConfigVersion needs{};  ///< The table that a quorum must save before `response` is sent.
+    ConfigVersion needed_stamp{};  ///< The table that a quorum must save before `response` is sent.
   };
 
   [[nodiscard]] const jobs::JobTable& table();
@@ -67,9 +67,9 @@ class JobCoordinator {
   jobs::JobTable table_;
   Instant updated_at_;  ///< When the table's clock was last advanced.
   /// How far that clock is ahead of the slowest voter's. None: no voter has sent records yet.
-  std::optional<Duration> lead_;
+  std::optional<Duration> clock_lead_;
   bool is_loaded_ = false;
-  std::uint64_t calls_ = 0;
+  std::uint64_t last_call_ = 0;
   std::list<Pending> pending_;
   net::Timer timer_;
 };

@@ -25,7 +25,7 @@ Duration age_of(const wire::SavedJobs& file) {
 JobReplica::JobReplica(const Context& context, const Engine& engine)
     : context_{context},
       engine_{engine},
-      file_{context.directory.path(), datadir::jobs_name, BackgroundFile::Rename::synced},
+      file_{context.directory.path(), datadir::jobs_name, BackgroundFile::Durability::synced},
       updated_at_{net::Loop::now()} {
   const auto text = file_.read();
   if (text && !*text) return;
@@ -57,18 +57,18 @@ const jobs::JobTable& JobReplica::table() {
 /// therefore cannot change it.
 void JobReplica::serve(wire::JobTableCall call, OnReply on_reply) {
   advance();
-  if (call.term != engine_.record().term) return on_reply({.status = wrong_term});
-  if (!call.table) return on_reply({.status = 200, .body = wire::job_json(saved_.table)});
+  if (call.term != engine_.record().term) return on_reply({.status = wrong_term_status});
+  if (!call.table) return on_reply({.status = 200, .body = wire::to_job_json(saved_.table)});
   if (call.table->stamp >= saved_.table.stamp) saved_.table = *std::move(call.table);
   save();
-  if (waiting_.size() >= waiting_max) return on_reply({.status = 200});
-  waiting_.push_back(std::move(on_reply));
+  if (pending_replies_.size() >= waiting_max) return on_reply({.status = 200});
+  pending_replies_.push_back(std::move(on_reply));
   await_disk();
 }
 
 void JobReplica::save() {
   saved_.saved = wall_now();
-  file_.write(wire::job_json(saved_));
+  file_.write(wire::to_job_json(saved_));
 }
 
 /// A failed write is acknowledged too: a full disk must not keep a cleanup job from running.
@@ -84,10 +84,10 @@ void JobReplica::await_disk() {
                             write_error.message() +
                             "; a run might be repeated if this node restarts");
   }
-  for (OnReply& it : std::exchange(waiting_, {})) it({.status = 200});
+  for (OnReply& it : std::exchange(pending_replies_, {})) it({.status = 200});
 }
 
-void JobReplica::add_previous(jobs::JobRequest& request) {
+void JobReplica::add_previous_run(jobs::JobRequest& request) {
   advance();
   const auto last = std::ranges::find(saved_.joined, request.name, &wire::JoinedRun::name);
   if (last == saved_.joined.end() || last->invocation == request.invocation) return;

@@ -20,10 +20,10 @@ class JobReplica {
   /// Handles the goose's call (rule J6). `on_reply` might be called immediately.
   void serve(wire::JobTableCall call, OnReply on_reply);
   /// The status of the reply if the caller is not the goose of this node's term.
-  static constexpr unsigned wrong_term = 409;
+  static constexpr unsigned wrong_term_status = 409;
 
   /// Tells the goose about this machine's previous invocation of the job (rule J2).
-  void add_previous(jobs::JobRequest& request);
+  void add_previous_run(jobs::JobRequest& request);
   void record_joined(const jobs::JobRequest& request, const jobs::JobResponse& response);
   /// Remembers whether the attempt that this request reports has failed (rule J10).
   void record_result(const jobs::JobRequest& request);
@@ -38,8 +38,8 @@ class JobReplica {
   const Engine& engine_;
   BackgroundFile file_;
   wire::SavedJobs saved_;
-  Instant updated_at_;            ///< When the table's clock was last advanced.
-  std::vector<OnReply> waiting_;  ///< The writes that have not reached the disk yet.
+  Instant updated_at_;                    ///< When the table's clock was last advanced.
+  std::vector<OnReply> pending_replies_;  ///< The writes that have not reached the disk yet.
   net::Timer timer_;
 };
 

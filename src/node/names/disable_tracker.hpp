@@ -12,7 +12,7 @@ namespace duckduckgoose::node {
 class DisableTracker {
  public:
   /// Returns the services that have been disabled or enabled since the previous call.
-  [[nodiscard]] std::vector<std::string> follow(const Configuration& config);
+  [[nodiscard]] std::vector<std::string> update(const Configuration& config);
 
   /// Records an `enable`, even if the service was already enabled.
   void record_enabled(const std::string& name, ConfigVersion stamp);
@@ -26,7 +26,7 @@ class DisableTracker {
   ConfigVersion stamp_;
   std::vector<std::string> disabled_;  ///< Sorted, as in configuration `stamp_`.
   /// The first configuration in which each service was no longer disabled.
-  std::map<std::string, ConfigVersion> enabled_in_;
+  std::map<std::string, ConfigVersion> enabled_stamps_;
 };
 
 }  // namespace duckduckgoose::node

@@ -50,15 +50,15 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
       runners_{context,
                engine.id(),
                {.on_attach = std::bind_front(&NameExchange::attach, this),
-                .on_request = std::bind_front(&NameExchange::answer, this),
+                .on_request = std::bind_front(&NameExchange::on_request, this),
                 .on_leave =
                     [this](names::RunnerId who) {
                       agent_.detach(net::Loop::now(), who);
-                      sync_.changed();
+                      sync_.on_change();
                       units_.poll_soon();
                       update_soon();
                     },
-                .on_report = [this] { sync_.changed(); },
+                .on_report = [this] { sync_.on_change(); },
                 .on_active = std::bind_front(&NameExchange::check_for_conflict, this),
                 .on_job =
                     [this](names::RunnerId who, const jobs::JobRequest& request) {
@@ -67,10 +67,10 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
                     },
                 .on_job_exit = listener_.on_job_exit,
                 .on_hold = std::bind_front(&NameExchange::hold_for_job, this)}},
-      sync_{context, engine, peers, [this] { return runners_here(); }},
+      sync_{context, engine, peers, [this] { return local_runners(); }},
       units_{context,
              {.is_attached = std::bind_front(&NameExchange::is_attached, this),
-              .on_change = [this] { sync_.changed(); }}},
+              .on_change = [this] { sync_.on_change(); }}},
       name_log_{context.log} {
   runners_.set_cluster(engine.record().cluster.name);
   grant_history_.on_vote(
@@ -79,8 +79,8 @@ NameExchange::NameExchange(const Context& context, Engine& engine, Peers& peers,
 
 std::optional<std::string> NameExchange::attach(names::RunnerId who,
                                                 const names::RunnerHello& hello) {
-  is_busy_ = true;
-  sync_.changed();
+  serves_runners_ = true;
+  sync_.on_change();
   if (hello.job && !is_attached(hello.name)) jobs_.insert(hello.name);
   if (!hello.job) jobs_.erase(hello.name);
   if (agent_.attach(net::Loop::now(), who, hello.name, hello.priority, hello.delay,
@@ -91,14 +91,14 @@ std::optional<std::string> NameExchange::attach(names::RunnerId who,
 
 /// The authoritative response is sent immediately. The name's location follows separately, because
 /// this node might have to ask the goose for it.
-void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& request) {
+void NameExchange::on_request(names::RunnerId runner, const names::RunnerRequest& request) {
   const std::string name = runners_.name_of(runner);
   names::RunnerResponse first = agent_.on_request(net::Loop::now(), runner, request);
   first.disabled = is_disabled(name);
-  if (is_job_here(name)) first.end = false;  // A cordon waits for a job instead of moving it.
-  runners_.answer(runner, first);
+  if (is_local_job(name)) first.end = false;  // A cordon waits for a job instead of moving it.
+  runners_.respond(runner, first);
   update_soon();
-  if (request.is != names::ClaimState::waits || is_job_here(name)) return;
+  if (request.is != names::ClaimState::waits || is_local_job(name)) return;
   listener_.find(name, [this, runner, name,
                         number = request.number](names::RunnerResponse response) {
     const auto entry = agent_.entries().find(name);
@@ -115,7 +115,7 @@ void NameExchange::answer(names::RunnerId runner, const names::RunnerRequest& re
 /// A runner cannot see other machines, so this node tells it if its unit or virtual IP is already
 /// in use.
 void NameExchange::check_for_conflict(names::RunnerId runner) {
-  auto status = runner_here(runners_.name_of(runner));
+  auto status = local_runner(runners_.name_of(runner));
   if (!status) return;
   listener_.find_conflict(std::move(status->status), [this, runner](std::string conflict) {
     runners_.send(runner, names::RunnerResponse{.conflict = std::move(conflict)});
@@ -134,14 +134,14 @@ bool NameExchange::is_attached(const std::string& name) const {
   return entry != agent_.entries().end() && !entry->second.runners.empty();
 }
 
-names::Report NameExchange::report_on(const std::string& name) const {
+names::Report NameExchange::report_for(const std::string& name) const {
   if (!is_attached(name)) return {};
   return runners_.report_of(agent_.entries().at(name).runners.front().id);
 }
 
-std::optional<TimedStatus> NameExchange::runner_here(const std::string& name) const {
+std::optional<TimedStatus> NameExchange::local_runner(const std::string& name) const {
   using enum names::ServiceState;
-  if (!is_attached(name) || is_job_here(name)) {
+  if (!is_attached(name) || is_local_job(name)) {
     const auto unit = units_.missing().find(name);
     if (unit == units_.missing().end()) return std::nullopt;
     return TimedStatus{{.name = name,
@@ -171,11 +171,11 @@ std::optional<TimedStatus> NameExchange::runner_here(const std::string& name) co
   return runner;
 }
 
-RunnerSync::MachineRunners NameExchange::runners_here() const {
+RunnerSync::MachineRunners NameExchange::local_runners() const {
   RunnerSync::MachineRunners all;
   const auto add = [&](const auto& by_name) {
     for (const auto& [name, ignored] : by_name) {
-      if (auto runner = runner_here(name)) all[name] = *std::move(runner);
+      if (auto runner = local_runner(name)) all[name] = *std::move(runner);
     }
   };
   add(agent_.entries());
@@ -199,11 +199,11 @@ std::optional<names::NameAllocator::MoveResult> NameExchange::move(
 }
 
 bool NameExchange::has_stopped(const std::string& name, Instant now) const {
-  if (!allocator_ || failed_stop_of(name)) return false;
+  if (!allocator_ || find_failed_stop(name)) return false;
   return allocator_->has_stopped(now, names::authority_of(engine_.raft()), name);
 }
 
-std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) const {
+std::optional<NodeId> NameExchange::find_failed_stop(const std::string& name) const {
   const auto service = sync_.services().find(name);
   if (service == sync_.services().end()) return std::nullopt;
   for (const auto& [id, runner] : service->second) {
@@ -214,7 +214,7 @@ std::optional<NodeId> NameExchange::failed_stop_of(const std::string& name) cons
 
 bool NameExchange::needs_attention(const wire::RunnerStatus& runner) const {
   if (is_disabled(runner.name)) return runner.stop_failed;
-  return runner.state == names::ServiceState::failed || !report_on(runner.name).trouble.empty();
+  return runner.state == names::ServiceState::failed || !report_for(runner.name).trouble.empty();
 }
 
 std::optional<Duration> NameExchange::next_promise(Duration wanted) {
@@ -223,17 +223,17 @@ std::optional<Duration> NameExchange::next_promise(Duration wanted) {
   return allocator_->next_promise(net::Loop::now(), wanted);
 }
 
-void NameExchange::joined() {
+void NameExchange::on_joined() {
   const Record& record = engine_.record();
   agent_.join(record.cluster.id);
   runners_.set_cluster(record.cluster.name);
 }
 
-void NameExchange::goose_changed(const Leadership& leadership) {
-  sync_.goose_changed();
-  if (!leadership.mine) return allocator_.reset();
-  if (allocator_ && tenure_ == leadership.mine) return;
-  tenure_ = leadership.mine;
+void NameExchange::on_goose_change(const Leadership& leadership) {
+  sync_.on_goose_change();
+  if (!leadership.own_tenure) return allocator_.reset();
+  if (allocator_ && tenure_ == leadership.own_tenure) return;
+  tenure_ = leadership.own_tenure;
   changes_seen_ = 0;
   const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
   const Instant now = net::Loop::now();
@@ -256,24 +256,24 @@ NameExchange::NodeState NameExchange::node_state() const {
 }
 
 /// The core takes many steps per second, and most of them change nothing here.
-void NameExchange::stepped() {
+void NameExchange::on_step() {
   if (const Leader* const leader = engine_.raft().leader(); leader != nullptr && allocator_) {
     const Instant now = net::Loop::now();
     grant_history_.on_leading(now, engine_.config().promise, leader->tenure.term,
                               allocator_->is_cautious(now), *engine_.raft().lease_end());
   }
-  for (const std::string& name : disables_.follow(engine_.config())) {
+  for (const std::string& name : disables_.update(engine_.config())) {
     if (is_attached(name))
       runners_.send(agent_.entries().at(name).runners.front().id, names::RunnerWakeup{});
   }
-  if (is_active() && node_state() != seen_) update();
+  if (is_active() && node_state() != last_state_) update();
 }
 
 /// Batches all runner messages from one loop iteration into a single frame to the goose.
 void NameExchange::update_soon() {
-  if (soon_.was_set()) return;
-  soon_ = context_.loop.timer_at(net::Loop::now(), [this] {
-    soon_.cancel();
+  if (update_timer_.was_set()) return;
+  update_timer_ = context_.loop.timer_at(net::Loop::now(), [this] {
+    update_timer_.cancel();
     update();
   });
 }
@@ -283,9 +283,9 @@ void NameExchange::update_soon() {
 void NameExchange::update() {
   if (!is_active() || engine_.has_failed()) return;
   constexpr int rounds_max = 8;
-  const bool was_cordoned = std::exchange(seen_, node_state()).is_cordoned;
-  if (was_cordoned != seen_.is_cordoned && !agent_.entries().empty()) sync_.changed();
-  agent_.cordon(seen_.is_cordoned);
+  const bool was_cordoned = std::exchange(last_state_, node_state()).is_cordoned;
+  if (was_cordoned != last_state_.is_cordoned && !agent_.entries().empty()) sync_.on_change();
+  agent_.cordon(last_state_.is_cordoned);
   std::optional<Instant> wake_at;
   bool is_done = false;
   for (int round = 0; round < rounds_max && !is_done; ++round) {
@@ -296,8 +296,8 @@ void NameExchange::update() {
   }
   std::erase_if(jobs_, [this](const std::string& it) { return !agent_.entries().contains(it); });
   name_log_.update(agent_, jobs_, engine_.config().promise, net::Loop::now());
-  const std::uint64_t changes = allocator_ ? allocator_->changes() : 0;
-  if (std::exchange(changes_seen_, changes) != changes) listener_.on_turn();
+  const std::uint64_t changes = allocator_ ? allocator_->change_count() : 0;
+  if (std::exchange(changes_seen_, changes) != changes) listener_.on_holder_change();
   for (const auto& it : agent_.entries()) {
     for (const auto& runner : it.second.runners)
       runners_.notify(runner.id, [&] { return notice_for(it.first, it.second); });
@@ -309,12 +309,12 @@ void NameExchange::update() {
 /// The goose sends its history after the grant, and might still correct the cause "ended".
 names::RunnerNotice NameExchange::notice_for(const std::string& name,
                                              const names::NameAgent::Entry& entry) const {
-  const bool is_new = net::Loop::now() < entry.offered + NameHistory::report_timeout;
-  for (const wire::PastTenure& turn : context_.history.names().of(name)) {
+  const bool is_new = net::Loop::now() < entry.first_granted_at + NameHistory::report_timeout;
+  for (const wire::PastTenure& turn : context_.history.names().turns_for(name)) {
     if (turn.token == entry.token && !(is_new && turn.cause_code == "ended"))
-      return {seen_.goose.has_value(), turn.token, turn.cause};
+      return {last_state_.goose.has_value(), turn.token, turn.cause};
   }
-  return {seen_.goose.has_value()};
+  return {last_state_.goose.has_value()};
 }
 
 /// False: the agent has sent a request to the local allocator.
@@ -324,7 +324,7 @@ bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
   const names::NameAgent::Effects effects = agent_.effects(now, term);
   for (const names::RunnerId runner : effects.wakeups) runners_.send(runner, names::RunnerWakeup{});
   wake_by(wake_at, effects.wake_at);
-  is_busy_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty();
+  serves_runners_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty();
   if (!effects.must_send) return true;
   if (known.leader->id == engine_.id()) {
     auto request = agent_.request(now, *term, names::Transport::own_frame);
@@ -333,7 +333,7 @@ bool NameExchange::update_agent(Instant now, std::optional<Instant>& wake_at) {
     return false;
   }
   // Without a link, or if the goose runs an older version, the request waits for a heartbeat.
-  const bool can_ask = peers_.has(known.leader->id) && old_goose_ != known.leader;
+  const bool can_ask = peers_.has(known.leader->id) && outdated_goose_ != known.leader;
   if (!can_ask) return true;
   if (auto request = agent_.request(now, *term, names::Transport::own_frame)) {
     peers_.send(known.leader->id, wire::encode(*request));
@@ -373,8 +373,9 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
 /// after the next step.
 void NameExchange::renew_version() {
   if (std::exchange(is_renewing_, true)) return;
-  renewal_ = context_.loop.timer_at(net::Loop::now(), [this] {
-    engine_.change(RenewVersion{}, [this](const Answer& /*response*/) { is_renewing_ = false; });
+  renewal_timer_ = context_.loop.timer_at(net::Loop::now(), [this] {
+    engine_.change_config(RenewVersion{},
+                          [this](const Answer& /*response*/) { is_renewing_ = false; });
   });
 }
 
@@ -383,9 +384,9 @@ void NameExchange::renew_version() {
 /// between the response and the network. That delay is harmless, as is a stall at this point: the
 /// holder measures its lease from its request (N2), which predates this response, and the next
 /// goose waits out all grants made under the lease checked here (N3).
-wire::NamePayload NameExchange::for_heartbeat(NodeId to, Instant now) {
+wire::NamePayload NameExchange::heartbeat_payload(NodeId to, Instant now) {
   // The first heartbeats of a tenure are sent before there is an allocator.
-  wire::NamePayload about{.cautious = !allocator_ || allocator_->is_cautious(now)};
+  wire::NamePayload about{.is_cautious = !allocator_ || allocator_->is_cautious(now)};
   if (!has_names()) return about;
   const Raft& core = engine_.raft();
   const auto link = std::ranges::find(core.links(), to, [](const auto& it) { return it.who.id; });
@@ -395,7 +396,7 @@ wire::NamePayload NameExchange::for_heartbeat(NodeId to, Instant now) {
   return about;
 }
 
-wire::NamePayload NameExchange::for_vote(Instant now) {
+wire::NamePayload NameExchange::vote_payload(Instant now) {
   wire::NamePayload about{.grants_left = grant_history_.grants_left(now, engine_.config().promise)};
   grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
   return about;
@@ -403,8 +404,8 @@ wire::NamePayload NameExchange::for_vote(Instant now) {
 
 wire::NamePayload NameExchange::piggyback_for(const Message& message) {
   const Instant now = net::Loop::now();
-  if (std::holds_alternative<Heartbeat>(message.body)) return for_heartbeat(message.to, now);
-  if (is_vote(message)) return for_vote(now);
+  if (std::holds_alternative<Heartbeat>(message.body)) return heartbeat_payload(message.to, now);
+  if (is_vote(message)) return vote_payload(now);
   if (!is_active()) return {};
   const Raft& core = engine_.raft();
   const auto* const reply = std::get_if<HeartbeatReply>(&message.body);
@@ -426,26 +427,27 @@ void NameExchange::after_heartbeat(const Incarnation& from, Term term, Round rou
                                    ConfigVersion stamp, bool cautious) {
   const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
   if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
-  grant_history_.on_heartbeat(term, round, cautious || is_older(from.id),
+  grant_history_.on_heartbeat(term, round, cautious || lacks_grant_limit(from.id),
                               engine_.raft().barred_until().value_or(net::Loop::now()),
                               stamp < engine_.config().stamp);
 }
 
-bool NameExchange::is_older(NodeId peer) const {
+bool NameExchange::lacks_grant_limit(NodeId peer) const {
   const auto link = peers_.find(peer);
-  return !link || link->hello.protocol.max < wire::grant_limit_since;
+  return !link || link->hello.protocol.max < wire::grant_limit_min_version;
 }
 
 /// `from` is the incarnation that sent the hello on this link. Stale messages are ignored (N6): a
 /// request carries the term of the goose that it is meant for, and a response carries its request's
 /// number, which no other run of this node has used.
-void NameExchange::received(const Incarnation& from, const wire::NamePayload& name_payload,
+void NameExchange::on_names(const Incarnation& from, const wire::NamePayload& name_payload,
                             names::Transport transport) {
   const Instant now = net::Loop::now();
   if (const auto* const response = std::get_if<names::RenewResponse>(&name_payload.renewal)) {
     agent_.on_response(now, *response);
   } else if (const auto* const request = std::get_if<names::RenewRequest>(&name_payload.renewal)) {
-    if (allocator_) allocator_->on_request(now, from, *request, transport, is_older(from.id));
+    if (allocator_)
+      allocator_->on_request(now, from, *request, transport, lacks_grant_limit(from.id));
   } else {
     return;
   }
@@ -455,7 +457,7 @@ void NameExchange::received(const Incarnation& from, const wire::NamePayload& na
 void NameExchange::on_unsupported(NodeId who, const std::string& type) {
   const auto leader = engine_.leadership().leader;
   if (type != question_type || !leader || leader->id != who) return;
-  old_goose_ = leader;
+  outdated_goose_ = leader;
   context_.log.warn("names",
                     "stopping services on this machine: the goose runs an older version that does "
                     "not support services; upgrade it or hand over to another node");

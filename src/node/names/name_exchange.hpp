@@ -38,7 +38,7 @@ class NameExchange {
   /// Callbacks into the components that report on names.
   struct Listener {
     /// Called on the goose when a machine acquires or releases a name.
-    std::function<void()> on_turn;
+    std::function<void()> on_holder_change;
     /// Looks up a name's holder on behalf of a waiting runner. `on_found` receives a response in
     /// which only `goose` (the holder's address) and `why` (a sentence) are set.
     std::function<void(const std::string& name,
@@ -63,12 +63,12 @@ class NameExchange {
   /// Tracks this machine's names.
   [[nodiscard]] const names::NameAgent& agent() const { return agent_; }
   /// The last report from the local runner for `name`. Empty: there is no runner.
-  [[nodiscard]] names::Report report_on(const std::string& name) const;
+  [[nodiscard]] names::Report report_for(const std::string& name) const;
   /// The state of a service on this machine. None: the machine neither has a runner for the service
   /// nor should have one.
-  [[nodiscard]] std::optional<TimedStatus> runner_here(const std::string& name) const;
-  /// The result of runner_here() for all services.
-  [[nodiscard]] RunnerSync::MachineRunners runners_here() const;
+  [[nodiscard]] std::optional<TimedStatus> local_runner(const std::string& name) const;
+  /// The result of local_runner() for all services.
+  [[nodiscard]] RunnerSync::MachineRunners local_runners() const;
   /// How many times the service has started failing here since its runner connected.
   [[nodiscard]] std::uint64_t failures_of(const std::string& name) const {
     return is_attached(name) ? runners_.failures_of(agent_.entries().at(name).runners.front().id)
@@ -91,7 +91,7 @@ class NameExchange {
     return allocator_ ? allocator_->last_holder_of(name) : std::nullopt;
   }
   /// A node that has told this goose that its on-duck hook for `name` is failing, if there is one.
-  [[nodiscard]] std::optional<NodeId> failed_stop_of(const std::string& name) const;
+  [[nodiscard]] std::optional<NodeId> find_failed_stop(const std::string& name) const;
   /// True if this local runner has a problem that needs an operator's attention. While a service is
   /// disabled, only a failed stop qualifies.
   [[nodiscard]] bool needs_attention(const wire::RunnerStatus& runner) const;
@@ -104,7 +104,7 @@ class NameExchange {
 
   // ---- Scheduled jobs, which hold names like services but are not shown as services.
 
-  [[nodiscard]] bool is_job_here(const std::string& name) const { return jobs_.contains(name); }
+  [[nodiscard]] bool is_local_job(const std::string& name) const { return jobs_.contains(name); }
   /// The next three functions are meaningful only on the goose.
   [[nodiscard]] bool is_job(const std::string& name) const {
     return !is_service(name) && listener_.has_job_record(name);
@@ -116,12 +116,12 @@ class NameExchange {
 
   // ---- The rest of the node.
 
-  void joined();
+  void on_joined();
   /// Call this when the node stops being the goose.
-  void withdrawn() { allocator_.reset(); }
-  void goose_changed(const Leadership& leadership);
+  void on_withdraw() { allocator_.reset(); }
+  void on_goose_change(const Leadership& leadership);
   /// Call this after each step of the core.
-  void stepped();
+  void on_step();
 
   /// The request or response about names, if any, to piggyback on this heartbeat or
   /// acknowledgement. Call this just before the message is written.
@@ -132,7 +132,7 @@ class NameExchange {
   void after_heartbeat(const Incarnation& from, Term term, Round round, ConfigVersion stamp,
                        bool cautious);
   /// Handles a request or response about names from another node.
-  void received(const Incarnation& from, const wire::NamePayload& name_payload,
+  void on_names(const Incarnation& from, const wire::NamePayload& name_payload,
                 names::Transport transport);
   /// Call this when node `who` has responded that it does not support this frame type.
   void on_unsupported(NodeId who, const std::string& type);
@@ -154,14 +154,14 @@ class NameExchange {
   [[nodiscard]] bool is_disabled(const std::string& name) const {
     return engine_.config().find_disabled(name) != nullptr;
   }
-  [[nodiscard]] bool is_older(NodeId peer) const;
-  [[nodiscard]] wire::NamePayload for_heartbeat(NodeId to, Instant now);
-  [[nodiscard]] wire::NamePayload for_vote(Instant now);
+  [[nodiscard]] bool lacks_grant_limit(NodeId peer) const;
+  [[nodiscard]] wire::NamePayload heartbeat_payload(NodeId to, Instant now);
+  [[nodiscard]] wire::NamePayload vote_payload(Instant now);
   [[nodiscard]] names::RunnerNotice notice_for(const std::string& name,
                                                const names::NameAgent::Entry& entry) const;
   void update();
   void update_soon();
-  [[nodiscard]] bool is_active() const { return is_busy_ || has_names(); }
+  [[nodiscard]] bool is_active() const { return serves_runners_ || has_names(); }
   [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
   [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
   void renew_version();
@@ -169,7 +169,7 @@ class NameExchange {
                                                   const names::RunnerHello& hello);
   [[nodiscard]] names::HoldResponse hold_for_job(const names::HoldRequest& request);
   void check_for_conflict(names::RunnerId runner);
-  void answer(names::RunnerId runner, const names::RunnerRequest& request);
+  void on_request(names::RunnerId runner, const names::RunnerRequest& request);
 
   const Context& context_;
   Engine& engine_;
@@ -185,20 +185,20 @@ class NameExchange {
   NameLog name_log_;
   DisableTracker disables_;
   std::set<std::string> jobs_;      ///< The agent's names that belong to jobs.
-  NodeState seen_;                  ///< The state at the last update().
+  NodeState last_state_;            ///< The state at the last update().
   std::uint64_t changes_seen_ = 0;  ///< The allocator's change count at the last update().
   /// True while runners are attached, or while the goose might still need to be told that they have
   /// disconnected.
-  bool is_busy_ = false;
+  bool serves_runners_ = false;
   /// The last goose that did not understand a request about names because it runs an older version.
   /// It is not sent any more such frames.
-  std::optional<Incarnation> old_goose_;
+  std::optional<Incarnation> outdated_goose_;
   /// True while the core is being asked for a new configuration version, from which the goose
   /// derives new tokens for names.
   bool is_renewing_ = false;
-  net::Timer soon_;  ///< Calls update() for update_soon().
+  net::Timer update_timer_;  ///< Calls update() for update_soon().
   /// Requests a new configuration version from the core. See `is_renewing_`.
-  net::Timer renewal_;
+  net::Timer renewal_timer_;
   net::Timer timer_;  ///< Calls update() at the agent's or the allocator's next deadline.
 };
 

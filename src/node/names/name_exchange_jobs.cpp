@@ -20,7 +20,7 @@ jobs::JobLease NameExchange::lease_on_job(const std::string& name) const {
 /// The job shares this machine's clock, so the hold needs no margin for drift.
 names::HoldResponse NameExchange::hold_for_job(const names::HoldRequest& request) {
   using enum names::ServiceState;
-  if (!is_attached(request.name) || is_job_here(request.name)) return {.number = request.number};
+  if (!is_attached(request.name) || is_local_job(request.name)) return {.number = request.number};
   const Instant now = net::Loop::now();
   const names::NameAgent::Entry& entry = agent_.entries().at(request.name);
   const names::ServiceState state = runners_.report_of(entry.runners.front().id).state;

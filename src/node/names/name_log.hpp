@@ -22,15 +22,15 @@ class NameLog {
   /// The state of a name on this machine at the last update().
   struct Turn {
     Token token{};
-    bool must_end = false;  ///< The goose wants to move the name to another machine.
-    bool is_alone = false;  ///< The runner disconnected without confirming that it had stopped.
-    Instant until{};        ///< When the grant expires.
+    bool must_end = false;     ///< The goose wants to move the name to another machine.
+    bool is_orphaned = false;  ///< The runner disconnected without confirming that it had stopped.
+    Instant until{};           ///< When the grant expires.
   };
-  void log_arrival(const std::string& name, const names::NameAgent::Entry& entry, Instant now);
-  void log_departure(const std::string& name, const Turn& turn, bool was_late, Instant now);
+  void log_acquired(const std::string& name, const names::NameAgent::Entry& entry, Instant now);
+  void log_released(const std::string& name, const Turn& turn, bool was_late, Instant now);
 
   Log& log_;
-  std::map<std::string, Turn> here_;  ///< The names that this machine holds.
+  std::map<std::string, Turn> held_;  ///< The names that this machine holds.
 };
 
 }  // namespace duckduckgoose::node

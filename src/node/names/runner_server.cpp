@@ -26,17 +26,17 @@ os::RunMarker run_of(const net::LocalConnection& socket, const names::RunnerHell
   // The markers of DuckDuckGoose's own runners are only half as long.
   const std::string half = wire::hex_text(0);
   if (run.run_id.ends_with(half)) run.run_id.resize(half.size());
-  run.sender = socket.user();
-  const bool is_seen = run.sender && socket.process() != 0;
-  const auto runner = is_seen ? os::find_process(socket.process()) : std::nullopt;
+  run.sender = socket.peer_uid();
+  const bool is_seen = run.sender && socket.peer_pid() != 0;
+  const auto runner = is_seen ? os::find_process(socket.peer_pid()) : std::nullopt;
   if (!runner) return run;
   run.node = *runner;
-  run.keeper.started = runner->started;
+  run.keeper.start_ticks = runner->start_ticks;
   // Check the program's name, because the parent of a third-party runner might be a shell that
   // never exits.
   const std::string name = os::read_pseudo_file("/proc/" + std::to_string(runner->id) + "/comm");
   const auto parent = os::find_process(runner->parent);
-  if (name == std::string{names::runner_process} + "\n" && parent) run.keeper = *parent;
+  if (name == std::string{names::runner_process_name} + "\n" && parent) run.keeper = *parent;
   return run;
 }
 
@@ -46,8 +46,8 @@ bool reports_route(const net::LocalConnection& socket, const names::RunnerHello&
   const std::string file = std::string{os::names_directory} + "/" + hello.name;
   if (hello.job || hello.records || !file.ends_with(suffix) || access(file.c_str(), F_OK) == 0)
     return false;
-  return socket.user() &&
-         socket.user() == net::owner_of(file.substr(0, file.size() - suffix.size()));
+  return socket.peer_uid() &&
+         socket.peer_uid() == net::owner_of(file.substr(0, file.size() - suffix.size()));
 }
 
 bool is_dead(const os::Process& process) {
@@ -71,7 +71,7 @@ RunnerServer::RunnerServer(const Context& context, NodeId me, Listener listener)
 /// example at the next login.
 void RunnerServer::listen() {
   std::string why;
-  const auto paths = net::local_paths(context_.server.port(), context_.directory.path());
+  const auto paths = net::runner_socket_paths(context_.server.port(), context_.directory.path());
   for (const std::string& path : paths) {
     if (path == path_) break;
     auto server = net::LocalServer::listen(context_.loop, path,
@@ -106,7 +106,7 @@ void RunnerServer::accept(std::unique_ptr<net::LocalConnection> socket) {
                              awaiting_hello_max)) {
     connections_.erase(std::ranges::find_if(connections_, is_ungreeted));
   }
-  const names::RunnerId id{++last_};
+  const names::RunnerId id{++last_id_};
   Connection& kept = connections_[id];
   kept.socket = std::move(socket);
   kept.timer = context_.loop.timer_at(net::Loop::now() + hello_timeout, [this, id] { end(id); });
@@ -125,9 +125,9 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
   Connection& runner = connections_.at(from);
   const bool needs_hello = request != nullptr || report != nullptr;
   const bool is_out_of_place =
-      (hello != nullptr && is_runner) || (needs_hello && (!is_runner || runner.is_for_records)) ||
-      (hold != nullptr && !runner.is_for_records) ||
-      (job != nullptr && (!runner.is_for_records || job->name != runner.name));
+      (hello != nullptr && is_runner) || (needs_hello && (!is_runner || runner.is_job_client)) ||
+      (hold != nullptr && !runner.is_job_client) ||
+      (job != nullptr && (!runner.is_job_client || job->name != runner.name));
   if (!message || is_out_of_place) {
     const std::string why =
         message ? "expected exactly one hello, as the first message" : message.error().reason;
@@ -145,7 +145,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
     if (begins) listener_.on_active(from);
     return;
   }
-  if (request == nullptr || runner.only_reports) return;
+  if (request == nullptr || runner.is_report_only) return;
   runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;
   listener_.on_request(from, *request);
@@ -178,13 +178,13 @@ names::Report RunnerServer::report_of(names::RunnerId runner) const {
 void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
   Connection& runner = connections_.at(who);
   const bool has_common = hello.versions.min <= versions.max && versions.min <= hello.versions.max;
-  auto refused = why_not(*runner.socket, hello);
-  runner.only_reports = refused && reports_route(*runner.socket, hello);
-  if (runner.only_reports) refused.reset();
-  if (!refused && runners_ >= runners_max) refused = "the node already has too many runners";
+  auto refused = why_unauthorised(*runner.socket, hello);
+  runner.is_report_only = refused && reports_route(*runner.socket, hello);
+  if (runner.is_report_only) refused.reset();
+  if (!refused && runner_count_ >= runners_max) refused = "the node already has too many runners";
   if (!refused && has_common && hello.records) {
     runner.name = hello.name;
-    runner.is_for_records = true;
+    runner.is_job_client = true;
   } else if (!refused && has_common) {
     runner.name = hello.name;
     runner.run = run_of(*runner.socket, hello);
@@ -203,12 +203,12 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
       const Connection& other = it.second;
       return !other.socket && other.name == runner.name && other.run.run_id == runner.run.run_id;
     });
-    if (dead != connections_.end() && !runner.only_reports) forget(dead->first);
+    if (dead != connections_.end() && !runner.is_report_only) forget(dead->first);
     refused = listener_.on_attach(who, hello);
   }
   const bool is_taken = !refused && has_common;
   runner.is_runner = is_taken;
-  if (is_taken) ++runners_;
+  if (is_taken) ++runner_count_;
   runner.timer.cancel();
   send_hello(who, refused);
   if (refused) {
@@ -228,16 +228,16 @@ void RunnerServer::send_hello(names::RunnerId to, const std::optional<std::strin
                             .delays = true,
                             .jobs = true,
                             .notices = connections_.at(to).wants_notices,
-                            .holds = connections_.at(to).is_for_records});
+                            .holds = connections_.at(to).is_job_client});
 }
 
 /// Without a secret, anyone who can reach this node has full access. Otherwise the caller is
 /// identified by the socket's peer credentials.
-std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& socket,
-                                                 const names::RunnerHello& hello) const {
+std::optional<std::string> RunnerServer::why_unauthorised(const net::LocalConnection& socket,
+                                                          const names::RunnerHello& hello) const {
   const std::string& name = hello.name;
-  const bool is_open = context_.keyring.may({}, false, trust::Action::peer);
-  const auto user = socket.user();
+  const bool is_open = context_.keyring.allows({}, false, trust::Action::peer);
+  const auto user = socket.peer_uid();
   constexpr std::uint32_t root = 0;
   if (is_open || user == root || user == geteuid()) return std::nullopt;
   const std::string file = std::string{os::names_directory} + "/" + name;
@@ -255,7 +255,7 @@ std::optional<std::string> RunnerServer::why_not(const net::LocalConnection& soc
          " on this machine; only root, the node's user and the owner of " + file + " can run it";
 }
 
-void RunnerServer::answer(names::RunnerId to, const names::RunnerResponse& response) {
+void RunnerServer::respond(names::RunnerId to, const names::RunnerResponse& response) {
   if (!connections_.contains(to)) return;
   Connection& runner = connections_.at(to);
   runner.token = response.token;
@@ -290,17 +290,17 @@ void RunnerServer::end(names::RunnerId which) {
       runner.token && !is_alone && runner.run.node.id != 0 && is_dead(runner.run.node);
   if (!has_died && !is_alone && !(runner.token && runner.has_hook)) return forget(which);
   runner.socket.reset();
-  runner.ended = net::Loop::now();
+  runner.ended_at = net::Loop::now();
   set_state(runner, names::ServiceState::stopping, "its runner has died");
   if (has_died) runner.reaper.emplace(runner.run);
   if (is_alone) return poll_process(which, poll_min);
-  poll_remaining(which, poll_min);
+  poll_leftovers(which, poll_min);
 }
 
 /// The runner that has replaced a dead one. Null: none has connected yet.
 const RunnerServer::Connection* RunnerServer::successor_of(const Connection& dead) const {
   const auto next = std::ranges::find_if(connections_, [&dead](const auto& it) {
-    return it.second.socket && it.second.is_runner && !it.second.is_for_records &&
+    return it.second.socket && it.second.is_runner && !it.second.is_job_client &&
            it.second.name == dead.name;
   });
   return next == connections_.end() ? nullptr : &next->second;
@@ -309,7 +309,7 @@ const RunnerServer::Connection* RunnerServer::successor_of(const Connection& dea
 /// True if a dead runner's on-duck hook still has to run. The hook is run by the runner's keeper
 /// or, failing that, by the next runner before it starts waiting for the name.
 bool RunnerServer::is_hook_pending(const Connection& dead) const {
-  const Duration since = net::Loop::now() - dead.ended;
+  const Duration since = net::Loop::now() - dead.ended_at;
   const Connection* const next = successor_of(dead);
   if (!dead.has_hook || next == nullptr) return dead.has_hook && since < restart_timeout;
   // An older runner can report a failing hook only through `trouble`.
@@ -326,7 +326,7 @@ bool RunnerServer::is_hook_pending(const Connection& dead) const {
 /// behalf until the next runner has run the hook, at 1.3 s. That renewal lasts until 3.3 s, but no
 /// runner was told about it, so the name is free at 1.9 s unless a virtual IP can outlive the
 /// lease.
-void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
+void RunnerServer::poll_leftovers(names::RunnerId which, Duration backoff) {
   Connection& runner = connections_.at(which);
   const std::string killed =
       "the runner for " + runner.name + " was killed, and its leftover processes ";
@@ -359,7 +359,7 @@ void RunnerServer::poll_remaining(names::RunnerId which, Duration backoff) {
   const Instant next_poll =
       now < runner.until ? std::min(now + backoff, runner.until) : now + backoff;
   runner.timer = context_.loop.timer_at(next_poll, [this, which, backoff] {
-    poll_remaining(which, std::min(2 * backoff, poll_max));
+    poll_leftovers(which, std::min(2 * backoff, poll_max));
   });
   listener_.on_request(which, {.is = names::ClaimState::runs, .token = runner.token});
 }
@@ -371,7 +371,7 @@ void RunnerServer::poll_process(names::RunnerId which, Duration backoff) {
   const bool has_ended = os::has_ended(runner.process);
   if (has_ended)
     listener_.on_request(which, {.is = names::ClaimState::over, .token = runner.token});
-  if (has_ended || now >= runner.ended + names::grant_length(names::promise_max_with_names)) {
+  if (has_ended || now >= runner.ended_at + names::grant_length(names::promise_max_with_names)) {
     return forget(which);
   }
   runner.timer = context_.loop.timer_at(now + backoff, [this, which, backoff] {
@@ -382,8 +382,8 @@ void RunnerServer::poll_process(names::RunnerId which, Duration backoff) {
 void RunnerServer::forget(names::RunnerId which) {
   const auto connection = connections_.extract(which);
   if (!connection || !connection.mapped().is_runner) return;
-  --runners_;
-  if (connection.mapped().is_for_records) return listener_.on_job_exit(connection.mapped().name);
+  --runner_count_;
+  if (connection.mapped().is_job_client) return listener_.on_job_exit(connection.mapped().name);
   listener_.on_leave(which);
 }
 

@@ -27,7 +27,7 @@ namespace duckduckgoose::node {
 /// it.
 class RunnerServer {
  public:
-  /// These callbacks are allowed to call answer() and send().
+  /// These callbacks are allowed to call respond() and send().
   struct Listener {
     /// An authorised runner is requesting a name. Returns the reason for refusing it, or none to
     /// accept it.
@@ -53,7 +53,7 @@ class RunnerServer {
   void set_cluster(const std::string& name) { cluster_ = name; }
   /// Sends a response to a runner. The token is remembered, to tell whether a command might be
   /// running if the runner dies.
-  void answer(names::RunnerId to, const names::RunnerResponse& response);
+  void respond(names::RunnerId to, const names::RunnerResponse& response);
   /// Sends the notice from `make`, if the runner wants notices and this one differs from the last.
   void notify(names::RunnerId to, const std::function<names::RunnerNotice()>& make);
   /// Sends any other message, if the runner is still connected.
@@ -98,8 +98,8 @@ class RunnerServer {
     /// Null if the runner disconnected while holding its name.
     std::unique_ptr<net::LocalConnection> socket;
     bool is_runner = false;       ///< The runner has sent its hello, and on_attach accepted it.
-    bool is_for_records = false;  ///< See RunnerHello::records.
-    bool only_reports = false;    ///< The user must not hold the name, so requests are ignored.
+    bool is_job_client = false;   ///< See RunnerHello::records.
+    bool is_report_only = false;  ///< The user must not hold the name, so requests are ignored.
     bool wants_notices = false;
     names::RunnerNotice notice{};  ///< The last notice sent.
     net::Timer timer{};      ///< The hello deadline, or the next poll after the runner has exited.
@@ -127,7 +127,7 @@ class RunnerServer {
     /// True if the runner's last request was `waits`, or its last report was `unready`. A runner
     /// sends these only after its hook has succeeded and no process from an earlier run is left.
     bool is_clean = false;
-    Instant ended{};  ///< When the connection closed during the runner's turn.
+    Instant ended_at{};  ///< When the connection closed during the runner's turn.
   };
 
   void listen();
@@ -135,11 +135,11 @@ class RunnerServer {
   void read(names::RunnerId from, std::string_view text);
   void greet(names::RunnerId who, const names::RunnerHello& hello);
   void send_hello(names::RunnerId to, const std::optional<std::string>& refused);
-  [[nodiscard]] std::optional<std::string> why_not(const net::LocalConnection& socket,
-                                                   const names::RunnerHello& hello) const;
+  [[nodiscard]] std::optional<std::string> why_unauthorised(const net::LocalConnection& socket,
+                                                            const names::RunnerHello& hello) const;
 
   void end(names::RunnerId which);
-  void poll_remaining(names::RunnerId which, Duration backoff);
+  void poll_leftovers(names::RunnerId which, Duration backoff);
   void poll_process(names::RunnerId which, Duration backoff);
   void set_report(Connection& runner, names::Report report) const;
   void set_state(Connection& runner, names::ServiceState state, std::string why = {}) const;
@@ -155,8 +155,8 @@ class RunnerServer {
   std::string path_;         ///< The socket's path. Empty: no path was usable.
   net::Timer listen_timer_;  ///< Retries listening on a preferred path.
   std::map<names::RunnerId, Connection> connections_;
-  std::uint64_t last_ = 0;   ///< The newest RunnerId.
-  std::size_t runners_ = 0;  ///< The number of connections with `is_runner`.
+  std::uint64_t last_id_ = 0;     ///< The newest RunnerId.
+  std::size_t runner_count_ = 0;  ///< The number of connections with `is_runner`.
 };
 
 }  // namespace duckduckgoose::node

@@ -20,13 +20,13 @@ wire::RunnerStatus TimedStatus::at(Instant now) const {
   return dated;
 }
 
-void RunnerSync::changed() {
+void RunnerSync::on_change() {
   had_runners_ = true;
   if (!timer_.was_set())
     timer_ = context_.loop.timer_at(net::Loop::now() + delay, [this] { send(); });
 }
 
-void RunnerSync::goose_changed() {
+void RunnerSync::on_goose_change() {
   const auto goose = engine_.leadership().leader;
   if (goose && goose->id != engine_.id()) {
     services_.clear();
@@ -35,7 +35,7 @@ void RunnerSync::goose_changed() {
   start_over();
 }
 
-void RunnerSync::linked(NodeId who) {
+void RunnerSync::on_link_up(NodeId who) {
   const auto goose = engine_.leadership().leader;
   if (goose && goose->id == who) start_over();
 }
@@ -43,7 +43,7 @@ void RunnerSync::linked(NodeId who) {
 void RunnerSync::start_over() {
   if (call_) peers_.cancel_call(*std::exchange(call_, std::nullopt));
   reported_.reset();
-  if (had_runners_) changed();
+  if (had_runners_) on_change();
 }
 
 /// A goose that runs an older version refuses the call. The update is still treated as delivered.
@@ -55,12 +55,12 @@ void RunnerSync::send() {
   if (update == wire::RunnerUpdate{}) return;
   if (goose->id == engine_.id()) {
     apply(goose->id, update);
-    return changed();  // There might be more.
+    return on_change();  // There might be more.
   }
   call_ = peers_.call(goose->id, "POST", std::string{runners_target}, wire::to_json(update),
                       [this](const std::optional<wire::Reply>& reply) {
                         call_.reset();
-                        reply ? changed() : start_over();
+                        reply ? on_change() : start_over();
                       });
   if (!call_) start_over();
 }
@@ -69,7 +69,7 @@ void RunnerSync::send() {
 wire::RunnerUpdate RunnerSync::next_update() {
   wire::RunnerUpdate update{.anew = !reported_};
   MachineRunners& told = reported_ ? *reported_ : reported_.emplace();
-  const MachineRunners own = read_own_();
+  const MachineRunners own = read_local_();
   for (const auto& [name, runner] : told) {
     if (!own.contains(name)) update.gone.push_back(name);
   }
@@ -86,7 +86,7 @@ wire::RunnerUpdate RunnerSync::next_update() {
   return update;
 }
 
-bool RunnerSync::take(NodeId from, const wire::Call& call) {
+bool RunnerSync::handle_call(NodeId from, const wire::Call& call) {
   if (call.method != "POST" || call.target != runners_target) return false;
   if (const auto update = wire::parse_runner_update(call.body)) apply(from, *update);
   return true;

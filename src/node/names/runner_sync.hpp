@@ -33,26 +33,26 @@ class RunnerSync {
   /// One service's runners, by node ID.
   using ServiceRunners = std::map<NodeId, TimedStatus>;
 
-  /// `read_own` returns this machine's current runners.
+  /// `read_local` returns this machine's current runners.
   RunnerSync(const Context& context, const Engine& engine, Peers& peers,
-             std::function<MachineRunners()> read_own)
-      : context_{context}, engine_{engine}, peers_{peers}, read_own_{std::move(read_own)} {}
+             std::function<MachineRunners()> read_local)
+      : context_{context}, engine_{engine}, peers_{peers}, read_local_{std::move(read_local)} {}
   RunnerSync(const RunnerSync&) = delete;
   RunnerSync& operator=(const RunnerSync&) = delete;
 
   // ---- Each node.
 
   /// Call this when a local runner might have changed.
-  void changed();
-  void goose_changed();
+  void on_change();
+  void on_goose_change();
   /// Call this for each new link. If `who` is the goose, this node resends all its runners, because
   /// the goose forgets them when a link closes.
-  void linked(NodeId who);
+  void on_link_up(NodeId who);
 
   // ---- The goose.
 
   /// Handles a call from another node. False: the call is not about runners.
-  [[nodiscard]] bool take(NodeId from, const wire::Call& call);
+  [[nodiscard]] bool handle_call(NodeId from, const wire::Call& call);
   /// Forgets the runners of a node that has disconnected.
   void forget(NodeId who);
   /// All services that have runners, by name. Meaningful only on the goose.
@@ -71,12 +71,12 @@ class RunnerSync {
   const Context& context_;
   const Engine& engine_;
   Peers& peers_;
-  std::function<MachineRunners()> read_own_;
+  std::function<MachineRunners()> read_local_;
   std::map<std::string, ServiceRunners> services_;
   std::map<NodeId, std::size_t> counts_;  ///< How many entries of `services_` each node has.
   /// The local runners as last reported to the goose. None: everything must be resent.
   std::optional<MachineRunners> reported_;
-  bool had_runners_ = false;  ///< changed() has been called at least once.
+  bool had_runners_ = false;  ///< on_change() has been called at least once.
   /// The outstanding call. The next one waits for its reply, so that calls cannot be reordered.
   std::optional<Peers::CallId> call_;
   net::Timer timer_;  ///< Calls send().

@@ -25,7 +25,7 @@ std::set<std::string> services_in(std::string_view directory, std::string_view p
     const std::string file = it->path().filename();
     if (!file.starts_with(prefix) || !file.ends_with(suffix)) continue;
     std::string name = file.substr(prefix.size(), file.size() - prefix.size() - suffix.size());
-    if (names::is_name(name)) all.insert(std::move(name));
+    if (names::is_valid_name(name)) all.insert(std::move(name));
   }
   return all;
 }
@@ -57,16 +57,16 @@ RunnerUnits::RunnerUnits(const Context& context, Listener listener)
 }
 
 void RunnerUnits::poll_soon() {
-  if (!context_.settings.port_of_runner) return;
+  if (!context_.settings.read_runner_port) return;
   timer_ = context_.loop.timer_at(net::Loop::now() + interval_min, [this] { poll(); });
 }
 
 void RunnerUnits::refresh() {
-  if (context_.settings.port_of_runner && net::Loop::now() >= polled_at_ + interval_min) poll();
+  if (context_.settings.read_runner_port && net::Loop::now() >= polled_at_ + interval_min) poll();
 }
 
 std::string RunnerUnits::warning_for(const std::string& name) const {
-  if (!context_.settings.port_of_runner || os::is_runner_enabled(name)) return {};
+  if (!context_.settings.read_runner_port || os::is_runner_enabled(name)) return {};
   const auto record = wire::read_unit_record(name);
   const bool runs_here = record && !record->result && record->port == context_.server.port();
   return runs_here ? os::not_enabled_warning(name) : "";
@@ -78,12 +78,12 @@ void RunnerUnits::poll() {
   const auto before = std::exchange(missing_, {});
   auto detached_before = std::exchange(detached_since_, {});
   foreign_.clear();
-  for (const std::string& name : services_in(os::enabled_units, "duckduckgoose@", ".service")) {
+  for (const std::string& name : services_in(os::wants_directory, "duckduckgoose@", ".service")) {
     // A runner that cannot write to /run leaves a directory but no record.
     if (listener_.is_attached(name) || missing_.size() == names::names_max ||
         wire::read_unit_record(name))
       continue;
-    if (context_.settings.port_of_runner(name) != context_.server.port()) continue;
+    if (context_.settings.read_runner_port(name) != context_.server.port()) continue;
     missing_[name] = {stopped, "its runner is enabled but has not started"};
   }
   for (const std::string& name : services_in(os::RunDirectory::parent)) {
@@ -105,15 +105,15 @@ void RunnerUnits::poll() {
       const Instant since = detached_since_[name] =
           detached_before.try_emplace(name, now).first->second;
       missing_[name] = now < since + attach_timeout
-                           ? Missing{aside, "its runner has not connected to the node yet"}
-                           : Missing{failed, "its runner cannot connect to the node"};
+                           ? MissingRunner{aside, "its runner has not connected to the node yet"}
+                           : MissingRunner{failed, "its runner cannot connect to the node"};
     }
   }
   for (auto& [name, it] : missing_) {
     const auto old = before.find(name);
     it.since = old != before.end() && old->second.state == it.state ? old->second.since : now;
     it.stop_failed = !why_work_might_remain(name).empty();
-    it.delay = context_.settings.delay_of_runner(name);
+    it.delay = context_.settings.read_takeover_delay(name);
   }
   timer_ = context_.loop.timer_at(now + (missing_.empty() ? idle_interval : interval),
                                   [this] { poll(); });

@@ -25,16 +25,16 @@ class RunnerUnits {
   RunnerUnits(const RunnerUnits&) = delete;
   RunnerUnits& operator=(const RunnerUnits&) = delete;
 
-  struct Missing {
+  struct MissingRunner {
     names::ServiceState state{};      ///< `failed`, `stopped`, or `aside` for a new runner.
     std::string why{};                ///< The reason, as a clause.
     Instant since{};                  ///< When this node first saw the service in this state.
     std::optional<Duration> delay{};  ///< The takeover delay from the service file, if known.
     bool stop_failed = false;         ///< The service's last stop failed.
-    bool operator==(const Missing&) const = default;
+    bool operator==(const MissingRunner&) const = default;
   };
   /// The services that had no runner at the last poll, by name.
-  [[nodiscard]] const std::map<std::string, Missing>& missing() const { return missing_; }
+  [[nodiscard]] const std::map<std::string, MissingRunner>& missing() const { return missing_; }
   /// The services whose runners were using another node or an external store at the last poll.
   [[nodiscard]] const std::vector<std::string>& foreign() const { return foreign_; }
   /// A warning if the runner's unit is running but not enabled. Otherwise empty.
@@ -56,7 +56,7 @@ class RunnerUnits {
 
   const Context& context_;
   Listener listener_;
-  std::map<std::string, Missing> missing_;
+  std::map<std::string, MissingRunner> missing_;
   std::vector<std::string> foreign_;
   /// When each started runner was first seen to be disconnected from this node.
   std::map<std::string, Instant> detached_since_;

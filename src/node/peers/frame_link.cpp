@@ -11,12 +11,12 @@ FrameLink::FrameLink(net::Loop& loop, net::Link link, const wire::Hello& mine, L
               [this](net::LinkEnd why, std::string_view text) { end(why, text); });
   link_.send(wire::encode(mine));
   timer_ = loop_.timer_at(net::Loop::now() + hello_timeout, [this] {
-    close(Close::protocol_error, "the handshake timed out: no hello message within 5 s");
+    close(CloseCode::protocol_error, "the handshake timed out: no hello message within 5 s");
   });
 }
 
-void FrameLink::close(Close why, std::string_view reason) {
-  if (!closed_) closed_.emplace(why, reason);
+void FrameLink::close(CloseCode why, std::string_view reason) {
+  if (!close_reason_) close_reason_.emplace(why, reason);
   timer_.cancel();
   link_.close(static_cast<std::uint16_t>(why), reason);
 }
@@ -25,13 +25,13 @@ void FrameLink::on_text(std::string_view text) {
   auto frame = wire::decode_frame(text);
   if (!frame) {
     ++counts_.malformed_frames;
-    return close(Close::bad_frame, frame.error().reason);
+    return close(CloseCode::bad_frame, frame.error().reason);
   }
-  if (!theirs_) return on_first_frame(*frame);
+  if (!peer_hello_) return on_first_frame(*frame);
   if (std::holds_alternative<wire::Hello>(*frame)) {
-    return close(Close::protocol_error, "unexpected second hello");
+    return close(CloseCode::protocol_error, "unexpected second hello");
   }
-  if (const auto* unknown = std::get_if<wire::Unknown>(&*frame)) {
+  if (const auto* unknown = std::get_if<wire::UnknownFrame>(&*frame)) {
     ++counts_.unknown_frames;
     link_.send(wire::encode(wire::Unsupported{unknown->type}));
     return;
@@ -43,20 +43,21 @@ void FrameLink::on_first_frame(const wire::Frame& frame) {
   const auto* hello = std::get_if<wire::Hello>(&frame);
   if (hello == nullptr) {
     ++counts_.malformed_frames;
-    return close(Close::protocol_error, "the first frame must be a hello");
+    return close(CloseCode::protocol_error, "the first frame must be a hello");
   }
   timer_.cancel();
-  theirs_ = *hello;
+  peer_hello_ = *hello;
   listener_.on_hello(*hello);
 }
 
 void FrameLink::end(net::LinkEnd why, std::string_view text) {
   timer_.cancel();
-  listener_.on_end(why, closed_ ? std::string_view{closed_->second} : text);
+  listener_.on_end(why, close_reason_ ? std::string_view{close_reason_->second} : text);
 }
 
-bool FrameLink::was_closed_with(Close code) const {
-  return closed_ ? closed_->first == code : link_.close_code() == std::to_underlying(code);
+bool FrameLink::was_closed_with(CloseCode code) const {
+  return close_reason_ ? close_reason_->first == code
+                       : link_.close_code() == std::to_underlying(code);
 }
 
 }  // namespace duckduckgoose::node

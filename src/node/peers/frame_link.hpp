@@ -16,14 +16,14 @@
 namespace duckduckgoose::node {
 
 /// The WebSocket close codes that a node uses. All but the last are from RFC 6455 (7.4.1).
-enum class Close : std::uint16_t {
+enum class CloseCode : std::uint16_t {
   normal = 1000,
   going_away = 1001,  ///< The node is shutting down.
   /// The nodes have no protocol version in common, or a frame arrived out of order.
   protocol_error = 1002,
   bad_frame = 1007,  ///< The peer sent something that is not a valid frame.
   refused = 1008,    ///< The peer is in another cluster, or is not the expected node.
-  try_later = 1013,  ///< The node has too many links.
+  too_busy = 1013,   ///< The node has too many links.
   /// The link is a duplicate: the two nodes are using a different one.
   replaced = 4000,
 };
@@ -63,20 +63,20 @@ class FrameLink {
 
   /// Queues a frame. Returns false if the link does not accept it.
   bool send(std::string frame) { return link_.send(std::move(frame)); }
-  bool send(net::Text frame) { return link_.send(std::move(frame)); }
+  bool send(net::SharedFrame frame) { return link_.send(std::move(frame)); }
   void ping() { link_.ping(); }
   void set_ack_timeout(Duration time) { link_.set_ack_timeout(time); }
-  void close(Close why, std::string_view reason);
+  void close(CloseCode why, std::string_view reason);
 
   /// The peer's hello. None: it has not arrived yet.
-  [[nodiscard]] const std::optional<wire::Hello>& theirs() const { return theirs_; }
-  [[nodiscard]] Instant last_heard() const { return link_.last_heard(); }
+  [[nodiscard]] const std::optional<wire::Hello>& theirs() const { return peer_hello_; }
+  [[nodiscard]] Instant last_heard_at() const { return link_.last_heard_at(); }
   [[nodiscard]] bool dialled() const { return link_.dialled(); }
   [[nodiscard]] const std::string& remote() const { return link_.remote(); }
   [[nodiscard]] std::string local() const { return link_.local(); }
-  [[nodiscard]] bool open() const { return link_.open(); }
+  [[nodiscard]] bool is_open() const { return link_.is_open(); }
   /// True if either side closed the link with this code.
-  [[nodiscard]] bool was_closed_with(Close code) const;
+  [[nodiscard]] bool was_closed_with(CloseCode code) const;
   [[nodiscard]] trust::Caller caller() const { return link_.caller(); }
 
   /// How long the peer has to send its hello before the link is closed.
@@ -91,9 +91,9 @@ class FrameLink {
   net::Link link_;
   LinkCounts& counts_;
   Listener listener_;
-  std::optional<wire::Hello> theirs_;
+  std::optional<wire::Hello> peer_hello_;
   /// The close code and reason, if this side closed the link.
-  std::optional<std::pair<Close, std::string>> closed_;
+  std::optional<std::pair<CloseCode, std::string>> close_reason_;
   net::Timer timer_;
 };
 

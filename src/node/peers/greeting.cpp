@@ -35,23 +35,24 @@ RefusePeer no_common_version(const wire::Hello& mine, const wire::Hello& theirs)
   const std::string bridge = fmt::format("both {} and {}", last, last + 1);
   const std::string my_range = range_of(mine);
   const std::string their_range = range_of(theirs);
-  return {.code = Close::protocol_error,
-          .to_peer = fmt::format(
-              "{}the peer speaks {}, this node speaks {}; upgrade {} to speak {}", no_common,
-              my_range, their_range, mine_is_older ? "the peer" : "this node", bridge),
-          .here = fmt::format("{}the peer{} speaks {}, this node{} speaks {}; first upgrade {} to "
-                              "a release that supports {}",
-                              no_common, program_of(theirs), their_range, program_of(mine),
-                              my_range, mine_is_older ? "this node" : "the peer", bridge),
-          .is_foreign = false,
-          .is_other_protocol = true};
+  return {
+      .code = CloseCode::protocol_error,
+      .to_peer = fmt::format("{}the peer speaks {}, this node speaks {}; upgrade {} to speak {}",
+                             no_common, my_range, their_range,
+                             mine_is_older ? "the peer" : "this node", bridge),
+      .to_log = fmt::format("{}the peer{} speaks {}, this node{} speaks {}; first upgrade {} to "
+                            "a release that supports {}",
+                            no_common, program_of(theirs), their_range, program_of(mine), my_range,
+                            mine_is_older ? "this node" : "the peer", bridge),
+      .is_foreign = false,
+      .is_other_protocol = true};
 }
 
 RefusePeer other_cluster(const wire::Hello& mine, const wire::Hello& theirs) {
   return {
-      .code = Close::refused,
+      .code = CloseCode::refused,
       .to_peer = "the peer is in cluster " + named(mine) + ", but this node is in " + named(theirs),
-      .here = "the peer is in cluster " + named(theirs) + ", but this node is in " + named(mine),
+      .to_log = "the peer is in cluster " + named(theirs) + ", but this node is in " + named(mine),
       .is_foreign = mine.cluster == theirs.cluster};
 }
 
@@ -62,34 +63,35 @@ RefusePeer leads_nowhere(const std::string& mine, const std::string& theirs) {
       "{} address is {}, which other machines cannot reach; add --advertise HOST:PORT on {}";
   if (is_loopback_address(mine)) {
     return {.to_peer = fmt::format(message, "the peer's", mine, "the peer"),
-            .here = fmt::format(message, "this node's", mine, "this node")};
+            .to_log = fmt::format(message, "this node's", mine, "this node")};
   }
   return {.to_peer = fmt::format(message, "this node's", theirs, "this node"),
-          .here = fmt::format(message, "the peer's", theirs, "the peer")};
+          .to_log = fmt::format(message, "the peer's", theirs, "the peer")};
 }
 
 }  // namespace
 
-RefusePeer old_copy() {
+RefusePeer old_copy_refusal() {
   return {.to_peer =
               "this node's data directory is an old copy; run `duckduckgoose reset` to join as a "
               "new node",
-          .here =
+          .to_log =
               "the peer's data directory is an old copy, such as a restored backup; run "
               "`duckduckgoose reset` on the peer"};
 }
 
-RefusePeer too_old_to_join() {
+RefusePeer too_old_refusal() {
   return {
       .to_peer =
           "this node runs a version that cannot join while a service is disabled; upgrade this "
           "node",
-      .here =
+      .to_log =
           "the peer runs a version that cannot join while a service is disabled; upgrade the peer"};
 }
 
-std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& message) {
-  if (!message.config || wire::can_carry(theirs.protocol, *message.config)) return std::nullopt;
+std::optional<Message> strip_config_for(const wire::Hello& theirs, const Message& message) {
+  if (!message.config || wire::supports_config(theirs.protocol, *message.config))
+    return std::nullopt;
   Message reduced = message;
   reduced.config.reset();
   return reduced;
@@ -103,13 +105,13 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_remot
     constexpr const char* clone =
         "the peer has the same ID as this node: two processes are using copies of one data "
         "directory; reset one of them";
-    return RefusePeer{.code = Close::refused, .to_peer = clone, .here = clone};
+    return RefusePeer{.code = CloseCode::refused, .to_peer = clone, .to_log = clone};
   }
   if (theirs.to && *theirs.to != id) {
     return RefusePeer{
-        .code = Close::refused,
+        .code = CloseCode::refused,
         .to_peer = "this address now belongs to a different node, with ID " + wire::to_text(id),
-        .here =
+        .to_log =
             "the peer is trying to reach the node that previously had this node's address; it will "
             "stop trying once the goose has replaced the old node",
         .is_transient = true};
@@ -125,7 +127,7 @@ Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_remot
   return BindLink{};
 }
 
-bool is_preferred(const LinkOrigin& link, const LinkOrigin& other, bool is_lower) {
+bool is_preferred(const LinkSerials& link, const LinkSerials& other, bool is_lower) {
   const bool is_newer_here = link.mine > other.mine;
   const bool is_newer_there = link.theirs > other.theirs;
   const bool there_is_known = link.theirs != other.theirs;

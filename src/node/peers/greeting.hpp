@@ -20,11 +20,11 @@ struct WelcomePeer {};
 struct AwaitWelcome {};
 /// The process has dialled itself.
 struct SelfDial {};
-/// The link is rejected. `to_peer` and `here` are each worded for the node that logs them.
+/// The link is rejected. `to_peer` and `to_log` are each worded for the node that logs them.
 struct RefusePeer {
-  Close code = Close::refused;
+  CloseCode code = CloseCode::refused;
   std::string to_peer;             ///< The reason in the close frame, which the peer logs.
-  std::string here;                ///< The reason that this node logs.
+  std::string to_log;              ///< The reason that this node logs.
   bool is_foreign = false;         ///< The peer is in a different cluster with the same name.
   bool is_other_protocol = false;  ///< The two nodes have no protocol version in common.
   /// True if the rejection is harmless and temporary: a new node has taken over an old node's
@@ -42,17 +42,18 @@ using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, Ref
 
 /// The rejection for a joining node that was previously a member and is running on an old copy of
 /// its data, such as a restored backup.
-[[nodiscard]] RefusePeer old_copy();
+[[nodiscard]] RefusePeer old_copy_refusal();
 /// The rejection for a joining node that would drop the list of disabled services.
-[[nodiscard]] RefusePeer too_old_to_join();
+[[nodiscard]] RefusePeer too_old_refusal();
 
 /// Returns `message` without its configuration if the peer must not receive the configuration (see
-/// wire::can_carry()). None: `message` can be sent as it is.
-[[nodiscard]] std::optional<Message> reduced_for(const wire::Hello& theirs, const Message& message);
+/// wire::supports_config()). None: `message` can be sent as it is.
+[[nodiscard]] std::optional<Message> strip_config_for(const wire::Hello& theirs,
+                                                      const Message& message);
 
 /// The sequence numbers that the two ends assigned to a link. Each node numbers its links in order,
 /// so a newer link has a higher number.
-struct LinkOrigin {
+struct LinkSerials {
   /// This node's number for the link, sent in the `link` field of its hello.
   std::uint64_t mine = 0;
   /// The peer's number for the link. 0: the peer does not number its links.
@@ -63,6 +64,6 @@ struct LinkOrigin {
 /// Chooses between two links to the same peer: true for `link`, false for `other`. Both nodes make
 /// the same choice, because both have seen the hellos on both links. `is_lower` is true if this
 /// node has the lower ID.
-[[nodiscard]] bool is_preferred(const LinkOrigin& link, const LinkOrigin& other, bool is_lower);
+[[nodiscard]] bool is_preferred(const LinkSerials& link, const LinkSerials& other, bool is_lower);
 
 }  // namespace duckduckgoose::node

@@ -51,52 +51,54 @@ Joiner::Joiner(net::Loop& loop, const Keyring& keyring, membership::Discovery se
                wire::Hello hello, LinkCounts& counts, std::string unreachable, Listener listener)
     : loop_{loop},
       keyring_{keyring},
-      search_{std::move(search)},
+      discovery_{std::move(search)},
       hello_{std::move(hello)},
       counts_{counts},
-      unreachable_{std::move(unreachable)},
+      unreachable_reason_{std::move(unreachable)},
       listener_{std::move(listener)} {
   poll_all_after(Duration{0});
 }
 
 void Joiner::wait_until(Instant when) {
-  begins_ = when;
+  first_poll_at_ = when;
   poll_all_after(Duration{0});
 }
 
 void Joiner::invite(const std::string& target) {
-  static_cast<void>(search_.add_target(target));
+  static_cast<void>(discovery_.add_target(target));
   expedite();
 }
 
 /// A bootstrapping node is waiting for its peers, so it polls them all again as soon as another one
 /// starts. Other fresh nodes cannot help each other, and would only trigger each other's polls
 /// endlessly.
-void Joiner::met(NodeId who) {
-  const bool is_new = std::ranges::find(known_, who) == known_.end();
-  if (search_.bootstrap() && is_new) expedite();
+void Joiner::on_fresh_dial(NodeId who) {
+  const bool is_new = std::ranges::find(responders_, who) == responders_.end();
+  if (discovery_.bootstrap() && is_new) expedite();
 }
 
 void Joiner::on_member_dial(const std::string& address) {
-  if (search_.bootstrap() && !address.empty() && search_.add_inbound_target(address)) expedite();
+  if (discovery_.bootstrap() && !address.empty() && discovery_.add_inbound_target(address))
+    expedite();
 }
 
-void Joiner::welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote) {
+void Joiner::on_welcome(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote) {
   const bool is_accepted = std::holds_alternative<AwaitWelcome>(greet(hello_, theirs, is_remote));
   if (!is_accepted || !welcome.enrolment) return;
   TargetResponse answer = answer_of(wire::to_lower(theirs.address), theirs);
   add_cluster(answer, welcome);
-  if (search_.on_inbound(std::move(answer))) met(theirs.incarnation.id);
+  if (discovery_.on_inbound(std::move(answer))) on_fresh_dial(theirs.incarnation.id);
 }
 
 void Joiner::expedite() {
-  rounds_ = 0;
+  failed_rounds_ = 0;
   must_poll_soon_ = true;
-  if (!over_ && !is_polling_) poll_all_after(delay_min);
+  if (!is_over_ && !is_polling_) poll_all_after(delay_min);
 }
 
 void Joiner::poll_all_after(Duration delay) {
-  timer_ = loop_.timer_at(std::max(net::Loop::now() + delay, begins_), [this] { poll_all(); });
+  timer_ =
+      loop_.timer_at(std::max(net::Loop::now() + delay, first_poll_at_), [this] { poll_all(); });
 }
 
 void Joiner::poll_all() {
@@ -104,23 +106,23 @@ void Joiner::poll_all() {
   is_polling_ = true;
   must_poll_soon_ = false;
   temporary_links_.clear();
-  search_.begin_round();
-  const std::vector<std::string> targets = search_.targets();
-  for (const std::string& target : targets) ask(target);
+  discovery_.begin_round();
+  const std::vector<std::string> targets = discovery_.targets();
+  for (const std::string& target : targets) poll(target);
 }
 
-void Joiner::ask(const std::string& target) {
+void Joiner::poll(const std::string& target) {
   const auto answer = std::make_shared<TargetResponse>();
   const auto on_hello = [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
     *answer = answer_of(target, theirs);
     const Greeting greeting = greet(hello_, theirs, link.is_remote());
-    const bool is_cut_off = link.is_remote() && !unreachable_.empty();
+    const bool is_cut_off = link.is_remote() && !unreachable_reason_.empty();
     const bool welcome_follows =
         std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;
     if (welcome_follows && !is_cut_off) return;
     link.finish();
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
-      return on_response(TargetFailure{target, refused->here, refused->is_other_protocol});
+      return on_response(TargetFailure{target, refused->to_log, refused->is_other_protocol});
     }
     if (is_cut_off) return on_response(TargetFailure{target, "the peer cannot reach this node"});
     on_response(*answer);
@@ -142,11 +144,11 @@ void Joiner::ask(const std::string& target) {
 }
 
 void Joiner::on_response(membership::PollResult heard) {
-  if (over_) return;
-  search_.on_answer(std::move(heard));
+  if (is_over_) return;
+  discovery_.on_result(std::move(heard));
   // Defer the decision to the event loop. The link that just responded is still on the call stack,
   // and the next round destroys all links.
-  if (!search_.is_complete()) return;
+  if (!discovery_.is_complete()) return;
   timer_ = loop_.timer_at(net::Loop::now(), [this] { decide(); });
 }
 
@@ -158,23 +160,24 @@ std::string Joiner::why_unreachable() const {
     const auto* const silent = std::get_if<TargetFailure>(&heard);
     return silent != nullptr && !is_loopback_address(silent->target);
   };
-  const bool matters = !unreachable_.empty() && std::ranges::any_of(search_.heard(), is_elsewhere);
-  return matters ? "; " + unreachable_ : std::string{};
+  const bool matters =
+      !unreachable_reason_.empty() && std::ranges::any_of(discovery_.results(), is_elsewhere);
+  return matters ? "; " + unreachable_reason_ : std::string{};
 }
 
 void Joiner::decide() {
   is_polling_ = false;
-  known_.clear();
-  for (const membership::PollResult& heard : search_.heard()) {
+  responders_.clear();
+  for (const membership::PollResult& heard : discovery_.results()) {
     const auto* answer = std::get_if<TargetResponse>(&heard);
-    if (answer != nullptr) known_.push_back(answer->node.id);
+    if (answer != nullptr) responders_.push_back(answer->node.id);
   }
-  membership::Choice choice = search_.decide();
+  membership::PollDecision choice = discovery_.decide();
   if (auto* again = std::get_if<membership::PollAgain>(&choice)) {
-    if (again->at_once) {
+    if (again->skips_backoff) {
       poll_all_after(Duration{0});
     } else {
-      poll_all_after(must_poll_soon_ ? delay_min : membership::poll_backoff(rounds_++));
+      poll_all_after(must_poll_soon_ ? delay_min : membership::poll_backoff(failed_rounds_++));
     }
     wait_reason_ = std::move(again->message) + why_unreachable();
     if (std::ranges::any_of(temporary_links_, &TemporaryLink::has_other_secret)) {
@@ -182,8 +185,8 @@ void Joiner::decide() {
     }
     return listener_.on_wait(wait_reason_);
   }
-  over_ = true;
-  if (auto* join = std::get_if<membership::Join>(&choice)) {
+  is_over_ = true;
+  if (auto* join = std::get_if<membership::JoinDecision>(&choice)) {
     listener_.on_join(std::move(*join));
   } else {
     listener_.on_refuse(std::get<membership::StartError>(std::move(choice)));

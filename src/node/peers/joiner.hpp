@@ -18,7 +18,7 @@ class Joiner {
  public:
   struct Listener {
     /// Called when there is a cluster to join, whether existing or new.
-    std::function<void(membership::Join)> on_join;
+    std::function<void(membership::JoinDecision)> on_join;
     /// Called after each round that finds no cluster. `message` is wait_reason().
     std::function<void(const std::string& message)> on_wait;
     /// Called if the node cannot join the cluster that it found and must exit.
@@ -39,17 +39,17 @@ class Joiner {
   void invite(const std::string& target);
   /// Call when `who`, which is not in a cluster either, has dialled this node. If `who` is needed
   /// for bootstrapping and was previously unknown, the next round is brought forward.
-  void met(NodeId who);
+  void on_fresh_dial(NodeId who);
   /// Call when a member of a cluster with the desired name has dialled this node, expecting to find
   /// one of its voters. That proves the cluster exists, even if --join no longer lists any of its
   /// members, so this node must not bootstrap another one.
   void on_member_dial(const std::string& address);
   /// Call when a node has dialled this one and sent `welcome`. This is the only way to learn about
   /// a cluster whose members are behind NAT. `is_remote` is true if it is on another machine.
-  void welcomed(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote);
+  void on_welcome(const wire::Hello& theirs, const wire::Welcome& welcome, bool is_remote);
 
   /// The target that turned out to be this node itself. None: no such target is known.
-  [[nodiscard]] const std::optional<std::string>& own_slot() const { return search_.own_slot(); }
+  [[nodiscard]] const std::optional<std::string>& own_slot() const { return discovery_.own_slot(); }
 
   /// A sentence that lists which nodes responded, which did not, and why. Empty until the first
   /// round has finished.
@@ -64,7 +64,7 @@ class Joiner {
  private:
   void expedite();
   void poll_all();
-  void ask(const std::string& target);
+  void poll(const std::string& target);
   void poll_all_after(Duration delay);
   void on_response(membership::PollResult heard);
   void decide();
@@ -72,22 +72,22 @@ class Joiner {
 
   net::Loop& loop_;
   const Keyring& keyring_;
-  membership::Discovery search_;
+  membership::Discovery discovery_;
   wire::Hello hello_;
   LinkCounts& counts_;
-  std::string unreachable_;  ///< Why other machines cannot reach this node. Empty: they can.
+  std::string unreachable_reason_;  ///< Why other machines cannot reach this node. Empty: they can.
   Listener listener_;
   std::list<TemporaryLink> temporary_links_;  ///< One link per target in the current round.
   std::string wait_reason_;
-  std::vector<NodeId> known_;  ///< The nodes that responded in the last round.
+  std::vector<NodeId> responders_;  ///< The nodes that responded in the last round.
   /// The number of failed rounds, which determines the backoff. expedite() resets it.
-  unsigned rounds_ = 0;
-  Instant begins_{};         ///< No target is polled before this time.
+  unsigned failed_rounds_ = 0;
+  Instant first_poll_at_{};  ///< No target is polled before this time.
   bool is_polling_ = false;  ///< A round is in progress.
   /// True if expedite() was called since this round started, so the next round skips the backoff.
   bool must_poll_soon_ = false;
   net::Timer timer_;
-  bool over_ = false;  ///< on_join or on_refuse was called.
+  bool is_over_ = false;  ///< on_join or on_refuse was called.
 };
 
 }  // namespace duckduckgoose::node

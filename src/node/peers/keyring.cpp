@@ -11,7 +11,7 @@ void Keyring::certify(NodeId id, const std::vector<std::string>& names) {
 }
 
 trust::KeyId Keyring::presented_key() const {
-  return secrets_ ? secrets_->first().name() : trust::KeyId{};
+  return secrets_ ? secrets_->first().key_id() : trust::KeyId{};
 }
 
 net::DialOptions Keyring::dial_options() const {
@@ -21,17 +21,17 @@ net::DialOptions Keyring::dial_options() const {
   return options;
 }
 
-bool Keyring::may(const trust::Caller& caller, bool from_here, trust::Action action) const {
+bool Keyring::allows(const trust::Caller& caller, bool from_loopback, trust::Action action) const {
   if (!secrets_ || is_insecure_) return true;
-  const bool is_trusted = secrets_->standing(caller.key) != trust::Secrets::Standing::none;
-  return trust::may(is_trusted ? caller.role : trust::Role::stranger, from_here, action);
+  const bool is_trusted = secrets_->key_status(caller.key) != trust::Secrets::KeyStatus::none;
+  return trust::may(is_trusted ? caller.role : trust::Role::anonymous, from_loopback, action);
 }
 
 std::optional<net::Response> Keyring::refusal_of(const net::Request& request,
                                                  trust::Action action) const {
-  if (may(request.caller, request.from_loopback, action)) return std::nullopt;
+  if (allows(request.caller, request.from_loopback, action)) return std::nullopt;
   std::string why{request.path()};
-  if (may(request.caller, true, action)) {
+  if (allows(request.caller, true, action)) {
     why += " only accepts requests from the node's own machine.";
   } else {
     why +=
@@ -48,12 +48,12 @@ bool Keyring::needs_target(const net::Request& request, trust::Action action) co
 
 std::optional<wire::KeyStatus> Keyring::key_status(const trust::Caller& caller) const {
   if (!secrets_) return std::nullopt;
-  switch (secrets_->standing(caller.key)) {
-    case trust::Secrets::Standing::current:
+  switch (secrets_->key_status(caller.key)) {
+    case trust::Secrets::KeyStatus::current:
       return wire::KeyStatus::current;
-    case trust::Secrets::Standing::old:
+    case trust::Secrets::KeyStatus::old:
       return wire::KeyStatus::old;
-    case trust::Secrets::Standing::none:
+    case trust::Secrets::KeyStatus::none:
       return wire::KeyStatus::none;
   }
   std::unreachable();
@@ -64,7 +64,7 @@ namespace {
 /// Identifies the secrets, so that operators can compare two machines' secret files from the logs.
 std::string description(const trust::Secrets& secrets) {
   const std::size_t more = secrets.all().size() - 1;
-  return "secret " + wire::hex_text(secrets.first().name().value) +
+  return "secret " + wire::hex_text(secrets.first().key_id().value) +
          (more == 0 ? "" : " (and trusting " + std::to_string(more) + " more)");
 }
 
@@ -89,7 +89,7 @@ SecretReader::SecretReader(net::Loop& loop, Log& log, Keyring& keyring, const st
 void SecretReader::poll() {
   if (auto secrets = watch_.take()) apply(*std::move(secrets));
   listener_.on_poll();
-  timer_ = loop_.timer_at(net::Loop::now() + trust::SecretWatch::delay, [this] { poll(); });
+  timer_ = loop_.timer_at(net::Loop::now() + trust::SecretWatch::poll_interval, [this] { poll(); });
 }
 
 void SecretReader::apply(std::expected<trust::Secrets, std::string> secrets) {

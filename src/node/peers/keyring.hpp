@@ -43,7 +43,8 @@ class Keyring {
 
   /// True if the currently trusted secrets authorise the caller for `action`. A connection can
   /// outlive the secret behind its certificate, so every request is checked.
-  [[nodiscard]] bool may(const trust::Caller& caller, bool from_here, trust::Action action) const;
+  [[nodiscard]] bool allows(const trust::Caller& caller, bool from_loopback,
+                            trust::Action action) const;
   /// Returns a 403 response if the caller is not authorised for `action`.
   [[nodiscard]] std::optional<net::Response> refusal_of(const net::Request& request,
                                                         trust::Action action) const;

@@ -46,30 +46,30 @@ Peers::Peers(net::Loop& loop, Log& log, const Keyring& keyring, ThisNode& me, Pe
       keyring_{keyring},
       me_{me},
       owner_{owner},
-      linked_max_{links},
-      routes_{loop, keyring, seed,
-              [this](net::Link link, const DialTarget& dial) { open(std::move(link), dial); }} {}
+      peers_max_{links},
+      redialer_{loop, keyring, seed,
+                [this](net::Link link, const DialTarget& dial) { open(std::move(link), dial); }} {}
 
 void Peers::accept(net::Link link) {
-  if (closing_) return;  // destroying the link drops it without a close frame
+  if (is_closing_) return;  // destroying the link drops it without a close frame
   open(std::move(link), std::nullopt);
 }
 
 void Peers::open(net::Link link, std::optional<DialTarget> dial) {
   // The secret behind the peer's certificate might have been removed during the dial.
   if (!is_trusted(link.caller())) {
-    if (dial) routes_.failed(*dial, std::string{untrusted_reason});
-    return link.close(std::to_underlying(Close::refused), untrusted_reason);
+    if (dial) redialer_.retry(*dial, std::string{untrusted_reason});
+    return link.close(std::to_underlying(CloseCode::refused), untrusted_reason);
   }
   if (!dial && unbound_count() >= unbound_max) close_oldest_unbound();
   if (connections_.size() >= connections_max) {
     ++counts_.refused_links;
     warn(dial ? dial->address : "unknown peer",
          "rejected the connection because this node has too many connections");
-    if (dial) routes_.failed(*dial, "this node has too many connections");
-    return link.close(std::to_underlying(Close::try_later), "the peer has too many connections");
+    if (dial) redialer_.retry(*dial, "this node has too many connections");
+    return link.close(std::to_underlying(CloseCode::too_busy), "the peer has too many connections");
   }
-  me_.reached_at(link.local());
+  me_.on_local_address(link.local());
   const Serial serial = ++last_serial_;
   wire::Hello mine = me_.hello();
   mine.link = serial;
@@ -84,19 +84,19 @@ void Peers::open(net::Link link, std::optional<DialTarget> dial) {
     return std::bind_front(method, this, std::ref(connection));
   };
   const FrameLink::Listener listener{bind_to(&Peers::on_hello), bind_to(&Peers::on_frame),
-                                     bind_to(&Peers::ended)};
+                                     bind_to(&Peers::on_closed)};
   connection.link = std::make_unique<FrameLink>(loop_, std::move(link), mine, counts_, listener);
   close_after(
-      connection, unbound_timeout, Close::normal,
+      connection, unbound_timeout, CloseCode::normal,
       connection.dial
           ? "the peer has not joined this cluster yet"
           : "the connection timed out because the two nodes are not in the same cluster yet");
 }
 
-void Peers::joined() {
+void Peers::on_joined() {
   for (const auto& [serial, connection] : connections_) {
     if (connection->was_fresh)
-      connection->link->close(Close::normal,
+      connection->link->close(CloseCode::normal,
                               "the peer has just joined a cluster and needs a new connection");
   }
 }
@@ -109,14 +109,14 @@ void Peers::close_oldest_unbound() {
       connections_, [](const auto& it) { return !it.second->bound && !it.second->dial; });
   if (oldest == connections_.end()) return;
   ++counts_.refused_links;
-  warn(who(*oldest->second),
+  warn(describe_peer(*oldest->second),
        "too many connections from outside the cluster; closed the oldest one");
   oldest->second->timer.cancel();
   connections_.erase(oldest);
 }
 
 void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
-  if (connection.dial && connection.dial->id) owner_.answered(*connection.dial->id, theirs);
+  if (connection.dial && connection.dial->id) owner_.on_dial_result(*connection.dial->id, theirs);
   const bool is_remote = !is_loopback_address(connection.link->remote());
   const wire::Hello mine = me_.hello();
   const bool is_mine = connection.dial && connection.dial->address == mine.address;
@@ -125,51 +125,51 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   const bool is_sought = !connection.dial && !mine.cluster_id && theirs.cluster_id &&
                          theirs.cluster == mine.cluster &&
                          !(is_remote && is_loopback_address(theirs.address));
-  Joiner* const joining = owner_.joining();
-  if (is_sought && joining != nullptr) joining->on_member_dial(theirs.address);
+  Joiner* const joiner = owner_.joiner();
+  if (is_sought && joiner != nullptr) joiner->on_member_dial(theirs.address);
   const Greeting greeting = greet(mine, theirs, is_remote);
   if (std::holds_alternative<BindLink>(greeting)) {
     const NodeId there = theirs.incarnation.id;
     const bool is_expected = !connection.dial || connection.dial->id.value_or(there) == there;
     if (is_expected) return bind(connection, is_remote ? without_loopback(theirs) : theirs);
     return refuse(connection, {.to_peer = "the peer expected a different node at this address",
-                               .here = "this address now belongs to a different node, with ID " +
-                                       wire::to_text(there),
+                               .to_log = "this address now belongs to a different node, with ID " +
+                                         wire::to_text(there),
                                .is_transient = true});
   }
   if (std::holds_alternative<WelcomePeer>(greeting)) {
-    if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy());
+    if (owner_.is_old_copy(theirs)) return refuse(connection, old_copy_refusal());
     const wire::Welcome welcome = me_.welcome();
-    if (!wire::can_carry(theirs.protocol, welcome.enrolment->config))
-      return refuse(connection, too_old_to_join());
+    if (!wire::supports_config(theirs.protocol, welcome.enrolment->config))
+      return refuse(connection, too_old_refusal());
     connection.link->send(wire::encode(welcome));
   } else if (std::holds_alternative<AwaitWelcome>(greeting)) {
     if (!theirs.cluster_id) {
       connection.link->send(wire::encode(me_.welcome()));
-      if (joining != nullptr) joining->met(theirs.incarnation.id);
+      if (joiner != nullptr) joiner->on_fresh_dial(theirs.incarnation.id);
     }
   } else if (std::holds_alternative<SelfDial>(greeting)) {
     // Retry the address later, because a host name can have several addresses, or might resolve to
     // another machine by then.
-    if (connection.dial) routes_.failed(*connection.dial, "the address now belongs to this node");
-    if (connection.dial && is_remote && me_.found_itself(std::string{connection.dial->address}))
+    if (connection.dial) redialer_.retry(*connection.dial, "the address now belongs to this node");
+    if (connection.dial && is_remote && me_.on_self_dial(std::string{connection.dial->address}))
       resend_hello();
-    connection.link->close(Close::normal, "the node connected to itself");
+    connection.link->close(CloseCode::normal, "the node connected to itself");
   } else {
     const auto& why = std::get<RefusePeer>(greeting);
-    if (why.is_foreign) owner_.on_foreign_cluster(who(connection), theirs);
+    if (why.is_foreign) owner_.on_foreign_cluster(describe_peer(connection), theirs);
     refuse(connection, why);
   }
 }
 
 void Peers::refuse(Connection& connection, const RefusePeer& why) {
   ++counts_.refused_links;
-  warn(who(connection), why.here, why.is_transient ? LogLevel::info : LogLevel::warn);
-  if (connection.dial) routes_.failed(*connection.dial, why.here);
+  warn(describe_peer(connection), why.to_log, why.is_transient ? LogLevel::info : LogLevel::warn);
+  if (connection.dial) redialer_.retry(*connection.dial, why.to_log);
   connection.link->close(why.code, why.to_peer);
 }
 
-void Peers::refused(Incarnation who, Refusal why) {
+void Peers::on_refused(Incarnation who, Refusal why) {
   const bool is_for_good =
       why == Refusal::clone || why == Refusal::old_copy || why == Refusal::old_incarnation;
   const auto known = peers_.find(who.id);
@@ -182,10 +182,10 @@ void Peers::reject(Connection& connection, Refusal why) {
   ++counts_.refused_links;
   const wire::Hello& theirs = *connection.link->theirs();
   const Message rejection = me_.rejection(theirs.incarnation.id, why);
-  connection.link->send(wire::encode(reduced_for(theirs, rejection).value_or(rejection)));
+  connection.link->send(wire::encode(strip_config_for(theirs, rejection).value_or(rejection)));
   const std::string text{to_text(why)};
-  if (connection.dial) routes_.failed(*connection.dial, "this node rejected the peer: " + text);
-  connection.link->close(Close::refused, "rejected: " + text);
+  if (connection.dial) redialer_.retry(*connection.dial, "this node rejected the peer: " + text);
+  connection.link->close(CloseCode::refused, "rejected: " + text);
 }
 
 void Peers::bind(Connection& connection, const wire::Hello& theirs) {
@@ -194,80 +194,80 @@ void Peers::bind(Connection& connection, const wire::Hello& theirs) {
   const bool is_second =
       known != peers_.end() && known->second.hello.incarnation == theirs.incarnation;
   if (is_second) {
-    bound(connection, id);
+    on_bound(connection, id);
     const bool is_successor = add(known->second, connection);
     if (is_successor) known->second.hello = theirs;
     if (is_successor || connection.link->dialled())
       owner_.on_peer_hosts(id, hosts_of(*connection.link, theirs));
-    const auto why = is_successor ? owner_.linked(theirs, true) : std::nullopt;
-    if (why) refused(theirs.incarnation, *why);
+    const auto why = is_successor ? owner_.on_link_up(theirs, true) : std::nullopt;
+    if (why) on_refused(theirs.incarnation, *why);
     return;
   }
   if (!has_room_for(id)) {
     return refuse(connection,
-                  {.code = Close::try_later,
+                  {.code = CloseCode::too_busy,
                    .to_peer = "the peer has too many connections",
-                   .here = "rejected the connection because this node has too many connections"});
+                   .to_log = "rejected the connection because this node has too many connections"});
   }
-  // Register the peer before calling linked(), because a goose sends it a message immediately.
+  // Register the peer before calling on_link_up(), because a goose sends it a message immediately.
   auto before = peers_.extract(id);
   peers_.emplace(id,
                  LinkedNode{.hello = theirs, .since = net::Loop::now(), .links = {&connection}});
-  if (const auto why = owner_.linked(theirs, false)) {
+  if (const auto why = owner_.on_link_up(theirs, false)) {
     peers_.erase(id);
     if (before) peers_.insert(std::move(before));
     return reject(connection, *why);
   }
-  bound(connection, id);
+  on_bound(connection, id);
   owner_.on_peer_hosts(id, hosts_of(*connection.link, theirs));
   if (before) {  // the node has restarted, so its older links are dead
     for (Connection* const old : before.mapped().links) {
       old->bound.reset();
-      old->link->close(Close::normal, "the node restarted and opened a new connection");
+      old->link->close(CloseCode::normal, "the node restarted and opened a new connection");
     }
     fail_calls([id](const PendingCall& it) { return it.to == id; });
   }
   redial();
 }
 
-void Peers::bound(Connection& connection, NodeId id) {
+void Peers::on_bound(Connection& connection, NodeId id) {
   connection.timer.cancel();
   connection.bound = id;
-  if (connection.dial) routes_.bound(*connection.dial, id);
+  if (connection.dial) redialer_.on_bound(*connection.dial, id);
   if (is_voter(id)) connection.link->set_ack_timeout(policy_.ack_timeout);
 }
 
 void Peers::on_frame(Connection& connection, wire::Frame frame) {
   if (connection.bound) return on_bound_frame(connection, std::move(frame));
-  Joiner* const joining = owner_.joining();
+  Joiner* const joiner = owner_.joiner();
   if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
-    if (joining == nullptr) return;
+    if (joiner == nullptr) return;
     log_.info("invited", invite->address + " invited this node to join its cluster");
-    joining->invite(invite->address);
+    joiner->invite(invite->address);
   } else if (const auto* welcome = std::get_if<wire::Welcome>(&frame)) {
     const bool is_remote = !is_loopback_address(connection.link->remote());
-    if (joining != nullptr) joining->welcomed(*connection.link->theirs(), *welcome, is_remote);
+    if (joiner != nullptr) joiner->on_welcome(*connection.link->theirs(), *welcome, is_remote);
   } else if (!std::holds_alternative<wire::Unsupported>(frame)) {  // older versions send these
     ++counts_.refused_links;
-    connection.link->close(Close::protocol_error,
+    connection.link->close(CloseCode::protocol_error,
                            "unexpected frame from a node outside the cluster");
   }
 }
 
 void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
   const NodeId from = *connection.bound;
-  if (auto* unbound = std::get_if<wire::Unbound>(&frame)) {
+  if (auto* unbound = std::get_if<wire::WireMessage>(&frame)) {
     const wire::Hello& theirs = *connection.link->theirs();
     ++counts_.received[wire::type_of(unbound->body)];
     const wire::NamePayload name_payload = std::move(unbound->name_payload);
-    owner_.received(
-        wire::bound(std::move(*unbound),
-                    {.cluster = *theirs.cluster_id, .from = theirs.incarnation, .to = me_.id()}),
-        name_payload);
+    owner_.on_message(wire::to_message(std::move(*unbound), {.cluster = *theirs.cluster_id,
+                                                             .from = theirs.incarnation,
+                                                             .to = me_.id()}),
+                      name_payload);
   } else if (const auto* call = std::get_if<wire::Call>(&frame)) {
-    owner_.called(from, *call);
+    owner_.on_call(from, *call);
   } else if (const auto* invite = std::get_if<wire::Invite>(&frame)) {
-    owner_.introduced(invite->address);
+    owner_.on_introduction(invite->address);
   } else if (auto* reply = std::get_if<wire::Reply>(&frame)) {
     auto asked = calls_.find(reply->id);
     if (asked == calls_.end() || asked->second.to != from) return;
@@ -275,9 +275,9 @@ void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
     calls_.erase(asked);
     on_reply(std::move(*reply));
   } else if (const auto* question = std::get_if<names::RenewRequest>(&frame)) {
-    owner_.received(connection.link->theirs()->incarnation, wire::NamePayload{*question});
+    owner_.on_names(connection.link->theirs()->incarnation, wire::NamePayload{*question});
   } else if (const auto* answer = std::get_if<names::RenewResponse>(&frame)) {
-    owner_.received(connection.link->theirs()->incarnation, wire::NamePayload{*answer});
+    owner_.on_names(connection.link->theirs()->incarnation, wire::NamePayload{*answer});
   } else if (const auto* unsupported = std::get_if<wire::Unsupported>(&frame)) {
     // The peer runs an older version. A call that it does not support simply times out.
     owner_.on_unsupported(from, unsupported->type);
@@ -285,22 +285,22 @@ void Peers::on_bound_frame(Connection& connection, wire::Frame frame) {
   // All other frames are ignored. Welcome is only for fresh nodes.
 }
 
-void Peers::ended(Connection& connection, net::LinkEnd why, std::string_view text) {
+void Peers::on_closed(Connection& connection, net::LinkEnd why, std::string_view text) {
   // Log only rejections. A fresh node also closes its link, as soon as it has its response.
   const auto& theirs = connection.link->theirs();
   const bool is_refusal =
       why != net::LinkEnd::closed_here && !connection.bound && theirs && theirs->cluster_id &&
-      !connection.link->was_closed_with(Close::going_away) && me_.hello().cluster_id;
-  if (is_refusal) warn(who(connection), std::string{text});
+      !connection.link->was_closed_with(CloseCode::going_away) && me_.hello().cluster_id;
+  if (is_refusal) warn(describe_peer(connection), std::string{text});
   const bool was_closed = why == net::LinkEnd::closed_here || why == net::LinkEnd::closed_by_peer;
   LinkLoss loss{.why = std::string{text}, .was_closed = was_closed};
-  if (was_closed && connection.link->was_closed_with(Close::refused)) {
+  if (was_closed && connection.link->was_closed_with(CloseCode::refused)) {
     loss.refused = why == net::LinkEnd::closed_here ? Refuser::this_node : Refuser::other_node;
   }
-  if (connection.dial) routes_.failed(*connection.dial, loss.why);
+  if (connection.dial) redialer_.retry(*connection.dial, loss.why);
   unbind(connection, loss);
   dispose(connection);
-  if (closing_ && connections_.empty()) finish_closing();
+  if (is_closing_ && connections_.empty()) finish_closing();
   redial();
 }
 
@@ -312,39 +312,39 @@ void Peers::unbind(Connection& connection, const LinkLoss& loss) {
   std::erase(known.links, &connection);
   if (known.links.empty()) {
     const LinkLoss reason =
-        connection.link->was_closed_with(Close::replaced) ? known.newer_lost : loss;
-    lost(id, connection.link->last_heard(), reason);
+        connection.link->was_closed_with(CloseCode::replaced) ? known.newer_link_loss : loss;
+    on_link_down(id, connection.link->last_heard_at(), reason);
   } else {
-    if (was_used) known.newer_lost = loss;
+    if (was_used) known.newer_link_loss = loss;
     Connection& next = known.current();
     next.timer.cancel();
     // A replaced link answers its pending calls before it closes, but a dead link never will.
-    if (!connection.link->was_closed_with(Close::replaced)) {
+    if (!connection.link->was_closed_with(CloseCode::replaced)) {
       fail_calls(
           [&connection](const PendingCall& it) { return it.connection == connection.serial; });
     }
   }
 }
 
-void Peers::lost(NodeId id, Instant heard, const LinkLoss& loss) {
+void Peers::on_link_down(NodeId id, Instant heard, const LinkLoss& loss) {
   const Duration age = net::Loop::now() - peers_.at(id).since;
   peers_.erase(id);
-  routes_.lost(id, age, loss);
-  owner_.lost(id, {.lasted = age, .last_heard = heard, .why = loss.why, .refused = loss.refused});
+  redialer_.on_link_down(id, age, loss);
+  owner_.on_link_down(id, {age, heard, loss.why, loss.refused});
   fail_calls([id](const PendingCall& it) { return it.to == id; });
 }
 
 /// Fails the calls that can no longer get a reply.
-void Peers::fail_calls(const std::function<bool(const PendingCall&)>& are_lost) {
+void Peers::fail_calls(const std::function<bool(const PendingCall&)>& is_lost) {
   std::vector<OnReply> ended;
   for (auto call = calls_.begin(); call != calls_.end();) {
     const auto it = call++;
-    if (are_lost(it->second)) ended.push_back(std::move(calls_.extract(it).mapped().on_reply));
+    if (is_lost(it->second)) ended.push_back(std::move(calls_.extract(it).mapped().on_reply));
   }
   for (OnReply& on_reply : ended) on_reply(std::nullopt);
 }
 
-void Peers::close_after(Connection& connection, Duration time, Close why, std::string reason) {
+void Peers::close_after(Connection& connection, Duration time, CloseCode why, std::string reason) {
   connection.timer = loop_.timer_at(
       net::Loop::now() + time,
       [&connection, why, reason = std::move(reason)] { connection.link->close(why, reason); });
@@ -353,9 +353,9 @@ void Peers::close_after(Connection& connection, Duration time, Close why, std::s
 void Peers::dispose(Connection& connection) {
   connection.timer.cancel();
   const auto place = connections_.find(connection.serial);
-  ended_.push_back(std::move(place->second));
+  closed_.push_back(std::move(place->second));
   connections_.erase(place);
-  ended_timer_ = loop_.timer_at(net::Loop::now(), [this] { ended_.clear(); });
+  cleanup_timer_ = loop_.timer_at(net::Loop::now(), [this] { closed_.clear(); });
 }
 
 void Peers::set_targets(std::vector<DialTarget> targets, const DialPolicy& policy) {
@@ -379,23 +379,23 @@ void Peers::drop_discovery_links() {
         });
     const bool ends_already = connection->timer.was_set();
     if (was_found && !is_of_use && !ends_already) {
-      close_after(*connection, retire_time, Close::normal,
+      close_after(*connection, retire_time, CloseCode::normal,
                   "the connection was only needed to find the goose");
     }
   }
 }
 
 void Peers::redial() {
-  if (closing_) return;
-  routes_.set(targets_, [this](NodeId id) { return reaches(id); }, policy_);
+  if (is_closing_) return;
+  redialer_.set(targets_, [this](NodeId id) { return reaches(id); }, policy_);
 }
 
 void Peers::send(NodeId to, const Message& message, const wire::NamePayload& name_payload) {
   const auto known = peers_.find(to);
   if (known == peers_.end()) return;
   ++counts_.sent[wire::type_of(message.body)];
-  const auto reduced = reduced_for(known->second.hello, message);
-  known->second.current().link->send(encoded(reduced ? *reduced : message, name_payload));
+  const auto reduced = strip_config_for(known->second.hello, message);
+  known->second.current().link->send(encode_message(reduced ? *reduced : message, name_payload));
 }
 
 void Peers::send(NodeId to, std::string frame) {
@@ -404,19 +404,19 @@ void Peers::send(NodeId to, std::string frame) {
 }
 
 void Peers::send_to_others(const Message& notice, const std::vector<NodeId>& except) {
-  net::Text text;
+  net::SharedFrame text;
   for (const auto& [id, known] : peers_) {
     if (std::ranges::find(except, id) != except.end()) continue;
-    if (!text) text = encoded(notice);
+    if (!text) text = encode_message(notice);
     ++counts_.sent[wire::type_of(notice.body)];
-    const auto reduced = reduced_for(known.hello, notice);
-    known.current().link->send(reduced ? encoded(*reduced) : text);
+    const auto reduced = strip_config_for(known.hello, notice);
+    known.current().link->send(reduced ? encode_message(*reduced) : text);
   }
 }
 
-net::Text Peers::encoded(const Message& message, const wire::NamePayload& name_payload) {
+net::SharedFrame Peers::encode_message(const Message& message, const wire::NamePayload& payload) {
   ++counts_.encoded_messages;
-  return std::make_shared<const std::string>(wire::encode(message, name_payload));
+  return std::make_shared<const std::string>(wire::encode(message, payload));
 }
 
 std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::string target,
@@ -433,11 +433,11 @@ std::optional<Peers::CallId> Peers::call(NodeId to, std::string method, std::str
 }
 
 void Peers::close_all(std::string_view reason, Duration limit, std::function<void()> done) {
-  closing_ = true;
-  routes_.stop();
+  is_closing_ = true;
+  redialer_.stop();
   on_closed_ = std::move(done);
   for (const auto& [serial, connection] : connections_)
-    connection->link->close(Close::going_away, reason);
+    connection->link->close(CloseCode::going_away, reason);
   const Instant until = connections_.empty() ? net::Loop::now() : net::Loop::now() + limit;
   closing_timer_ = loop_.timer_at(until, [this] { finish_closing(); });
 }
@@ -447,7 +447,7 @@ void Peers::finish_closing() {
 }
 
 /// The address that identifies the peer in the log.
-std::string Peers::who(const Connection& connection) {
+std::string Peers::describe_peer(const Connection& connection) {
   if (const auto& theirs = connection.link->theirs(); theirs && !theirs->address.empty()) {
     const bool is_remote = !is_loopback_address(connection.link->remote());
     if (!is_remote || !is_loopback_address(theirs->address)) return theirs->address;

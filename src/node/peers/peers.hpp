@@ -42,10 +42,10 @@ class ThisNode {
 
   /// Reports the local IP address of a new link. Called before this node sends its hello, which
   /// contains its address.
-  virtual void reached_at(const std::string& local) = 0;
+  virtual void on_local_address(const std::string& local) = 0;
   /// Reports that this node dialled the non-loopback `address` and reached itself. Returns true if
   /// this node's hello changed as a result.
-  [[nodiscard]] virtual bool found_itself(const std::string& address) = 0;
+  [[nodiscard]] virtual bool on_self_dial(const std::string& address) = 0;
   /// Reports that this node dialled its own address and reached `who`, which might be itself.
   /// `local` is the link's local IP address. Returns true if the address in this node's hello
   /// changed as a result.
@@ -69,19 +69,19 @@ class PeersOwner {
   /// Called once a cluster member is connected and can be sent messages. Returns why the core
   /// rejects the node (docs/protocol.md, rule 9), if it does. `is_reconnect` is true if the link
   /// replaces an older one, on which this node's latest messages might have been lost.
-  [[nodiscard]] virtual std::optional<Refusal> linked(const wire::Hello& theirs,
-                                                      bool is_reconnect) = 0;
+  [[nodiscard]] virtual std::optional<Refusal> on_link_up(const wire::Hello& theirs,
+                                                          bool is_reconnect) = 0;
   /// The last link to `who` has closed.
-  virtual void lost(NodeId who, const LostLink& link) = 0;
+  virtual void on_link_down(NodeId who, const LostLink& link) = 0;
   /// A message for the core has arrived. `name_payload` is the name request or response piggybacked
   /// on the same frame, if any.
-  virtual void received(Message message, const wire::NamePayload& name_payload) = 0;
+  virtual void on_message(Message message, const wire::NamePayload& name_payload) = 0;
   /// A name request or response has arrived in its own frame.
-  virtual void received(const Incarnation& from, const wire::NamePayload& name_payload) = 0;
+  virtual void on_names(const Incarnation& from, const wire::NamePayload& name_payload) = 0;
   /// A peer has replied that it does not support this frame type.
   virtual void on_unsupported(NodeId who, const std::string& type) = 0;
   /// A peer has sent a request. Respond with Peers::reply().
-  virtual void called(NodeId who, const wire::Call& call) = 0;
+  virtual void on_call(NodeId who, const wire::Call& call) = 0;
 
   /// Reports the IP addresses on which the connected node `who` might be listening, most likely
   /// first. An address is confirmed if this node dialled it or `who` advertised it. Any other
@@ -89,15 +89,15 @@ class PeersOwner {
   /// the node is connected.
   virtual void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) = 0;
   /// Called when a cluster member has sent the address of another member.
-  virtual void introduced(const std::string& address) = 0;
+  virtual void on_introduction(const std::string& address) = 0;
   /// Called when this node has dialled the address of `dialled` and received the hello `theirs`,
   /// which might be from a different node.
-  virtual void answered(NodeId dialled, const wire::Hello& theirs) = 0;
+  virtual void on_dial_result(NodeId dialled, const wire::Hello& theirs) = 0;
   /// The node at address `who` is in a different cluster with the same name.
   virtual void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) = 0;
 
   /// The ongoing search for a cluster. Null if this node is already in one.
-  [[nodiscard]] virtual Joiner* joining() = 0;
+  [[nodiscard]] virtual Joiner* joiner() = 0;
 };
 
 /// The links to the cluster's other nodes. Each pair of nodes shares one link, regardless of which
@@ -139,7 +139,7 @@ class Peers {
   /// clone, an earlier incarnation, or running on an old copy of its data), this sends the node the
   /// reason and closes its links, so that it no longer counts as reachable. Otherwise the links
   /// stay open.
-  void refused(Incarnation who, Refusal why);
+  void on_refused(Incarnation who, Refusal why);
 
   /// Sends the address of another cluster member to the connected node `to`.
   void introduce(NodeId to, const std::string& address) {
@@ -163,11 +163,11 @@ class Peers {
 
   /// Call when this node has joined a cluster. Closes the links on which it introduced itself as
   /// fresh, because its peers would never use those for cluster messages. The peers then reconnect.
-  void joined();
+  void on_joined();
 
   /// Call when the secrets have changed. Closes the links to nodes whose certificates are no longer
   /// trusted, and warns if any of them is a voter.
-  void secrets_changed(const Names& names);
+  void on_secrets_change(const NodeNamer& names);
   /// Redials one link that was established with a certificate from an old secret. Call
   /// periodically. Each call renews only one link, so that they are not all replaced at the same
   /// time.
@@ -199,9 +199,11 @@ class Peers {
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
 
   /// Why the node is not connected: "connection refused", "no response". Empty: not known yet.
-  [[nodiscard]] std::string why_not(NodeId id) const { return routes_.why_not(id); }
-  /// True if the cause behind why_not() is that the two nodes have different secrets.
-  [[nodiscard]] bool has_other_secret(NodeId id) const { return routes_.has_other_secret(id); }
+  [[nodiscard]] std::string why_unreachable(NodeId id) const {
+    return redialer_.why_unreachable(id);
+  }
+  /// True if the cause behind why_unreachable() is that the two nodes have different secrets.
+  [[nodiscard]] bool has_other_secret(NodeId id) const { return redialer_.has_other_secret(id); }
 
   [[nodiscard]] const LinkCounts& counts() const { return counts_; }
   [[nodiscard]] LinkCounts& counts() { return counts_; }
@@ -253,7 +255,7 @@ class Peers {
     /// Why the newer of two links to the peer closed, if it closed first. If the peer has not
     /// noticed that yet, it might close the older link as a duplicate. The peer is then lost, and
     /// this reason is reported instead of "duplicate".
-    LinkLoss newer_lost{.why = "a newer connection to the peer failed"};
+    LinkLoss newer_link_loss{.why = "a newer connection to the peer failed"};
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When data was last received on any of the links.
     [[nodiscard]] Instant last_heard() const;
@@ -271,32 +273,32 @@ class Peers {
   void close_oldest_unbound();
   void on_hello(Connection& connection, const wire::Hello& theirs);
   void bind(Connection& connection, const wire::Hello& theirs);
-  void bound(Connection& connection, NodeId id);
+  void on_bound(Connection& connection, NodeId id);
   [[nodiscard]] bool add(LinkedNode& known, Connection& connection);
   void set_ack_timeouts(Duration time);
   void on_frame(Connection& connection, wire::Frame frame);
   void on_bound_frame(Connection& connection, wire::Frame frame);
-  void ended(Connection& connection, net::LinkEnd why, std::string_view text);
+  void on_closed(Connection& connection, net::LinkEnd why, std::string_view text);
   void unbind(Connection& connection, const LinkLoss& loss);
-  void lost(NodeId id, Instant last_heard, const LinkLoss& loss);
-  void fail_calls(const std::function<bool(const PendingCall&)>& are_lost);
+  void on_link_down(NodeId id, Instant last_heard, const LinkLoss& loss);
+  void fail_calls(const std::function<bool(const PendingCall&)>& is_lost);
   void refuse(Connection& connection, const RefusePeer& why);
   void reject(Connection& connection, Refusal why);
-  void close_after(Connection& connection, Duration time, Close why, std::string reason);
+  void close_after(Connection& connection, Duration time, CloseCode why, std::string reason);
   void dispose(Connection& connection);
   void redial();
   void drop_discovery_links();
   void finish_closing();
-  [[nodiscard]] net::Text encoded(const Message& message,
-                                  const wire::NamePayload& name_payload = {});
-  [[nodiscard]] static std::string who(const Connection& connection);
+  [[nodiscard]] net::SharedFrame encode_message(const Message& message,
+                                                const wire::NamePayload& payload = {});
+  [[nodiscard]] static std::string describe_peer(const Connection& connection);
   void warn(const std::string& who, const std::string& what, LogLevel level = LogLevel::warn);
   [[nodiscard]] bool has_room_for(NodeId id) const;
   [[nodiscard]] bool is_trusted(const trust::Caller& caller) const;
   [[nodiscard]] bool is_outdated(const Connection& connection) const;
   [[nodiscard]] bool seems_dead(NodeId id) const;
   void renew_hellos();
-  [[nodiscard]] static LinkOrigin origin_of(const Connection& connection);
+  [[nodiscard]] static LinkSerials serials_of(const Connection& connection);
   [[nodiscard]] bool is_voter(NodeId id) const;
   [[nodiscard]] std::size_t unbound_count() const;
 
@@ -305,15 +307,15 @@ class Peers {
   const Keyring& keyring_;
   ThisNode& me_;
   PeersOwner& owner_;
-  std::size_t linked_max_;  ///< Once this many nodes are connected, only voters are added.
+  std::size_t peers_max_;  ///< Once this many nodes are connected, only voters are added.
   LinkCounts counts_;
   std::map<Serial, std::unique_ptr<Connection>> connections_;
   /// Closed connections. One of their callbacks might still be running, so the loop destroys them
   /// later.
-  std::vector<std::unique_ptr<Connection>> ended_;
+  std::vector<std::unique_ptr<Connection>> closed_;
   std::map<NodeId, LinkedNode> peers_;
   std::map<CallId, PendingCall> calls_;
-  Redialer routes_;
+  Redialer redialer_;
   std::vector<DialTarget> targets_;
   DialPolicy policy_;
   Serial last_serial_ = 0;
@@ -321,8 +323,8 @@ class Peers {
   CallId last_call_ = 0;
   net::Timer closing_timer_;
   std::function<void()> on_closed_;
-  bool closing_ = false;    ///< Set by close_all(). No more links are dialled or accepted.
-  net::Timer ended_timer_;  ///< Destroys `ended_`.
+  bool is_closing_ = false;   ///< Set by close_all(). No more links are dialled or accepted.
+  net::Timer cleanup_timer_;  ///< Destroys `closed_`.
 };
 
 }  // namespace duckduckgoose::node

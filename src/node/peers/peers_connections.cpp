@@ -7,7 +7,7 @@
 /// Chooses between duplicate links to a peer, and checks whether the peer is still responding.
 namespace duckduckgoose::node {
 
-LinkOrigin Peers::origin_of(const Connection& connection) {
+LinkSerials Peers::serials_of(const Connection& connection) {
   return {.mine = connection.serial,
           .theirs = connection.link->theirs()->link,
           .dialled = connection.link->dialled()};
@@ -17,9 +17,9 @@ LinkOrigin Peers::origin_of(const Connection& connection) {
 bool Peers::add(LinkedNode& known, Connection& connection) {
   Connection* const used = known.links.back();
   const bool is_successor =
-      is_preferred(origin_of(connection), origin_of(*used), me_.id() < *connection.bound);
+      is_preferred(serials_of(connection), serials_of(*used), me_.id() < *connection.bound);
   known.links.insert(is_successor ? known.links.end() : known.links.begin(), &connection);
-  close_after(is_successor ? *used : connection, retire_time, Close::replaced,
+  close_after(is_successor ? *used : connection, retire_time, CloseCode::replaced,
               "duplicate connection");
   return is_successor;
 }
@@ -78,7 +78,7 @@ std::optional<Peers::Peer> Peers::find(NodeId id) const {
 Instant Peers::LinkedNode::last_heard() const {
   Instant latest{};
   for (const Connection* const connection : links)
-    latest = std::max(latest, connection->link->last_heard());
+    latest = std::max(latest, connection->link->last_heard_at());
   return latest;
 }
 
@@ -92,12 +92,12 @@ void Peers::warn(const std::string& who, const std::string& what, LogLevel level
 }
 
 bool Peers::is_trusted(const trust::Caller& caller) const {
-  return keyring_.may(caller, false, trust::Action::peer);
+  return keyring_.allows(caller, false, trust::Action::peer);
 }
 
 /// If a secret that the goose still uses was removed from the file, closing the affected links
 /// makes the goose lose its lease.
-void Peers::secrets_changed(const Names& names) {
+void Peers::on_secrets_change(const NodeNamer& names) {
   std::vector<std::string> cut;
   for (const auto& [id, known] : peers_) {
     if (is_voter(id) && !is_trusted(known.current().link->caller())) {
@@ -111,20 +111,20 @@ void Peers::secrets_changed(const Names& names) {
   }
   for (const auto& [serial, connection] : connections_) {
     if (is_trusted(connection->link->caller())) continue;
-    connection->link->close(Close::refused, untrusted_reason);
+    connection->link->close(CloseCode::refused, untrusted_reason);
   }
-  if (!closing_) routes_.restart_dials();
+  if (!is_closing_) redialer_.restart_dials();
 }
 
 /// Between two voters, the one that dialled the link renews it. An observer renews all its links to
 /// voters, because voters never dial observers.
 void Peers::renew_one_link() {
-  if (closing_) return;
+  if (is_closing_) return;
   for (const auto& [id, known] : peers_) {
     const Connection& connection = known.current();
     if ((!connection.dial && !policy_.for_observer()) || !is_outdated(connection)) continue;
     const auto target = std::ranges::find(targets_, std::optional{id}, &DialTarget::id);
-    if (target != targets_.end() && routes_.renew(*target)) return;
+    if (target != targets_.end() && redialer_.renew(*target)) return;
   }
 }
 
@@ -135,12 +135,12 @@ void Peers::resend_hello() {
 
 /// A hello is sent only once per link, so updating it requires a new link.
 void Peers::renew_hellos() {
-  if (closing_) return;
+  if (is_closing_) return;
   for (const DialTarget& target : targets_) {
     const auto known = target.id ? peers_.find(*target.id) : peers_.end();
     const bool is_old =
         known != peers_.end() && known->second.current().hello_version != hello_version_;
-    if (is_old) static_cast<void>(routes_.renew(target));
+    if (is_old) static_cast<void>(redialer_.renew(target));
   }
 }
 
@@ -169,7 +169,7 @@ std::size_t Peers::unbound_count() const {
 }
 
 bool Peers::has_room_for(NodeId id) const {
-  return peers_.size() < linked_max_ || has(id) || is_voter(id);
+  return peers_.size() < peers_max_ || has(id) || is_voter(id);
 }
 
 bool Peers::is_voter(NodeId id) const {

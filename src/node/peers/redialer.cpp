@@ -9,8 +9,9 @@
 
 namespace duckduckgoose::node {
 
-Redialer::Redialer(net::Loop& loop, const Keyring& keyring, std::uint64_t seed, Reached reached)
-    : loop_{loop}, keyring_{keyring}, seeds_{seed}, reached_{std::move(reached)} {}
+Redialer::Redialer(net::Loop& loop, const Keyring& keyring, std::uint64_t seed,
+                   OnConnected on_connected)
+    : loop_{loop}, keyring_{keyring}, prng_{seed}, on_connected_{std::move(on_connected)} {}
 
 Redialer::~Redialer() { stop(); }
 
@@ -34,7 +35,7 @@ void Redialer::set(const std::vector<DialTarget>& targets,
     // The address is no longer a target because its node is connected, but that node might reject
     // the link a moment later. The address would then become a target again, and must not be
     // dialled as often as a new target, so keep the route and its backoff.
-    const bool leads_to_linked = !route.target.id && route.leads_to && is_linked(*route.leads_to);
+    const bool leads_to_linked = !route.target.id && route.last_node && is_linked(*route.last_node);
     const bool is_kept = leads_to_linked && kept < wire::addresses_max;
     if (is_kept) ++kept;
     set_phase(route, is_kept ? Phase::linked : Phase::idle);
@@ -43,8 +44,8 @@ void Redialer::set(const std::vector<DialTarget>& targets,
   for (const DialTarget& target : targets) {
     Route* route = find(target);
     if (route == nullptr) {
-      routes_.push_back(Route{
-          target, net::DialBackoff{seeds_.next()}, Phase::idle, {}, {}, {}, false, {}, false});
+      routes_.push_back(
+          Route{target, net::DialBackoff{prng_.next()}, Phase::idle, {}, {}, {}, false, {}, false});
       route = &routes_.back();
       if (!target.id && policy.for_observer()) wait_as_observer(*route);
     }
@@ -59,15 +60,15 @@ void Redialer::set(const std::vector<DialTarget>& targets,
     const bool is_slow = route->phase == Phase::dialling || route->phase == Phase::waiting;
     const bool begins_to_hurry = !was_urgent && is_urgent(*route);
     if (is_slow && begins_to_hurry && !route->is_refused) set_phase(*route, Phase::idle);
-    const auto id = target.id ? target.id : route->leads_to;
+    const auto id = target.id ? target.id : route->last_node;
     if (id && is_linked(*id)) {
       // The peer is unaffected by a dial that is still in progress, so it is safe to cancel.
-      if (route->phase != Phase::reached && !route->is_renewed) set_phase(*route, Phase::linked);
+      if (route->phase != Phase::reached && !route->is_renewing) set_phase(*route, Phase::linked);
       // The link to the old address might be dead. An observer sends so little traffic that it
       // would take half a minute to notice.
       if (has_moved && policy.for_observer()) {
         wait_as_observer(*route);
-        route->is_renewed = true;
+        route->is_renewing = true;
       }
     } else if (is_redundant(*route)) {
       if (route->phase != Phase::reached) set_phase(*route, Phase::idle);
@@ -85,43 +86,43 @@ bool Redialer::is_urgent(const Route& route) const {
 /// might stop resolving. If the voter was reached by name and rejected this node, the second dial
 /// would just be rejected too.
 bool Redialer::is_redundant(const Route& route) const {
-  return !route.target.id && route.leads_to && std::ranges::any_of(routes_, [&](const Route& it) {
-    return it.target.id == route.leads_to && it.is_refused;
+  return !route.target.id && route.last_node && std::ranges::any_of(routes_, [&](const Route& it) {
+    return it.target.id == route.last_node && it.is_refused;
   });
 }
 
 /// Retries a failed dial after `delay`. If the target is a voter that used to be reachable by name,
 /// its last known address is dialled as well.
-void Redialer::not_reached(Route& route, const std::string& why, Duration delay) {
+void Redialer::on_dial_failed(Route& route, const std::string& why, Duration delay) {
   wait(route, why, delay);
   if (!std::exchange(route.is_refused, false) || !route.target.id) return;
   for (Route& spare : routes_) {
     const bool rests = spare.phase == Phase::idle || spare.phase == Phase::linked;
-    if (!spare.target.id && spare.leads_to == route.target.id && rests) dial(spare);
+    if (!spare.target.id && spare.last_node == route.target.id && rests) dial(spare);
   }
 }
 
-Duration Redialer::delay_after(Route& failed) const {
-  return std::max(failed.backoff.next(), policy_.backoff_min);
+Duration Redialer::next_backoff(Route& route) const {
+  return std::max(route.backoff.next(), policy_.backoff_min);
 }
 
 void Redialer::dial(Route& route) {
   route.phase = Phase::dialling;
   net::DialOptions options = keyring_.dial_options();
-  if (is_urgent(route)) options.repeat_after = urgent_interval;
+  if (is_urgent(route)) options.retry_interval = urgent_interval;
   if (route.target.id) options.link.ack_timeout = policy_.ack_timeout;
-  route.dial = net::Dial{loop_, route.target.address, std::move(options),
-                         [this, &route](std::expected<net::Link, net::DialError> done) {
-                           route.phase = Phase::reached;
-                           route.has_other_secret = !done && done.error().has_other_secret;
-                           if (!done) {
-                             const Duration delay =
-                                 is_urgent(route) ? urgent_interval : delay_after(route);
-                             return not_reached(route, short_text(done.error()), delay);
-                           }
-                           const DialTarget target = route.target;
-                           reached_(std::move(*done), target);
-                         }};
+  route.dial = net::DialAttempt{loop_, route.target.address, std::move(options),
+                                [this, &route](std::expected<net::Link, net::DialError> done) {
+                                  route.phase = Phase::reached;
+                                  route.has_other_secret = !done && done.error().has_other_secret;
+                                  if (!done) {
+                                    const Duration delay =
+                                        is_urgent(route) ? urgent_interval : next_backoff(route);
+                                    return on_dial_failed(route, short_id(done.error()), delay);
+                                  }
+                                  const DialTarget target = route.target;
+                                  on_connected_(std::move(*done), target);
+                                }};
 }
 
 void Redialer::wait(Route& route, const std::string& why, Duration delay) {
@@ -140,17 +141,17 @@ void Redialer::wait_as_observer(Route& route) {
 }
 
 void Redialer::set_phase(Route& route, Phase phase) {
-  route.is_renewed = false;
+  route.is_renewing = false;
   route.timer.cancel();
   if (route.phase == Phase::dialling) route.dial = {};
   route.phase = phase;
 }
 
-void Redialer::bound(const DialTarget& target, NodeId who) {
+void Redialer::on_bound(const DialTarget& target, NodeId who) {
   Route* const route = find(target);
   if (route == nullptr) return;
   ensure(!target.id || *target.id == who);
-  route->leads_to = who;
+  route->last_node = who;
   route->why.clear();
   route->has_other_secret = false;
   set_phase(*route, Phase::linked);
@@ -160,7 +161,7 @@ bool Redialer::renew(const DialTarget& target) {
   Route* const route = find(target);
   if (route == nullptr || route->phase != Phase::linked) return false;
   dial(*route);
-  route->is_renewed = true;
+  route->is_renewing = true;
   return true;
 }
 
@@ -170,32 +171,32 @@ void Redialer::restart_dials() {
   }
 }
 
-void Redialer::failed(const DialTarget& target, const std::string& why) {
+void Redialer::retry(const DialTarget& target, const std::string& why) {
   Route* const route = find(target);
   if (route != nullptr && route->phase == Phase::reached)
-    not_reached(*route, why, delay_after(*route));
+    on_dial_failed(*route, why, next_backoff(*route));
 }
 
-void Redialer::lost(NodeId id, Duration lasted, const LinkLoss& loss) {
+void Redialer::on_link_down(NodeId id, Duration lasted, const LinkLoss& loss) {
   for (Route& route : routes_) {
-    if (route.target.id == id || route.leads_to == id) {
-      route.is_refused = loss.was_closed && route.leads_to == id;
+    if (route.target.id == id || route.last_node == id) {
+      route.is_refused = loss.was_closed && route.last_node == id;
     }
   }
   for (Route& route : routes_) {
-    if (route.target.id != id && route.leads_to != id) continue;
+    if (route.target.id != id && route.last_node != id) continue;
     route.why = loss.why;
     route.has_other_secret = false;
     const bool was_settled = lasted >= settled_after;
     const bool is_observer = policy_.for_observer();
     if (was_settled)
-      route.backoff.reset(is_observer ? policy_.timeout : net::DialBackoff::wait_min);
+      route.backoff.reset(is_observer ? policy_.timeout : net::DialBackoff::backoff_min);
     if (route.phase != Phase::linked || is_redundant(route)) continue;
     const bool is_outage = is_urgent(route) && !loss.was_closed;
     if (was_settled && !is_observer) {
       wait(route, loss.why, election_delay);
     } else {
-      wait(route, loss.why, is_outage ? urgent_interval : delay_after(route));
+      wait(route, loss.why, is_outage ? urgent_interval : next_backoff(route));
     }
   }
 }
@@ -210,7 +211,7 @@ bool Redialer::has_other_secret(NodeId id) const {
       routes_, [&](const Route& at) { return at.target.id == id && at.has_other_secret; });
 }
 
-std::string Redialer::why_not(NodeId id) const {
+std::string Redialer::why_unreachable(NodeId id) const {
   const auto it =
       std::ranges::find_if(routes_, [&](const Route& at) { return at.target.id == id; });
   return it == routes_.end() ? std::string{} : it->why;

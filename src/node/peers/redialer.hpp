@@ -52,8 +52,8 @@ struct LinkLoss {
 class Redialer {
  public:
   /// Called from the loop with the link from each successful dial.
-  using Reached = std::function<void(net::Link, const DialTarget&)>;
-  Redialer(net::Loop& loop, const Keyring& keyring, std::uint64_t seed, Reached reached);
+  using OnConnected = std::function<void(net::Link, const DialTarget&)>;
+  Redialer(net::Loop& loop, const Keyring& keyring, std::uint64_t seed, OnConnected on_connected);
   ~Redialer();
   Redialer(const Redialer&) = delete;
   Redialer& operator=(const Redialer&) = delete;
@@ -64,10 +64,10 @@ class Redialer {
   void set(const std::vector<DialTarget>& targets, const std::function<bool(NodeId)>& is_linked,
            const DialPolicy& policy);
 
-  /// Report the outcome of a dialled link: call bound() if it reached the node `who` and is in use,
-  /// or failed() if it was discarded.
-  void bound(const DialTarget& target, NodeId who);
-  void failed(const DialTarget& target, const std::string& why);
+  /// Report the outcome of a dialled link: call on_bound() if it reached node `who` and is in use,
+  /// or retry() if it was discarded.
+  void on_bound(const DialTarget& target, NodeId who);
+  void retry(const DialTarget& target, const std::string& why);
 
   /// Schedules the next dial after the link to `id` has closed. `lasted` is the link's age.
   ///
@@ -75,7 +75,7 @@ class Redialer {
   /// `DialPolicy::is_urgent` is set and the network broke the link. After losing an older link, a
   /// voter waits for `election_delay`, and an observer for a random 50 to 100% of
   /// `DialPolicy::timeout`.
-  void lost(NodeId id, Duration lasted, const LinkLoss& loss);
+  void on_link_down(NodeId id, Duration lasted, const LinkLoss& loss);
 
   /// Redials a connected target, so that the new link replaces the old one. Returns false if it is
   /// already being dialled or is no longer a target.
@@ -87,7 +87,7 @@ class Redialer {
   void stop();
 
   /// Why the node is unreachable: "connection refused", "no response". Empty: not known yet.
-  [[nodiscard]] std::string why_not(NodeId id) const;
+  [[nodiscard]] std::string why_unreachable(NodeId id) const;
   /// True if the last dial to the node failed because the two have different secrets.
   [[nodiscard]] bool has_other_secret(NodeId id) const;
 
@@ -100,7 +100,7 @@ class Redialer {
   static constexpr Duration election_delay = std::chrono::milliseconds{10};
 
  private:
-  /// A route's state. `reached`: the dial produced a link, and bound() or failed() comes next.
+  /// A route's state. `reached`: the dial produced a link, and on_bound() or retry() comes next.
   /// `waiting`: the next dial is scheduled. `idle`: no dial is in progress or scheduled.
   enum class Phase { idle, dialling, reached, waiting, linked };
   /// One target and its dialling state.
@@ -108,22 +108,22 @@ class Redialer {
     DialTarget target;
     net::DialBackoff backoff;
     Phase phase = Phase::idle;
-    net::Dial dial;
+    net::DialAttempt dial;
     net::Timer timer;
-    std::optional<NodeId> leads_to;  ///< The node most recently reached at this address.
+    std::optional<NodeId> last_node;  ///< The node most recently reached at this address.
     /// True if the last link to this address did not break but was closed by either node.
     bool is_refused = false;
     std::string why;
-    bool is_renewed = false;        ///< The target is being redialled although it is connected.
+    bool is_renewing = false;       ///< The target is being redialled although it is connected.
     bool has_other_secret = false;  ///< The last dial failed because the secrets differ.
   };
 
   void dial(Route& route);
-  void not_reached(Route& route, const std::string& why, Duration delay);
+  void on_dial_failed(Route& route, const std::string& why, Duration delay);
   void wait(Route& route, const std::string& why, Duration delay);
   void wait_as_observer(Route& route);
   void set_phase(Route& route, Phase phase);
-  [[nodiscard]] Duration delay_after(Route& failed) const;
+  [[nodiscard]] Duration next_backoff(Route& route) const;
   [[nodiscard]] bool is_urgent(const Route& route) const;
   [[nodiscard]] bool is_redundant(const Route& route) const;
   [[nodiscard]] Route* find(const DialTarget& target);
@@ -131,8 +131,8 @@ class Redialer {
 
   net::Loop& loop_;
   const Keyring& keyring_;
-  Prng seeds_;  ///< Seeds each route's backoff separately.
-  Reached reached_;
+  Prng prng_;  ///< Seeds each route's backoff separately.
+  OnConnected on_connected_;
   std::list<Route> routes_;
   DialPolicy policy_;
 };

@@ -12,7 +12,7 @@
 namespace duckduckgoose::node {
 
 /// A short reason for a failed dial, for a list of nodes: "connection refused", "no response".
-[[nodiscard]] std::string short_text(const net::DialError& error);
+[[nodiscard]] std::string short_id(const net::DialError& error);
 
 /// Dials an address once, to query or invite the node there. Never carries cluster messages.
 class TemporaryLink {
@@ -39,23 +39,23 @@ class TemporaryLink {
   /// Closes the link and calls on_failed().
   void fail(const std::string& why);
 
-  [[nodiscard]] bool is_over() const { return over_; }
+  [[nodiscard]] bool is_over() const { return is_over_; }
   /// True if the dial failed because the two machines have different secrets.
   [[nodiscard]] bool has_other_secret() const { return has_other_secret_; }
   /// True if the peer is on another machine.
   [[nodiscard]] bool is_remote() const { return link_ && !is_loopback_address(link_->remote()); }
 
  private:
-  void reached(net::Link link);
+  void on_connected(net::Link link);
 
   net::Loop& loop_;
   LinkCounts& counts_;
   wire::Hello hello_;
   Listener listener_;
-  net::Dial dial_;
+  net::DialAttempt dial_;
   std::unique_ptr<FrameLink> link_;
   net::Timer timer_;
-  bool over_ = false;
+  bool is_over_ = false;
   bool has_other_secret_ = false;
 };
 

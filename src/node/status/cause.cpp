@@ -18,7 +18,7 @@ std::string silence_text(Duration silence) {
 }
 
 /// Refers to this node by its display address.
-class ShownNames final : public Names {
+class ShownNames final : public NodeNamer {
  public:
   explicit ShownNames(const StatusInputs& inputs) : inputs_{inputs} {}
   [[nodiscard]] std::string name_of(NodeId id) const override {
@@ -30,9 +30,9 @@ class ShownNames final : public Names {
 };
 
 /// Another cluster with the same name, if one was seen recently.
-std::optional<wire::NoGoose> foreign_cluster(const StatusInputs& inputs, Instant now) {
+std::optional<wire::NoGooseReason> foreign_cluster(const StatusInputs& inputs, Instant now) {
   const auto& other = inputs.observed.foreign_cluster;
-  if (!other || now - other->met >= ForeignPeer::ttl) return std::nullopt;
+  if (!other || now - other->seen_at >= ForeignPeer::ttl) return std::nullopt;
   return other->what;
 }
 
@@ -56,7 +56,8 @@ wire::NoMajority out_of_reach(const StatusInputs& inputs, Instant now) {
     if (voter.id == raft.self().id) continue;
     const auto peer = inputs.peers.find(voter.id);
     if (peer && peer->is_responsive(config.promise, now)) continue;
-    std::string why = peer ? silence_text(now - peer->last_heard) : inputs.peers.why_not(voter.id);
+    std::string why =
+        peer ? silence_text(now - peer->last_heard) : inputs.peers.why_unreachable(voter.id);
     if (why.empty()) why = "not connected yet";
     away.unreachable.push_back({inputs.names.name_of(voter.id), std::move(why)});
     const auto last = inputs.observed.last_heard.find(voter.id);
@@ -68,7 +69,7 @@ wire::NoMajority out_of_reach(const StatusInputs& inputs, Instant now) {
   return away;
 }
 
-std::optional<wire::NoGoose> too_few(const StatusInputs& inputs, Instant now) {
+std::optional<wire::NoGooseReason> too_few(const StatusInputs& inputs, Instant now) {
   wire::NoMajority away = out_of_reach(inputs, now);
   if (away.voters - away.unreachable.size() >= majority_of(away.voters)) return std::nullopt;
   if (auto other = foreign_cluster(inputs, now)) return other;
@@ -97,42 +98,44 @@ bool none_may_lead(const StatusInputs& inputs) {
   });
 }
 
-wire::NoGoose why_none(const StatusInputs& inputs, Instant now) {
+wire::NoGooseReason why_none(const StatusInputs& inputs, Instant now) {
   const Raft& raft = inputs.engine.raft();
   if (raft.record().is_fresh()) {
     wire::AwaitingBootstrap waiting;
-    if (inputs.joining != nullptr) waiting.message = inputs.joining->wait_reason();
+    if (inputs.joiner != nullptr) waiting.message = inputs.joiner->wait_reason();
     return waiting;
   }
   if (auto few = too_few(inputs, now)) return *few;
   const supervise::Supervisor& supervisor = inputs.work.supervisor();
-  if (supervisor.last_hook().failure()) return wire::HookFailed{*supervisor.last_hook().failure()};
+  if (supervisor.last_hook().failure())
+    return wire::OnDuckFailure{*supervisor.last_hook().failure()};
   if (raft.is_voter() && now < raft.may_vote_at()) {
-    return wire::Promised{.left = raft.may_vote_at() - now,
-                          .restarted_ago = now - inputs.context.began};
+    return wire::VoteEmbargo{.time_left = raft.may_vote_at() - now,
+                             .restarted_ago = now - inputs.context.began};
   }
   if (const auto until = raft.barred_until(); raft.is_voter() && until && *until > now) {
     const auto& vote = raft.record().voted_for;
     const auto to = vote && *vote != raft.self().id ? vote : inputs.observed.last_goose;
-    return wire::Promised{.left = *until - now,
-                          .restarted_ago = {},
-                          .to = to ? inputs.names.name_of(*to) : "another node"};
+    return wire::VoteEmbargo{.time_left = *until - now,
+                             .restarted_ago = {},
+                             .to = to ? inputs.names.name_of(*to) : "another node"};
   }
-  if (!supervisor.is_clean()) return wire::CleaningUp{inputs.work.cleanup_text()};
+  if (!supervisor.is_clean()) return wire::CleanupPending{inputs.work.cleanup_text()};
   if (inputs.context.settings.workload && inputs.context.keeper.is_silent()) {
-    return wire::CleaningUp{
+    return wire::CleanupPending{
         "cannot become the goose because its keeper (watchdog process) is not responding"};
   }
-  if (const auto* aside = supervisor.aside().moved(now)) {
-    return wire::StandingAside{.left = aside->until - now, .why = aside->why()};
+  if (const auto* aside = supervisor.stand_aside().recent_failover(now)) {
+    return wire::StandAsidePeriod{.time_left = aside->until - now, .why = aside->why()};
   }
   if (none_may_lead(inputs)) {
-    return wire::Electing{.term = raft.record().term,
-                          .previous_cause =
-                              "all voters were started with --observer or --witness, so "
-                              "none can become the goose; start a node without these options"};
+    return wire::ElectionPending{
+        .term = raft.record().term,
+        .previous_cause =
+            "all voters were started with --observer or --witness, so "
+            "none can become the goose; start a node without these options"};
   }
-  return wire::Electing{.term = raft.record().term, .previous_cause = why_gone(inputs, now)};
+  return wire::ElectionPending{.term = raft.record().term, .previous_cause = why_gone(inputs, now)};
 }
 
 /// The voter that previously ran on this host and lost its data. Null if there is none, or if this
@@ -156,10 +159,10 @@ std::string succession_text(const Member& old) {
   return fmt::format(
       "this node is not a voter yet: it is waiting to replace the node that previously ran on this "
       "host (ID {} at {})",
-      wire::short_text(old.id), old.address);
+      wire::short_id(old.id), old.address);
 }
 
-Explanation explain_cause(const wire::NoGoose& none) {
+Explanation explain_cause(const wire::NoGooseReason& none) {
   const std::string message = wire::message_of(none);
   return {
       message,
@@ -216,7 +219,8 @@ std::string why_no_names(const StatusInputs& inputs) {
                    : "hand over to an upgraded node");
 }
 
-std::string cause_text(const Observed& observed, std::optional<NodeId> goose, const Names& names) {
+std::string cause_text(const Observed& observed, std::optional<NodeId> goose,
+                       const NodeNamer& names) {
   if (goose && observed.reported_cause) return *observed.reported_cause;
   return wire::message_of(observed.cause, goose, names, observed.why_silent);
 }
@@ -231,7 +235,7 @@ Explanation explain_cause(const StatusInputs& inputs, Instant now) {
   const bool leads = inputs.engine.leads(now);
   const Leadership leadership = raft.leadership();
   if (const std::string& what = inputs.observed.disk_failure; !what.empty()) {
-    return explain_cause(wire::DiskFailed{what});
+    return explain_cause(wire::DiskFailure{what});
   }
   if (const auto by = raft.record().config.removed_by(raft.self().id)) {
     return own_trouble(*by == RemovedBy::upkeep
@@ -266,14 +270,15 @@ Explanation explain_cause(const StatusInputs& inputs, Instant now) {
   }
   if (const Member* const old = predecessor(inputs)) why.message += "; " + succession_text(*old);
   if (const supervise::HookFailure& how = inputs.work.supervisor().last_hook().failure()) {
-    const wire::NoGoose failed = wire::HookFailed{*how};
+    const wire::NoGooseReason failed = wire::OnDuckFailure{*how};
     add_own(wire::message_of(failed));
     why.code = wire::code_of(failed);
   }
-  if (const auto* work = inputs.work.supervisor().aside().stayed(now); work != nullptr && leads) {
+  if (const auto* work = inputs.work.supervisor().stand_aside().recent_retry(now);
+      work != nullptr && leads) {
     add_own("this node cannot run the workload because " + work->why() +
             ", but no other node can take over as the goose");
-  } else if (const auto* aside = inputs.work.supervisor().aside().moved(now)) {
+  } else if (const auto* aside = inputs.work.supervisor().stand_aside().recent_failover(now)) {
     add_own("this node will remain a duck for another " +
             wire::format_duration(aside->until - now) + " because " + aside->why());
   }

@@ -31,19 +31,19 @@ Lack lack_of(const Engine& engine, NodeId node) {
 
 }  // namespace
 
-bool is_about_copied_data(const Trace& trace) {
+bool reports_copied_data(const Trace& trace) {
   return trace.refusal == Refusal::old_copy || trace.refusal == Refusal::clone ||
          trace.refusal == Refusal::old_incarnation;
 }
 
-void EventLog::goose_lost(const Leadership& leadership) {
+void EventLog::log_goose_lost(const Leadership& leadership) {
   const bool is_planned = leadership.cause.code == CauseCode::handover;
   log_.write(is_planned ? LogLevel::info : LogLevel::warn, "no_goose",
              "no goose: " + cause_text(inputs_.observed, {}, inputs_.names),
              {{"cause", std::string{wire::code_of(leadership.cause)}}});
 }
 
-void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> gap) {
+void EventLog::log_new_goose(const Leadership& leadership, std::optional<Duration> gap) {
   const NodeId goose = leadership.leader->id;
   std::string text =
       (goose == engine_.id() ? "this node" : inputs_.names.name_of(goose)) + " is the goose";
@@ -54,7 +54,7 @@ void EventLog::new_goose(const Leadership& leadership, std::optional<Duration> g
              {"cause", std::string{wire::code_of(leadership.cause)}}});
 }
 
-void EventLog::voters(const Configuration& before) {
+void EventLog::log_voters(const Configuration& before) {
   const Configuration& config = engine_.config();
   if (before.members == config.members && before.removed == config.removed) return;
   const auto text_of = [](const Member& it) {
@@ -64,11 +64,12 @@ void EventLog::voters(const Configuration& before) {
             {{"config", to_text(config.stamp)}});
 }
 
-void EventLog::config_warnings(const Configuration& before) {
+void EventLog::warn_about_config(const Configuration& before) {
   const Configuration& config = engine_.config();
   if (before.members.empty() || before.promise != config.promise) {
-    for (const auto& why : {grace_warning(inputs_.context.settings, config.promise),
-                            why_too_short(config.promise, inputs_.context.loop.delays())}) {
+    for (const auto& why :
+         {grace_warning(inputs_.context.settings, config.promise),
+          why_promise_is_too_short(config.promise, inputs_.context.loop.delays())}) {
       if (why) log_.warn("setting", *why);
     }
   }
@@ -77,7 +78,7 @@ void EventLog::config_warnings(const Configuration& before) {
   log_.warn("removed", explain_cause(inputs_, net::Loop::now()).message);
 }
 
-void EventLog::linked(NodeId who) {
+void EventLog::log_link_up(NodeId who) {
   const Lack lack = lack_of(engine_, who);
   log_.repeat(lack.level, "link", "link " + wire::to_text(who),
               "connected to " + inputs_.names.name_of(who) +
@@ -91,7 +92,7 @@ void EventLog::linked(NodeId who) {
   last_work_warning_ = std::move(mine.text);
 }
 
-void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
+void EventLog::log_link_down(NodeId who, const LostLink& lost, bool is_stopping) {
   const std::string name = inputs_.names.name_of(who);
   const std::string topic = "link " + wire::to_text(who);
   // A link that is rejected closes before `settled_after`, every time. If the link lasted longer,
@@ -108,7 +109,7 @@ void EventLog::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
 void EventLog::trace(const Trace& trace) {
   const bool by_us = trace.kind == TraceKind::refused;
   if (!by_us && trace.kind != TraceKind::was_refused) {
-    if (log_.shows(LogLevel::debug)) log_.debug("core", to_text(trace, inputs_.names));
+    if (log_.is_enabled(LogLevel::debug)) log_.debug("core", to_text(trace, inputs_.names));
     return;
   }
   const std::string who = trace.other ? inputs_.names.name_of(*trace.other) : "another node";
@@ -119,10 +120,10 @@ void EventLog::trace(const Trace& trace) {
   const std::string hint = "; if this node was restored from a backup, run " +
                            reset_command(inputs_.context) + " to make it a new node";
   log_.repeat(LogLevel::error, "refused", "refused by " + who,
-              "this node was rejected by " + who + why + (is_about_copied_data(trace) ? hint : ""));
+              "this node was rejected by " + who + why + (reports_copied_data(trace) ? hint : ""));
 }
 
-void EventLog::waits(const std::string& message) {
+void EventLog::log_waiting(const std::string& message) {
   const bool is_long = net::Loop::now() - inputs_.context.began >= long_wait;
   // Kubernetes replaces the next pod only once this pod is ready, but this pod might be waiting for
   // the next one.

@@ -32,10 +32,10 @@ void get_history_of(Peers& peers, NodeId node, std::string target,
 }  // namespace
 
 wire::History HistorySync::tenures(std::size_t limit) const {
-  return history_.of(inputs_.engine.record().cluster.id, limit);
+  return history_.latest(inputs_.engine.record().cluster.id, limit);
 }
 
-std::optional<std::string> HistorySync::answer(const wire::Call& call) {
+std::optional<std::string> HistorySync::serve(const wire::Call& call) {
   if (call.method == "GET" && call.target == newest_tenure) {
     wire::History history = tenures(1);
     for (wire::PastTenure& it : history.tenures) it.because.reset();
@@ -68,7 +68,7 @@ void HistorySync::ask_for_newest_tenure(
 
 void HistorySync::poll_names() {
   if (!inputs_.name_exchange.has_names()) return history_.names().forget_holders();
-  if (net::Loop::now() >= names_due_) update_names();
+  if (net::Loop::now() >= names_due_at_) update_names();
 }
 
 void HistorySync::send_last_turns(const std::vector<Member>& voters) {
@@ -77,7 +77,7 @@ void HistorySync::send_last_turns(const std::vector<Member>& voters) {
 
 void HistorySync::update_names() {
   const Instant now = net::Loop::now();
-  names_due_ = now + NameHistory::poll_interval;
+  names_due_at_ = now + NameHistory::poll_interval;
   const auto views = inputs_.name_exchange.view(now);
   if (!views) return;
   std::vector<wire::ServiceStatus> names;
@@ -87,11 +87,11 @@ void HistorySync::update_names() {
   const Term term = inputs_.engine.record().term;
   auto last_goose = history_.last_goose();
   // service_status() reports a name's holder as silent after this long without contact.
-  if (last_goose) last_goose->unnoticed = inputs_.engine.config().promise * 5 / 4;
+  if (last_goose) last_goose->detection_delay = inputs_.engine.config().promise * 5 / 4;
   NameHistory& turns = history_.names();
   for (const auto& [name, runners] : inputs_.name_exchange.sync().services()) {
     for (const auto& [id, runner] : runners) {
-      if (const auto token = runner.status.unhealthy_token) turns.check_failed(name, *token);
+      if (const auto token = runner.status.unhealthy_token) turns.record_failed_check(name, *token);
     }
   }
   if (!turns.update(names, term, wall_now(), last_goose)) return;
@@ -99,7 +99,7 @@ void HistorySync::update_names() {
   send_turns(turns.changed_turns(), inputs_.engine.config().members);
 }
 
-void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
+void HistorySync::send_turns(const std::vector<wire::ServiceHistory>& turns,
                              const std::vector<Member>& voters) {
   constexpr std::size_t names_in_call = 32;
   for (std::size_t i = 0; i < turns.size(); i += names_in_call) {
@@ -111,7 +111,7 @@ void HistorySync::send_turns(const std::vector<wire::NamedHistory>& turns,
     std::set<NodeId> nodes;
     for (const Member& it : voters) nodes.insert(it.id);
     // The holder needs the cause for its on-change hook, even if it does not vote.
-    for (const wire::NamedHistory& it : part) nodes.insert(it.tenures.front().goose.id);
+    for (const wire::ServiceHistory& it : part) nodes.insert(it.tenures.front().goose.id);
     nodes.erase(inputs_.engine.id());
     for (const NodeId id : nodes) {
       static_cast<void>(

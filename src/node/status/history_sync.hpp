@@ -14,7 +14,7 @@ class HistorySync {
       : inputs_{inputs}, peers_{peers}, history_{inputs.context.history} {}
 
   /// The reply body for a peer's call. None: the call is not about the history.
-  [[nodiscard]] std::optional<std::string> answer(const wire::Call& call);
+  [[nodiscard]] std::optional<std::string> serve(const wire::Call& call);
 
   /// Asks the goose for the tenures that this node missed while it was down or partitioned.
   /// Otherwise the web UI of a node that was down overnight would show no goose for that night.
@@ -35,13 +35,14 @@ class HistorySync {
   void send_last_turns(const std::vector<Member>& voters);
 
  private:
-  void send_turns(const std::vector<wire::NamedHistory>& turns, const std::vector<Member>& voters);
+  void send_turns(const std::vector<wire::ServiceHistory>& turns,
+                  const std::vector<Member>& voters);
   [[nodiscard]] wire::History tenures(std::size_t limit) const;
 
   const StatusInputs& inputs_;
   Peers& peers_;
   History& history_;
-  Instant names_due_;  ///< When poll_names() next calls update_names().
+  Instant names_due_at_;  ///< When poll_names() next calls update_names().
 };
 
 /// If there was no goose for at least this long, a node logs the gap and asks for any tenures that

@@ -29,7 +29,7 @@ std::int64_t minute_of(Instant now) {
 /// follows another goose, that cause describes the new goose's election instead.
 std::string_view why_ended(const Effects& effects) {
   for (const Trace& trace : effects.trace) {
-    if (trace.kind == TraceKind::lapsed)
+    if (trace.kind == TraceKind::lease_expired)
       return wire::code_of(Cause{.code = CauseCode::lost_majority});
     if (trace.kind == TraceKind::deposed)
       return wire::code_of(Cause{.code = CauseCode::newer_term});
@@ -43,26 +43,26 @@ void HourlyMinimum::add(Duration value, Instant now) {
   const std::int64_t number = minute_of(now);
   Minute& minute = minutes_.at(static_cast<std::size_t>(number) % minutes_.size());
   minute = {.number = number,
-            .least = minute.number == number ? std::min(minute.least, value) : value};
+            .minimum = minute.number == number ? std::min(minute.minimum, value) : value};
 }
 
 std::optional<Duration> HourlyMinimum::get(Instant now) const {
-  std::optional<Duration> least;
+  std::optional<Duration> minimum;
   const std::int64_t hour_ago = minute_of(now) - static_cast<std::int64_t>(minutes_.size());
   for (const Minute& it : minutes_) {
-    if (it.number > hour_ago) least = std::min(least.value_or(it.least), it.least);
+    if (it.number > hour_ago) minimum = std::min(minimum.value_or(it.minimum), it.minimum);
   }
-  return least;
+  return minimum;
 }
 
-void Metrics::stepped(const Effects& effects, const Raft& raft, Instant now) {
+void Metrics::on_step(const Effects& effects, const Raft& raft, Instant now) {
   for (const Trace& trace : effects.trace) count(trace, now);
   if (effects.withdraw) ++tenure_ends[why_ended(effects)];
-  if (effects.announce) change(*effects.announce, now);
+  if (effects.announce) on_goose_change(*effects.announce, now);
   if (const Leader* const leader = raft.leader()) {
     const Instant end = *raft.lease_end();
-    if (end != lease_end) renewed(end, raft.record().config.promise, now);
-    acknowledged(*leader, now);
+    if (end != lease_end) record_renewal(end, raft.record().config.promise, now);
+    record_acks(*leader, now);
   } else {
     lease_end.reset();
     round_trips.clear();
@@ -70,23 +70,23 @@ void Metrics::stepped(const Effects& effects, const Raft& raft, Instant now) {
 }
 
 void Metrics::count(const Trace& trace, Instant now) {
-  if (trace.kind == TraceKind::asks) ++elections["pre_vote"];
+  if (trace.kind == TraceKind::pre_campaigns) ++elections["pre_vote"];
   if (trace.kind == TraceKind::campaigns) ++elections["vote"];
-  if (trace.kind == TraceKind::lapsed) record_slack(Duration{0}, now);
+  if (trace.kind == TraceKind::lease_expired) record_slack(Duration{0}, now);
   if (trace.kind == TraceKind::refused) ++refusals[wire::enum_name(*trace.refusal)];
-  if (trace.kind == TraceKind::heard_release && has_death_proof) ++keeper_releases;
+  if (trace.kind == TraceKind::received_release && has_death_proof) ++keeper_releases;
 }
 
 /// Counts a change of goose. The first goose that this node sees is not a change, and neither is
 /// regaining contact with the same goose in the same term.
-void Metrics::change(const Leadership& leadership, Instant now) {
+void Metrics::on_goose_change(const Leadership& leadership, Instant now) {
   if (!leadership.leader) {
     if (!no_goose_since) no_goose_since = now;
     return;
   }
   const Duration gap = no_goose_since ? now - *no_goose_since : Duration{0};
   no_goose_since.reset();
-  no_goose_before += gap;
+  no_goose_total += gap;
   const auto before = std::exchange(goose_term, leadership.term);
   if (!before || before == leadership.term) return;
   ++goose_changes[wire::code_of(leadership.cause)];
@@ -95,7 +95,7 @@ void Metrics::change(const Leadership& leadership, Instant now) {
 
 /// Changing the promise changes the lease length, so slack from earlier leases is discarded rather
 /// than mistaken for a problem.
-void Metrics::renewed(Instant end, Duration promise, Instant now) {
+void Metrics::record_renewal(Instant end, Duration promise, Instant now) {
   const auto before = std::exchange(lease_end, end);
   if (std::exchange(lease_promise, promise) != promise) {
     min_slack = {};
@@ -104,13 +104,13 @@ void Metrics::renewed(Instant end, Duration promise, Instant now) {
   }
 }
 
-void Metrics::acknowledged(const Leader& leader, Instant now) {
+void Metrics::record_acks(const Leader& leader, Instant now) {
   for (const Leader::Progress& it : leader.progress) {
     const auto known = std::ranges::find(round_trips, it.id, &RoundTrip::voter);
     if (known == round_trips.end()) {
-      round_trips.push_back({.voter = it.id, .sent = it.heard});
-    } else if (it.heard > known->sent) {
-      *known = {.voter = it.id, .sent = it.heard, .took = now - it.heard};
+      round_trips.push_back({.voter = it.id, .sent_at = it.heard_at});
+    } else if (it.heard_at > known->sent_at) {
+      *known = {.voter = it.id, .sent_at = it.heard_at, .took = now - it.heard_at};
     }
   }
 }
@@ -126,7 +126,8 @@ std::uint64_t count_above(const wire::Histogram& all, std::size_t bound) {
   return count;
 }
 
-std::optional<std::string> why_too_short(Duration promise, const wire::Histogram& delays) {
+std::optional<std::string> why_promise_is_too_short(Duration promise,
+                                                    const wire::Histogram& delays) {
   const Duration timeout = keeper::leader_hang_timeout(promise);
   const auto& bounds = wire::Histogram::bounds;
   for (std::size_t i = 0; i < bounds.size(); ++i) {

@@ -22,7 +22,7 @@ class HourlyMinimum {
  private:
   struct Minute {
     std::int64_t number = std::numeric_limits<std::int64_t>::min();  ///< Minutes since boot.
-    Duration least{0};
+    Duration minimum{0};
   };
   std::array<Minute, 60> minutes_{};
 };
@@ -34,11 +34,11 @@ struct Metrics {
   explicit Metrics(Instant now) : no_goose_since{now} {}
 
   /// Call after each step of the core.
-  void stepped(const Effects& effects, const Raft& raft, Instant now);
+  void on_step(const Effects& effects, const Raft& raft, Instant now);
 
   /// The total time for which this node has seen no goose.
   [[nodiscard]] Duration time_without_goose(Instant now) const {
-    return no_goose_before + (no_goose_since ? now - *no_goose_since : Duration{0});
+    return no_goose_total + (no_goose_since ? now - *no_goose_since : Duration{0});
   }
 
   /// The elections that this node has started, by kind.
@@ -66,7 +66,7 @@ struct Metrics {
   /// How long a voter took to acknowledge the latest round.
   struct RoundTrip {
     NodeId voter{};
-    Instant sent{};  ///< When that round was sent.
+    Instant sent_at{};  ///< When that round was sent.
     /// None: the voter has not acknowledged a round since the election.
     std::optional<Duration> took{};
   };
@@ -76,7 +76,7 @@ struct Metrics {
   std::optional<Term> goose_term;  ///< The term of the last goose that this node saw.
   /// When the current period without a goose began. None: there is a goose.
   std::optional<Instant> no_goose_since;
-  Duration no_goose_before{0};       ///< The total of all earlier periods without a goose.
+  Duration no_goose_total{0};        ///< The total of all earlier periods without a goose.
   std::optional<Instant> lease_end;  ///< When the lease expires. None: this node is not the goose.
   Duration lease_promise{0};         ///< The promise at the last lease renewal.
   /// True if the message about to be passed to the core proves that a node has died.
@@ -84,9 +84,9 @@ struct Metrics {
 
  private:
   void count(const Trace& trace, Instant now);
-  void change(const Leadership& leadership, Instant now);
-  void renewed(Instant end, Duration promise, Instant now);
-  void acknowledged(const Leader& leader, Instant now);
+  void on_goose_change(const Leadership& leadership, Instant now);
+  void record_renewal(Instant end, Duration promise, Instant now);
+  void record_acks(const Leader& leader, Instant now);
   void record_slack(Duration slack, Instant now);
 };
 
@@ -99,7 +99,7 @@ struct Metrics {
 /// `delays` records how late this node's timers have fired. For example, a hypervisor can
 /// deschedule a VM for 100 ms. The keeper cannot distinguish such a stall from a hung node, and
 /// kills the goose after a quarter of the promise.
-[[nodiscard]] std::optional<std::string> why_too_short(Duration promise,
-                                                       const wire::Histogram& delays);
+[[nodiscard]] std::optional<std::string> why_promise_is_too_short(Duration promise,
+                                                                  const wire::Histogram& delays);
 
 }  // namespace duckduckgoose::node

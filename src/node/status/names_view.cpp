@@ -14,7 +14,7 @@ namespace {
 /// must fit in one reply.
 constexpr std::size_t why_bytes_max = 256;
 
-wire::Disabled disabled_of(const DisabledName& entry) {
+wire::DisabledStatus disabled_of(const DisabledName& entry) {
   return {.since = wire::WallTime{std::chrono::milliseconds{entry.since}},
           .because = entry.because.empty() ? std::nullopt : std::optional{entry.because}};
 }
@@ -25,7 +25,7 @@ wire::NameStatus of_this_node(const StatusInputs& inputs, const std::string& nam
   wire::NameStatus status{node_status(inputs), name};
   status.cluster_id = record.cluster.id;
   status.promise_ms = ms_of(record.config.promise);
-  if (const auto own = inputs.name_exchange.runner_here(name);
+  if (const auto own = inputs.name_exchange.local_runner(name);
       own && own->status.state == names::ServiceState::failed) {
     status.cause = own->status.why;
     status.healthy = false;
@@ -36,11 +36,11 @@ wire::NameStatus of_this_node(const StatusInputs& inputs, const std::string& nam
   const auto last = entries.find(name);
   if (last == entries.end()) return status;
   if (last->second.is_over && !last->second.is_inherited) {
-    status.was_goose_ms = ms_of(now - last->second.ended);
+    status.was_goose_ms = ms_of(now - last->second.ended_at);
   }
   if (last->second.runners.empty()) return status;
   status.priority = last->second.runners.front().priority;
-  names::Report report = inputs.name_exchange.report_on(name);
+  names::Report report = inputs.name_exchange.report_for(name);
   status.cause = std::move(report.trouble);
   status.on_duck_failure = std::move(report.on_duck_failure);
   status.healthy = status.cause.empty();
@@ -120,7 +120,7 @@ std::string why_not_taken(const std::string& machine, const wire::RunnerStatus& 
 
 /// The `cause` of a ServiceStatus that is blocked by node `id`.
 std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& name, NodeId id) {
-  const std::string machine = display_address_of(inputs, id).value_or(wire::short_text(id));
+  const std::string machine = display_address_of(inputs, id).value_or(wire::short_id(id));
   const auto state = std::ranges::find(name.machines, id, &wire::MachineState::id);
   if (state == name.machines.end() || state->state != names::ServiceState::aside) {
     return "waiting for the service to finish stopping on " + machine;
@@ -149,7 +149,7 @@ void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Insta
   if (ms_of(entry->delay) > shown.delay_ms.value_or(0)) shown.delay_ms = ms_of(entry->delay);
   if (shown.goose || shown.stopping) return;
   // Without a takeover delay, a failed stop does not block the name, but the operator must know.
-  if (const auto id = inputs.name_exchange.failed_stop_of(shown.name)) {
+  if (const auto id = inputs.name_exchange.find_failed_stop(shown.name)) {
     shown.stopping = {.id = *id, .address = display_address_of(inputs, *id)};
     shown.cause = "it did not stop cleanly on " + inputs.names.name_of(*id);
     shown.free_in_ms.reset();
@@ -163,7 +163,7 @@ void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Insta
 
 bool knows_names(const StatusInputs& inputs, Instant now) {
   const auto all = inputs.name_exchange.view(now);
-  return !inputs.name_exchange.runners_here().empty() || (all && !all->empty());
+  return !inputs.name_exchange.local_runners().empty() || (all && !all->empty());
 }
 
 wire::ServiceStatus service_status(const StatusInputs& inputs,
@@ -201,7 +201,7 @@ wire::ServiceStatus service_status(const StatusInputs& inputs,
   shown.token = view.token;
   shown.since_ms = ms_of(now - view.since);
   if (view.is_inherited) shown.longer = true;
-  if (view.leaves) shown.leaves = true;
+  if (view.is_moving) shown.leaves = true;
   shown.link_down = std::ranges::binary_search(view.links_down, *view.holder);
   add_machines(inputs, shown, view.waiting, now);
   show_disabled(inputs, shown, now);
@@ -217,14 +217,14 @@ std::optional<wire::ServiceStatus> unclaimed_service(const StatusInputs& inputs,
     const wire::RunnerStatus& runner =
         inputs.name_exchange.sync().services().at(name).at(it.id).status;
     if (!it.why || (shown.cause && !runner.cordoned)) continue;
-    shown.cause = why_not_taken(it.address.value_or(wire::short_text(it.id)), runner);
+    shown.cause = why_not_taken(it.address.value_or(wire::short_id(it.id)), runner);
   }
   show_disabled(inputs, shown, now);
   return shown.cause ? std::optional{std::move(shown)} : std::nullopt;
 }
 
-const names::NameAgent::Entry* turn_here(const names::NameAgent& agent, const std::string& name,
-                                         Instant now) {
+const names::NameAgent::Entry* local_turn(const names::NameAgent& agent, const std::string& name,
+                                          Instant now) {
   const auto known = agent.entries().find(name);
   const bool runs = known != agent.entries().end() &&
                     known->second.turn == names::NameAgent::TurnState::runs &&
@@ -234,8 +234,8 @@ const names::NameAgent::Entry* turn_here(const names::NameAgent& agent, const st
 
 std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
                                                   const std::string& name, Instant now) {
-  const names::NameAgent::Entry* const turn = turn_here(inputs.name_exchange.agent(), name, now);
-  if (turn == nullptr || inputs.name_exchange.is_job_here(name)) return std::nullopt;
+  const names::NameAgent::Entry* const turn = local_turn(inputs.name_exchange.agent(), name, now);
+  if (turn == nullptr || inputs.name_exchange.is_local_job(name)) return std::nullopt;
   wire::NameStatus status = of_this_node(inputs, name, now);
   if (const auto* const entry = inputs.engine.config().find_disabled(name))
     status.disabled = disabled_of(*entry);
@@ -246,17 +246,18 @@ std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
       wire::GooseStatus{.id = status.id, .address = status.address, .since = {}, .heard_ms = 0};
   // The name was granted to an earlier incarnation of this node, so the turn predates the
   // connection to its runner.
-  const bool longer = turn->offered == Instant{};
-  show_since(status, ms_of(now - (longer ? turn->runners.front().attached_at : turn->offered)),
+  const bool longer = turn->first_granted_at == Instant{};
+  show_since(status,
+             ms_of(now - (longer ? turn->runners.front().attached_at : turn->first_granted_at)),
              longer);
   status.goose->since = status.since;
-  show_state(status, inputs.name_exchange.runner_here(name).value_or(TimedStatus{}).status);
+  show_state(status, inputs.name_exchange.local_runner(name).value_or(TimedStatus{}).status);
   return status;
 }
 
 std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
                                                    const std::string& name) {
-  auto runner = inputs.name_exchange.runner_here(name);
+  auto runner = inputs.name_exchange.local_runner(name);
   if (!runner) return std::nullopt;
   wire::RunnerStatus& status = runner->status;
   // A runner on an older version does not report that it is waiting.
@@ -273,7 +274,7 @@ std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
   for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
     // The command can keep running until the last grant expires.
     const auto here = local_name_status(inputs, name, now);
-    if ((!here && entry.runners.empty()) || inputs.name_exchange.is_job_here(name)) continue;
+    if ((!here && entry.runners.empty()) || inputs.name_exchange.is_local_job(name)) continue;
     wire::ServiceStatus& shown = names.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;

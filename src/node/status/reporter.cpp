@@ -25,33 +25,34 @@ Reporter::Reporter(const StatusInputs& inputs, Observed& observed, Metrics& metr
       history_{history},
       on_cause_{std::move(on_cause)} {}
 
-void Reporter::stepped(const Effects& effects) {
+void Reporter::on_step(const Effects& effects) {
   context_.log.set_term(engine_.record().term);
-  metrics_.stepped(effects, engine_.raft(), net::Loop::now());
+  metrics_.on_step(effects, engine_.raft(), net::Loop::now());
   for (const Trace& trace : effects.trace) {
     log_.trace(trace);
-    const bool is_old_copy = trace.kind == TraceKind::refused && is_about_copied_data(trace);
+    const bool is_old_copy = trace.kind == TraceKind::refused && reports_copied_data(trace);
     if (is_old_copy && trace.other && engine_.config().has(*trace.other))
       observed_.old_copies.insert(*trace.other);
   }
 }
 
-void Reporter::goose_changed(const Leadership& leadership) {
+void Reporter::on_goose_change(const Leadership& leadership) {
   const Duration gap = net::Loop::now() - observed_.since;
-  const bool was_long = observed_.knew_goose && !observed_.leadership.leader && gap >= long_gap_min;
+  const bool was_long =
+      observed_.has_seen_goose && !observed_.leadership.leader && gap >= long_gap_min;
   record_previous_tenure(leadership);
   observed_.since = net::Loop::now();
-  observed_.since_at = wall_now();
+  observed_.wall_since = wall_now();
   observed_.leadership = leadership;
   if (!leadership.leader) {
-    log_.goose_lost(leadership);
+    log_.log_goose_lost(leadership);
     return report();
   }
   record_new_tenure(leadership);
-  observed_.knew_goose = true;
+  observed_.has_seen_goose = true;
   observed_.last_goose = leadership.leader->id;
   report();
-  log_.new_goose(leadership, was_long ? std::optional{gap} : std::nullopt);
+  log_.log_new_goose(leadership, was_long ? std::optional{gap} : std::nullopt);
   if (leadership.leader->id != engine_.id() || !is_ignorant(observed_.cause)) return;
   // If this node became the goose just after starting, only the nodes that voted for it know why
   // the last goose was lost and how long the gap was.
@@ -62,7 +63,7 @@ void Reporter::goose_changed(const Leadership& leadership) {
 }
 
 void Reporter::learn_cause(const wire::PastTenure& tenure) {
-  const auto& mine = observed_.leadership.mine;
+  const auto& mine = observed_.leadership.own_tenure;
   if (!mine || observed_.reported_cause || tenure.token != engine_.config().token(mine->term))
     return;
   if (tenure.cause == cause_text(observed_, engine_.id(), inputs_.names)) return;
@@ -76,21 +77,21 @@ void Reporter::learn_cause(const wire::PastTenure& tenure) {
 void Reporter::report() const {
   const std::string& line = inputs_.work.supervisor().service().health().last_line();
   const std::string check = line.empty() ? "" : "; the health check is failing";
-  context_.keeper.report(explain_cause(inputs_, net::Loop::now()).message + check +
-                         supervise::output_suffix(line));
+  context_.keeper.send_status(explain_cause(inputs_, net::Loop::now()).message + check +
+                              supervise::output_suffix(line));
 }
 
-void Reporter::config_changed(const Configuration& before) {
+void Reporter::on_config_change(const Configuration& before) {
   const Configuration& config = engine_.config();
   std::erase_if(observed_.last_heard, [&](const auto& it) { return !config.has(it.first); });
   std::erase_if(observed_.old_copies, [&](NodeId it) { return !config.has(it); });
   if (before.members != config.members) observed_.voters_since = net::Loop::now();
-  log_.voters(before);
+  log_.log_voters(before);
   context_.history.record_disabled(config.disabled);
   std::vector<Member> newcomers = config.members;
   std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
   history_.send_last_turns(newcomers);
-  log_.config_warnings(before);
+  log_.warn_about_config(before);
 }
 
 void Reporter::update_observed() {
@@ -99,7 +100,7 @@ void Reporter::update_observed() {
   if (const auto end = raft.lease_end()) {
     observed_.goose_until = *end;
   } else if (const auto* follower = std::get_if<Follower>(&raft.role())) {
-    if (follower->leader) observed_.goose_until = follower->heard;
+    if (follower->leader) observed_.goose_until = follower->heard_at;
   }
   if (observed_.is_ready || !raft.leadership().leader) return;
   observed_.is_ready = !why_not_ready(inputs_, net::Loop::now());
@@ -110,31 +111,31 @@ void Reporter::record_previous_tenure(const Leadership& next) {
   const Instant now = net::Loop::now();
   const Leadership last = observed_.leadership;
   // If this node only lost contact with its goose temporarily, the original cause still applies.
-  if (next.leader && observed_.explained.first != next.term) {
-    observed_.explained = {next.term, cause_known_here(next)};
+  if (next.leader && observed_.election_cause.first != next.term) {
+    observed_.election_cause = {next.term, cause_known_here(next)};
   }
-  observed_.cause = next.leader ? observed_.explained.second : next.cause;
+  observed_.cause = next.leader ? observed_.election_cause.second : next.cause;
   observed_.reported_cause.reset();
   const auto& silent = observed_.cause.previous;
   const auto refusal = silent ? observed_.refusals.find(*silent) : observed_.refusals.end();
   observed_.why_silent = refusal == observed_.refusals.end() ? "" : refusal->second;
 
   if (!last.leader || (last.leader == next.leader && last.term == next.term)) return;
-  if (last.mine) {
+  if (last.own_tenure) {
     observed_.was_goose_until = now;
     // If this node was stalled, its lease expired before it noticed.
-    return context_.history.ended(std::min(now, observed_.goose_until), true);
+    return context_.history.record_end(std::min(now, observed_.goose_until), true);
   }
   const bool was_told =
       next.cause.previous == last.leader->id &&
       (next.cause.code == CauseCode::handover || next.cause.code == CauseCode::proof_of_death);
-  context_.history.ended(was_told ? now : observed_.goose_until, was_told);
+  context_.history.record_end(was_told ? now : observed_.goose_until, was_told);
 }
 
 /// `electors` holds only IDs, so it also lists this node if an earlier incarnation cast the vote.
 /// That case is detected by checking whether this node is allowed to vote yet.
-bool Reporter::has_elected(const Leadership& goose) const {
-  if (goose.mine) return true;
+bool Reporter::helped_elect(const Leadership& goose) const {
+  if (goose.own_tenure) return true;
   const auto& electors = goose.cause.electors;
   const bool has_voted = std::ranges::find(electors, engine_.id()) != electors.end();
   return has_voted && net::Loop::now() >= engine_.raft().may_vote_at();
@@ -143,7 +144,7 @@ bool Reporter::has_elected(const Leadership& goose) const {
 /// If the goose does not know why its predecessor was lost, a node that voted for it uses its own
 /// observations.
 Cause Reporter::cause_known_here(const Leadership& next) const {
-  if (!next.leader || !is_ignorant(next.cause) || !has_elected(next)) return next.cause;
+  if (!next.leader || !is_ignorant(next.cause) || !helped_elect(next)) return next.cause;
   const Instant now = net::Loop::now();
   const Leadership& last = observed_.leadership;
   Cause cause = observed_.cause;
@@ -168,8 +169,8 @@ void Reporter::record_new_tenure(const Leadership& leadership) {
                           .cause_code = std::string{wire::code_of(observed_.cause)}};
   if (auto address = inputs_.names.address_of(goose); !address.empty())
     tenure.goose.address = address;
-  const bool is_another = context_.history.began(engine_.record().cluster.id, std::move(tenure),
-                                                 has_elected(leadership));
+  const bool is_another = context_.history.record_start(
+      engine_.record().cluster.id, std::move(tenure), helped_elect(leadership));
   if (std::exchange(hook_knows_no_goose_, false) || is_another) run_change_hook();
   if (is_another && goose != engine_.id()) history_.ask_for_missed_tenures(goose);
 }
@@ -196,18 +197,18 @@ void Reporter::run_change_hook() {
       "hook", "cannot run the on-change hook: its helper process has exited; restart this node");
 }
 
-void Reporter::linked(const wire::Hello& theirs) {
+void Reporter::on_link_up(const wire::Hello& theirs) {
   const NodeId who = theirs.incarnation.id;
   observed_.refusals.erase(who);
   observed_.old_copies.erase(who);
   if (observed_.foreign_cluster && observed_.foreign_cluster->what.address == theirs.address)
     observed_.foreign_cluster.reset();
-  log_.linked(who);
+  log_.log_link_up(who);
   if (const Member* const voter = engine_.config().find(who)) history_.send_last_turns({*voter});
 }
 
-void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
-  log_.link_ended(who, lost, is_stopping);
+void Reporter::on_link_down(NodeId who, const LostLink& lost, bool is_stopping) {
+  log_.log_link_down(who, lost, is_stopping);
   if (engine_.config().has(who)) observed_.last_heard[who] = lost.last_heard;
   if (!lost.refused) observed_.old_copies.erase(who);  // The link was to the original.
   // Otherwise an operator would read that the goose "did not respond" and suspect the network.
@@ -218,7 +219,7 @@ void Reporter::link_ended(NodeId who, const LostLink& lost, bool is_stopping) {
                             (is_by_us ? other : context_.address) + " (" + lost.why + ")";
 }
 
-void Reporter::received(const Message& message) {
+void Reporter::on_message(const Message& message) {
   metrics_.has_death_proof = proves_death(message);
   const auto* const vote = std::get_if<VoteReply>(&message.body);
   if (vote != nullptr && vote->ballot == Ballot::promised_to_another) {
@@ -231,9 +232,9 @@ void Reporter::on_foreign_cluster(const std::string& who, const wire::Hello& the
   observed_.foreign_cluster =
       ForeignPeer{.what = {.address = who,
                            .cluster = theirs.cluster,
-                           .theirs = theirs.cluster_id.value_or(ClusterId{}),
-                           .mine = engine_.record().cluster.id},
-                  .met = net::Loop::now()};
+                           .their_id = theirs.cluster_id.value_or(ClusterId{}),
+                           .own_id = engine_.record().cluster.id},
+                  .seen_at = net::Loop::now()};
 }
 
 }  // namespace duckduckgoose::node

@@ -20,9 +20,9 @@ class Reporter {
   void report() const;
 
   /// Call after each step of the core, before any other method.
-  void stepped(const Effects& effects);
-  void goose_changed(const Leadership& leadership);
-  void config_changed(const Configuration& before);
+  void on_step(const Effects& effects);
+  void on_goose_change(const Leadership& leadership);
+  void on_config_change(const Configuration& before);
   /// Updates Observed::goose_until and Observed::is_ready, and polls the name history. Call after
   /// each step of the core, once all other components have been notified.
   void update_observed();
@@ -30,19 +30,19 @@ class Reporter {
   void warn_of_no_goose(Instant now);
   /// Logs that this node is still waiting to join or bootstrap a cluster. `message` says which
   /// nodes it is waiting for.
-  void waits(const std::string& message) { log_.waits(message); }
+  void log_waiting(const std::string& message) { log_.log_waiting(message); }
 
-  void linked(const wire::Hello& theirs);
-  void link_ended(NodeId who, const LostLink& lost, bool is_stopping);
+  void on_link_up(const wire::Hello& theirs);
+  void on_link_down(NodeId who, const LostLink& lost, bool is_stopping);
   /// Call before passing the message to the core.
-  void received(const Message& message);
+  void on_message(const Message& message);
   /// The node at address `who` is in a different cluster with the same name.
   void on_foreign_cluster(const std::string& who, const wire::Hello& theirs);
 
  private:
   void record_previous_tenure(const Leadership& next);
   [[nodiscard]] Cause cause_known_here(const Leadership& next) const;
-  [[nodiscard]] bool has_elected(const Leadership& goose) const;
+  [[nodiscard]] bool helped_elect(const Leadership& goose) const;
   void record_new_tenure(const Leadership& leadership);
   void learn_cause(const wire::PastTenure& tenure);
   void run_change_hook();

@@ -68,7 +68,8 @@ wire::MemberStatus other(const StatusInputs& inputs, NodeId id, const std::strin
     const auto last_heard = inputs.observed.last_heard.find(id);
     if (last_heard != inputs.observed.last_heard.end())
       it.heard_ms = ms_of(now - last_heard->second);
-    if (std::string why = inputs.peers.why_not(id); !why.empty()) it.trouble = std::move(why);
+    if (std::string why = inputs.peers.why_unreachable(id); !why.empty())
+      it.trouble = std::move(why);
     if (it.trouble && inputs.peers.has_other_secret(id)) it.trouble_code = wire::other_secret_code;
     if (it.trouble && !it.trouble_code && inputs.observed.old_copies.contains(id))
       it.trouble_code = wire::old_copy_code;
@@ -89,11 +90,11 @@ wire::MemberStatus other(const StatusInputs& inputs, NodeId id, const std::strin
 
 wire::GooseStatus shown_goose(const StatusInputs& inputs, Incarnation goose, Instant now) {
   wire::GooseStatus shown{.id = goose.id, .address = display_address_of(inputs, goose.id)};
-  shown.since = inputs.observed.since_at;
+  shown.since = inputs.observed.wall_since;
   if (goose.id == inputs.engine.id()) {
     shown.heard_ms = 0;
   } else if (const auto* follower = std::get_if<Follower>(&inputs.engine.raft().role())) {
-    shown.heard_ms = ms_of(now - follower->heard);
+    shown.heard_ms = ms_of(now - follower->heard_at);
   }
   return shown;
 }
@@ -145,7 +146,7 @@ wire::MemberStatus member_of(const StatusInputs& inputs, NodeId id,
 bool is_too_old(const StatusInputs& inputs, NodeId voter) {
   const membership::Profile* const profile = inputs.engine.profile_of(voter);
   return !inputs.engine.config().disabled.empty() && profile != nullptr && profile->protocol != 0 &&
-         profile->protocol < wire::disabled_since;
+         profile->protocol < wire::disable_min_version;
 }
 
 bool can_rely_on(const StatusInputs& inputs, const wire::MemberStatus& voter) {
@@ -178,8 +179,8 @@ void show_hosts(const StatusInputs& inputs, wire::Status& status) {
   });
   status.tolerates_hosts = membership::tolerated_hosts(votes);
   if (auto fatal = membership::fatal_host(votes, has_spare_host)) {
-    status.fatal_host = wire::FatalHost{.host = std::move(fatal->host), .votes = fatal->votes};
-    if (fatal->better != 0) status.fatal_host->better_voters = fatal->better;
+    status.fatal_host = wire::CriticalHost{.host = std::move(fatal->host), .votes = fatal->votes};
+    if (fatal->better_voters != 0) status.fatal_host->better_voters = fatal->better_voters;
   }
 }
 
@@ -224,7 +225,7 @@ std::optional<std::vector<std::string>> workload_of(const Settings& settings) {
   const auto hook = [&](std::string_view name, const std::string& command) {
     if (!command.empty()) fingerprints.push_back(wire::fingerprint_of(name, {command}));
   };
-  hook("health", workload.health);
+  hook("health", workload.health_check);
   hook("on_duck", workload.on_duck);
   hook("on_goose", workload.on_goose);
   for (const os::VirtualAddress& it : workload.addresses) fingerprints.push_back("vip=" + it.text);
@@ -310,7 +311,8 @@ wire::NodeRole role_of(const StatusInputs& inputs, Instant now) {
     return *by == RemovedBy::upkeep ? NodeRole::joining : NodeRole::removed;
   }
   if (!raft.is_voter()) {
-    return inputs.observed.knew_goose || record.starts > 1 ? NodeRole::observer : NodeRole::joining;
+    return inputs.observed.has_seen_goose || record.starts > 1 ? NodeRole::observer
+                                                               : NodeRole::joining;
   }
   if (inputs.engine.leads(now)) return NodeRole::leader;
   if (now < raft.may_vote_at()) return NodeRole::restarting;
@@ -378,7 +380,7 @@ wire::Status status_of(const StatusInputs& inputs, Instant now) {
   Explanation why = explain_cause(inputs, now);
   status.cause = std::move(why.message);
   status.cause_code = std::move(why.code);
-  status.since = inputs.observed.since_at;
+  status.since = inputs.observed.wall_since;
   status.since_ms = ms_of(now - inputs.observed.since);
   status.cause += scarcity_text(status, record.config.limits.shrink_after) + too_old_text(inputs);
   const auto was_goose = inputs.observed.was_goose_until;
@@ -391,11 +393,11 @@ wire::Status status_of(const StatusInputs& inputs, Instant now) {
   status.containment = workload ? os::to_text(workload->programs.containment.level()) : "none";
   status.job = workload_of(inputs.context.settings);
   status.has_vip = inputs.work.has_addresses();
-  if (status.has_vip) status.frees_vip = os::frees_addresses(workload->programs);
+  if (status.has_vip) status.frees_vip = os::has_guarded_vips(workload->programs);
   std::string trouble = inputs.work.address_trouble();
   if (trouble.empty()) trouble = different_addresses(inputs);
   if (!trouble.empty()) status.vip_trouble = std::move(trouble);
-  status.guarded = inputs.context.keeper.guards();
+  status.guarded = inputs.context.keeper.is_responsive();
   status.started = inputs.context.started_at;
   status.starts = record.starts;
   status.sequence = inputs.sequence.number_of(status);
@@ -404,7 +406,7 @@ wire::Status status_of(const StatusInputs& inputs, Instant now) {
 
 std::vector<std::string> workload_environment(const StatusInputs& inputs) {
   const wire::Status status = status_of(inputs, net::Loop::now());
-  std::vector<std::string> variables = wire::variables_of(status);
+  std::vector<std::string> variables = wire::environment_of(status);
   variables.push_back("DUCK_CAUSE=" + status.cause);
   return variables;
 }

@@ -20,7 +20,7 @@ namespace duckduckgoose::node {
 /// A recently encountered cluster that has the same name as this one.
 struct ForeignPeer {
   wire::ForeignCluster what;  ///< The other node's address, and both cluster IDs.
-  Instant met;
+  Instant seen_at;
 
   /// How long the status keeps mentioning the other cluster after the encounter.
   static constexpr Duration ttl = std::chrono::minutes{1};
@@ -29,9 +29,9 @@ struct ForeignPeer {
 /// What this node remembers in order to answer operators' questions, such as how long the current
 /// goose has led and which node preceded it.
 struct Observed {
-  Instant since{};            ///< When the current tenure, or the gap without a goose, began.
-  wire::WallTime since_at{};  ///< `since` as wall-clock time.
-  Leadership leadership{};    ///< The goose (or none) that the core last announced.
+  Instant since{};              ///< When the current tenure, or the gap without a goose, began.
+  wire::WallTime wall_since{};  ///< `since` as wall-clock time.
+  Leadership leadership{};      ///< The goose (or none) that the core last announced.
   /// Why the current goose was elected, or why there is none. The goose normally supplies this, but
   /// one that was elected just after starting does not know why its predecessor was lost. This node
   /// then falls back on its own observations, if it has any.
@@ -41,7 +41,7 @@ struct Observed {
   std::optional<std::string> reported_cause{};
   /// The last goose's term, and why it was elected. Used to restore `cause` if this node loses
   /// contact with the goose and then regains it.
-  std::pair<Term, Cause> explained{};
+  std::pair<Term, Cause> election_cause{};
   /// Why the previous goose seemed silent: its entry in `refusals`. Empty: it had no entry.
   std::string why_silent{};
   /// The latest time at which the goose is known to be leading: the lease expiry on the goose
@@ -62,9 +62,9 @@ struct Observed {
   /// Why the state file could not be saved. The node exits soon afterwards, but might still serve
   /// requests until then. Empty: no save has failed.
   std::string disk_failure{};
-  Instant voters_since{};   ///< When the set of voters last changed.
-  bool knew_goose = false;  ///< This incarnation has seen a goose at some point.
-  bool is_ready = false;    ///< The result of GET /readyz. Once true, it stays true.
+  Instant voters_since{};       ///< When the set of voters last changed.
+  bool has_seen_goose = false;  ///< This incarnation has seen a goose at some point.
+  bool is_ready = false;        ///< The result of GET /readyz. Once true, it stays true.
 };
 
 /// Assigns a sequence number to each distinct status of this node. A client that sees the same
@@ -93,7 +93,7 @@ struct StatusInputs {
   const Metrics& metrics;
   StatusSequence& sequence;  ///< Numbers each status that status_of() builds.
   /// The search for a cluster, or null. Meaningful only while the node is not in a cluster.
-  const std::unique_ptr<Joiner>& joining;
+  const std::unique_ptr<Joiner>& joiner;
   NameExchange& name_exchange;  ///< Tracks which machine holds each name.
   JobCoordinator& jobs;
   std::function<bool()> is_draining;  ///< True while this node is leaving or shutting down.
@@ -131,7 +131,7 @@ struct Explanation {
 
 /// A sentence that explains why `goose` was elected or, if it is none, why the last one was lost.
 [[nodiscard]] std::string cause_text(const Observed& observed, std::optional<NodeId> goose,
-                                     const Names& names);
+                                     const NodeNamer& names);
 
 /// The error text if the goose runs an old version that does not support names. It includes how to
 /// fix the problem.
@@ -185,8 +185,8 @@ struct Explanation {
                                                               Instant now);
 
 /// The entry in `agent` for a name that this machine currently holds. Null: it does not hold it.
-[[nodiscard]] const names::NameAgent::Entry* turn_here(const names::NameAgent& agent,
-                                                       const std::string& name, Instant now);
+[[nodiscard]] const names::NameAgent::Entry* local_turn(const names::NameAgent& agent,
+                                                        const std::string& name, Instant now);
 
 /// The status of a name that this machine holds. It is built from local state, so no goose is
 /// needed. None: this machine does not currently hold the name.

@@ -29,14 +29,14 @@ std::expected<Descriptor, std::string> start_change_hook(const ChangeHook& hook)
   return start({.name = "ddg-on-change",
                 .run_id = hook.run_id,
                 .main_args = hook.main_args,
-                .limit = hook.limit,
-                .program =
+                .timeout = hook.timeout,
+                .make_program =
                     [&hook](const std::vector<std::string>& environment) {
                       return Program{.argv = shell_argv(hook.command),
                                      .environment = environment_with(environment)};
                     },
                 .on_report = on_error,
-                .backlog_max = hook.queues_all ? ChangeHook::changes_max : 0,
+                .backlog_max = hook.queues_changes ? ChangeHook::changes_max : 0,
                 .spares_leftovers = true});
 }
 
@@ -46,11 +46,11 @@ bool notify_change(int channel, const std::vector<std::string>& environment) {
   return sent >= 0 || errno == EAGAIN;
 }
 
-void finish_changes(int channel, Duration limit) {
+void finish_changes(int channel, Duration timeout) {
   const std::string packet = encode_request(std::string{SideProcess::last_request}, {});
   static_cast<void>(send(channel, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL));
   pollfd exit{.fd = channel, .events = POLLIN, .revents = 0};
-  poll(&exit, 1, static_cast<int>(limit / std::chrono::milliseconds{1}));
+  poll(&exit, 1, static_cast<int>(timeout / std::chrono::milliseconds{1}));
   constexpr int log_time_ms = 200;  // lets the helper log its kills before systemd kills it too
   shutdown(channel, SHUT_WR);
   poll(&exit, 1, log_time_ms);

@@ -23,10 +23,10 @@ struct ChangeHook {
   std::function<void(const std::string& message)> on_error;
   std::span<char* const> main_args{};  ///< The arguments of main(), for set_title().
   /// The time that a run and its background processes, such as a mail delivery, can take.
-  Duration limit = std::chrono::seconds{30};
+  Duration timeout = std::chrono::seconds{30};
   /// False: changes that arrive while the hook is running are coalesced into one run for the latest
   /// change. True: the hook runs for each change in order, with up to `changes_max` queued.
-  bool queues_all = false;
+  bool queues_changes = false;
 
   static constexpr std::size_t changes_max = 64;
 };
@@ -43,7 +43,8 @@ struct ChangeHook {
 /// False: the process from start_change_hook() has exited.
 [[nodiscard]] bool notify_change(int channel, const std::vector<std::string>& environment);
 
-/// Waits up to `limit` for a hook with `queues_all` to process all queued changes, then kills it.
-void finish_changes(int channel, Duration limit);
+/// Waits up to `timeout` for a hook with `queues_changes` to process all queued changes, then kills
+/// it.
+void finish_changes(int channel, Duration timeout);
 
 }  // namespace duckduckgoose::os

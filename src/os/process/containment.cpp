@@ -54,48 +54,48 @@ void mark_this_process(std::string_view run_id) {
 /// so this check lets us skip processes that predate the run.
 bool may_belong_to_run(pid_t process, std::uint64_t began) {
   const auto it = find_process(process);
-  return it && it->started >= began;
+  return it && it->start_ticks >= began;
 }
 
-bool is_hidden(pid_t process) { return !find_process(process) && ::kill(process, 0) == 0; }
+bool is_unreadable(pid_t process) { return !find_process(process) && ::kill(process, 0) == 0; }
 
 bool belongs_to_run(pid_t process, const std::string& run_id) {
   if (file_lock_limit(process) == number_of(run_id)) return true;
   return has_in_environment(process, std::string{mark_name} + "=" + run_id);
 }
 
-Containment::Containment(Level level, std::string run_id)
+Containment::Containment(ContainLevel level, std::string run_id)
     : level_{level},
       run_id_{std::move(run_id)},
       chooser_{getpid()},
-      began_{find_process(chooser_).value_or(Process{}).started} {
+      chooser_start_ticks_{find_process(chooser_).value_or(Process{}).start_ticks} {
   for (const pid_t id : children_of(chooser_)) {
-    if (const auto child = find_process(id)) spared_.push_back(*child);
+    if (const auto child = find_process(id)) spared_children_.push_back(*child);
   }
-  pthread_sigmask(SIG_SETMASK, nullptr, &mask_);
+  pthread_sigmask(SIG_SETMASK, nullptr, &signal_mask_);
 }
 
-std::expected<Containment, std::string> Containment::choose(std::optional<Level> wanted,
+std::expected<Containment, std::string> Containment::choose(std::optional<ContainLevel> wanted,
                                                             std::string run_id) {
-  Containment chosen{wanted.value_or(is_first_process() ? Level::pid1 : Level::sweep),
+  Containment chosen{wanted.value_or(is_first_process() ? ContainLevel::pid1 : ContainLevel::sweep),
                      std::move(run_id)};
   chosen.shared_ = make_shared_memory<Shared>();
   if (!chosen.shared_) return std::unexpected(last_error("mmap"));
-  if (wanted == Level::pid1 && !is_first_process()) {
+  if (wanted == ContainLevel::pid1 && !is_first_process()) {
     return std::unexpected("this process must be PID 1, but it is PID " + std::to_string(getpid()));
   }
-  if (wanted == Level::pidns) {
+  if (wanted == ContainLevel::pidns) {
     if (auto can = try_pid_namespace(); !can) return std::unexpected(std::move(can.error()));
   }
-  if (!proc_shows_us()) {
+  if (!is_visible_in_proc()) {
     return std::unexpected(
         "cannot track child processes: /proc is not mounted or belongs to another PID namespace; "
         "mount /proc for this namespace");
   }
-  if (wanted.value_or(Level::cgroup) == Level::cgroup) {
+  if (wanted.value_or(ContainLevel::cgroup) == ContainLevel::cgroup) {
     auto group = Cgroup::make(chosen.run_id_);
     if (group) {
-      chosen.level_ = Level::cgroup;
+      chosen.level_ = ContainLevel::cgroup;
       chosen.cgroup_ = *std::move(group);
     } else if (wanted) {
       return std::unexpected(std::move(group.error()));
@@ -116,15 +116,15 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
   Program marked = program;
   set_variable(marked.environment, mark_name, run_id_);
   const pid_t starter = getpid();
-  const auto may_start = [this, starter] { return !forbids(starter); };
-  if (level_ == Level::pidns) {
+  const auto may_start = [this, starter] { return !is_forbidden(starter); };
+  if (level_ == ContainLevel::pidns) {
     // If the starter dies, its child must be able to tell when the kernel has killed everything.
     // Mark the init process: it exits last, and the program might overwrite its own environment.
     const auto prepare = [&] {
       mark_this_process(run_id_);
       return may_start();
     };
-    return start_in_pid_namespace(marked, mask_, prepare,
+    return start_in_pid_namespace(marked, signal_mask_, prepare,
                                   [this](pid_t first) { shared_->left_orphans = first; });
   }
   const auto in_group = cgroup_ ? cgroup_->fork_into() : std::nullopt;
@@ -141,7 +141,7 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
     _exit(exit_code::not_executable);
   }
   mark_this_process(run_id_);
-  exec_program(marked, mask_);
+  exec_program(marked, signal_mask_);
 }
 
 void Containment::signal(pid_t program, int number) {
@@ -169,20 +169,20 @@ bool Containment::left_orphans(pid_t program) const {
   return program != 0 && shared_->left_orphans.compare_exchange_strong(program, 0);
 }
 
-void Containment::forbid(pid_t starter) const { shared_->forbidden = starter; }
+void Containment::forbid_starts(pid_t starter) const { shared_->forbidden_pid = starter; }
 
-void Containment::permit_all() const { shared_->forbidden = 0; }
+void Containment::permit_starts() const { shared_->forbidden_pid = 0; }
 
-bool Containment::forbids(pid_t starter) const { return shared_->forbidden == starter; }
+bool Containment::is_forbidden(pid_t starter) const { return shared_->forbidden_pid == starter; }
 
 bool Containment::is_spared(pid_t child) const {
-  const auto spared = std::ranges::find(spared_, child, &Process::id);
-  return spared != spared_.end() && still_exists(*spared);
+  const auto spared = std::ranges::find(spared_children_, child, &Process::id);
+  return spared != spared_children_.end() && still_exists(*spared);
 }
 
 /// Kills by PID without inspecting each process, so that even if there are hundreds, none of them
 /// has time to act. This is safe because a child's PID is not reused until we have reaped it.
-bool Containment::kill_own(pid_t except) const {
+bool Containment::kill_own_children(pid_t except) const {
   auto seen = try_children_of(getpid());
   if (!seen) return true;  // unknown, so assume that some are left
   std::vector<pid_t> found = *std::move(seen);
@@ -196,8 +196,8 @@ bool Containment::kill(pid_t starter, pid_t except) const {
   const bool is_in_group = cgroup_ && !cgroup_->is_empty();
   if (is_in_group) cgroup_->kill();
   bool is_in_service = false;
-  for (const Cgroup& it : services_) is_in_service = it.freeze_and_kill() || is_in_service;
-  if (starter == getpid()) return kill_own(except) || is_in_group || is_in_service;
+  for (const Cgroup& it : unit_cgroups_) is_in_service = it.freeze_and_kill() || is_in_service;
+  if (starter == getpid()) return kill_own_children(except) || is_in_group || is_in_service;
   const auto seen = starter != 0 ? try_children_of(starter) : try_all_processes();
   if (!seen) return true;
   bool is_any = is_in_group || is_in_service;
@@ -215,9 +215,9 @@ bool Containment::kill_if_ours(pid_t id, pid_t starter) const {
   if (starter != 0) {
     const auto child = find_process(id);
     if (!child || child->has_ended || child->parent != starter) return false;
-  } else if (is_hidden(id)) {
+  } else if (is_unreadable(id)) {
     return true;  // retry on the next sweep
-  } else if (!may_belong_to_run(id, began_) || !belongs_to_run(id, run_id_)) {
+  } else if (!may_belong_to_run(id, chooser_start_ticks_) || !belongs_to_run(id, run_id_)) {
     return false;
   }
   kill_process(held);
@@ -246,13 +246,13 @@ bool Containment::kill_all(pid_t starter, pid_t except, Duration limit) const {
 /// environment.
 bool Containment::kill_all_as_child(Duration limit) const {
   const pid_t chooser = living_chooser();
-  if (chooser != 0) forbid(chooser);  // it might be about to fork
+  if (chooser != 0) forbid_starts(chooser);  // it might be about to fork
   if (!kill_all(chooser, getpid(), limit)) return false;
   const bool died_since = chooser != 0 && living_chooser() == 0;
   return !died_since || kill_all_as_child(limit);
 }
 
-void Containment::end() const {
+void Containment::remove() const {
   if (cgroup_) cgroup_->remove();
 }
 

@@ -22,7 +22,7 @@ namespace duckduckgoose::os {
 
 /// The mechanisms for killing all processes of the goose's command (docs/safety.md), from the least
 /// reliable to the most reliable.
-enum class Level {
+enum class ContainLevel {
   sweep,  ///< This process kills its descendants repeatedly until none is left.
   /// Like `sweep`, but this process is PID 1 of its PID namespace. If this process dies, the kernel
   /// kills all other processes of the namespace.
@@ -32,16 +32,16 @@ enum class Level {
   /// process dies, even if the node and the keeper die together.
   pidns,
 };
-[[nodiscard]] std::string_view to_text(Level level);
-[[nodiscard]] std::optional<Level> parse_level(std::string_view word);
+[[nodiscard]] std::string_view to_text(ContainLevel level);
+[[nodiscard]] std::optional<ContainLevel> parse_level(std::string_view word);
 
 /// False if `process` started before a run's keeper, and so cannot belong to that run. `began` is
-/// the keeper's start time, in the unit of Process::started.
+/// the keeper's start time, in the unit of Process::start_ticks.
 [[nodiscard]] bool may_belong_to_run(pid_t process, std::uint64_t began);
 
 /// True if `process` exists and we are allowed to kill it, but its /proc entry is unreadable
 /// because we have run out of file descriptors.
-[[nodiscard]] bool is_hidden(pid_t process);
+[[nodiscard]] bool is_unreadable(pid_t process);
 
 /// True if `process` or one of its ancestors was started by the Containment with this run id. The
 /// id is inherited in two places: the environment and the otherwise unused RLIMIT_LOCKS. A process
@@ -58,17 +58,19 @@ class Containment {
   /// Creates a containment at level `wanted`, or by default at the best available level out of
   /// cgroup, pid1 and sweep. Started processes get `run_id` as DUCK_RUN_ID. Fails if `wanted` is
   /// not available.
-  [[nodiscard]] static std::expected<Containment, std::string> choose(std::optional<Level> wanted,
-                                                                      std::string run_id);
+  [[nodiscard]] static std::expected<Containment, std::string> choose(
+      std::optional<ContainLevel> wanted, std::string run_id);
 
-  [[nodiscard]] Level level() const { return level_; }
+  [[nodiscard]] ContainLevel level() const { return level_; }
   [[nodiscard]] const std::string& run_id() const { return run_id_; }
   /// Extends kill() to `group`, the cgroup of a systemd unit that one of our programs starts and
   /// stops. Groups are killed in the reverse of the order in which they were added.
-  void add_service(Cgroup group) { services_.insert(services_.begin(), std::move(group)); }
+  void add_unit_cgroup(Cgroup group) {
+    unit_cgroups_.insert(unit_cgroups_.begin(), std::move(group));
+  }
   /// Exempts a child of the caller from kill() and has_orphans().
   void spare(pid_t child) {
-    if (const auto it = find_process(child)) spared_.push_back(*it);
+    if (const auto it = find_process(child)) spared_children_.push_back(*it);
   }
   /// The path of the containment's control group. Empty: it has none.
   [[nodiscard]] std::string cgroup_path() const { return cgroup_ ? cgroup_->path() : ""; }
@@ -100,9 +102,9 @@ class Containment {
   /// Prevents `starter` from starting programs, so that no new ones appear while the existing ones
   /// are being killed: any child that it forks from now on exits immediately. The flag is in shared
   /// memory, visible to every process forked after choose().
-  void forbid(pid_t starter) const;
-  void permit_all() const;  ///< Undoes forbid().
-  [[nodiscard]] bool forbids(pid_t starter) const;
+  void forbid_starts(pid_t starter) const;
+  void permit_starts() const;  ///< Undoes forbid_starts().
+  [[nodiscard]] bool is_forbidden(pid_t starter) const;
 
   /// Sends one SIGKILL to every currently visible process of the containment other than `except`.
   /// `starter` is the process that started the programs and adopts their orphans, so its children
@@ -119,31 +121,31 @@ class Containment {
   [[nodiscard]] bool kill_all_as_child(Duration limit) const;
 
   /// Removes the control group. Call it once all processes are dead.
-  void end() const;
+  void remove() const;
 
  private:
-  Containment(Level level, std::string run_id);
+  Containment(ContainLevel level, std::string run_id);
   [[nodiscard]] bool kill_if_ours(pid_t id, pid_t starter) const;
-  [[nodiscard]] bool kill_own(pid_t except) const;
+  [[nodiscard]] bool kill_own_children(pid_t except) const;
   [[nodiscard]] bool is_spared(pid_t child) const;
 
-  Level level_ = Level::sweep;
+  ContainLevel level_ = ContainLevel::sweep;
   std::string run_id_;
   pid_t chooser_ = 0;  ///< The process that called choose().
-  /// The chooser's start time, in the same unit as Process::started.
-  std::uint64_t began_ = 0;
+  /// The chooser's start time, in the same unit as Process::start_ticks.
+  std::uint64_t chooser_start_ticks_ = 0;
   /// Children that the chooser had before choose(), or passed to spare(). They are never killed.
-  std::vector<Process> spared_;
+  std::vector<Process> spared_children_;
   std::optional<Cgroup> cgroup_;
-  std::vector<Cgroup> services_;  ///< From add_service(), most recent first.
+  std::vector<Cgroup> unit_cgroups_;  ///< From add_unit_cgroup(), most recent first.
   /// Shared between the chooser and every process that it forks.
   struct Shared {
-    std::atomic<pid_t> forbidden = 0;     ///< The process barred from starting programs. 0: none.
-    std::atomic<pid_t> left_orphans = 0;  ///< The last program that left processes behind.
+    std::atomic<pid_t> forbidden_pid = 0;  ///< The process barred from starting programs. 0: none.
+    std::atomic<pid_t> left_orphans = 0;   ///< The last program that left processes behind.
   };
   std::shared_ptr<Shared> shared_;
   /// The chooser's signal mask at the time of choose(). Programs start with this mask.
-  sigset_t mask_{};
+  sigset_t signal_mask_{};
 };
 
 }  // namespace duckduckgoose::os

@@ -28,13 +28,14 @@ bool ControllingTerminal::is_abandoned() const {
 /// The signal that stopped the child proves nothing, because su(1) and runuser(1) stop themselves
 /// with SIGSTOP when their own child is stopped.
 void ControllingTerminal::on_child_stopped(pid_t child) {
-  if (const pid_t group = getpgid(child); group > 0 && getsid(child) == getsid(0)) waiting_ = group;
+  if (const pid_t group = getpgid(child); group > 0 && getsid(child) == getsid(0))
+    stopped_group_ = group;
 }
 
 /// A program that is killed at a password prompt leaves the echo turned off.
 void ControllingTerminal::on_child_exited(pid_t child, int signal) {
   const bool had_terminal = tcgetpgrp(terminal_.get()) == child;
-  if (child == waiting_) waiting_ = 0;
+  if (child == stopped_group_) stopped_group_ = 0;
   // If the child had the terminal, Ctrl-C has not reached the rest of this process's group.
   if (signal == SIGINT && !interrupt_target_) interrupt_target_ = had_terminal ? 0 : getpid();
   if (!had_terminal) return;
@@ -43,15 +44,15 @@ void ControllingTerminal::on_child_exited(pid_t child, int signal) {
 }
 
 bool ControllingTerminal::lend() {
-  if (waiting_ == 0) return false;
+  if (stopped_group_ == 0) return false;
   const pid_t foreground = tcgetpgrp(terminal_.get());
   if (foreground == getpgrp() || is_abandoned()) {
     tcgetattr(terminal_.get(), &settings_);
-    tcsetpgrp(terminal_.get(), waiting_);
-  } else if (foreground > 0 && foreground != waiting_) {
+    tcsetpgrp(terminal_.get(), stopped_group_);
+  } else if (foreground > 0 && foreground != stopped_group_) {
     return true;
   }
-  kill(-std::exchange(waiting_, 0), SIGCONT);
+  kill(-std::exchange(stopped_group_, 0), SIGCONT);
   return false;
 }
 

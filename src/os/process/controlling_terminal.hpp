@@ -38,7 +38,7 @@ class ControllingTerminal {
   [[nodiscard]] bool is_abandoned() const;
 
   Descriptor terminal_;
-  pid_t waiting_ = 0;  ///< The stopped process group. 0: none.
+  pid_t stopped_group_ = 0;  ///< The stopped process group. 0: none.
   /// The argument for kill(2) in forward_interrupt(). None: there was no interrupt.
   std::optional<pid_t> interrupt_target_;
   termios settings_{};  ///< The terminal's settings before it was lent.

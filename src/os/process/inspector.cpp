@@ -19,13 +19,13 @@ std::pair<ProcessSample::State, std::string_view> meaning_of(char state) {
   if (state == 'R') return {ready, "it was running or waiting for a CPU"};
   if (state == 'D') return {blocked, "it was waiting for disk I/O"};
   if (state == 'T' || state == 't') return {stopped, "it was stopped"};
-  return {asleep, "it was sleeping"};
+  return {sleeping, "it was sleeping"};
 }
 
 }  // namespace
 
 ProcessInspector::ProcessInspector(pid_t process) : process_{process} {
-  if (!proc_shows_us() || clock_getcpuclockid(process, &cpu_clock_) != 0) return;
+  if (!is_visible_in_proc() || clock_getcpuclockid(process, &cpu_clock_) != 0) return;
   stat_ = Descriptor{open(proc_path(process, "stat").c_str(), O_RDONLY | O_CLOEXEC)};
 }
 

@@ -22,7 +22,7 @@ class ProcessInspector {
   [[nodiscard]] std::optional<ProcessSample> sample();
 
   /// Makes the last sample the baseline from which describe() counts CPU time and page faults.
-  void mark() { baseline_ = last_; }
+  void set_baseline() { baseline_ = last_; }
 
   /// Describes the last sample in words: "it was stopped (state T, in do_signal_stop); since it
   /// last responded, it used 0 ms of CPU time and read 0 memory pages from disk".
@@ -39,7 +39,7 @@ class ProcessInspector {
   Descriptor stat_;
   clockid_t cpu_clock_{};
   Sample last_;      ///< The last sample.
-  Sample baseline_;  ///< The baseline for describe(), set by mark().
+  Sample baseline_;  ///< The baseline for describe(), set by set_baseline().
 };
 
 }  // namespace duckduckgoose::os

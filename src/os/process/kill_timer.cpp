@@ -20,8 +20,8 @@ KillTimer::~KillTimer() {
 }
 
 void KillTimer::set(std::optional<Instant> at) {
-  if (!timer_ || std::exchange(at_, at) == at) return;
-  const itimerspec when = at ? alarm_at(*at) : itimerspec{};
+  if (!timer_ || std::exchange(deadline_, at) == at) return;
+  const itimerspec when = at ? to_itimerspec(*at) : itimerspec{};
   timer_settime(*timer_, TIMER_ABSTIME, &when, nullptr);
 }
 

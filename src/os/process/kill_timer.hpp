@@ -21,7 +21,7 @@ class KillTimer {
 
  private:
   std::optional<timer_t> timer_;  ///< None: timer_create(2) failed.
-  std::optional<Instant> at_;
+  std::optional<Instant> deadline_;
 };
 
 }  // namespace duckduckgoose::os

@@ -11,11 +11,11 @@ constexpr std::array<std::string_view, 4> words{"sweep", "pid1", "cgroup", "pidn
 
 }  // namespace
 
-std::string_view to_text(Level level) { return words.at(static_cast<std::size_t>(level)); }
+std::string_view to_text(ContainLevel level) { return words.at(static_cast<std::size_t>(level)); }
 
-std::optional<Level> parse_level(std::string_view word) {
+std::optional<ContainLevel> parse_level(std::string_view word) {
   const auto* const found = std::ranges::find(words, word);
-  return found == words.end() ? std::nullopt : std::optional{Level(found - words.begin())};
+  return found == words.end() ? std::nullopt : std::optional{ContainLevel(found - words.begin())};
 }
 
 }  // namespace duckduckgoose::os

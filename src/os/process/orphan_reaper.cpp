@@ -39,13 +39,13 @@ std::string this_world() {
 }
 
 std::string to_text(const Process& process) {
-  return std::to_string(process.id) + " " + std::to_string(process.started);
+  return std::to_string(process.id) + " " + std::to_string(process.start_ticks);
 }
 
 std::optional<Process> parse_process(const std::string& text) {
   Process process;
   std::istringstream fields{text};
-  if (fields >> process.id >> process.started) return process;
+  if (fields >> process.id >> process.start_ticks) return process;
   return std::nullopt;
 }
 
@@ -68,7 +68,7 @@ std::string name_of(pid_t process) {
 /// directory.
 bool lives(const Process& process) {
   const auto now = find_process(process.id);
-  return now && now->started == process.started && !now->is_exiting;
+  return now && now->start_ticks == process.start_ticks && !now->is_exiting;
 }
 
 void await_keeper(const RunMarker& marker, Duration timeout) {
@@ -104,15 +104,16 @@ bool may_be_killed(pid_t process, const RunMarker& marker) {
 
 RunMarker current_run_marker(const Containment& containment) {
   return {.run_id = containment.run_id(),
-          .world = this_world(),
+          .boot_and_namespace = this_world(),
           .node = find_process(getpid()).value_or(Process{}),
           .keeper = find_process(containment.living_chooser()).value_or(Process{}),
           .cgroup = containment.cgroup_path()};
 }
 
 std::string to_text(const RunMarker& marker) {
-  return "run_id " + marker.run_id + "\nworld " + marker.world + "\nnode " + to_text(marker.node) +
-         "\nkeeper " + to_text(marker.keeper) + "\ncgroup " + marker.cgroup + "\n";
+  return "run_id " + marker.run_id + "\nworld " + marker.boot_and_namespace + "\nnode " +
+         to_text(marker.node) + "\nkeeper " + to_text(marker.keeper) + "\ncgroup " + marker.cgroup +
+         "\n";
 }
 
 namespace {
@@ -129,7 +130,7 @@ std::optional<RunMarker> parse_marker(std::string_view text) {
   const std::string& run_id = values["run_id"];
   if (run_id.empty() || !node || !keeper) return std::nullopt;
   return RunMarker{.run_id = run_id,
-                   .world = values["world"],
+                   .boot_and_namespace = values["world"],
                    .node = *node,
                    .keeper = *keeper,
                    .cgroup = values["cgroup"]};
@@ -139,15 +140,17 @@ std::optional<RunMarker> parse_marker(std::string_view text) {
 
 std::optional<RunMarker> parse_earlier_marker(std::string_view text) {
   auto marker = parse_marker(text);
-  if (marker && (marker->world != this_world() || lives(marker->node))) marker.reset();
+  if (marker && (marker->boot_and_namespace != this_world() || lives(marker->node))) marker.reset();
   return marker;
 }
 
 std::string finished_run_id(std::string_view text) {
   const auto marker = parse_marker(text);
-  if (!marker || (marker->world == this_world() && lives(marker->node))) return {};
-  const auto boot_of = [](const std::string& world) { return world.substr(0, world.find('/')); };
-  return boot_of(marker->world) == boot_of(this_world()) ? marker->run_id : "";
+  if (!marker || (marker->boot_and_namespace == this_world() && lives(marker->node))) return {};
+  const auto boot_of = [](const std::string& boot_and_namespace) {
+    return boot_and_namespace.substr(0, boot_and_namespace.find('/'));
+  };
+  return boot_of(marker->boot_and_namespace) == boot_of(this_world()) ? marker->run_id : "";
 }
 
 struct OrphanReaper::Progress {
@@ -196,8 +199,8 @@ struct OrphanReaper::Progress {
     for (const pid_t id : *seen) {
       if (std::ranges::find(spared, id) != spared.end()) continue;
       const Descriptor held = open_process(id);
-      found = found || is_hidden(id);
-      if (!held.is_open() || !may_belong_to_run(id, marker.keeper.started)) continue;
+      found = found || is_unreadable(id);
+      if (!held.is_open() || !may_belong_to_run(id, marker.keeper.start_ticks)) continue;
       if (!belongs_to_run(id, marker.run_id) && !is_in_group_of(id, marker.run_id)) continue;
       found = true;
       record_killed(id);

@@ -16,7 +16,7 @@ namespace duckduckgoose::os {
 struct RunMarker {
   std::string run_id;  ///< The DUCK_RUN_ID of all processes that the node starts.
   /// Identifies the boot and the PID namespace in which this marker's PIDs are valid.
-  std::string world;
+  std::string boot_and_namespace;
   Process node;
   /// The keeper's process. Its id is 0 if the keeper was dead when the marker was written.
   Process keeper;

@@ -14,12 +14,12 @@ class OutputPipe {
  public:
   /// Creates the pipe. False: pipe(2) failed.
   [[nodiscard]] bool open();
-  /// Creates the pipe, and redirects this process's descriptor `replaced` into it.
-  void replace(int replaced);
+  /// Creates the pipe, and redirects this process's descriptor `fd` into it.
+  void capture(int fd);
 
-  /// Reads the available output, and keeps at most `bytes_max` bytes: the last ones if `keeps_last`
+  /// Reads the available output, and keeps at most `bytes_max` bytes: the last ones if `keeps_tail`
   /// is true, and otherwise the first ones.
-  void read(std::size_t bytes_max, bool keeps_last);
+  void read(std::size_t bytes_max, bool keeps_tail);
   /// Returns and clears the buffered output.
   [[nodiscard]] std::string take() { return std::exchange(text_, {}); }
 

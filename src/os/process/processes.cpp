@@ -126,15 +126,15 @@ std::optional<Stat> parse_stat(std::string_view text) {
   const auto flags = number_in<std::uint32_t>(fields[flags_field]);
   const auto major_faults = number_in<std::uint64_t>(fields[major_faults_field]);
   const auto threads = number_in<unsigned>(fields[threads_field]);
-  const auto started = number_in<std::uint64_t>(fields[started_field]);
-  const bool has_all = parent && flags && major_faults && threads && started;
+  const auto start_ticks = number_in<std::uint64_t>(fields[started_field]);
+  const bool has_all = parent && flags && major_faults && threads && start_ticks;
   if (fields[0].size() != 1 || !has_all) return std::nullopt;
   return Stat{.state = fields[0].front(),
               .parent = *parent,
               .flags = *flags,
               .major_faults = *major_faults,
               .threads = *threads,
-              .started = *started};
+              .start_ticks = *start_ticks};
 }
 
 pid_t own_pid_in_proc() {
@@ -144,7 +144,7 @@ pid_t own_pid_in_proc() {
   return number_in<pid_t>({self.data(), static_cast<std::size_t>(length)}).value_or(0);
 }
 
-bool proc_shows_us() { return own_pid_in_proc() == getpid(); }
+bool is_visible_in_proc() { return own_pid_in_proc() == getpid(); }
 
 std::optional<Process> find_process(pid_t id) {
   const auto stat = parse_stat(read_pseudo_file(proc_path(id, "stat")));
@@ -152,7 +152,7 @@ std::optional<Process> find_process(pid_t id) {
   constexpr std::uint32_t exiting = 4;  // PF_EXITING
   return Process{.id = id,
                  .parent = stat->parent,
-                 .started = stat->started,
+                 .start_ticks = stat->start_ticks,
                  .is_exiting = (stat->flags & exiting) != 0,
                  .has_ended = is_zombie(*stat)};
 }
@@ -211,7 +211,7 @@ std::optional<std::uint64_t> file_lock_limit(pid_t process) {
 
 bool still_exists(const Process& process) {
   const auto now = find_process(process.id);
-  return now && now->started == process.started;
+  return now && now->start_ticks == process.start_ticks;
 }
 
 Descriptor open_process(pid_t process) {

@@ -20,7 +20,7 @@ struct Process {
   pid_t id = 0;
   pid_t parent = 0;
   /// The start time in clock ticks since boot, which distinguishes processes that share a PID.
-  std::uint64_t started = 0;
+  std::uint64_t start_ticks = 0;
   bool is_exiting = false;  ///< It is exiting or has exited, so it no longer adopts orphans.
   bool has_ended = false;   ///< The process is a zombie: its parent has not reaped it yet.
 };
@@ -32,7 +32,7 @@ struct Stat {
   std::uint32_t flags = 0;         ///< PF_* of the kernel's sched.h.
   std::uint64_t major_faults = 0;  ///< Pages that had to be read from a disk.
   unsigned threads = 0;
-  std::uint64_t started = 0;
+  std::uint64_t start_ticks = 0;
 };
 /// Parses the contents of /proc/PID/stat. None: `text` is malformed.
 [[nodiscard]] std::optional<Stat> parse_stat(std::string_view text);
@@ -43,7 +43,7 @@ struct Stat {
 
 /// True if /proc shows this process under its own PID. False: /proc is missing, or belongs to
 /// another PID namespace, where the same PID refers to a different process.
-[[nodiscard]] bool proc_shows_us();
+[[nodiscard]] bool is_visible_in_proc();
 
 /// Reads a process's state. None: it has been reaped, or is not visible to this user.
 [[nodiscard]] std::optional<Process> find_process(pid_t id);

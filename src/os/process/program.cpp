@@ -136,9 +136,9 @@ void exec_program(const Program& program, const sigset_t& mask) {
   if (program.argv.size() == shell_argv("").size() && program.argv[1] == shell_argv("")[1]) {
     explain_command(program.argv.back());
   }
-  if (program.output >= 0) {
-    dup2(program.output, STDOUT_FILENO);
-    dup2(program.output, STDERR_FILENO);
+  if (program.output_fd >= 0) {
+    dup2(program.output_fd, STDOUT_FILENO);
+    dup2(program.output_fd, STDERR_FILENO);
   }
   if (!program.keeps_descriptors) closefrom(STDERR_FILENO + 1);
   skip_shell(program);

@@ -32,7 +32,7 @@ struct Program {
   bool takes_terminal = false;
   KillMode kill_mode = KillMode::group;
   /// The descriptor that receives standard output and standard error. -1: both are inherited.
-  int output = -1;
+  int output_fd = -1;
 };
 
 /// Converts a waitpid(2) status to the exit code that a shell would report.

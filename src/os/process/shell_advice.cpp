@@ -145,24 +145,24 @@ bool stays_in_shell(const std::vector<std::string>& argv) {
   return !is_replaced;
 }
 
-std::expected<void, CannotRun> check_program(const std::string& word) {
+std::expected<void, ExecError> check_program(const std::string& word) {
   const bool is_path = word.find('/') != std::string::npos;
   if (is_path && is_directory(word)) {
-    return std::unexpected(CannotRun{exit_code::not_executable, "\"" + word + "\" is a directory"});
+    return std::unexpected(ExecError{exit_code::not_executable, "\"" + word + "\" is a directory"});
   }
   if (const std::string path = executable(word); !path.empty()) {
     const std::string flaw = validate_script(path);
     if (flaw.empty()) return {};
-    return std::unexpected(CannotRun{exit_code::not_found, message_of(word, flaw)});
+    return std::unexpected(ExecError{exit_code::not_found, message_of(word, flaw)});
   }
   const bool is_there = std::ranges::any_of(candidates(word), [](const std::string& it) {
     return !is_directory(it) && access(it.c_str(), F_OK) == 0;
   });
   if (is_there) {
     return std::unexpected(
-        CannotRun{exit_code::not_executable, "\"" + word + "\" is not executable"});
+        ExecError{exit_code::not_executable, "\"" + word + "\" is not executable"});
   }
-  return std::unexpected(CannotRun{
+  return std::unexpected(ExecError{
       exit_code::not_found,
       "cannot find program \"" + word + "\"" + (is_path ? "" : " in PATH") + advice_about(word)});
 }

@@ -16,11 +16,11 @@ namespace duckduckgoose::os {
 [[nodiscard]] bool stays_in_shell(const std::vector<std::string>& argv);
 
 /// Why a program cannot be started, with the exit code that a shell would report.
-struct CannotRun {
+struct ExecError {
   int exit_code = exit_code::not_found;
   std::string message;
 };
-[[nodiscard]] std::expected<void, CannotRun> check_program(const std::string& word);
+[[nodiscard]] std::expected<void, ExecError> check_program(const std::string& word);
 
 /// Prints why a shell will fail to run `text`, because the shell only says "not found".
 void explain_command(const std::string& text);

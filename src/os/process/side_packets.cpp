@@ -17,8 +17,8 @@ std::vector<std::string> split_packet(std::string_view packet, std::size_t most)
   return words;
 }
 
-std::string encode_request(std::string number, const std::vector<std::string>& words) {
-  std::string packet = std::move(number);
+std::string encode_request(std::string request_id, const std::vector<std::string>& words) {
+  std::string packet = std::move(request_id);
   packet.push_back('\0');
   for (const std::string& word : words) packet.append(word).push_back('\0');
   return packet;

@@ -51,7 +51,7 @@ class RequestLoop {
       : side_{side}, channel_{std::move(channel)} {}
 
   void run() {
-    auto containment = Containment::choose(Level::sweep, side_.run_id);
+    auto containment = Containment::choose(ContainLevel::sweep, side_.run_id);
     if (!containment) return report(std::to_string(exit_code::not_executable), containment.error());
     containment_ = &*containment;
     // `systemctl kill` signals every process of the unit, but the helper should exit only when its
@@ -62,8 +62,8 @@ class RequestLoop {
     for (const int it : reopen_signals) sigaddset(&blocked, it);
     pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
     if (!side_.on_report) {
-      output_.replace(STDOUT_FILENO);
-      errors_.replace(STDERR_FILENO);
+      output_.capture(STDOUT_FILENO);
+      errors_.capture(STDERR_FILENO);
     }
     while (read_requests()) {
       read_output();
@@ -108,22 +108,22 @@ class RequestLoop {
   void start(std::vector<std::string> request) {
     number_ = request.front();
     request.erase(request.begin());
-    Program program = side_.program(request);
+    Program program = side_.make_program(request);
     program.keeps_descriptors = false;
-    if (side_.merges_output) program.output = STDOUT_FILENO;
+    if (side_.merges_output) program.output_fd = STDOUT_FILENO;
     const auto started = containment_->start(program);
     if (!started) return report(std::to_string(exit_code::not_executable), started.error());
     running_ = *started;
     ended_ = open_process(running_);
-    until_ = side_.limit ? now() + *side_.limit : Instant::max();
+    until_ = side_.timeout ? now() + *side_.timeout : Instant::max();
   }
 
   void read_output() {
-    const bool keeps_last = side_.merges_output;
-    output_.read(keeps_last ? OutputPipe::tail_bytes : ProgramReport::output_bytes_max + 1,
-                 keeps_last);
+    const bool keeps_tail = side_.merges_output;
+    output_.read(keeps_tail ? OutputPipe::tail_bytes : ProgramReport::output_bytes_max + 1,
+                 keeps_tail);
     errors_.read(packet_bytes_max / 2, true);
-    if (running_ != 0 && !side_.limit && !output_.take().empty()) report("", "");
+    if (running_ != 0 && !side_.timeout && !output_.take().empty()) report("", "");
   }
 
   /// Reaps the program and, by default, kills any processes that it left behind.
@@ -168,7 +168,7 @@ class RequestLoop {
     std::array<pollfd, 3> events{{{.fd = channel_.get(), .events = POLLIN, .revents = 0},
                                   {.fd = output_.read_end(), .events = POLLIN, .revents = 0},
                                   {.fd = errors_.read_end(), .events = POLLIN, .revents = 0}}};
-    const bool has_limit = running_ != 0 && side_.limit;
+    const bool has_limit = running_ != 0 && side_.timeout;
     auto left = has_limit ? std::max(until_ - now(), Duration{0}) / milliseconds{1} + 1 : -1;
     if (!leftovers_.empty()) left = exit_poll_ms;  // No descriptor signals a leftover's exit.
     await_exit(ended_, static_cast<int>(left), events);

@@ -17,7 +17,7 @@ namespace duckduckgoose::os {
 
 /// A SideProcess's report on a program that it runs.
 struct ProgramReport {
-  std::string number;  ///< The number of the request that started the program.
+  std::string request_id;  ///< The number of the request that started the program.
   /// The exit code as text, or a special value. Empty: the program is still running, and this
   /// report only signals that the program printed something. "late": the program timed out and was
   /// killed. "dropped": the backlog was full. "left": a spared leftover timed out. "cut": it or the
@@ -39,9 +39,9 @@ struct SideProcess {
   std::span<char* const> main_args{};  ///< The arguments of main(), for set_title().
   /// The timeout after which a program is killed. None: it can run indefinitely, and a report is
   /// sent whenever it prints something. The output itself is discarded.
-  std::optional<Duration> limit{};
+  std::optional<Duration> timeout{};
   /// Builds the program to run from a request.
-  std::function<Program(const std::vector<std::string>& request)> program;
+  std::function<Program(const std::vector<std::string>& request)> make_program;
   /// Called in the helper process for each report. If empty, the helper sends the reports,
   /// including the programs' output, to its parent over the socket.
   std::function<void(const ProgramReport& report)> on_report{};
@@ -49,7 +49,7 @@ struct SideProcess {
   bool merges_output = false;
   /// How many requests can be queued. 0: a new request replaces the pending one.
   std::size_t backlog_max = 0;
-  /// If true, processes that a program leaves behind can run until its `limit`.
+  /// If true, processes that a program leaves behind can run until its `timeout`.
   bool spares_leftovers = false;
 
   /// A request with this number makes the helper exit once all earlier requests have finished.
@@ -66,7 +66,8 @@ struct SideProcess {
 [[nodiscard]] std::expected<Descriptor, std::string> start(const SideProcess& side, int other = -1);
 
 /// Encodes a request to a SideProcess.
-[[nodiscard]] std::string encode_request(std::string number, const std::vector<std::string>& words);
+[[nodiscard]] std::string encode_request(std::string request_id,
+                                         const std::vector<std::string>& words);
 /// Splits a packet into at most `most` null-terminated words. The last word can itself contain null
 /// bytes.
 [[nodiscard]] std::vector<std::string> split_packet(std::string_view packet, std::size_t most);

@@ -18,7 +18,7 @@ bool has_data(int descriptor) {
 
 /// The watch starts before the check for data, so that no write goes unnoticed. Cron's pipe is
 /// closed and empty, so it needs no watch.
-StandardInput::StandardInput() : start_{lseek(STDIN_FILENO, 0, SEEK_CUR)} {
+StandardInput::StandardInput() : start_offset_{lseek(STDIN_FILENO, 0, SEEK_CUR)} {
   struct stat input{};
   if (fstat(STDIN_FILENO, &input) != 0 || !(S_ISFIFO(input.st_mode) || S_ISSOCK(input.st_mode)))
     return;
@@ -32,7 +32,7 @@ StandardInput::StandardInput() : start_{lseek(STDIN_FILENO, 0, SEEK_CUR)} {
 }
 
 bool StandardInput::rewind() const {
-  if (start_ >= 0) return lseek(STDIN_FILENO, start_, SEEK_SET) >= 0;
+  if (start_offset_ >= 0) return lseek(STDIN_FILENO, start_offset_, SEEK_SET) >= 0;
   return is_reusable_ && !has_data(watch_.get());
 }
 

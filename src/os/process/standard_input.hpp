@@ -18,7 +18,7 @@ class StandardInput {
   [[nodiscard]] bool rewind() const;
 
  private:
-  off_t start_;              ///< The original position. Negative: the input is not seekable.
+  off_t start_offset_;       ///< The original position. Negative: the input is not seekable.
   bool is_reusable_ = true;  ///< False if a stream had data from the start, or cannot be watched.
   Descriptor watch_;         ///< Becomes readable when data passes through a pipe.
 };

@@ -31,27 +31,28 @@ void close_all() {
 
 /// Rereads the deadline on every wake-up, because the parent might have extended it. This keeps a
 /// watchdog that was itself delayed from killing too early.
-[[noreturn]] void run_watchdog(const Containment& containment, const std::atomic<Instant>& last) {
+[[noreturn]] void run_watchdog(const Containment& containment,
+                               const std::atomic<Instant>& deadline) {
   const Descriptor parent = open_process(containment.living_chooser());
-  while (containment.living_chooser() != 0 && now() < last.load()) {
+  while (containment.living_chooser() != 0 && now() < deadline.load()) {
     const Duration left =
-        std::clamp<Duration>(last.load() - now(), Duration{0}, std::chrono::hours{1});
+        std::clamp<Duration>(deadline.load() - now(), Duration{0}, std::chrono::hours{1});
     // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").
     await_exit(parent, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }
   while (!containment.kill_all_as_child(sweep_timeout)) {
   }
-  if (containment.living_chooser() == 0) containment.end();
+  if (containment.living_chooser() == 0) containment.remove();
   _exit(0);
 }
 
 }  // namespace
 
-WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
+WatchdogProcess::WatchdogProcess(const Containment& containment, Instant deadline,
                                  std::span<char* const> main_args)
-    : last_{make_shared_memory<std::atomic<Instant>>()} {
-  if (!last_) return;
-  postpone(last);
+    : deadline_{make_shared_memory<std::atomic<Instant>>()} {
+  if (!deadline_) return;
+  postpone(deadline);
   id_ = fork();
   if (id_ > 0) process_ = open_process(id_);
   if (id_ != 0) return;
@@ -62,15 +63,15 @@ WatchdogProcess::WatchdogProcess(const Containment& containment, Instant last,
   pthread_sigmask(SIG_BLOCK, &all, nullptr);
   set_bare_title("ddg-standby", main_args);
   close_all();
-  run_watchdog(containment, *last_);
+  run_watchdog(containment, *deadline_);
 }
 
 WatchdogProcess::~WatchdogProcess() {
   if (process_.is_open()) kill_process(process_);
 }
 
-void WatchdogProcess::postpone(Instant last) const {
-  if (last_) last_->store(last);
+void WatchdogProcess::postpone(Instant deadline) const {
+  if (deadline_) deadline_->store(deadline);
 }
 
 }  // namespace duckduckgoose::os

@@ -18,9 +18,10 @@ namespace duckduckgoose::os {
 class WatchdogProcess {
  public:
   /// Forks the watchdog, which kills the containment's processes when the caller dies or at the
-  /// deadline `last`. The caller must have created `containment`. `main_args` is main()'s argv. If
+  /// given `deadline`. The caller must have created `containment`. `main_args` is main()'s argv. If
   /// the process cannot be created, there is no watchdog and no error is reported.
-  WatchdogProcess(const Containment& containment, Instant last, std::span<char* const> main_args);
+  WatchdogProcess(const Containment& containment, Instant deadline,
+                  std::span<char* const> main_args);
   /// Kills the watchdog. The caller reaps it like any other child.
   ~WatchdogProcess();
   WatchdogProcess(const WatchdogProcess&) = delete;
@@ -29,12 +30,12 @@ class WatchdogProcess {
   /// -1: the process could not be created.
   [[nodiscard]] pid_t id() const { return id_; }
 
-  /// Postpones the deadline to `last`.
-  void postpone(Instant last) const;
+  /// Moves the deadline to a later time.
+  void postpone(Instant deadline) const;
 
  private:
   /// The deadline, in memory shared with the watchdog.
-  std::shared_ptr<std::atomic<Instant>> last_;
+  std::shared_ptr<std::atomic<Instant>> deadline_;
   pid_t id_ = -1;
   Descriptor process_;
 };

@@ -38,25 +38,25 @@ WatchdogThread::~WatchdogThread() {
   set_alarm(Instant{});
 }
 
-void WatchdogThread::arm(Instant last) {
+void WatchdogThread::arm(Instant deadline) {
   const std::scoped_lock lock{mutex_};
-  if (!has_killed_) set_due(std::min(last, limit_));
+  if (!has_killed_) set_deadline(std::min(deadline, deadline_max_));
 }
 
 bool WatchdogThread::kill() {
   std::unique_lock lock{mutex_};
-  if (!has_killed_) set_due(now());
+  if (!has_killed_) set_deadline(now());
   has_killed_ = true;
   if (!thread_.joinable()) kill_while_unlocked(lock);
-  return are_dead_;
+  return are_all_dead_;
 }
 
 void WatchdogThread::disarm() {
   std::unique_lock lock{mutex_};
-  due_.reset();
+  deadline_.reset();
   has_killed_ = false;
-  is_idle_.wait(lock, [this] { return !is_killing_; });
-  are_dead_ = false;
+  idle_condition_.wait(lock, [this] { return !is_killing_; });
+  are_all_dead_ = false;
 }
 
 bool WatchdogThread::has_killed() const {
@@ -69,46 +69,46 @@ void WatchdogThread::watch(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     if (await_exit(chooser_, -1, {&alarm, 1})) {
       chooser_.close();  // do not report it again
-      chooser_died();
+      on_chooser_death();
     }
     std::uint64_t rings = 0;
     if (read(alarm_.get(), &rings, sizeof rings) > 0) kill_if_due();
   }
 }
 
-void WatchdogThread::chooser_died() {
+void WatchdogThread::on_chooser_death() {
   const std::scoped_lock lock{mutex_};
-  limit_ = now() + timeout;
-  if (due_) set_due(std::min(*due_, limit_));
+  deadline_max_ = now() + timeout;
+  if (deadline_) set_deadline(std::min(*deadline_, deadline_max_));
 }
 
 void WatchdogThread::kill_if_due() {
   std::unique_lock lock{mutex_};
-  if (!due_) return;
-  if (now() < *due_) return set_alarm(*due_);  // the timer can fire slightly early
+  if (!deadline_) return;
+  if (now() < *deadline_) return set_alarm(*deadline_);  // the timer can fire slightly early
   has_killed_ = true;
   kill_while_unlocked(lock);
 }
 
 void WatchdogThread::kill_while_unlocked(std::unique_lock<std::mutex>& lock) {
-  due_.reset();
+  deadline_.reset();
   is_killing_ = true;
   lock.unlock();
   const bool are_dead = containment_.kill_all_as_child(attempt);
   lock.lock();
   is_killing_ = false;
-  are_dead_ = are_dead && has_killed_;
-  if (!are_dead && has_killed_) set_due(now() + attempt);
-  is_idle_.notify_all();
+  are_all_dead_ = are_dead && has_killed_;
+  if (!are_dead && has_killed_) set_deadline(now() + attempt);
+  idle_condition_.notify_all();
 }
 
-void WatchdogThread::set_due(Instant at) {
-  due_ = at;
+void WatchdogThread::set_deadline(Instant at) {
+  deadline_ = at;
   set_alarm(at);
 }
 
 void WatchdogThread::set_alarm(Instant at) const {
-  const itimerspec when = alarm_at(at);
+  const itimerspec when = to_itimerspec(at);
   timerfd_settime(alarm_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
 }
 

@@ -30,10 +30,10 @@ class WatchdogThread {
   WatchdogThread(const WatchdogThread&) = delete;
   WatchdogThread& operator=(const WatchdogThread&) = delete;
 
-  /// Sets the deadline to `last`, or to `timeout` after the parent's death if that is earlier. A
+  /// Kills at `deadline`, or at `timeout` after the parent's death if that is earlier. A
   /// later call can move the deadline, and disarm() cancels it. Once the thread has started
   /// killing, it continues until all processes are dead.
-  void arm(Instant last);
+  void arm(Instant deadline);
 
   /// Starts killing now, but does not wait, because killing thousands of processes takes a while.
   /// Call it repeatedly until it returns true, which means that all processes are dead.
@@ -47,24 +47,24 @@ class WatchdogThread {
 
  private:
   void watch(const std::stop_token& stop);
-  void chooser_died();
+  void on_chooser_death();
   void kill_if_due();
   void kill_while_unlocked(std::unique_lock<std::mutex>& lock);
-  void set_due(Instant at);
+  void set_deadline(Instant at);
   void set_alarm(Instant at) const;
 
   const Containment& containment_;
   Descriptor alarm_;          ///< A timerfd that wakes the thread.
   Descriptor chooser_;        ///< The parent, which called Containment::choose().
   mutable std::mutex mutex_;  ///< Guards the members below.
-  std::condition_variable is_idle_;
-  std::optional<Instant> due_;  ///< The deadline. None: disarmed.
-  /// An upper bound on `due_`: the time of the parent's death plus `timeout`.
-  Instant limit_ = Instant::max();
+  std::condition_variable idle_condition_;
+  std::optional<Instant> deadline_;  ///< The deadline. None: disarmed.
+  /// An upper bound on `deadline_`: the time of the parent's death plus `timeout`.
+  Instant deadline_max_ = Instant::max();
   bool has_killed_ = false;
   bool is_killing_ = false;
-  bool are_dead_ = false;  ///< All processes that the thread had to kill are dead.
-  std::jthread thread_;    ///< Declared last, because the thread uses all other members.
+  bool are_all_dead_ = false;  ///< All processes that the thread had to kill are dead.
+  std::jthread thread_;        ///< Declared last, because the thread uses all other members.
 };
 
 }  // namespace duckduckgoose::os

@@ -91,7 +91,8 @@ std::string name_of(const VirtualAddress& address) {
 
 /// Restoring a saved firewall can bring back rules for a different promise, which would open the
 /// address for the wrong duration. The duration is therefore encoded in each opening frame's source
-/// address and in the chain's name, so that stale rules match no frame and is_set() ignores them.
+/// address and in the chain's name, so that stale rules match no frame and is_installed() ignores
+/// them.
 std::string sender_for(Duration open_time, std::size_t size) {
   const auto milliseconds = static_cast<std::uint32_t>(open_time / std::chrono::milliseconds{1});
   return std::string(size - sizeof milliseconds, '\0')
@@ -110,9 +111,9 @@ std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Du
   const std::size_t size = address.bytes.size();
   const std::string to = nft::network_header(its.to, size);
   const std::string is_our_frame =
-      nft::is_from_loopback() + to + nft::is(address.bytes) + nft::network_header(its.from, size) +
-      nft::is(sender_for(open_time, size)) + nft::network_header(its.mark, its.own_mark.size()) +
-      nft::is(its.own_mark);
+      nft::is_from_loopback() + to + nft::equals(address.bytes) +
+      nft::network_header(its.from, size) + nft::equals(sender_for(open_time, size)) +
+      nft::network_header(its.mark, its.own_mark.size()) + nft::equals(its.own_mark);
   return is_our_frame + to + nft::update_set("guarded", guarded_for) + to +
          nft::update_set("open", open_time) + nft::drop();
 }
@@ -120,7 +121,7 @@ std::string rule_that_opens(const VirtualAddress& address, const Layout& its, Du
 nft::Batch rules_for(const VirtualAddress& address, Duration open_time, const std::string& name) {
   const std::size_t size = address.bytes.size();
   const std::string in = chain_for(open_time);
-  const bool is_here = is_set(address);
+  const bool is_here = has_address(address);
   nft::Batch batch{name};
   for (const Layout& its : layouts_of(address)) {
     const std::string to = nft::network_header(its.to, size);
@@ -190,9 +191,9 @@ std::string frame_that_opens(const VirtualAddress& address, const Layout& its, D
 AddressGuard::AddressGuard(VirtualAddress address, Duration open_time)
     : address_{std::move(address)},
       open_time_{open_time},
-      frames_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
+      socket_{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)} {}
 
-bool AddressGuard::works_for(const VirtualAddress& address) {
+bool AddressGuard::is_supported(const VirtualAddress& address) {
   if (address.interface == "lo") return false;
   // If IPv6 is disabled on lo, the kernel accepts the rules but then drops every frame that opens
   // the address.
@@ -205,7 +206,7 @@ bool AddressGuard::works_for(const VirtualAddress& address) {
   return works;
 }
 
-bool AddressGuard::set() const {
+bool AddressGuard::install() const {
   const std::string name = name_of(address_);
   nft::Batch batch = rules_for(address_, open_time_, name);
   // An earlier release used a netdev table, which a saved firewall might have restored.
@@ -213,7 +214,7 @@ bool AddressGuard::set() const {
   return batch.commit();
 }
 
-bool AddressGuard::is_set() const {
+bool AddressGuard::is_installed() const {
   return std::ranges::all_of(layouts_of(address_), [this](const Layout& its) {
     return nft::has_chain(its.family, name_of(address_), chain_for(open_time_));
   });
@@ -229,7 +230,7 @@ void AddressGuard::open() const {
     place.sll_protocol = htons(its.type);
     place.sll_ifindex = nft::loopback_index;
     place.sll_halen = ETH_ALEN;
-    static_cast<void>(sendto(frames_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
+    static_cast<void>(sendto(socket_.get(), frame.data(), frame.size(), MSG_DONTWAIT,
                              reinterpret_cast<const sockaddr*>(&place), sizeof place));
   }
 }

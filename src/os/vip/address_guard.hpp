@@ -16,17 +16,17 @@ class AddressGuard {
   /// Each open() lets packets through for `open_time`.
   AddressGuard(VirtualAddress address, Duration open_time);
 
-  /// True if set() can succeed here: the kernel supports the rules, and the address is not on the
-  /// loopback interface. A router reaches a loopback address without ARP or NDP, so the rules could
-  /// not stop it from sending packets here.
-  [[nodiscard]] static bool works_for(const VirtualAddress& address);
+  /// True if install() can succeed here: the kernel supports the rules, and the address is not on
+  /// the loopback interface. A router reaches a loopback address without ARP or NDP, so the rules
+  /// could not stop it from sending packets here.
+  [[nodiscard]] static bool is_supported(const VirtualAddress& address);
 
   /// Installs the rules, which can take a few milliseconds. If the machine already has the address,
   /// its packets are dropped until the first open(). The rules lapse 10 s after the last open().
-  [[nodiscard]] bool set() const;
+  [[nodiscard]] bool install() const;
   /// True if the rules are installed. False: they have been removed, for example by `nft flush
   /// ruleset`, or replaced by saved rules with a different `open_time`.
-  [[nodiscard]] bool is_set() const;
+  [[nodiscard]] bool is_installed() const;
   void remove() const;
 
   void open() const;
@@ -35,7 +35,7 @@ class AddressGuard {
   VirtualAddress address_;
   Duration open_time_;
   /// The socket on which open() sends the frames that open the address.
-  Descriptor frames_;
+  Descriptor socket_;
 };
 
 }  // namespace duckduckgoose::os

@@ -70,12 +70,12 @@ KernelResponse renew_route(const VirtualAddress& address, std::chrono::seconds l
   if (address.family == AF_INET6) {
     add.add(RTA_EXPIRES, static_cast<std::uint32_t>(lifetime.count()));
   }
-  return change(NETLINK_ROUTE, add);
+  return send_change(NETLINK_ROUTE, add);
 }
 
 void remove_route(const VirtualAddress& address) {
   if (!has_network(address)) return;
-  static_cast<void>(change(NETLINK_ROUTE, request_for_route(RTM_DELROUTE, 0, address)));
+  static_cast<void>(send_change(NETLINK_ROUTE, request_for_route(RTM_DELROUTE, 0, address)));
 }
 
 KernelResponse remove_local_route(const VirtualAddress& address) {
@@ -87,12 +87,12 @@ KernelResponse remove_local_route(const VirtualAddress& address) {
   NetlinkRequest remove{RTM_DELROUTE, NLM_F_ACK, head};
   remove.add(RTA_DST, std::string_view{address.bytes});
   remove.add(RTA_OIF, if_nametoindex(address.interface.c_str()));
-  return change(NETLINK_ROUTE, remove);
+  return send_change(NETLINK_ROUTE, remove);
 }
 
 /// Looks up the route to an adjacent address, because the route to the virtual IP itself is local.
 /// If the adjacent address is reached through a gateway, the subnet is not on-link.
-unsigned interface_to_neighbours(const VirtualAddress& address) {
+unsigned on_link_interface(const VirtualAddress& address) {
   std::string neighbour = address.bytes;
   neighbour.back() = static_cast<char>(neighbour.back() ^ 1);
   rtmsg head = head_of(address, address.bytes.size() * 8);

@@ -33,6 +33,6 @@ void remove_route(const VirtualAddress& address);
 
 /// Returns the index of the interface on which the address's subnet is directly reachable. 0: there
 /// is no route to it, or only one through a gateway.
-[[nodiscard]] unsigned interface_to_neighbours(const VirtualAddress& address);
+[[nodiscard]] unsigned on_link_interface(const VirtualAddress& address);
 
 }  // namespace duckduckgoose::os

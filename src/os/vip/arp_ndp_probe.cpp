@@ -199,11 +199,11 @@ void announce_address(const VirtualAddress& address) {
 /// Attaches the filter before binding, so that no unfiltered packet gets through.
 ArpNdpProbe::ArpNdpProbe(const VirtualAddress& address) : address_{address} {
   if (!hardware_address(address.interface)) return;
-  packets_ = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
-  claims_of(address).attach_to(packets_.get());
+  socket_ = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  claims_of(address).attach_to(socket_.get());
   const sockaddr_ll place = place_of(address, address.family == AF_INET ? ETH_P_ARP : ETH_P_IPV6);
-  if (bind(packets_.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) != 0) {
-    packets_.close();
+  if (bind(socket_.get(), reinterpret_cast<const sockaddr*>(&place), sizeof place) != 0) {
+    socket_.close();
   }
 }
 
@@ -221,12 +221,12 @@ void ArpNdpProbe::send_request() const {
             all_who_may_have, std::nullopt);
 }
 
-std::optional<HardwareAddress> ArpNdpProbe::next() const {
+std::optional<HardwareAddress> ArpNdpProbe::next_announcer() const {
   std::array<char, 1> start{};
   sockaddr_ll from{};
   while (true) {
     socklen_t size = sizeof from;
-    const ssize_t got = recvfrom(packets_.get(), start.data(), start.size(), MSG_DONTWAIT,
+    const ssize_t got = recvfrom(socket_.get(), start.data(), start.size(), MSG_DONTWAIT,
                                  reinterpret_cast<sockaddr*>(&from), &size);
     if (got < 0) return std::nullopt;
     HardwareAddress sender{};

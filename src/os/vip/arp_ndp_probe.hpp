@@ -25,12 +25,12 @@ class ArpNdpProbe {
 
   /// Returns the MAC address from the next announcement by another machine, without blocking. None:
   /// no more announcements have arrived.
-  [[nodiscard]] std::optional<HardwareAddress> next() const;
+  [[nodiscard]] std::optional<HardwareAddress> next_announcer() const;
 
  private:
   VirtualAddress address_;
   /// Receives only packets that announce the address.
-  Descriptor packets_;
+  Descriptor socket_;
 };
 
 }  // namespace duckduckgoose::os

@@ -67,32 +67,32 @@ void reset(const Descriptor& kernel, const inet_diag_msg& connection) {
 
 /// Requests a dump for one socket family. An IPv4 address needs two dumps, because IPv6 sockets can
 /// also carry IPv4 connections.
-void ConnectionReset::list_next() {
-  const bool is_ipv4_list = address_.family == AF_INET && lists_ % 2 == 0;
-  ++lists_;
-  list_ = open_kernel();
+void ConnectionReset::request_dump() {
+  const bool is_ipv4_list = address_.family == AF_INET && dump_count_ % 2 == 0;
+  ++dump_count_;
+  dump_socket_ = open_kernel();
   NetlinkRequest wanted{SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
                         connections(is_ipv4_list ? AF_INET : AF_INET6)};
   wanted.add(INET_DIAG_REQ_BYTECODE, std::string_view{filter(address_)});
   const std::string bytes = wanted.bytes();
-  if (send(list_.get(), bytes.data(), bytes.size(), 0) < 0) list_.close();
+  if (send(dump_socket_.get(), bytes.data(), bytes.size(), 0) < 0) dump_socket_.close();
 }
 
 bool ConnectionReset::resume(Duration time) {
   const Instant limit = now() + time;
   const int lists_in_round = address_.family == AF_INET ? 2 : 1;
-  if (!kernel_.is_open()) kernel_ = open_kernel();
+  if (!reset_socket_.is_open()) reset_socket_ = open_kernel();
   std::array<char, 8192> answer{};
   do {
-    if (!list_.is_open()) {
-      const bool is_round_over = lists_ % lists_in_round == 0;
-      if (is_round_over && (!found_any_ || lists_ == rounds_max * lists_in_round)) return true;
+    if (!dump_socket_.is_open()) {
+      const bool is_round_over = dump_count_ % lists_in_round == 0;
+      if (is_round_over && (!found_any_ || dump_count_ == rounds_max * lists_in_round)) return true;
       if (is_round_over) found_any_ = false;
-      list_next();
+      request_dump();
     }
-    const ssize_t got = recv(list_.get(), answer.data(), answer.size(), MSG_DONTWAIT);
+    const ssize_t got = recv(dump_socket_.get(), answer.data(), answer.size(), MSG_DONTWAIT);
     const bool goes_on = got > 0 && reset_all({answer.data(), static_cast<std::size_t>(got)});
-    if (!goes_on) list_.close();
+    if (!goes_on) dump_socket_.close();
   } while (now() < limit);
   return false;
 }
@@ -108,7 +108,7 @@ bool ConnectionReset::reset_all(std::string_view list) {
     std::memcpy(&connection, list.data() + sizeof head, sizeof connection);
     if (head.nlmsg_type != SOCK_DIAG_BY_FAMILY || head.nlmsg_len < sizeof head) return false;
     const bool is_ours = !is_link_local(address_) || connection.id.idiag_if == interface;
-    if (is_ours) reset(kernel_, connection);
+    if (is_ours) reset(reset_socket_, connection);
     found_any_ = found_any_ || is_ours;
     list.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(head.nlmsg_len), list.size()));
   }

@@ -18,16 +18,16 @@ class ConnectionReset {
   [[nodiscard]] bool resume(Duration time);
 
  private:
-  void list_next();
+  void request_dump();
   [[nodiscard]] bool reset_all(std::string_view list);
 
   VirtualAddress address_;
-  int lists_ = 0;  ///< How many connection dumps have been requested.
+  int dump_count_ = 0;  ///< How many connection dumps have been requested.
   /// True if the current pass has found a connection. Another pass then follows, because the kernel
   /// can skip connections. Initially true so that the first pass runs.
   bool found_any_ = true;
-  Descriptor list_;
-  Descriptor kernel_;
+  Descriptor dump_socket_;
+  Descriptor reset_socket_;
 };
 
 }  // namespace duckduckgoose::os

@@ -76,7 +76,7 @@ std::string NetlinkRequest::bytes() const {
 /// The kernel applies the changes and queues its responses before send(2) returns. Each request
 /// gets its own response, and the earlier responses report success even if a later error rolls back
 /// the batch.
-KernelResponse change(int protocol, const std::string& requests) {
+KernelResponse send_change(int protocol, const std::string& requests) {
   const Descriptor kernel = open_and_send(protocol, requests);
   if (!kernel.is_open()) return {.error = errno};
   std::array<char, 1024> bytes{};

@@ -67,9 +67,9 @@ struct KernelResponse {
 
 /// Sends one or more change requests, each of which needs NLM_F_ACK. If one fails, returns the
 /// response to that request.
-[[nodiscard]] KernelResponse change(int protocol, const std::string& requests);
-[[nodiscard]] inline KernelResponse change(int protocol, const NetlinkRequest& request) {
-  return change(protocol, request.bytes());
+[[nodiscard]] KernelResponse send_change(int protocol, const std::string& requests);
+[[nodiscard]] inline KernelResponse send_change(int protocol, const NetlinkRequest& request) {
+  return send_change(protocol, request.bytes());
 }
 
 /// Sends a query and returns the payload of each response message. None: the kernel rejected the

@@ -83,7 +83,7 @@ std::string network_header(std::size_t offset, std::size_t size) {
                                    number(NFTA_PAYLOAD_OFFSET, static_cast<std::uint32_t>(offset)) +
                                    number(NFTA_PAYLOAD_LEN, static_cast<std::uint32_t>(size)));
 }
-std::string is(std::string_view value) {
+std::string equals(std::string_view value) {
   return expression("cmp", number(NFTA_CMP_SREG, NFT_REG_1) + number(NFTA_CMP_OP, NFT_CMP_EQ) +
                                nested(NFTA_CMP_DATA, bytes(NFTA_DATA_VALUE, value)));
 }
@@ -98,18 +98,18 @@ std::string update_set(const char* set, Duration time) {
 }
 
 std::string is_from_loopback() {
-  return meta(NFT_META_IIF) + is(NetlinkRequest::bytes_of(loopback_index));
+  return meta(NFT_META_IIF) + equals(NetlinkRequest::bytes_of(loopback_index));
 }
 
 std::string is_for_this_machine() {
   return expression("fib", number(NFTA_FIB_DREG, NFT_REG_1) +
                                number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE) +
                                number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR)) +
-         is(NetlinkRequest::bytes_of(std::uint32_t{RTN_LOCAL}));
+         equals(NetlinkRequest::bytes_of(std::uint32_t{RTN_LOCAL}));
 }
 
 std::string has_protocol(std::uint8_t protocol) {
-  return meta(NFT_META_L4PROTO) + is(std::string(1, static_cast<char>(protocol)));
+  return meta(NFT_META_L4PROTO) + equals(std::string(1, static_cast<char>(protocol)));
 }
 
 std::string drop() {
@@ -172,7 +172,7 @@ bool Batch::commit() const {
       .nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0, .res_id = htons(NFNL_SUBSYS_NFTABLES)};
   const std::string batch = request(NFNL_MSG_BATCH_BEGIN, 0, system, {}) + requests_ +
                             request(NFNL_MSG_BATCH_END, 0, system, {});
-  return change(NETLINK_NETFILTER, batch).error == 0;
+  return send_change(NETLINK_NETFILTER, batch).error == 0;
 }
 
 bool has_table(Family family, const std::string& table) {

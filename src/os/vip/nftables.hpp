@@ -25,7 +25,7 @@ inline constexpr std::int32_t loopback_index = 1;
 /// Loads `size` bytes at `offset` in the network header, for the next expression to use.
 [[nodiscard]] std::string network_header(std::size_t offset, std::size_t size);
 
-[[nodiscard]] std::string is(std::string_view bytes);
+[[nodiscard]] std::string equals(std::string_view bytes);
 [[nodiscard]] std::string is_in(const char* set);
 [[nodiscard]] std::string is_not_in(const char* set);
 /// Adds the bytes from network_header() to `set` with the timeout `time`, or resets the timeout if

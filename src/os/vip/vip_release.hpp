@@ -30,7 +30,7 @@ class VipRelease {
   /// The timeout for resetting the connections. A thousand resets take 30 ms, but this process
   /// might be starved of CPU. For IPv4, resets stop working once the address expires, after 1 to 2
   /// seconds.
-  static constexpr Duration reset_time = os::reset_time;
+  static constexpr Duration reset_timeout = os::reset_timeout;
   /// The interval at which the owner must call resume() while is_in_progress() is true.
   static constexpr Duration poll_interval = std::chrono::milliseconds{1};
 
@@ -41,14 +41,14 @@ class VipRelease {
   [[nodiscard]] bool begin(Instant now);
 
   void resume(Instant now);
-  [[nodiscard]] bool is_in_progress() const { return !leaving_.empty(); }
+  [[nodiscard]] bool is_in_progress() const { return !pending_.empty(); }
 
   /// Removes the addresses immediately, skipping any remaining steps. False: at least one address
   /// is still present.
   [[nodiscard]] bool finish();
 
  private:
-  struct Leaving {
+  struct PendingRelease {
     VirtualAddress address;
     Instant since;
     ArpNdpProbe probe;
@@ -56,10 +56,10 @@ class VipRelease {
     ConnectionReset reset;
   };
   [[nodiscard]] bool begin(const VirtualAddress& address, Instant now);
-  [[nodiscard]] static bool resume(Leaving& it, Instant now, Duration time_to_reset);
+  [[nodiscard]] static bool resume(PendingRelease& it, Instant now, Duration time_to_reset);
 
   std::vector<VirtualAddress> addresses_;
-  std::vector<Leaving> leaving_;
+  std::vector<PendingRelease> pending_;
 };
 
 }  // namespace duckduckgoose::os

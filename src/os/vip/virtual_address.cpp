@@ -264,7 +264,7 @@ std::expected<void, std::string> renew_address(const VirtualAddress& address,
   if (auto free = check_no_local_conflict(address); !free) return free;
   // Re-adding the address moves it to the end of the interface's list.
   if (comes_before_own_one(address)) {
-    static_cast<void>(change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
+    static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
   }
   NetlinkRequest add = request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, address);
   // A preferred lifetime of zero keeps the kernel from choosing an IPv6 address as the source for
@@ -276,17 +276,17 @@ std::expected<void, std::string> renew_address(const VirtualAddress& address,
   if (address.family == AF_INET6) {
     add.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD | IFA_F_NOPREFIXROUTE});
   }
-  if (const KernelResponse answer = change(NETLINK_ROUTE, add); answer.error != 0) {
+  if (const KernelResponse answer = send_change(NETLINK_ROUTE, add); answer.error != 0) {
     return refusal(address, answer);
   }
-  const KernelResponse route = renew_route(address, lifetime + reset_time);
+  const KernelResponse route = renew_route(address, lifetime + reset_timeout);
   // An interface that is down accepts an address but not a route. The next renewal retries.
   const bool is_fine = route.error == 0 || route.error == EEXIST || route.error == ENETDOWN;
   if (!is_fine) return refusal(address, route);
   return {};
 }
 
-bool is_set(const VirtualAddress& address) {
+bool has_address(const VirtualAddress& address) {
   const auto all = addresses_here(address.family);
   const unsigned interface = if_nametoindex(address.interface.c_str());
   return !all || std::ranges::any_of(*all, [&](const AddressHere& it) {
@@ -300,14 +300,14 @@ bool is_set(const VirtualAddress& address) {
 bool close_address(const VirtualAddress& address) {
   const int error = address.family == AF_INET
                         ? remove_local_route(address).error
-                        : change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)).error;
+                        : send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)).error;
   return error == 0 || error == ESRCH || error == EADDRNOTAVAIL || error == ENODEV;
 }
 
 bool remove_address(const VirtualAddress& address) {
-  if (is_set(address)) {
-    static_cast<void>(change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
-    if (is_set(address)) return false;
+  if (has_address(address)) {
+    static_cast<void>(send_change(NETLINK_ROUTE, request(RTM_DELADDR, 0, address)));
+    if (has_address(address)) return false;
   }
   if (address.family == AF_INET6) remove_route(address);
   return true;
@@ -329,7 +329,7 @@ Reachability reachability(const VirtualAddress& address) {
       return Reachability::network;
     }
   }
-  if (interface_to_neighbours(address) == interface) return Reachability::network;
+  if (on_link_interface(address) == interface) return Reachability::network;
   return has_other ? Reachability::other_network : Reachability::no_network;
 }
 

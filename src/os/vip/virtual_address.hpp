@@ -51,7 +51,7 @@ struct VirtualAddress {
 
 /// The timeout for resetting a released address's TCP connections. An IPv6 address's route outlives
 /// the address by this long, because the kernel needs the route to send the resets.
-inline constexpr std::chrono::seconds reset_time{5};
+inline constexpr std::chrono::seconds reset_timeout{5};
 
 /// Adds or renews the address and its route, both expiring after `lifetime`. Fails if the kernel
 /// rejects the request, or if another program has configured the address on this machine.
@@ -59,11 +59,11 @@ inline constexpr std::chrono::seconds reset_time{5};
                                                              std::chrono::seconds lifetime);
 
 /// True if this machine has the address and renew_address() added it. Also true if the query fails.
-[[nodiscard]] bool is_set(const VirtualAddress& address);
+[[nodiscard]] bool has_address(const VirtualAddress& address);
 
 /// Stops receiving packets and answering ARP or NDP for the address, so that another machine can
-/// take it over. Its connections can still be reset. Call this only if is_set(), and follow it with
-/// remove_address(). Returns false on failure.
+/// take it over. Its connections can still be reset. Call this only if has_address(), and follow it
+/// with remove_address(). Returns false on failure.
 [[nodiscard]] bool close_address(const VirtualAddress& address);
 
 /// Removes the address and its route if renew_address() added them. False: the address is still

@@ -35,7 +35,7 @@ class EndpointPublisher {
 };
 
 /// Creates an EndpointPublisher, which calls `on_change` whenever its trouble() changes.
-using MakePublisher = std::function<std::unique_ptr<EndpointPublisher>(
+using PublisherFactory = std::function<std::unique_ptr<EndpointPublisher>(
     net::Loop& loop, Log& log, std::function<void()> on_change)>;
 
 }  // namespace duckduckgoose::supervise

@@ -16,16 +16,17 @@ KeeperChannel::KeeperChannel(net::Loop& loop, std::optional<int> fd, os::SharedL
       has_service_manager_{std::getenv("NOTIFY_SOCKET") != nullptr} {
   if (!fd) return;
   inspector_.emplace(getppid());
-  socket_ = std::make_unique<net::Packets>(
+  socket_ = std::make_unique<net::PacketSocket>(
       loop, *fd,
-      net::Packets::Listener{.on_packet = [this](std::string_view packet) { on_packet(packet); },
-                             .on_end =
-                                 [this] {
-                                   timer_.cancel();
-                                   last_ticks_ = liveness_->keeper_ticks;  // its last pass is stale
-                                   silent_ = true;
-                                   listener_.on_dead();
-                                 }});
+      net::PacketSocket::Listener{
+          .on_packet = [this](std::string_view packet) { on_packet(packet); },
+          .on_end =
+              [this] {
+                timer_.cancel();
+                last_ticks_ = liveness_->keeper_ticks;  // its last pass is stale
+                is_silent_ = true;
+                listener_.on_dead();
+              }});
 }
 
 bool KeeperChannel::send(const keeper::FromNode& message) {
@@ -39,10 +40,10 @@ void KeeperChannel::beat() {
   const keeper::Beat beat = listener_.beat();
   is_goose_ = beat.lease_end.has_value();
   promise_ = beat.promise;
-  if (!is_goose_) os::Liveness::set(liveness_->goose, {});
+  if (!is_goose_) os::Liveness::set(liveness_->goose_alive_at, {});
   send(beat);
   if (!is_proof_sent_) is_proof_sent_ = send(proof_);
-  show_liveness(beat);
+  publish_liveness(beat);
 }
 
 void KeeperChannel::keep_alive() {
@@ -50,27 +51,27 @@ void KeeperChannel::keep_alive() {
   const keeper::Beat beat = listener_.beat();
   if (!beat.lease_end || beat.promise != promise_) return this->beat();
   const Instant now = net::Loop::now();
-  if (now >= keep_alive_after_) return show_liveness(beat);
+  if (now >= keep_alive_after_) return publish_liveness(beat);
   // Do not reset the timer: it fires together with the heartbeats, which saves wake-ups.
   if (*beat.lease_end != os::Liveness::get(liveness_->lease_end)) share_lease(now, *beat.lease_end);
 }
 
 void KeeperChannel::share_lease(Instant now, Instant lease_end) {
   os::Liveness::set(liveness_->lease_end, lease_end);
-  os::Liveness::set(liveness_->goose, now);
+  os::Liveness::set(liveness_->goose_alive_at, now);
 }
 
-void KeeperChannel::show_liveness(const keeper::Beat& beat) {
+void KeeperChannel::publish_liveness(const keeper::Beat& beat) {
   const Instant now = net::Loop::now();
   if (beat.lease_end) share_lease(now, *beat.lease_end);
   check_keeper(now, beat);
-  const bool polls_often = is_goose_ || silent_;
+  const bool polls_often = is_goose_ || is_silent_;
   const Duration delay = polls_often ? keeper::beat_interval(promise_) : keeper::duck_beat_interval;
   timer_at_ = now + delay;
   keep_alive_after_ = now + delay / 2;
   timer_ = loop_.timer_at(timer_at_, [this] {
     if (is_goose_) return keep_alive();
-    if (silent_) return show_liveness(listener_.beat());
+    if (is_silent_) return publish_liveness(listener_.beat());
     this->beat();
   });
 }
@@ -79,17 +80,17 @@ void KeeperChannel::leader_changed() {
   if (is_goose_ != listener_.beat().lease_end.has_value()) beat();
 }
 
-void KeeperChannel::saving(std::optional<Instant> lease_end) {
+void KeeperChannel::begin_save(std::optional<Instant> lease_end) {
   const bool has_beaten = net::Loop::now() < timer_at_;
   if (!is_goose_ && !lease_end && has_beaten) return;
   is_saving_ = send(keeper::Saving{lease_end});
 }
 
-void KeeperChannel::saved() {
+void KeeperChannel::end_save() {
   if (std::exchange(is_saving_, false)) send(keeper::Saved{});
 }
 
-void KeeperChannel::report(const std::string& message) {
+void KeeperChannel::send_status(const std::string& message) {
   if (has_service_manager_) send(keeper::StatusText{message});
 }
 
@@ -100,21 +101,21 @@ void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_ticks;
   if (std::exchange(last_ticks_, heard) != heard) {
     silence_.emplace(now);
-    if (!std::exchange(silent_, false)) return;
+    if (!std::exchange(is_silent_, false)) return;
     // The keeper of a duck sleeps until it gets a message. Without this message, it would seem
     // silent again as soon as this node becomes the goose.
     send(beat);
     if (listener_.on_alive) listener_.on_alive();
     return;
   }
-  if (silent_) return;
+  if (is_silent_) return;
   const bool was_held_up = now > timer_at_ + keeper::stall_threshold(beat.promise);
   if (!silence_ || was_held_up) silence_.emplace(now);
   silence_->advance(now, inspector_->sample());
   const Duration timeout =
       beat.lease_end ? keeper::leader_hang_timeout(beat.promise) : keeper::follower_hang_timeout;
-  if (now < silence_->reaches_at(timeout)) return;
-  silent_ = true;
+  if (now < silence_->timeout_at(timeout)) return;
+  is_silent_ = true;
   listener_.on_silent();
 }
 
@@ -122,10 +123,10 @@ void KeeperChannel::on_packet(std::string_view packet) const {
   const auto message = keeper::decode_from_keeper(packet);
   if (!message) return;
   if (std::holds_alternative<keeper::StopRequested>(*message)) return listener_.on_stop();
-  listener_.on_work(*message);
+  listener_.on_workload_message(*message);
 }
 
-void KeeperChannel::arm(keeper::Proof proof) {
+void KeeperChannel::set_proof(keeper::Proof proof) {
   if (!socket_ || proof == proof_) return;
   proof_ = std::move(proof);
   is_proof_sent_ = send(proof_);

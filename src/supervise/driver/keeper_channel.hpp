@@ -22,7 +22,7 @@ class KeeperChannel {
     std::function<keeper::Beat()> beat;  ///< Returns the node's current promise and lease.
     std::function<void()> on_stop;       ///< An operator wants the node to stop.
     /// Receives the keeper's messages about the programs and the virtual IPs.
-    std::function<void(const keeper::FromKeeper&)> on_work;
+    std::function<void(const keeper::FromKeeper&)> on_workload_message;
     std::function<void()> on_silent;  ///< The keeper is alive but not responding.
     std::function<void()> on_dead;
     /// The keeper is responding again after on_silent. Can be empty.
@@ -38,10 +38,10 @@ class KeeperChannel {
 
   /// True if a responsive keeper is watching this node. If the node dies, that keeper proves its
   /// death to the voters, so they need not wait for their promises to expire.
-  [[nodiscard]] bool guards() const { return socket_ && !silent_; }
+  [[nodiscard]] bool is_responsive() const { return socket_ && !is_silent_; }
 
   /// True if there is a keeper, but it is not responding.
-  [[nodiscard]] bool is_silent() const { return socket_ && silent_; }
+  [[nodiscard]] bool is_silent() const { return socket_ && is_silent_; }
 
   /// Sends the keeper the current promise (election timeout) and lease expiry time. After the first
   /// call, a timer sends regular signs of life.
@@ -58,15 +58,15 @@ class KeeperChannel {
   /// leave the CPU free for the election.
   void leader_changed();
 
-  /// saving() and saved() bracket a disk write. The node sends no signs of life in between, so the
-  /// keeper could otherwise consider it hung. A duck usually sends neither message, because the
-  /// keeper tolerates a much longer silence from a duck.
-  void saving(std::optional<Instant> lease_end);
-  void saved();
+  /// begin_save() and end_save() bracket a disk write. The node sends no signs of life in between,
+  /// so the keeper could otherwise consider it hung. A duck usually sends neither message, because
+  /// the keeper tolerates a much longer silence from a duck.
+  void begin_save(std::optional<Instant> lease_end);
+  void end_save();
 
   /// Sends the keeper the status line for `systemctl status`. Does nothing if there is no service
   /// manager.
-  void report(const std::string& message);
+  void send_status(const std::string& message);
 
   /// Returns false if the message could not be sent or there is no keeper.
   bool send(const keeper::FromNode& message);
@@ -74,21 +74,21 @@ class KeeperChannel {
   /// Tells the keeper about a hold: a guarantee that the lease is not released before `until`, even
   /// if the node dies. Returns false if the keeper could not be told, in which case the node must
   /// not grant the hold.
-  bool send_hold(Instant until) { return !socket_ || send(keeper::Held{until}); }
+  bool send_hold(Instant until) { return !socket_ || send(keeper::HoldGranted{until}); }
 
   /// Gives the keeper the request to send to the voters if this process dies. An unchanged request
   /// is not resent.
-  void arm(keeper::Proof proof);
+  void set_proof(keeper::Proof proof);
 
  private:
   void on_packet(std::string_view packet) const;
   void check_keeper(Instant now, const keeper::Beat& beat);
   void share_lease(Instant now, Instant lease_end);
-  void show_liveness(const keeper::Beat& beat);
+  void publish_liveness(const keeper::Beat& beat);
 
   net::Loop& loop_;
   Listener listener_;
-  std::unique_ptr<net::Packets> socket_;  ///< Null: there is no keeper.
+  std::unique_ptr<net::PacketSocket> socket_;  ///< Null: there is no keeper.
   os::SharedLiveness liveness_;
   net::Timer timer_;                               ///< Sends the next sign of life.
   Instant timer_at_;                               ///< When `timer_` is due.
@@ -98,7 +98,7 @@ class KeeperChannel {
   std::uint64_t last_ticks_ = 0;
   /// Measures the keeper's silence since `last_ticks_` last changed.
   std::optional<keeper::Silence> silence_;
-  bool silent_ = false;                 ///< The keeper has exceeded its timeout, or is dead.
+  bool is_silent_ = false;              ///< The keeper has exceeded its timeout, or is dead.
   bool has_service_manager_;            ///< $NOTIFY_SOCKET is set.
   bool is_goose_ = false;               ///< The last Beat had a lease.
   Duration promise_ = promise_default;  ///< The promise in the last Beat.

@@ -20,7 +20,7 @@ KeeperFallback::KeeperFallback(net::Loop& loop, Log& log, const WorkloadSettings
     : loop_{loop},
       log_{log},
       workload_{workload},
-      owner_{std::move(owner)},
+      owner_phrase_{std::move(owner)},
       on_event_{std::move(on_event)},
       watchdog_{workload.programs.containment},
       vip_release_{workload.programs.addresses} {}
@@ -42,7 +42,7 @@ void KeeperFallback::kill() {
   if (since >= keeper::kill_timeout) on_event_(keeper::WorkUnkillable{});
   if (since >= std::chrono::seconds{1}) {
     log_.repeat(LogLevel::warn, "keeper", "takes over",
-                "cannot finish cleaning up after " + owner_ +
+                "cannot finish cleaning up after " + owner_phrase_ +
                     ": a process survived SIGKILL or a virtual IP cannot be removed",
                 now);
   }
@@ -66,15 +66,15 @@ void KeeperFallback::run_hook(const std::vector<std::string>& variables) {
       workload_.programs.containment.start({.argv = os::shell_argv(workload_.programs.on_duck),
                                             .environment = os::environment_with(variables),
                                             .keeps_descriptors = false});
-  if (!hook) return hook_ended(hook.error());
-  hook_ = *hook;
+  if (!hook) return on_hook_exit(hook.error());
+  hook_pid_ = *hook;
   on_event_(keeper::LastHookBegan{});
   watch_hook(net::Loop::now() + workload_.stop_timeout);
 }
 
 void KeeperFallback::watch_hook(Instant limit) {
   const Instant now = net::Loop::now();
-  const auto ended = os::Containment::reap(hook_);
+  const auto ended = os::Containment::reap(hook_pid_);
   if (!ended && now < limit) {
     timer_ = loop_.timer_at(now + first_poll_delay, [this, limit] { watch_hook(limit); });
     return;
@@ -87,7 +87,7 @@ void KeeperFallback::clean_up_after_hook(std::optional<int> ended, Instant limit
   const os::Containment& containment = workload_.programs.containment;
   if (!containment.kill_all(getpid(), 0, poll_interval_max)) {
     const Instant now = net::Loop::now();
-    if (now >= limit) return hook_ended("it could not be killed");
+    if (now >= limit) return on_hook_exit("it could not be killed");
     timer_ = loop_.timer_at(now + poll_interval_max,
                             [this, ended, limit] { clean_up_after_hook(ended, limit); });
     return;
@@ -96,13 +96,13 @@ void KeeperFallback::clean_up_after_hook(std::optional<int> ended, Instant limit
   // If the keeper wakes up, it kills every process in the control group, including this hook.
   const bool by_keeper =
       ended && exit_code == exit_code::signalled + SIGKILL && containment.living_chooser() != 0;
-  hook_ended(
+  on_hook_exit(
       to_hook_failure(exit_code, ended ? std::nullopt : std::optional{workload_.stop_timeout}),
       by_keeper);
 }
 
-void KeeperFallback::hook_ended(const HookFailure& failure, bool was_interrupted) {
-  hook_ = 0;
+void KeeperFallback::on_hook_exit(const HookFailure& failure, bool was_interrupted) {
+  hook_pid_ = 0;
   on_event_(Supervisor::HookExited{
       .failure = failure,
       .was_interrupted = was_interrupted,

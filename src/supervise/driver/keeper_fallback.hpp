@@ -56,17 +56,17 @@ class KeeperFallback {
   void close_addresses();
   void watch_hook(Instant limit);
   void clean_up_after_hook(std::optional<int> ended, Instant limit);
-  void hook_ended(const HookFailure& failure, bool was_interrupted = false);
+  void on_hook_exit(const HookFailure& failure, bool was_interrupted = false);
 
   net::Loop& loop_;
   Log& log_;
   const WorkloadSettings& workload_;
-  std::string owner_;  ///< See LogVocabulary::owner.
+  std::string owner_phrase_;  ///< See LogVocabulary::owner.
   std::function<void(const Supervisor::Event&)> on_event_;
   os::WatchdogThread watchdog_;
   os::VipRelease vip_release_;
   std::optional<Instant> killing_since_;  ///< When kill() first found a surviving process.
-  pid_t hook_ = 0;            ///< The PID of the last hook. 0: this process is not running one.
+  pid_t hook_pid_ = 0;        ///< The PID of the last hook. 0: this process is not running one.
   net::Timer timer_;          ///< Polls the killed processes, or the hook.
   net::Timer release_timer_;  ///< Drives `vip_release_`.
 };

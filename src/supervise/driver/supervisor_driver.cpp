@@ -43,11 +43,12 @@ SupervisorDriver::SupervisorDriver(DriverContext context, LeaseSource& lease_sou
     publisher_ = context_.make_publisher(context_.loop, context_.log, listener_.on_change);
   }
   if (context_.workload->programs.addresses.empty()) return;
-  addresses_.emplace(context_.loop, context_.log, *context_.workload,
-                     VipMonitor::Listener{
-                         .has_addresses = [this] { return supervisor_.service().has_addresses(); },
-                         .on_free = [this] { post(Supervisor::AddressesFree{}); },
-                         .on_change = [this] { listener_.on_change(); }});
+  vip_monitor_.emplace(
+      context_.loop, context_.log, *context_.workload,
+      VipMonitor::Listener{
+          .has_addresses = [this] { return supervisor_.service().has_addresses(); },
+          .on_free = [this] { post(Supervisor::AddressesFree{}); },
+          .on_change = [this] { listener_.on_change(); }});
 }
 
 void SupervisorDriver::start() {
@@ -55,22 +56,22 @@ void SupervisorDriver::start() {
   if (!marker) context_.log.warn("earlier_run", marker.error().message);
   const auto earlier = os::parse_earlier_marker(marker.value_or(""));
   if (earlier) {
-    orphans_.emplace(*earlier);
+    orphan_reaper_.emplace(*earlier);
     orphans_timer_ = context_.loop.timer_at(net::Loop::now(), [this] { poll_orphans(); });
   } else if (context_.workload) {
-    mark_this_run();
+    save_run_marker();
   }
   if (context_.workload) {
     for (const std::string& it : context_.workload->warnings) context_.log.warn("setting", it);
   }
-  if (addresses_) {
-    if (!os::frees_addresses(context_.workload->programs)) {
+  if (vip_monitor_) {
+    if (!os::has_guarded_vips(context_.workload->programs)) {
       context_.log.warn(
           "address",
           "virtual IP failover will take up to 1.5 s longer if this machine becomes unreachable: "
           "either nftables is unavailable or the virtual IP is on the loopback interface");
     }
-    addresses_->poll();
+    vip_monitor_->poll();
   }
   post(Supervisor::Started{.has_orphans = earlier.has_value()});
 }
@@ -78,7 +79,7 @@ void SupervisorDriver::start() {
 /// Replaces the earlier run's marker with the marker of this run. This must wait until the earlier
 /// run's processes are dead, because otherwise the next run would not know about them if this
 /// process exited while they were still alive.
-void SupervisorDriver::mark_this_run() {
+void SupervisorDriver::save_run_marker() {
   const auto& workload = context_.workload;
   const std::string marker =
       workload ? os::to_text(os::current_run_marker(workload->programs.containment)) : "";
@@ -88,9 +89,9 @@ void SupervisorDriver::mark_this_run() {
 
 void SupervisorDriver::poll_orphans() {
   const Instant now = net::Loop::now();
-  const auto killed = orphans_->killed();
+  const auto killed = orphan_reaper_->killed();
   if (!killed) {
-    if (now - context_.began > std::chrono::seconds{1}) {
+    if (now - context_.started_at > std::chrono::seconds{1}) {
       context_.log.repeat(LogLevel::warn, "earlier_run", "earlier run",
                           context_.phrases.self + " " + cleanup_text(), now);
     }
@@ -101,8 +102,8 @@ void SupervisorDriver::poll_orphans() {
     context_.log.warn("earlier_run", "killed processes left over from a previous run of " +
                                          context_.phrases.self + ": " + joined(*killed));
   }
-  orphans_.reset();
-  mark_this_run();
+  orphan_reaper_.reset();
+  save_run_marker();
   post(Supervisor::OrphansReaped{});
 }
 
@@ -125,12 +126,12 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   const Inputs inputs{.now = net::Loop::now(),
                       .lease = lease_source_.lease(),
                       .promise = lease_source_.promise(),
-                      .keeper_responds = keeper.guards(),
+                      .keeper_responds = keeper.is_responsive(),
                       .keeper_is_silent = keeper.is_silent(),
                       .watchdog_has_killed = fallback_ && fallback_->has_killed(),
                       .check_output = check_output_};
   const Effects effects = supervisor_.step(inputs, event);
-  for (std::size_t i = 0; i < timers; ++i) {
+  for (std::size_t i = 0; i < timer_count; ++i) {
     const auto& at = effects.wake_at.at(i);
     if (at == Instant::max()) {
       timers_.at(i).cancel();
@@ -143,7 +144,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   if (effects.disarm_watchdog) fallback_->disarm();
   if (effects.arm_watchdog) fallback_->arm(*effects.arm_watchdog);
   if (effects.kill_all) fallback_->kill();
-  if (effects.remove_containment) context_.workload->programs.containment.end();
+  if (effects.remove_containment) context_.workload->programs.containment.remove();
   if (effects.run_hook) {
     std::vector<std::string> variables = environment_;
     os::set_variable(variables, "DUCK_CAUSE", lease_source_.end_cause(*effects.run_hook));
@@ -155,7 +156,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
     events_.emplace_front(Supervisor::Response{*request, ok});
   }
   if (effects.kill) keeper.send(keeper::KillProgram{*effects.kill});
-  if (effects.work_ended) lease_source_.work_ended(*effects.work_ended);
+  if (effects.work_ended) lease_source_.on_work_ended(*effects.work_ended);
   if (const auto& stop = effects.stop) {
     const std::string why = stop->why ? lease_source_.end_cause(*stop->why) : end_cause_;
     keeper.send(keeper::StopWork{{stop->deadline}, why});
@@ -189,7 +190,7 @@ bool SupervisorDriver::is_up() const {
 }
 
 std::string SupervisorDriver::address_trouble() const {
-  const std::string trouble = addresses_ ? addresses_->trouble() : "";
+  const std::string trouble = vip_monitor_ ? vip_monitor_->trouble() : "";
   return trouble.empty() && publisher_ ? publisher_->trouble() : trouble;
 }
 
@@ -217,7 +218,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
       return acquire(request);
     case Request::begin:
       end_cause_ = effects.begin->end_cause;
-      context_.workload->programs.containment.permit_all();
+      context_.workload->programs.containment.permit_starts();
       return keeper.send(keeper::BeginWork{effects.begin->work, end_cause_, environment_});
     case Request::take_addresses:
       return take_addresses();
@@ -229,7 +230,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
       static_cast<void>(take_check_output());  // left by a check whose exit was not reported
       return keeper.send(keeper::StartProgram{keeper::ProgramKind::health});
     case Request::start_warm_command:
-      context_.workload->programs.containment.permit_all();
+      context_.workload->programs.containment.permit_starts();
       return keeper.send(keeper::StartWarmCommand{environment_without_lease()});
   }
   std::unreachable();
@@ -238,7 +239,7 @@ bool SupervisorDriver::send(Request request, const Effects& effects) {
 /// When the last hook runs on its own, it gets the environment of the work that it undoes. This
 /// does not apply if the warm command has just started, because that command has done no work yet.
 bool SupervisorDriver::acquire(Request request) {
-  const bool ok = request == Request::prepare_hook || lease_source_.work_begins();
+  const bool ok = request == Request::prepare_hook || lease_source_.try_begin_work();
   if (request == Request::acquire) {
     environment_ = listener_.environment();
   } else if (environment_.empty() || (supervisor_.is_warm() && !lease_source_.lease())) {
@@ -260,7 +261,7 @@ std::vector<std::string> SupervisorDriver::environment_without_lease() const {
 /// The keeper adds the addresses once no other machine can still have them.
 bool SupervisorDriver::take_addresses() {
   fallback_->finish_vip_release();
-  const keeper::TakeAddresses take = lease_source_.addresses_free();
+  const keeper::TakeAddresses take = lease_source_.address_free_times();
   if (!context_.keeper.send(take)) return false;
   const Duration wait = take.free_at - net::Loop::now();
   if (wait > Duration{0}) {
@@ -283,15 +284,15 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
   const auto* const exit = std::get_if<keeper::ProgramExited>(&message);
   if (exit && exit->kind == keeper::ProgramKind::health) {
     check_output_ = take_check_output();
-    note_redirect("DUCK_HEALTH", context_.workload->programs.health, check_output_);
+    note_redirect("DUCK_HEALTH", context_.workload->programs.health_check, check_output_);
   }
   if (const auto* const result = std::get_if<keeper::AddressResult>(&message)) {
-    if (!result->ok) addresses_->poll_now();  // needed to determine the cause
-    post(Supervisor::AddressResult{result->ok, addresses_->are_set_by_others()});
-    if (supervisor_.service().has_addresses()) addresses_->on_added();
+    if (!result->ok) vip_monitor_->poll_now();  // needed to determine the cause
+    post(Supervisor::AddressResult{result->ok, vip_monitor_->has_local_conflict()});
+    if (supervisor_.service().has_addresses()) vip_monitor_->on_added();
   }
   if (const auto* const probe = std::get_if<keeper::AddressProbed>(&message))
-    addresses_->on_probe(*probe);
+    vip_monitor_->on_probe(*probe);
   std::visit(
       [this](const auto& it) {
         if constexpr (std::is_constructible_v<Supervisor::Event, decltype(it)>) post(it);
@@ -303,15 +304,16 @@ void SupervisorDriver::on_keeper_message(const keeper::FromKeeper& message) {
 void SupervisorDriver::note_redirect(const std::string& variable, std::string_view check,
                                      std::string_view output) {
   const bool is_redirected = was_redirected(check, output);
-  const bool is_known = redirected_.contains(variable);
+  const bool is_known = redirected_checks_.contains(variable);
   if (output.empty() || (!is_redirected && !is_known)) return;
   if (!is_known) context_.log.warn("health", redirect_note(variable));
-  if (std::exchange(redirected_[variable], is_redirected) != is_redirected) listener_.on_change();
+  if (std::exchange(redirected_checks_[variable], is_redirected) != is_redirected)
+    listener_.on_change();
 }
 
 std::vector<std::string> SupervisorDriver::notes() const {
   std::vector<std::string> all;
-  for (const auto& [variable, is_redirected] : redirected_) {
+  for (const auto& [variable, is_redirected] : redirected_checks_) {
     if (is_redirected) all.push_back(redirect_note(variable));
   }
   return all;
@@ -319,15 +321,15 @@ std::vector<std::string> SupervisorDriver::notes() const {
 
 bool SupervisorDriver::is_healthy() const {
   return supervisor_.is_healthy(net::Loop::now()) &&
-         !(addresses_ && addresses_->are_set_by_others());
+         !(vip_monitor_ && vip_monitor_->has_local_conflict());
 }
 
 std::string SupervisorDriver::cleanup_text() const {
-  if (!orphans_) {
+  if (!orphan_reaper_) {
     return "is waiting for " + context_.phrases.last_hook + " to finish before it can " +
-           context_.phrases.begin;
+           context_.phrases.acquire_phrase;
   }
-  const std::vector<std::string> found = orphans_->found();
+  const std::vector<std::string> found = orphan_reaper_->found();
   return "is waiting for leftover processes from a previous run to exit" +
          (found.empty() ? "" : ": " + joined(found));
 }

@@ -28,9 +28,9 @@ struct DriverContext {
   Log& log;
   KeeperChannel& keeper;
   const std::optional<WorkloadSettings>& workload;  ///< None: this process runs no programs.
-  const MakePublisher& make_publisher;              ///< Empty: there is no --kubernetes-service.
+  const PublisherFactory& make_publisher;           ///< Empty: there is no --kubernetes-service.
   const datadir::Directory& directory;              ///< The directory that holds the os::RunMarker.
-  Instant began;                                    ///< When this process started.
+  Instant started_at;                               ///< When this process started.
   LogVocabulary phrases;
 };
 
@@ -53,7 +53,7 @@ class SupervisorDriver {
   /// Call this before this machine can get its first lease.
   void start();
   /// Stops this machine from taking another lease, because the process is shutting down.
-  void stay_duck() { post(Supervisor::ShuttingDown{}); }
+  void begin_shutdown() { post(Supervisor::ShuttingDown{}); }
   /// Call this whenever the lease might have changed.
   void reconcile() { post(Supervisor::LeaseChanged{}); }
   /// Gives the watchdog thread the lease's current expiry time. Call it before blocking on the
@@ -80,13 +80,13 @@ class SupervisorDriver {
   }
   /// Whether this machine has the virtual IPs. None: there is no --vip.
   [[nodiscard]] std::optional<bool> has_addresses() const {
-    return addresses_ ? std::optional{supervisor_.service().has_addresses()} : std::nullopt;
+    return vip_monitor_ ? std::optional{supervisor_.service().has_addresses()} : std::nullopt;
   }
   /// A sentence on why clients might not reach this machine at a virtual IP or through the
   /// Kubernetes Service (--kubernetes-service). Empty: no known reason.
   [[nodiscard]] std::string address_trouble() const;
   [[nodiscard]] names::CarrierState carrier_state() const {
-    return addresses_ ? addresses_->carrier_state() : names::CarrierState::up;
+    return vip_monitor_ ? vip_monitor_->carrier_state() : names::CarrierState::up;
   }
   /// The risks that the checks have revealed, each as a sentence that says what to change.
   [[nodiscard]] std::vector<std::string> notes() const;
@@ -105,7 +105,7 @@ class SupervisorDriver {
   [[nodiscard]] bool take_addresses();
   [[nodiscard]] std::vector<std::string> environment_without_lease() const;
   [[nodiscard]] std::string take_check_output() const;
-  void mark_this_run();
+  void save_run_marker();
   void publish_endpoint();
   void poll_orphans();
 
@@ -116,17 +116,18 @@ class SupervisorDriver {
   std::deque<Supervisor::Event> events_;
   bool is_processing_ = false;                    ///< A call to post() is draining `events_`.
   std::optional<KeeperFallback> fallback_;        ///< None: there is no workload.
-  std::optional<VipMonitor> addresses_;           ///< None: the workload has no addresses.
+  std::optional<VipMonitor> vip_monitor_;         ///< None: the workload has no addresses.
   std::unique_ptr<EndpointPublisher> publisher_;  ///< Null: there is no --kubernetes-service.
-  std::optional<os::OrphanReaper> orphans_;  ///< Set while an earlier run might have survivors.
-  std::vector<std::string> environment_;     ///< The variables of the current or most recent work.
-  std::string end_cause_;                    ///< The reason in the last keeper::BeginWork.
+  /// Set while an earlier run might have survivors.
+  std::optional<os::OrphanReaper> orphan_reaper_;
+  std::vector<std::string> environment_;  ///< The variables of the current or most recent work.
+  std::string end_cause_;                 ///< The reason in the last keeper::BeginWork.
   std::optional<net::ReadWatch> check_watch_;  ///< Drains the output of a running health check.
   std::string check_output_;                   ///< See Inputs::check_output.
   /// The checks that have ever received a redirect, keyed by variable name. The value is true if
   /// the check's last run received one.
-  std::map<std::string, bool> redirected_;
-  std::array<net::Timer, timers> timers_;
+  std::map<std::string, bool> redirected_checks_;
+  std::array<net::Timer, timer_count> timers_;
   net::Timer orphans_timer_;
 };
 

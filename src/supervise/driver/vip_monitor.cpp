@@ -74,7 +74,7 @@ VipMonitor::VipMonitor(net::Loop& loop, Log& log, const WorkloadSettings& worklo
       log_{log},
       settings_{workload},
       listener_{std::move(listener)},
-      link_since_{net::Loop::now()} {
+      link_changed_at_{net::Loop::now()} {
   // A runner asks for its service before the first poll has finished.
   if (std::ranges::any_of(workload.programs.addresses, os::is_link_down))
     carrier_state_ = names::CarrierState::just_down;
@@ -104,40 +104,41 @@ void VipMonitor::poll_now() {
 
 void VipMonitor::on_added() {
   report_.reset();  // discard any query in progress, which is now stale
-  elsewhere_.clear();
-  is_reach_logged_ = false;
+  duplicate_warning_.clear();
+  is_reachability_logged_ = false;
   poll();
 }
 
 void VipMonitor::apply(const KernelReport& report) {
-  const std::string before = std::exchange(set_by_others_, report.set_by_others);
+  const std::string before = std::exchange(conflict_warning_, report.set_by_others);
   const bool is_here = listener_.has_addresses();
-  unreachable_ = is_here && !report.unreachable.empty() ? report.unreachable.front() : "";
-  if (is_here && !std::exchange(is_reach_logged_, true)) {
+  no_route_warning_ = is_here && !report.unreachable.empty() ? report.unreachable.front() : "";
+  if (is_here && !std::exchange(is_reachability_logged_, true)) {
     for (const std::string& why : report.unreachable) log_.warn("address", why);
   }
   const bool is_new_state = update_carrier_state(!report.link_down.empty());
-  const bool is_other_link = std::exchange(link_down_, report.link_down) != report.link_down;
+  const bool is_other_link =
+      std::exchange(link_down_warning_, report.link_down) != report.link_down;
   if (is_other_link) log_links();
   if (is_other_link || is_new_state) listener_.on_change();
-  if (set_by_others_ == before) return;
-  if (set_by_others_.empty()) {
+  if (conflict_warning_ == before) return;
+  if (conflict_warning_.empty()) {
     log_.info("address",
               "the address conflict is resolved: no other program on this machine is using " +
                   settings_.addresses_text());
     listener_.on_free();
   } else {
-    log_.warn("address", set_by_others_);
+    log_.warn("address", conflict_warning_);
   }
   listener_.on_change();
 }
 
 /// These messages are throttled, because a link with a loose cable can flap all day.
 void VipMonitor::log_links() {
-  const bool is_up = link_down_.empty();
+  const bool is_up = link_down_warning_.empty();
   log_.repeat(is_up ? LogLevel::info : LogLevel::warn, "address", "address link",
               is_up ? "the link for " + settings_.addresses_text() + " is up again"
-                    : link_down_ + "; check the interface, its cable and its switch port",
+                    : link_down_warning_ + "; check the interface, its cable and its switch port",
               net::Loop::now());
 }
 
@@ -146,9 +147,9 @@ void VipMonitor::log_links() {
 bool VipMonitor::update_carrier_state(bool is_link_down) {
   using enum names::CarrierState;
   const Instant now = net::Loop::now();
-  if (is_link_down != is_down(carrier_state_)) link_since_ = now;
+  if (is_link_down != is_down(carrier_state_)) link_changed_at_ = now;
   names::CarrierState state = is_link_down ? just_down : just_up;
-  if (now - link_since_ >= names::link_settle_time) state = is_link_down ? down : up;
+  if (now - link_changed_at_ >= names::link_settle_time) state = is_link_down ? down : up;
   return std::exchange(carrier_state_, state) != state;
 }
 
@@ -156,26 +157,26 @@ bool VipMonitor::update_carrier_state(bool is_link_down) {
 /// might reach either one.
 void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   if (!listener_.has_addresses()) return;
-  const std::string before = std::exchange(elsewhere_, {});
-  if (probe.other && probe.other->index < settings_.programs.addresses.size()) {
-    elsewhere_ = fmt::format(
+  const std::string before = std::exchange(duplicate_warning_, {});
+  if (probe.conflict && probe.conflict->index < settings_.programs.addresses.size()) {
+    duplicate_warning_ = fmt::format(
         "another machine (MAC address {:02x}) is also using {}, so some clients reach the wrong "
         "machine; remove the address from the other machine",
-        fmt::join(probe.other->machine, ":"),
-        settings_.programs.addresses[probe.other->index].text);
-    log_.repeat(LogLevel::warn, "address", topic, elsewhere_, net::Loop::now());
+        fmt::join(probe.conflict->mac, ":"),
+        settings_.programs.addresses[probe.conflict->index].text);
+    log_.repeat(LogLevel::warn, "address", topic, duplicate_warning_, net::Loop::now());
   } else if (!before.empty()) {
     log_.forget(topic);
     log_.info("address", "the address conflict is resolved: no other machine is using " +
                              settings_.addresses_text());
   }
-  if (elsewhere_ != before) listener_.on_change();
+  if (duplicate_warning_ != before) listener_.on_change();
 }
 
 const std::string& VipMonitor::trouble() const {
-  if (!link_down_.empty()) return link_down_;
-  if (!set_by_others_.empty() || !listener_.has_addresses()) return set_by_others_;
-  return elsewhere_.empty() ? unreachable_ : elsewhere_;
+  if (!link_down_warning_.empty()) return link_down_warning_;
+  if (!conflict_warning_.empty() || !listener_.has_addresses()) return conflict_warning_;
+  return duplicate_warning_.empty() ? no_route_warning_ : duplicate_warning_;
 }
 
 }  // namespace duckduckgoose::supervise

@@ -37,7 +37,7 @@ class VipMonitor {
   void on_probe(const keeper::AddressProbed& probe);
 
   /// True if another program, such as keepalived, has added one of the addresses here.
-  [[nodiscard]] bool are_set_by_others() const { return !set_by_others_.empty(); }
+  [[nodiscard]] bool has_local_conflict() const { return !conflict_warning_.empty(); }
   /// A sentence on why clients might not reach this machine at an address. Empty: no known reason.
   [[nodiscard]] const std::string& trouble() const;
   /// The state of the links that carry the addresses, as of the last poll.
@@ -58,16 +58,16 @@ class VipMonitor {
   const WorkloadSettings& settings_;
   Listener listener_;
   // Each of these strings describes a problem in a sentence, and is empty if there is none.
-  std::string elsewhere_;        ///< Another machine also has an address.
-  std::string set_by_others_;    ///< Another program has added an address to this machine.
-  std::string unreachable_;      ///< Other machines have no route to an address.
-  std::string link_down_;        ///< An interface is down.
-  bool is_reach_logged_ = true;  ///< Reachability has been logged since the last on_added().
+  std::string duplicate_warning_;       ///< Another machine also has an address.
+  std::string conflict_warning_;        ///< Another program has added an address to this machine.
+  std::string no_route_warning_;        ///< Other machines have no route to an address.
+  std::string link_down_warning_;       ///< An interface is down.
+  bool is_reachability_logged_ = true;  ///< Reachability has been logged since the last on_added().
   /// The report that the thread fills in. Null: no query is in progress.
   std::shared_ptr<KernelReport> report_;
   net::Timer timer_;
   names::CarrierState carrier_state_ = names::CarrierState::just_up;
-  Instant link_since_;  ///< When the links last changed between up and down.
+  Instant link_changed_at_;  ///< When the links last changed between up and down.
 };
 
 }  // namespace duckduckgoose::supervise

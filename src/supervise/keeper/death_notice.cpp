@@ -47,9 +47,9 @@ void DeathNotice::send() {
 
 void DeathNotice::try_next(Voter& voter) const {
   while (voter.attempts.empty() || os::now() >= voter.next_at) {
-    if (voter.tried == voter.addresses.size()) return;
-    Attempt attempt{.socket = connected_to(voter.addresses[voter.tried++]),
-                    .to_send = proof_.request,
+    if (voter.tried_count == voter.addresses.size()) return;
+    Attempt attempt{.socket = connected_to(voter.addresses[voter.tried_count++]),
+                    .unsent = proof_.request,
                     .response = {}};
     static_cast<void>(resume(attempt));
     if (!attempt.socket.is_open()) continue;
@@ -58,10 +58,10 @@ void DeathNotice::try_next(Voter& voter) const {
   }
 }
 
-void DeathNotice::add_to(std::vector<pollfd>& waits) const {
+void DeathNotice::add_poll_fds(std::vector<pollfd>& waits) const {
   for (const Voter& voter : voters_) {
     for (const Attempt& it : voter.attempts) {
-      const int events = it.to_send.empty() ? POLLIN : POLLOUT;
+      const int events = it.unsent.empty() ? POLLIN : POLLOUT;
       waits.push_back({.fd = it.socket.get(), .events = static_cast<short>(events), .revents = 0});
     }
   }
@@ -70,7 +70,7 @@ void DeathNotice::add_to(std::vector<pollfd>& waits) const {
 std::optional<Instant> DeathNotice::wake_at() const {
   std::optional<Instant> wake;
   for (const Voter& it : voters_) {
-    if (has_more(it)) wake = std::min(wake.value_or(it.next_at), it.next_at);
+    if (has_untried_address(it)) wake = std::min(wake.value_or(it.next_at), it.next_at);
   }
   return wake;
 }
@@ -81,7 +81,7 @@ Host::Progress DeathNotice::resume() {
     if (it.is_settled) continue;
     const bool is_taken = resume(it);
     if (is_taken) ++done.accepted;
-    it.is_settled = is_taken || (it.attempts.empty() && !has_more(it));
+    it.is_settled = is_taken || (it.attempts.empty() && !has_untried_address(it));
     if (!it.is_settled) continue;
     it.attempts.clear();
     ++done.settled;
@@ -103,12 +103,12 @@ bool DeathNotice::resume(Attempt& attempt) const {
   const auto is_over = [](ssize_t done) {
     return done == 0 || (done < 0 && errno != EAGAIN && errno != EINTR && errno != ENOTCONN);
   };
-  if (!attempt.to_send.empty()) {
+  if (!attempt.unsent.empty()) {
     const ssize_t sent =
-        ::send(attempt.socket.get(), attempt.to_send.data(), attempt.to_send.size(), MSG_NOSIGNAL);
+        ::send(attempt.socket.get(), attempt.unsent.data(), attempt.unsent.size(), MSG_NOSIGNAL);
     if (is_over(sent)) attempt.socket.close();
-    if (sent > 0) attempt.to_send.erase(0, static_cast<std::size_t>(sent));
-    if (!attempt.to_send.empty()) return false;
+    if (sent > 0) attempt.unsent.erase(0, static_cast<std::size_t>(sent));
+    if (!attempt.unsent.empty()) return false;
   }
   std::array<char, response_bytes_max> part;  // NOLINT(*-member-init): recv() fills it
   const ssize_t received = recv(attempt.socket.get(), part.data(), part.size(), 0);

@@ -30,7 +30,7 @@ class DeathNotice {
   void send();
 
   /// Adds the sockets of all open attempts to a poll(2) set.
-  void add_to(std::vector<pollfd>& waits) const;
+  void add_poll_fds(std::vector<pollfd>& waits) const;
 
   /// When resume() must be called even if no socket is ready. None: no address is left to try.
   [[nodiscard]] std::optional<Instant> wake_at() const;
@@ -45,20 +45,20 @@ class DeathNotice {
   /// One connection to one address of a voter. A closed socket means that the attempt is over.
   struct Attempt {
     Descriptor socket;
-    std::string to_send;   ///< The unsent part of the request.
+    std::string unsent;    ///< The unsent part of the request.
     std::string response;  ///< The response so far.
   };
   struct Voter {
-    std::vector<std::string>
-        addresses;          ///< The voter's sockaddrs, in the order in which to try them.
-    std::size_t tried = 0;  ///< How many of `addresses` were tried.
+    /// The voter's sockaddrs, in the order in which to try them.
+    std::vector<std::string> addresses;
+    std::size_t tried_count = 0;  ///< How many of `addresses` were tried.
     /// When to try the next address. It is tried sooner if all attempts so far have failed.
     Instant next_at;
     std::vector<Attempt> attempts;
     bool is_settled = false;  ///< The voter has accepted the proof, or cannot be reached.
   };
-  [[nodiscard]] static bool has_more(const Voter& voter) {
-    return !voter.is_settled && voter.tried < voter.addresses.size();
+  [[nodiscard]] static bool has_untried_address(const Voter& voter) {
+    return !voter.is_settled && voter.tried_count < voter.addresses.size();
   }
   void try_next(Voter& voter) const;
   [[nodiscard]] bool resume(Voter& voter) const;

@@ -32,13 +32,13 @@ class Host {
   [[nodiscard]] virtual std::optional<std::string_view> next_message() = 0;
 
   /// A child process that has terminated: the node, or one of the goose's programs.
-  struct Death {
+  struct ChildExit {
     pid_t process = 0;
     int exit_code = 0;            ///< If killed by a signal: 128 plus the signal number.
     std::optional<int> signal{};  ///< The signal that killed the child. None: the child exited.
   };
   /// Reaps a child, which proves its death. None: there is no child to reap.
-  [[nodiscard]] virtual std::optional<Death> next_death() = 0;
+  [[nodiscard]] virtual std::optional<ChildExit> reap_child() = 0;
 
   /// The memory that the keeper shares with its node.
   [[nodiscard]] virtual os::Liveness& liveness() = 0;
@@ -54,9 +54,9 @@ class Host {
 
   /// Stores the proof of the node's death until it is needed. Returns the number of voters that it
   /// can be sent to.
-  virtual std::size_t prepare(Proof proof) = 0;
+  virtual std::size_t set_proof(Proof proof) = 0;
   /// Starts sending the proof to the voters.
-  virtual void release() = 0;
+  virtual void start_release() = 0;
   /// The progress made in sending the proof since the last call to resume_release().
   struct Progress {
     std::size_t accepted = 0;  ///< The voters that have accepted the proof.

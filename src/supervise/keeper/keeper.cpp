@@ -32,8 +32,8 @@ std::string advice_after(const std::optional<Beat>& last) {
 Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, LogPhrases phrases)
     : host_{host}, phrases_{std::move(phrases)}, node_{node}, inspector_{node} {
   if (!workload) return;
-  if (workload->containment.level() == os::Level::pidns) kill_timer_.emplace();
-  addresses_.emplace(host_, *workload);
+  if (workload->containment.level() == os::ContainLevel::pidns) kill_timer_.emplace();
+  vip_holder_.emplace(host_, *workload);
   workload_processes_.emplace(*std::move(workload));
 }
 
@@ -49,15 +49,15 @@ void Keeper::run_once() {
     step(NodeEnded{});
   }
   kill_leftovers();
-  end_standby();
+  stop_standby();
   poll_release();
   service_manager_.resume();
   step(Tick{node_sample});
 }
 
-int Keeper::end() {
+int Keeper::finish() {
   if (workload_processes_) workload_processes_->remove_containment();
-  if (addresses_) addresses_->end();
+  if (vip_holder_) vip_holder_->remove_guards();
   log_exit();
   // Exit even if the node is still alive, because there is nothing more that we can do about it.
   return forced_by_signal_ ? exit_code::signalled + *forced_by_signal_ : exit_code_;
@@ -73,13 +73,13 @@ void Keeper::read_signals() {
   while (const auto number = host_.next_signal()) {
     const bool has_command = workload_processes_ && workload_processes_->has_command();
     const bool is_foreground = has_command && workload_processes_->is_foreground();
-    if (is_foreground && workload_processes_->pass_on(*number)) continue;
+    if (is_foreground && workload_processes_->forward_signal(*number)) continue;
     if (has_command && !is_foreground &&
         std::ranges::find(command_signals, *number) != command_signals.end()) {
       workload_processes_->signal(*number);
     } else if (std::exchange(stop_requested_, true) && *number == SIGINT) {
       forced_by_signal_ = number;
-      step(EndNow{});
+      step(ForceStop{});
     } else {
       service_manager_.send_stopping();
       host_.notify(StopRequested{});
@@ -92,10 +92,10 @@ void Keeper::read_signals() {
 std::optional<Instant> Keeper::read_liveness() {
   os::Liveness& liveness = host_.liveness();
   ++liveness.keeper_ticks;
-  const Instant at = os::Liveness::get(liveness.goose);
-  if (at <= liveness_at_) return std::nullopt;
-  liveness_at_ = at;
-  inspector_.mark();
+  const Instant at = os::Liveness::get(liveness.goose_alive_at);
+  if (at <= last_alive_at_) return std::nullopt;
+  last_alive_at_ = at;
+  inspector_.set_baseline();
   const Instant lease_end = os::Liveness::get(liveness.lease_end);
   if (last_beat_ && last_beat_->lease_end) {
     on(Beat{.promise = last_beat_->promise, .lease_end = lease_end, .at = at});
@@ -111,7 +111,7 @@ void Keeper::read_messages() {
   while (const auto bytes = host_.next_message()) {
     auto message = decode_from_node(*bytes);
     if (!message) continue;
-    inspector_.mark();
+    inspector_.set_baseline();
     messages.push_back(*std::move(message));
   }
   const auto renew = [&newest](std::optional<Instant>& lease_end) {
@@ -126,14 +126,14 @@ void Keeper::read_messages() {
     std::visit([this](auto& it) { on(it); }, message);
   }
   start_due_programs();
-  keep_addresses();
+  maintain_vips();
 }
 
 void Keeper::on(const Beat& beat) {
   last_beat_ = beat;
   step(beat);
 }
-void Keeper::on(Proof& proof) { step(Voters{host_.prepare(std::move(proof))}); }
+void Keeper::on(Proof& proof) { step(VoterCount{host_.set_proof(std::move(proof))}); }
 void Keeper::on(StopWork& stop) {
   end_cause_ = std::move(stop.why);
   step(stop.work);
@@ -148,12 +148,12 @@ void Keeper::poll_release() {
 }
 
 void Keeper::reap() {
-  while (const auto dead = host_.next_death()) {
+  while (const auto dead = host_.reap_child()) {
     if (dead->process == node_) {
       node_ = 0;
       exit_code_ = dead->exit_code;
       node_signal_ = dead->signal;
-    } else if (const auto kind = workload_processes_ ? workload_processes_->reaped(dead->process)
+    } else if (const auto kind = workload_processes_ ? workload_processes_->on_reaped(dead->process)
                                                      : std::nullopt) {
       on_program_exit(*kind, dead->exit_code);
     }
@@ -163,35 +163,35 @@ void Keeper::reap() {
 void Keeper::on(const BeginWork& begin) {
   if (!workload_processes_ || node_ == 0 || core_.has_work()) return;
   end_cause_ = begin.end_cause;
-  hook_time_ = begin.work.last_hook;
-  due_.clear();  // left over from the previous tenure
+  hook_timeout_ = begin.work.hook_timeout;
+  pending_starts_.clear();  // left over from the previous tenure
   workload_processes_->set_environment(begin.environment);
   step(begin.work);
 }
 void Keeper::on(const TakeAddresses& request) {
-  if (may_start()) addresses_->want(request);
+  if (may_start()) vip_holder_->acquire(request);
 }
-void Keeper::on(const StartProgram& start) { due_.push_back(start.kind); }
+void Keeper::on(const StartProgram& start) { pending_starts_.push_back(start.kind); }
 void Keeper::on(const KillProgram& request) {
   if (workload_processes_) workload_processes_->kill_program(request.kind);
 }
 
 /// Until the first Beat arrives, an earlier run of the node might still be working on this machine.
 /// The addresses would then belong to that run, so they are left alone.
-void Keeper::keep_addresses() {
-  if (!addresses_ || !last_beat_) return;
-  const bool were_here = addresses_->are_here();
-  const auto kept = addresses_->maintain(*last_beat_);
+void Keeper::maintain_vips() {
+  if (!vip_holder_ || !last_beat_) return;
+  const bool were_here = vip_holder_->has_addresses();
+  const auto kept = vip_holder_->maintain(*last_beat_);
   if (!kept) host_.log_error(kept.error());
-  const bool has_changed = !kept || (!were_here && addresses_->are_here());
+  const bool has_changed = !kept || (!were_here && vip_holder_->has_addresses());
   if (has_changed) host_.notify(AddressResult{kept.has_value()});
-  if (const auto probe = addresses_->probe_result()) host_.notify(*probe);
+  if (const auto probe = vip_holder_->probe_result()) host_.notify(*probe);
 }
 
 /// Runs after all messages have been read, because a later one might stop the work. This avoids
 /// starting a program only to kill it.
 void Keeper::start_due_programs() {
-  for (const ProgramKind kind : std::exchange(due_, {})) {
+  for (const ProgramKind kind : std::exchange(pending_starts_, {})) {
     const bool would_be_swept = is_killing() && kind == ProgramKind::health;
     if (may_start() && !would_be_swept) start(kind);
   }
@@ -200,23 +200,23 @@ void Keeper::start_due_programs() {
 
 /// A new warm command starts only after all processes of the previous one are dead.
 void Keeper::start_standby() {
-  if (!standby_due_ || !workload_processes_ || node_ == 0 || is_killing()) return;
+  if (!pending_standby_ || !workload_processes_ || node_ == 0 || is_killing()) return;
   const auto started =
-      workload_processes_->start_standby(std::exchange(standby_due_, {})->environment);
+      workload_processes_->start_standby(std::exchange(pending_standby_, {})->environment);
   if (started) return;
   host_.log_error(started.error());
   on_program_exit(ProgramKind::command, exit_code::not_executable);
 }
 
 /// A standby is stopped when its node exits, with the same timeout as in a handover.
-void Keeper::end_standby() {
+void Keeper::stop_standby() {
   if (node_ != 0 || core_.has_work() || !workload_processes_) return;
   const bool runs = workload_processes_->has_standby();
-  if (!runs && !pending_exit_) return standby_killed_at_.reset();
-  if (runs && !standby_killed_at_) {
-    standby_killed_at_ = host_.now() + workload_processes_->end_standby();
+  if (!runs && !pending_exit_) return standby_kill_at_.reset();
+  if (runs && !standby_kill_at_) {
+    standby_kill_at_ = host_.now() + workload_processes_->stop_standby();
   }
-  if (!standby_killed_at_ || (!forced_by_signal_ && host_.now() < *standby_killed_at_)) return;
+  if (!standby_kill_at_ || (!forced_by_signal_ && host_.now() < *standby_kill_at_)) return;
   workload_processes_->kill_standby();
   set_cleanup(Cleanup::killing);
 }
@@ -234,7 +234,7 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
   if (kind == ProgramKind::health && is_killing()) return;
   if (kind == ProgramKind::health) {
     const bool was_last =
-        core_.is_stopping_work() && !pending_exit_ && !workload_processes_->runs_any();
+        core_.is_stopping_work() && !pending_exit_ && !workload_processes_->is_any_running();
     if (was_last) set_cleanup(Cleanup::killing);
     // If the check was killed, the other processes in its group were killed too, but might not have
     // exited yet.
@@ -248,15 +248,16 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
   if (kind == ProgramKind::on_duck && exit_code != 0 && has_standby && core_.is_warm()) {
     // The command might not know that this machine has lost the work, so it must be stopped.
     host_.notify(ProgramExited{kind, exit_code});
-    static_cast<void>(workload_processes_->end_standby());
+    static_cast<void>(workload_processes_->stop_standby());
     return;
   }
-  if (kind == ProgramKind::command && workload_processes_->runs(ProgramKind::on_duck) &&
+  if (kind == ProgramKind::command && workload_processes_->is_running(ProgramKind::on_duck) &&
       !is_killing()) {
     return host_.notify(ProgramExited{.kind = kind, .exit_code = exit_code, .at = host_.now()});
   }
-  if (!core_.is_stopping_work() && !is_killing() && workload_processes_->has_leftovers(node_)) {
-    leftovers_until_ = host_.now() + leftovers_time;
+  if (!core_.is_stopping_work() && !is_killing() &&
+      workload_processes_->has_draining_orphans(node_)) {
+    leftovers_until_ = host_.now() + leftovers_timeout;
     set_cleanup(Cleanup::draining);
     return host_.notify(ProgramExited{.kind = kind, .exit_code = exit_code, .at = host_.now()});
   }
@@ -266,25 +267,28 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
   pending_exit_ = ProgramExited{kind, exit_code, left_orphans};
   // Nothing else is running by the time of the last hook, so only a timeout can have killed it.
   const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
-  if (was_late) pending_exit_->killed_after = hook_time_;
+  if (was_late) pending_exit_->killed_after = hook_timeout_;
   const bool may_finish =
-      kind == ProgramKind::command && (core_.is_stopping_work() || standby_killed_at_);
+      kind == ProgramKind::command && (core_.is_stopping_work() || standby_kill_at_);
   set_cleanup(may_finish && !is_killing() ? Cleanup::draining : Cleanup::killing);
 }
 
 /// A shell dies immediately on SIGTERM, but its children also received the signal and need time to
 /// shut down. They can keep running until KeeperCore decides to kill them.
 void Keeper::kill_leftovers() {
-  const bool has_leftovers = leftovers_until_ && workload_processes_->has_leftovers(node_);
-  const bool has_drained = cleanup_.is(Cleanup::draining) &&
-                           (leftovers_until_ ? !has_leftovers || host_.now() >= *leftovers_until_
-                                             : !workload_processes_->is_group_stopping());
+  const bool has_draining_orphans =
+      leftovers_until_ && workload_processes_->has_draining_orphans(node_);
+  const bool has_drained =
+      cleanup_.is(Cleanup::draining) &&
+      (leftovers_until_ ? !has_draining_orphans || host_.now() >= *leftovers_until_
+                        : !workload_processes_->is_group_stopping());
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
   leftovers_until_.reset();
-  if (has_leftovers) host_.notify(LeftoversKilled{});
+  if (has_draining_orphans) host_.notify(LeftoversKilled{});
   if (!killing_since_) killing_since_ = host_.now();
-  if (!workload_processes_->clear(node_) || (core_.is_stopping_work() && !addresses_->leave()))
+  if (!workload_processes_->kill_all(node_) ||
+      (core_.is_stopping_work() && !vip_holder_->release()))
     return report_unkillable();
   set_cleanup(Cleanup::watching);
   killing_since_.reset();
@@ -297,7 +301,7 @@ void Keeper::kill_leftovers() {
   if (over) host_.notify(*over);
   if (has_failed && node_ == 0) {
     host_.log_error("the on-duck hook failed (" +
-                    os::why_hook_failed(over->exit_code, over->killed_after) +
+                    os::hook_failure_text(over->exit_code, over->killed_after) +
                     "), so the workload might not have stopped completely; check this machine");
   }
   if (core_.is_stopping_work()) step(WorkEnded{!has_failed});
@@ -321,10 +325,10 @@ void Keeper::step(const Event& event) {
   if (effects.kill_node && node_ != 0) kill_node();
   if (effects.end_work) {
     host_.notify(WorkStopping{});
-    workload_processes_->end();
-    if (!workload_processes_->runs_any() && !leftovers_until_) set_cleanup(Cleanup::killing);
+    workload_processes_->terminate_all();
+    if (!workload_processes_->is_any_running() && !leftovers_until_) set_cleanup(Cleanup::killing);
   }
-  if (effects.drop_addresses) static_cast<void>(addresses_->leave());  // maintain() tries again
+  if (effects.drop_addresses) static_cast<void>(vip_holder_->release());  // maintain() tries again
   if (effects.kill_work) set_cleanup(Cleanup::killing);
   if (effects.kill_standby) workload_processes_->kill_standby();
   // If this process and its node are both stopped, nothing kills the command before the lease
@@ -332,30 +336,30 @@ void Keeper::step(const Event& event) {
   // this process just before expiry. The drawback is that this can also kill a keeper that is
   // merely late.
   if (kill_timer_) kill_timer_->set(effects.dead_by);
-  if (effects.last_hook) start_standby();
-  const bool skips_hook =
-      effects.last_hook && workload_processes_->is_warm() && !workload_processes_->has_standby();
-  if (effects.last_hook && !skips_hook) {
+  if (effects.start_last_hook) start_standby();
+  const bool skips_hook = effects.start_last_hook && workload_processes_->is_warm() &&
+                          !workload_processes_->has_standby();
+  if (effects.start_last_hook && !skips_hook) {
     host_.notify(LastHookBegan{});
     workload_processes_->set_variable("DUCK_CAUSE", node_ == 0 ? "its node died" : end_cause_);
     start(ProgramKind::on_duck);
   }
-  if (effects.over) host_.notify(*effects.over);
-  if (effects.release) {
+  if (effects.work_ended) host_.notify(*effects.work_ended);
+  if (effects.send_release) {
     released_at_ = host_.now();
-    host_.release();
+    host_.start_release();
   }
-  if (effects.end && !ended_at_) ended_at_ = host_.now();
+  if (effects.exit && !ended_at_) ended_at_ = host_.now();
   schedule_wakeup(effects.wake_at);
   for (const Transition& it : effects.transitions) host_.trace(it);
   if (skips_hook) step(WorkEnded{});
 }
 
 void Keeper::kill_node() {
-  hung_ = !forced_by_signal_;
-  const std::string why = hung_ ? inspector_.describe() : std::string{};
+  was_node_hung_ = !forced_by_signal_;
+  const std::string why = was_node_hung_ ? inspector_.describe() : std::string{};
   host_.kill_node();
-  if (!hung_) return;
+  if (!was_node_hung_) return;
   host_.log_error("killing " + phrases_.child + " because it is not responding: " + why +
                   advice_after(last_beat_));
 }
@@ -365,9 +369,9 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
     if (next) at = std::min(at.value_or(*next), *next);
   };
   also_at(service_manager_.wake_at());
-  if (addresses_) also_at(addresses_->wake_at());
+  if (vip_holder_) also_at(vip_holder_->wake_at());
   if (is_killing()) also_at(host_.now() + kill_poll_interval);
-  if (!is_killing()) also_at(standby_killed_at_);
+  if (!is_killing()) also_at(standby_kill_at_);
   also_at(leftovers_until_);
   host_.wake_at(at);
 }
@@ -379,13 +383,14 @@ void Keeper::log_exit() {
   }
   if (!node_signal_) return;
   std::string text = phrases_.child;
-  text += hung_ ? " stopped responding and was killed" : " was killed";
+  text += was_node_hung_ ? " stopped responding and was killed" : " was killed";
   text += " (signal " + std::to_string(*node_signal_) + ")";
   if (released_at_) {
     const auto milliseconds = [](Duration time) {
       return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
     };
-    text += "; " + (acks_ > 0 ? phrases_.notified + " within " : phrases_.not_notified + " in ");
+    text += "; " + (acks_ > 0 ? phrases_.notified_phrase + " within "
+                              : phrases_.not_notified_phrase + " in ");
     text += milliseconds(ended_at_.value_or(host_.now()) - *released_at_);
     const Instant lease_end =
         last_beat_ ? last_beat_->lease_end.value_or(Instant::max()) : Instant::max();

@@ -22,10 +22,10 @@ namespace duckduckgoose::keeper {
 
 /// The keeper's log phrases that differ between a node and a runner.
 struct LogPhrases {
-  std::string child = "the node";                         ///< The process that the keeper watches.
-  std::string owner = "the goose";                        ///< The owner of the programs.
-  std::string notified = "other voters were notified";    ///< The Release was accepted.
-  std::string not_notified = "no other voter responded";  ///< The Release reached nobody.
+  std::string child = "the node";   ///< The process that the keeper watches.
+  std::string owner = "the goose";  ///< The owner of the programs.
+  std::string notified_phrase = "other voters were notified";    ///< The Release was accepted.
+  std::string not_notified_phrase = "no other voter responded";  ///< The Release reached nobody.
 };
 
 /// A Keeper's progress in cleaning up the processes that its programs leave behind.
@@ -55,7 +55,7 @@ class Keeper {
   static constexpr std::array command_signals{SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH};
 
   /// How long processes can outlive a foreground command, such as the `tee` that writes its log.
-  static constexpr Duration leftovers_time = std::chrono::seconds{2};
+  static constexpr Duration leftovers_timeout = std::chrono::seconds{2};
 
   /// `workload` defines the programs that the node can start while it is the goose, if any.
   Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, LogPhrases phrases = {});
@@ -68,7 +68,7 @@ class Keeper {
   /// to exit and for connections to the virtual IPs to be reset. A second stop signal (SIGINT)
   /// skips both waits.
   [[nodiscard]] bool has_ended() const {
-    const bool is_releasing = addresses_ && addresses_->is_releasing();
+    const bool is_releasing = vip_holder_ && vip_holder_->is_releasing();
     const bool ends_standby =
         workload_processes_ && workload_processes_->is_warm() &&
         (workload_processes_->has_standby() || !cleanup_.is(Cleanup::watching)) &&
@@ -77,7 +77,7 @@ class Keeper {
   }
 
   /// Call this last. Returns the exit code for this process.
-  [[nodiscard]] int end();
+  [[nodiscard]] int finish();
 
  private:
   using Cleanup = CleanupStates::State;
@@ -95,17 +95,17 @@ class Keeper {
   void on(const BeginWork& begin);
   void on(const TakeAddresses& request);
   void on(const StartProgram& start);
-  void on(StartWarmCommand& standby) { standby_due_ = std::move(standby); }
+  void on(StartWarmCommand& standby) { pending_standby_ = std::move(standby); }
   void on(const KillProgram& request);
   void on(const auto& message) { step(message); }
   /// True if a program can start now: the node is alive, and the work is not due to stop.
   [[nodiscard]] bool may_start() const { return node_ != 0 && core_.may_start(host_.now()); }
   void poll_release();
-  void keep_addresses();
+  void maintain_vips();
   void start_due_programs();
   void start(ProgramKind kind);
   void start_standby();
-  void end_standby();
+  void stop_standby();
   void on_program_exit(ProgramKind kind, int exit_code);
   void kill_leftovers();
   void report_unkillable();
@@ -120,20 +120,21 @@ class Keeper {
   bool node_end_reported_ = false;  ///< NodeEnded has been delivered to the core.
   std::optional<WorkloadProcesses> workload_processes_;  ///< None: the node has no workload.
   /// Holds the virtual IPs. None: the node has no workload.
-  std::optional<VipHolder> addresses_;
+  std::optional<VipHolder> vip_holder_;
   std::optional<Beat> last_beat_;  ///< None: the node has not sent a Beat yet.
   /// The time of the goose's last sign of life, as last read from the shared memory.
-  Instant liveness_at_;
-  std::vector<ProgramKind> due_;  ///< Programs to start once all pending messages have been read.
+  Instant last_alive_at_;
+  /// Programs to start once all pending messages have been read.
+  std::vector<ProgramKind> pending_starts_;
   /// A pending start of the --warm command, which waits until all processes of the previous one are
   /// dead. None: no start is pending.
-  std::optional<StartWarmCommand> standby_due_;
+  std::optional<StartWarmCommand> pending_standby_;
   /// When to send SIGKILL to the warm command. Set when the node has died and the command has been
   /// sent SIGTERM.
-  std::optional<Instant> standby_killed_at_;
+  std::optional<Instant> standby_kill_at_;
   std::string end_cause_;  ///< DUCK_CAUSE for the last hook, from BeginWork or StopWork.
   /// The time limit of the last hook. None: there is no such hook.
-  std::optional<Duration> hook_time_;
+  std::optional<Duration> hook_timeout_;
   StateMachine<CleanupStates> cleanup_;
   /// When to kill the processes that have outlived a foreground command. None: there are none.
   std::optional<Instant> leftovers_until_;
@@ -158,8 +159,8 @@ class Keeper {
   bool stop_requested_ = false;      ///< A stop signal has been received.
   int exit_code_ = 0;                ///< The node's exit code, as a shell would report it.
   std::size_t acks_ = 0;             ///< The number of voters that have accepted the Release.
-  bool hung_ = false;                ///< The keeper killed the node for not responding.
-  std::optional<Instant> ended_at_;  ///< When the core issued Effects::end. None: not yet.
+  bool was_node_hung_ = false;       ///< The keeper killed the node for not responding.
+  std::optional<Instant> ended_at_;  ///< When the core issued Effects::exit. None: not yet.
 };
 
 }  // namespace duckduckgoose::keeper

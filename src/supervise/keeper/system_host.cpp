@@ -80,7 +80,7 @@ class SystemHost final : public Host {
     for (const Descriptor* it : {&socket_, &signals_, &clock_}) {
       if (it->is_open()) waits_.push_back({.fd = it->get(), .events = POLLIN, .revents = 0});
     }
-    death_notice_.add_to(waits_);
+    death_notice_.add_poll_fds(waits_);
     // No signal tells a background process that the shell has brought it to the foreground.
     const int timeout_ms = terminal_ && terminal_->lend() ? 100 : -1;
     poll(waits_.data(), waits_.size(), timeout_ms);  // EINTR just causes a pass with no event
@@ -125,7 +125,7 @@ class SystemHost final : public Host {
     return std::nullopt;
   }
 
-  [[nodiscard]] std::optional<Death> next_death() override {
+  [[nodiscard]] std::optional<ChildExit> reap_child() override {
     const int options = WEXITED | WNOHANG | (terminal_ ? WSTOPPED : 0);
     // SIGCHLD is not queued, so one signal can cover several children.
     for (siginfo_t how{};
@@ -136,8 +136,8 @@ class SystemHost final : public Host {
       }
       if (terminal_)
         terminal_->on_child_exited(how.si_pid, how.si_code == CLD_EXITED ? 0 : how.si_status);
-      if (how.si_code == CLD_EXITED) return Death{how.si_pid, how.si_status, std::nullopt};
-      return Death{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
+      if (how.si_code == CLD_EXITED) return ChildExit{how.si_pid, how.si_status, std::nullopt};
+      return ChildExit{how.si_pid, exit_code::signalled + how.si_status, how.si_status};
     }
     has_dead_child_ = false;
     return std::nullopt;
@@ -154,11 +154,11 @@ class SystemHost final : public Host {
   void log_error(const std::string& message) override { log_.error("keeper", message); }
   void trace(const Transition& transition) override { log_.transition(transition); }
 
-  std::size_t prepare(Proof proof) override {
+  std::size_t set_proof(Proof proof) override {
     death_notice_.set(std::move(proof));
     return death_notice_.size();
   }
-  void release() override { death_notice_.send(); }
+  void start_release() override { death_notice_.send(); }
   [[nodiscard]] Progress resume_release() override { return death_notice_.resume(); }
 
   void wake_at(std::optional<Instant> at) override {
@@ -170,7 +170,7 @@ class SystemHost final : public Host {
   void set_clock() {
     if (wake_at_ == armed_) return;
     armed_ = wake_at_;
-    const itimerspec when = armed_ ? os::alarm_at(*armed_) : itimerspec{};
+    const itimerspec when = armed_ ? os::to_itimerspec(*armed_) : itimerspec{};
     timerfd_settime(clock_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
   }
 
@@ -202,8 +202,8 @@ int refused(Log& log, const char* call) {
 
 }  // namespace
 
-int keep(std::optional<os::Workload> workload, Log& log, const NodeMain& node_main,
-         const Ignore& ignore, LogPhrases phrases) {
+int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& node_main,
+               const Ignore& ignore, LogPhrases phrases) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return refused(log, "socketpair");
@@ -250,7 +250,7 @@ int keep(std::optional<os::Workload> workload, Log& log, const NodeMain& node_ma
     system.wait();
     keeper.run_once();
   }
-  const int exit_code = keeper.end();
+  const int exit_code = keeper.finish();
   if (exit_code > exit_code::signalled) system.forward_interrupt();
   return exit_code;
 }

@@ -10,8 +10,8 @@
 #include "supervise/keeper/keeper.hpp"
 
 /// The process that watches a node. KeeperCore makes the decisions, Keeper performs its effects,
-/// and keep() makes the system calls. The keeper is single-threaded, resolves no host names and
-/// implements no protocol. See docs/safety.md.
+/// and run_keeper() makes the system calls. The keeper is single-threaded, resolves no host names
+/// and implements no protocol. See docs/safety.md.
 namespace duckduckgoose::keeper {
 
 /// The main function of the child process. `socket` is its end of the socketpair to the keeper.
@@ -33,7 +33,9 @@ using NodeMain = std::function<int(int socket, os::SharedLiveness liveness)>;
 ///
 /// Call this before starting any thread. If a process or descriptor cannot be created, it prints
 /// the reason to standard error and returns 71.
-[[nodiscard]] int keep(std::optional<os::Workload> workload, Log& log, const NodeMain& node_main,
-                       const std::function<void(int signal)>& ignore = {}, LogPhrases phrases = {});
+[[nodiscard]] int run_keeper(std::optional<os::Workload> workload, Log& log,
+                             const NodeMain& node_main,
+                             const std::function<void(int signal)>& ignore = {},
+                             LogPhrases phrases = {});
 
 }  // namespace duckduckgoose::keeper

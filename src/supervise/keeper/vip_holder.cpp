@@ -35,26 +35,26 @@ VipHolder::VipHolder(const Host& host, const os::Workload& workload)
     : host_{host},
       addresses_{workload.addresses},
       containment_{workload.containment},
-      are_guarded_{os::frees_addresses(workload)},
+      are_guarded_{os::has_guarded_vips(workload)},
       vip_release_{workload.addresses},
       links_down_(workload.addresses.size()) {}
 
-void VipHolder::end() const {
-  if (may_be_here_ || is_releasing()) return;
+void VipHolder::remove_guards() const {
+  if (may_have_addresses_ || is_releasing()) return;
   for (const os::AddressGuard& it : guards_) it.remove();
 }
 
 std::expected<void, std::string> VipHolder::maintain(const Beat& beat) {
   if (beat.promise != guards_promise_) set_guards(beat.promise);
-  if (!wanted_) {
-    static_cast<void>(leave());  // retried on the next call if it fails
+  if (!request_) {
+    static_cast<void>(release());  // retried on the next call if it fails
     return {};
   }
   const Instant now = host_.now();
-  if (!here_since_ && !are_free(now)) return {};
+  if (!held_since_ && !are_addresses_free(now)) return {};
   if (auto renewed = renew(beat, now); !renewed) return renewed;
   announce(beat, now);
-  if (here_since_ && now >= probe_at_) {
+  if (held_since_ && now >= probe_at_) {
     send_probes(now, probe_timeout);
     probe_at_ = now + probe_interval;
   }
@@ -67,19 +67,19 @@ void VipHolder::set_guards(Duration promise) {
   guards_.clear();
   if (!are_guarded_) return;
   for (const os::VirtualAddress& it : addresses_) {
-    static_cast<void>(guards_.emplace_back(it, address_open_time(promise)).set());
+    static_cast<void>(guards_.emplace_back(it, address_open_time(promise)).install());
   }
 }
 
 /// On a machine without guards, the kernel might keep an address longer than it should. We
 /// therefore probe the neighbours, and wait for as long as one of them still has the address.
-bool VipHolder::are_free(Instant now) {
-  if (now >= wanted_->surely_free_at) return true;
+bool VipHolder::are_addresses_free(Instant now) {
+  if (now >= request_->surely_free_at) return true;
   if (!probes_.empty()) {
     if (now < probe_deadline_) return false;
-    if (!read_probes() && now >= wanted_->free_at) return true;
+    if (!read_probes() && now >= request_->free_at) return true;
   }
-  if (now >= wanted_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
+  if (now >= request_->free_at - quick_probe_timeout) send_probes(now, quick_probe_timeout);
   return false;
 }
 
@@ -88,24 +88,24 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   const Duration until_last = left - lease_at_last_renewal(beat.promise, are_guarded_);
   const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
   last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
-  if (here_since_ && now < open_at_ && !is_last) return {};
-  open_at_ = now + address_open_interval(beat.promise);
+  if (held_since_ && now < renew_guards_at_ && !is_last) return {};
+  renew_guards_at_ = now + address_open_interval(beat.promise);
   if (left < lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
   const bool is_due = now >= renew_at_ || is_last;
   // Adding an address that is still being released would renew its lifetime, but this machine would
   // not receive its traffic. It must be removed first.
-  if (!here_since_ && !vip_release_.finish()) {
+  if (!held_since_ && !vip_release_.finish()) {
     return std::unexpected(
         "cannot add the virtual IP: it must first be removed from the interface, and that failed");
   }
   for (std::size_t i = 0; i < guards_.size(); ++i) {
     // Somebody might have removed the rules, or the interface along with its address.
-    const bool is_lost = is_due && here_since_ && !os::is_set(addresses_[i]);
-    const bool needs_rules = is_lost || (is_due && !guards_[i].is_set());
-    if (needs_rules && !guards_[i].set()) {
+    const bool is_lost = is_due && held_since_ && !os::has_address(addresses_[i]);
+    const bool needs_rules = is_lost || (is_due && !guards_[i].is_installed());
+    if (needs_rules && !guards_[i].install()) {
       // The other machines rely on these rules, so they would not wait for the addresses to expire
       // if this machine crashed.
-      static_cast<void>(leave());
+      static_cast<void>(release());
       return std::unexpected("cannot install the nftables rules for the virtual IP " +
                              addresses_[i].text +
                              ", so this machine cannot use the address; check `nft list ruleset`, "
@@ -118,23 +118,23 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     renew_at_ = now + address_renew_interval(are_guarded_);
     watch_links(now);
   }
-  if (!here_since_) {
-    here_since_ = announcing_since_ = now;
-    announced_ = 0;
+  if (!held_since_) {
+    held_since_ = announcing_since_ = now;
+    announcement_count_ = 0;
     probe_at_ = now + first_probe_delay;
   }
   // If this process has just stalled, the lease might have expired. In that case we have added back
   // addresses that the kernel or the node had already removed.
-  if (host_.now() >= *beat.lease_end || is_forbidden()) static_cast<void>(leave());
+  if (host_.now() >= *beat.lease_end || is_forbidden()) static_cast<void>(release());
   return {};
 }
 
 std::expected<void, std::string> VipHolder::renew_lifetime(Duration left) {
-  may_be_here_ = true;
+  may_have_addresses_ = true;
   const auto lifetime = address_lifetime(left, are_guarded_);
   for (const os::VirtualAddress& it : addresses_) {
     if (auto kept = os::renew_address(it, lifetime); !kept) {
-      static_cast<void>(leave());
+      static_cast<void>(release());
       return kept;
     }
   }
@@ -147,7 +147,7 @@ void VipHolder::watch_links(Instant now) {
     const bool is_down = os::is_link_down(addresses_[i]);
     if (links_down_[i] && !is_down) {
       announcing_since_ = now;
-      announced_ = 0;
+      announcement_count_ = 0;
     }
     links_down_[i] = is_down;
   }
@@ -157,16 +157,16 @@ void VipHolder::watch_links(Instant now) {
 /// machine that has the addresses now.
 void VipHolder::announce(const Beat& beat, Instant now) {
   if (const auto at = announce_at(); !at || now < *at) return;
-  ++announced_;
+  ++announcement_count_;
   announced_at_ = now;
   if (!beat.lease_end || now >= *beat.lease_end || is_forbidden()) return;
   for (const os::VirtualAddress& it : addresses_) os::announce_address(it);
 }
 
 std::optional<Instant> VipHolder::announce_at() const {
-  if (!here_since_) return std::nullopt;
-  if (announced_ >= announce_after.size()) return announced_at_ + announce_interval;
-  return announcing_since_ + announce_after.at(announced_);
+  if (!held_since_) return std::nullopt;
+  if (announcement_count_ >= announce_after.size()) return announced_at_ + announce_interval;
+  return announcing_since_ + announce_after.at(announcement_count_);
 }
 
 /// The kernel buffers the replies until read_probes() collects them all.
@@ -176,40 +176,40 @@ void VipHolder::send_probes(Instant now, Duration time) {
   for (const os::VirtualAddress& it : addresses_) probes_.emplace_back(it).send_request();
 }
 
-std::optional<AddressElsewhere> VipHolder::read_probes() {
+std::optional<AddressConflict> VipHolder::read_probes() {
   const std::vector<os::ArpNdpProbe> probes = std::exchange(probes_, {});
   for (std::size_t i = 0; i < probes.size(); ++i) {
-    if (const auto machine = probes[i].next()) {
-      return AddressElsewhere{.index = i, .machine = *machine};
+    if (const auto mac = probes[i].next_announcer()) {
+      return AddressConflict{.index = i, .mac = *mac};
     }
   }
   return std::nullopt;
 }
 
 std::optional<AddressProbed> VipHolder::probe_result() {
-  if (!here_since_ || probes_.empty() || host_.now() < probe_deadline_) return std::nullopt;
+  if (!held_since_ || probes_.empty() || host_.now() < probe_deadline_) return std::nullopt;
   return AddressProbed{read_probes()};
 }
 
 std::optional<Instant> VipHolder::wake_at() const {
   if (is_releasing()) return host_.now() + os::VipRelease::poll_interval;
-  if (!wanted_) return std::nullopt;
+  if (!request_) return std::nullopt;
   const Instant probed_at = probes_.empty() ? probe_at_ : probe_deadline_;
-  const Instant renewed_at = std::min(std::max(renew_at_, open_at_), last_renewal_at_);
-  if (here_since_) return std::min({probed_at, renewed_at, announce_at().value_or(probed_at)});
-  if (host_.now() >= wanted_->surely_free_at) return std::nullopt;  // wait for the next beat
-  return probes_.empty() ? wanted_->free_at - quick_probe_timeout : probe_deadline_;
+  const Instant renewed_at = std::min(std::max(renew_at_, renew_guards_at_), last_renewal_at_);
+  if (held_since_) return std::min({probed_at, renewed_at, announce_at().value_or(probed_at)});
+  if (host_.now() >= request_->surely_free_at) return std::nullopt;  // wait for the next beat
+  return probes_.empty() ? request_->free_at - quick_probe_timeout : probe_deadline_;
 }
 
-bool VipHolder::leave() {
-  wanted_.reset();
-  here_since_.reset();
+bool VipHolder::release() {
+  request_.reset();
+  held_since_.reset();
   renew_at_ = {};
   probes_.clear();
   const Instant now = host_.now();
-  may_be_here_ = may_be_here_ && !vip_release_.begin(now);
+  may_have_addresses_ = may_have_addresses_ && !vip_release_.begin(now);
   vip_release_.resume(now);
-  return !may_be_here_;
+  return !may_have_addresses_;
 }
 
 }  // namespace duckduckgoose::keeper

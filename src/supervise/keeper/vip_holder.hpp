@@ -23,23 +23,23 @@ class VipHolder {
  public:
   VipHolder(const Host& host, const os::Workload& workload);
 
-  /// Makes maintain() add the addresses as soon as `when` allows, and keep them until leave().
-  void want(const TakeAddresses& when) { wanted_ = when; }
+  /// Makes maintain() add the addresses as soon as `when` allows, and keep them until release().
+  void acquire(const TakeAddresses& when) { request_ = when; }
   /// True if this machine has the addresses.
-  [[nodiscard]] bool are_here() const { return here_since_.has_value(); }
+  [[nodiscard]] bool has_addresses() const { return held_since_.has_value(); }
 
-  /// Adds or renews the addresses if want() was called and enough of the lease remains, and removes
-  /// them if they are not wanted. `beat` is the node's last sign of life, which carries its lease.
-  /// If the kernel rejects an address, all addresses are given up, and the error says why.
+  /// Adds or renews the addresses if acquire() was called and enough of the lease remains, and
+  /// removes them if they are not wanted. `beat` is the node's last sign of life, which carries its
+  /// lease. If the kernel rejects an address, all addresses are given up, and the error says why.
   [[nodiscard]] std::expected<void, std::string> maintain(const Beat& beat);
 
   /// Returns the result of each ARP or NDP probe once. While this machine has the addresses, it
   /// checks every 10 s whether another machine also has one of them. None: there is no new result.
   [[nodiscard]] std::optional<AddressProbed> probe_result();
 
-  /// Blocks all traffic to the addresses and cancels want(). Returns false if an address might
+  /// Blocks all traffic to the addresses and cancels acquire(). Returns false if an address might
   /// still be active here.
-  [[nodiscard]] bool leave();
+  [[nodiscard]] bool release();
 
   /// True while the addresses are blocked but their connections have not been reset yet. This
   /// process must not exit during that time.
@@ -47,25 +47,25 @@ class VipHolder {
 
   /// Removes the guards (the addresses' nftables rules) before the keeper exits. If this process is
   /// killed instead, the rules remain, but have no effect after 10 s.
-  void end() const;
+  void remove_guards() const;
 
   /// When to call maintain() next. None: not until the next message from the node.
   [[nodiscard]] std::optional<Instant> wake_at() const;
 
  private:
   void set_guards(Duration promise);
-  [[nodiscard]] bool are_free(Instant now);
+  [[nodiscard]] bool are_addresses_free(Instant now);
   [[nodiscard]] std::expected<void, std::string> renew(const Beat& beat, Instant now);
   [[nodiscard]] std::expected<void, std::string> renew_lifetime(Duration left);
   void watch_links(Instant now);
   void announce(const Beat& beat, Instant now);
   void send_probes(Instant now, Duration time);
   [[nodiscard]] std::optional<Instant> announce_at() const;
-  [[nodiscard]] std::optional<AddressElsewhere> read_probes();
+  [[nodiscard]] std::optional<AddressConflict> read_probes();
 
   /// True if the node has stopped the work on this keeper's behalf, in which case the keeper must
   /// not add the addresses again.
-  [[nodiscard]] bool is_forbidden() const { return containment_.forbids(host_.id()); }
+  [[nodiscard]] bool is_forbidden() const { return containment_.is_forbidden(host_.id()); }
 
   const Host& host_;
   std::vector<os::VirtualAddress> addresses_;
@@ -75,15 +75,15 @@ class VipHolder {
   std::vector<os::AddressGuard> guards_;  ///< One for each address, if they are guarded.
   /// The promise (election timeout) that `guards_` were configured for.
   Duration guards_promise_{0};
-  /// The argument of want(). None: the addresses are not wanted, so maintain() removes them.
-  std::optional<TakeAddresses> wanted_;
+  /// The argument of acquire(). None: the addresses are not wanted, so maintain() removes them.
+  std::optional<TakeAddresses> request_;
   /// This machine might have one of the addresses. Initially true, because an earlier run might
   /// have left one behind.
-  bool may_be_here_ = true;
-  std::optional<Instant> here_since_;  ///< When the addresses were added. None: they are not here.
+  bool may_have_addresses_ = true;
+  std::optional<Instant> held_since_;  ///< When the addresses were added. None: they are not here.
   /// When to next renew the nftables rules that keep the addresses open. No regular renewal happens
   /// before this.
-  Instant open_at_;
+  Instant renew_guards_at_;
   Instant renew_at_;  ///< When to next renew the addresses' lifetime.
   /// When to make the final renewal before the lease expires, unless the lease is extended.
   /// Instant::max(): none is scheduled.
@@ -92,7 +92,7 @@ class VipHolder {
   std::vector<bool> links_down_;
   Instant announcing_since_;  ///< When the addresses were added, or a link last came back up.
   /// The number of ARP or NDP announcements of the addresses since `announcing_since_`.
-  std::size_t announced_ = 0;
+  std::size_t announcement_count_ = 0;
   Instant announced_at_;                 ///< When the last announcement was sent or skipped.
   Instant probe_at_;                     ///< When the next regular probe is sent.
   Instant probe_deadline_;               ///< When to read the replies to the current probe.

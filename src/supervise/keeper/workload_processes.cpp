@@ -42,7 +42,7 @@ std::vector<std::string> WorkloadProcesses::argv_of(ProgramKind kind) const {
     case ProgramKind::on_duck:
       return os::shell_argv(workload_.on_duck);
     case ProgramKind::health:
-      return os::check_command(workload_.health);
+      return os::check_command(workload_.health_check);
   }
   std::unreachable();
 }
@@ -56,7 +56,7 @@ std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
        .keeps_input = workload_.is_foreground,
        .takes_terminal = workload_.is_foreground && os::has_terminal_to_itself(),
        .kill_mode = kind == ProgramKind::command ? workload_.kill_mode : os::KillMode::group,
-       .output = is_captured ? workload_.health_output->write_end() : -1});
+       .output_fd = is_captured ? workload_.health_output->write_end() : -1});
   if (!started) return std::unexpected{started.error()};
   process(kind) = *started;
   if (kind == ProgramKind::command) last_command_ = *started;
@@ -78,9 +78,9 @@ void WorkloadProcesses::terminate(pid_t program) const {
   os::Containment::signal(program, SIGTERM);
 }
 
-Duration WorkloadProcesses::end_standby() const {
+Duration WorkloadProcesses::stop_standby() const {
   terminate(process(ProgramKind::command));
-  return *workload_.warm;
+  return *workload_.warm_stop_timeout;
 }
 
 void WorkloadProcesses::kill_program(ProgramKind kind) const {
@@ -88,9 +88,9 @@ void WorkloadProcesses::kill_program(ProgramKind kind) const {
   if (running != 0) os::Containment::signal(running, SIGKILL);
 }
 
-void WorkloadProcesses::end() {
+void WorkloadProcesses::terminate_all() {
   for (const pid_t it : processes_) {
-    if (it != 0 && it != spared()) terminate(it);
+    if (it != 0 && it != spared_pid()) terminate(it);
   }
 }
 
@@ -99,7 +99,7 @@ void WorkloadProcesses::signal(int number) const {
   if (command != 0) kill(command, number);
 }
 
-bool WorkloadProcesses::pass_on(int number) const {
+bool WorkloadProcesses::forward_signal(int number) const {
   const pid_t command = process(ProgramKind::command);
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
@@ -107,15 +107,16 @@ bool WorkloadProcesses::pass_on(int number) const {
   return true;
 }
 
-std::optional<ProgramKind> WorkloadProcesses::reaped(pid_t child) {
+std::optional<ProgramKind> WorkloadProcesses::on_reaped(pid_t child) {
   const auto found = std::ranges::find(processes_, child);
   if (child == 0 || found == processes_.end()) return std::nullopt;
   last_reaped_ = std::exchange(*found, 0);
   return static_cast<ProgramKind>(found - processes_.begin());
 }
 
-bool WorkloadProcesses::runs_any() const {
-  return std::ranges::any_of(processes_, [this](pid_t it) { return it != 0 && it != spared(); });
+bool WorkloadProcesses::is_any_running() const {
+  return std::ranges::any_of(processes_,
+                             [this](pid_t it) { return it != 0 && it != spared_pid(); });
 }
 
 bool WorkloadProcesses::has_command_group() const {
@@ -135,8 +136,9 @@ bool WorkloadProcesses::has_orphans(pid_t node) const {
 }
 
 /// One look can miss a process whose parent is just exiting.
-bool WorkloadProcesses::has_leftovers(pid_t node) const {
-  if (!workload_.is_foreground || workload_.containment.level() == os::Level::pidns) return false;
+bool WorkloadProcesses::has_draining_orphans(pid_t node) const {
+  if (!workload_.is_foreground || workload_.containment.level() == os::ContainLevel::pidns)
+    return false;
   if (has_orphans(node)) return true;
   return has_orphans(node);
 }
@@ -147,10 +149,10 @@ bool WorkloadProcesses::kill_group(pid_t node) const {
   return has_rest || workload_.containment.left_orphans(last_reaped_);
 }
 
-bool WorkloadProcesses::clear(pid_t node) {
+bool WorkloadProcesses::kill_all(pid_t node) {
   // Start with the process groups: one call kills every process that has stayed in its group.
   for (const pid_t it : processes_) {
-    if (it != 0 && it != spared()) os::Containment::signal(it, SIGKILL);
+    if (it != 0 && it != spared_pid()) os::Containment::signal(it, SIGKILL);
   }
   if (has_command_group()) {
     os::Containment::signal(last_command_, SIGKILL);
@@ -159,7 +161,7 @@ bool WorkloadProcesses::clear(pid_t node) {
     last_command_ = 0;
   }
   // Other children of this process might belong to the standby.
-  return (spared() != 0 || !workload_.containment.kill(getpid(), node)) && !runs_any();
+  return (spared_pid() != 0 || !workload_.containment.kill(getpid(), node)) && !is_any_running();
 }
 
 }  // namespace duckduckgoose::keeper

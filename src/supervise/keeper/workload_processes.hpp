@@ -23,14 +23,15 @@ class WorkloadProcesses {
   [[nodiscard]] bool has_command() const { return !workload_.command.empty(); }
 
   // The standby is the warm command (--warm), which keeps running when there is no work. Only
-  // kill_standby() and end_standby() stop it; end(), clear() and runs_any() ignore it.
-  [[nodiscard]] bool is_warm() const { return workload_.warm.has_value(); }
-  [[nodiscard]] bool has_standby() const { return is_warm() && runs(ProgramKind::command); }
+  // kill_standby() and stop_standby() stop it; terminate_all(), kill_all() and is_any_running()
+  // ignore it.
+  [[nodiscard]] bool is_warm() const { return workload_.warm_stop_timeout.has_value(); }
+  [[nodiscard]] bool has_standby() const { return is_warm() && is_running(ProgramKind::command); }
   [[nodiscard]] std::expected<void, std::string> start_standby(
       std::vector<std::string> environment);
   /// Sends SIGTERM to the standby, and returns how long it has to exit.
-  Duration end_standby() const;
-  /// Makes clear() kill the standby too, until a new standby starts.
+  Duration stop_standby() const;
+  /// Makes kill_all() kill the standby too, until a new standby starts.
   void kill_standby() { kills_standby_ = true; }
 
   /// Sets the environment entries for programs that are started from now on.
@@ -45,40 +46,40 @@ class WorkloadProcesses {
   void kill_program(ProgramKind kind) const;
 
   /// Sends SIGTERM to all running programs, according to their os::KillMode.
-  void end();
+  void terminate_all();
   /// Sends a signal to the command's main process only.
   void signal(int number) const;
   [[nodiscard]] bool is_foreground() const { return workload_.is_foreground; }
   /// Forwards a signal to a foreground command. Returns false if the signal should stop the runner
   /// instead. SIGINT and SIGQUIT go to all of the command's processes.
-  [[nodiscard]] bool pass_on(int number) const;
+  [[nodiscard]] bool forward_signal(int number) const;
 
   /// Records that a child has exited, and returns which program it was. None: it was not one of the
   /// workload's programs.
-  [[nodiscard]] std::optional<ProgramKind> reaped(pid_t child);
-  [[nodiscard]] bool runs(ProgramKind kind) const { return process(kind) != 0; }
-  [[nodiscard]] bool runs_any() const;
+  [[nodiscard]] std::optional<ProgramKind> on_reaped(pid_t child);
+  [[nodiscard]] bool is_running(ProgramKind kind) const { return process(kind) != 0; }
+  [[nodiscard]] bool is_any_running() const;
   /// True if the command has exited, but processes in its group are still shutting down. Always
   /// false with os::KillMode::mixed, where those processes are not sent SIGTERM.
   [[nodiscard]] bool is_group_stopping() const;
 
-  /// True if the last program to exit (see reaped()) left processes running. The workload's other
-  /// programs and the process `node` are ignored.
+  /// True if the last program to exit (see on_reaped()) left processes running. The workload's
+  /// other programs and the process `node` are ignored.
   [[nodiscard]] bool has_orphans(pid_t node) const;
-  /// True if a foreground command has left processes that can still finish. With os::Level::pidns,
-  /// the kernel has already killed them.
-  [[nodiscard]] bool has_leftovers(pid_t node) const;
+  /// True if a foreground command has left processes that can still finish. With
+  /// os::ContainLevel::pidns, the kernel has already killed them.
+  [[nodiscard]] bool has_draining_orphans(pid_t node) const;
   /// Kills whatever the last program to exit left in its process group, and returns true if there
   /// was anything. Call it after a health check, or after a hook while a warm command is running,
-  /// because in those cases clear() is not called until much later.
+  /// because in those cases kill_all() is not called until much later.
   [[nodiscard]] bool kill_group(pid_t node) const;
 
   /// Sends SIGKILL to all processes that the goose has started, but not to `node`. Returns true if
   /// none is left and no new ones can appear. Otherwise call it again shortly.
-  [[nodiscard]] bool clear(pid_t node);
+  [[nodiscard]] bool kill_all(pid_t node);
 
   /// Removes the containment, such as the control group. Call it once all programs are dead.
-  void remove_containment() const { workload_.containment.end(); }
+  void remove_containment() const { workload_.containment.remove(); }
 
  private:
   void terminate(pid_t program) const;
@@ -86,8 +87,9 @@ class WorkloadProcesses {
   [[nodiscard]] std::vector<std::string> argv_of(ProgramKind kind) const;
   [[nodiscard]] pid_t& process(ProgramKind kind) { return processes_.at(std::size_t(kind)); }
   [[nodiscard]] pid_t process(ProgramKind kind) const { return processes_.at(std::size_t(kind)); }
-  /// The PID of the warm command, which end() and clear() leave running. 0: nothing is spared.
-  [[nodiscard]] pid_t spared() const {
+  /// The PID of the warm command, which terminate_all() and kill_all() leave running. 0: nothing is
+  /// spared.
+  [[nodiscard]] pid_t spared_pid() const {
     return has_standby() && !kills_standby_ ? process(ProgramKind::command) : 0;
   }
 
@@ -96,9 +98,9 @@ class WorkloadProcesses {
   /// The PID of each ProgramKind. 0: that program is not running.
   std::array<pid_t, program_kinds> processes_{};
   /// The PID of the last command, which is also its process group ID. It is kept after the command
-  /// exits, so that clear() can kill the rest of the group. 0: there is no such group.
+  /// exits, so that kill_all() can kill the rest of the group. 0: there is no such group.
   pid_t last_command_ = 0;
-  pid_t last_reaped_ = 0;       ///< The PID of the program that reaped() last returned.
+  pid_t last_reaped_ = 0;       ///< The PID of the program that on_reaped() last returned.
   bool kills_standby_ = false;  ///< kill_standby() was called since the standby started.
 };
 

@@ -15,10 +15,10 @@ Effects KeeperCore::step(Instant now, const Event& event) {
   const bool was_late = wake_at_ && now_ > *wake_at_ + stall_threshold(promise_);
   if (was_late && silence_) silence_.emplace(now_);
   std::visit([this](const auto& it) { on(it); }, event);
-  watch_work();
+  check_work_deadlines();
   release_when_free();
   Effects effects = std::exchange(out_, {});
-  wake_at_ = effects.end ? std::nullopt : wake_at();
+  wake_at_ = effects.exit ? std::nullopt : wake_at();
   effects.wake_at = wake_at_;
   effects.drop_addresses = now_ >= addresses_end_at().value_or(Instant::max());
   effects.dead_by = work_dead_by();
@@ -27,7 +27,7 @@ Effects KeeperCore::step(Instant now, const Event& event) {
 
 void KeeperCore::on(const Beat& beat) {
   silence_.emplace(beat.at == Instant{} ? now_ : std::min(beat.at, now_));
-  saving_ = false;
+  is_saving_ = false;
   promise_ = beat.promise;
   grace_ = std::min(grace_, grace_max(promise_));
   set_lease_end(beat.lease_end);
@@ -35,7 +35,7 @@ void KeeperCore::on(const Beat& beat) {
 
 void KeeperCore::on(const Saving& saving) {
   silence_.emplace(now_);
-  saving_ = true;
+  is_saving_ = true;
   set_lease_end(saving.lease_end);
 }
 
@@ -43,22 +43,22 @@ void KeeperCore::on(const Saving& saving) {
 /// run until then, but no longer.
 void KeeperCore::set_lease_end(std::optional<Instant> lease_end) {
   lease_end_ = lease_end;
-  if (lease_end) work_may_live_until_ = *lease_end;
+  if (lease_end) last_lease_end_ = *lease_end;
 }
 
 void KeeperCore::on(const Saved& /*saved*/) {
   silence_.emplace(now_);
-  saving_ = false;
+  is_saving_ = false;
 }
 
-void KeeperCore::on(const Held& held) { held_until_ = std::max(held_until_, held.until); }
+void KeeperCore::on(const HoldGranted& held) { held_until_ = std::max(held_until_, held.until); }
 
 void KeeperCore::on(const WorkBegan& began) {
   work_.set(Stage::runs, out_.transitions);
   grace_ = began.grace;
   takeover_delay_ = began.takeover_delay;
   hook_reserve_ = began.hook_reserve;
-  last_hook_ = began.last_hook;
+  hook_timeout_ = began.hook_timeout;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease, it has no work to stop
   killed_early_ = false;
 }
@@ -68,30 +68,30 @@ void KeeperCore::on(const WorkBegan& began) {
 /// hold, so the next goose takes over no sooner than it would without a Release.
 void KeeperCore::on(const WorkEnded& ended) {
   if (work_.is(Stage::runs)) work_.set(Stage::ends, out_.transitions);  // it exited on its own
-  if (last_hook_ && !is_forced_) {
+  if (hook_timeout_ && !is_stop_forced_) {
     work_.set(Stage::last_hook, out_.transitions);
-    const Instant last = now_ + *std::exchange(last_hook_, std::nullopt);
-    work_limit_ = is_warm_ ? std::min(work_limit_, last) : last;
-    out_.last_hook = true;
+    const Instant last = now_ + *std::exchange(hook_timeout_, std::nullopt);
+    work_deadline_ = is_warm_ ? std::min(work_deadline_, last) : last;
+    out_.start_last_hook = true;
     return;
   }
-  const bool is_in_order = ended.ok && !last_hook_;
-  if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, work_may_live_until_});
-  is_unconfirmed_ = !is_in_order && takeover_delay_ > Duration{0};
+  const bool is_in_order = ended.ok && !hook_timeout_;
+  if (!is_in_order) held_until_ = std::max({held_until_, now_ + promise_, last_lease_end_});
+  is_stop_unconfirmed_ = !is_in_order && takeover_delay_ > Duration{0};
   work_.set(Stage::none, out_.transitions);
-  out_.over = WorkEnded{is_in_order};
+  out_.work_ended = WorkEnded{is_in_order};
 }
 
 void KeeperCore::on(const EndWork& ending) { end_work(ending.limit); }
 
-/// The first EndNow kills the node and its command. The second also makes the keeper exit without a
-/// Release, leaving the promises to expire.
-void KeeperCore::on(const EndNow& /*now*/) {
-  if (is_forced_) out_.end = true;
-  is_forced_ = true;
+/// The first ForceStop kills the node and its command. The second also makes the keeper exit
+/// without a Release, leaving the promises to expire.
+void KeeperCore::on(const ForceStop& /*now*/) {
+  if (is_stop_forced_) out_.exit = true;
+  is_stop_forced_ = true;
   kill_node();
   end_work(now_);
-  if (work_.is(Stage::last_hook)) work_limit_ = now_;
+  if (work_.is(Stage::last_hook)) work_deadline_ = now_;
 }
 
 void KeeperCore::kill_node() {
@@ -104,10 +104,10 @@ void KeeperCore::kill_node() {
 void KeeperCore::end_work(Instant limit) {
   if (work_.is(Stage::runs)) {
     work_.set(Stage::ends, out_.transitions);
-    work_limit_ = limit;
+    work_deadline_ = limit;
     out_.end_work = true;
   } else if (work_.is(Stage::ends)) {
-    work_limit_ = std::min(work_limit_, limit);
+    work_deadline_ = std::min(work_deadline_, limit);
   }
 }
 
@@ -115,38 +115,36 @@ void KeeperCore::end_work(Instant limit) {
 /// failover. A quick kill gains nothing if no voter can receive the Release, so the goose then gets
 /// more time. So does a node that is saving its state, because the save might finish before the
 /// lease expires.
-std::optional<Instant> KeeperCore::node_hangs_at() const {
+std::optional<Instant> KeeperCore::node_hang_deadline() const {
   if (!silence_ || node_killed_ || node_ended_) return {};
-  const bool has_long_timeout = saving_ || !lease_end_ || voters_ == 0;
+  const bool has_long_timeout = is_saving_ || !lease_end_ || voter_count_ == 0;
   const Duration timeout = has_long_timeout ? follower_hang_timeout : leader_hang_timeout(promise_);
-  const Instant last = silence_->reaches_at(timeout);
-  return saving_ && lease_end_ ? std::max(last, *lease_end_) : last;
+  const Instant last = silence_->timeout_at(timeout);
+  return is_saving_ && lease_end_ ? std::max(last, *lease_end_) : last;
 }
 
 void KeeperCore::on(const Tick& tick) {
   if (silence_) silence_->advance(now_, tick.node);
-  const auto hangs_at = node_hangs_at();
+  const auto hangs_at = node_hang_deadline();
   if (hangs_at && now_ >= *hangs_at) kill_node();
 }
 
 /// When the command and all its descendants must be dead: at the requested limit, or just before
 /// the end of the takeover delay that follows the lease.
-Instant KeeperCore::work_limit() const {
-  const Instant last = KillDeadlines{work_may_live_until_ + takeover_delay_, promise_}.keeper;
-  return work_.is(Stage::runs) ? last : std::min(work_limit_, last);
+Instant KeeperCore::work_deadline() const {
+  const Instant last = KillDeadlines{last_lease_end_ + takeover_delay_, promise_}.keeper;
+  return work_.is(Stage::runs) ? last : std::min(work_deadline_, last);
 }
 
 /// The time at which a command whose lease is not renewed gets SIGTERM.
-Instant KeeperCore::sigterm_at() const {
-  return sigterm_time(work_may_live_until_, promise_, grace_);
-}
+Instant KeeperCore::sigterm_at() const { return sigterm_time(last_lease_end_, promise_, grace_); }
 
 /// Without a takeover delay, the addresses are removed once the command is dead. With a takeover
 /// delay, they are removed at the time when the command would have been killed without it, because
 /// the lease is about to expire.
 std::optional<Instant> KeeperCore::addresses_end_at() const {
   if (!work_.is(Stage::ends) || takeover_delay_ == Duration{0}) return {};
-  return sigterm_at() + (last_hook_ ? grace_ / 2 : grace_);
+  return sigterm_at() + (hook_timeout_ ? grace_ / 2 : grace_);
 }
 
 /// When to send SIGKILL. If a last hook has to run, the command and the hook each get half of the
@@ -155,27 +153,27 @@ std::optional<Instant> KeeperCore::addresses_end_at() const {
 std::optional<Instant> KeeperCore::sigkill_at() const {
   if (work_.is(Stage::none, Stage::is_killed)) return {};
   if (is_warm_ && node_is_gone()) return now_;
-  if (work_.is(Stage::last_hook)) return is_warm_ ? work_limit() : work_limit_;
-  if (work_.is(Stage::runs) || killed_early_) return work_limit();
+  if (work_.is(Stage::last_hook)) return is_warm_ ? work_deadline() : work_deadline_;
+  if (work_.is(Stage::runs) || killed_early_) return work_deadline();
   if (node_is_gone()) return now_;
-  return work_limit() - (last_hook_ ? grace_ / 2 + hook_reserve_ : Duration{0});
+  return work_deadline() - (hook_timeout_ ? grace_ / 2 + hook_reserve_ : Duration{0});
 }
 
 std::optional<Instant> KeeperCore::work_dead_by() const {
   const bool must_die = work_.is(Stage::runs) || (work_.is(Stage::ends) && !killed_early_);
   if (!must_die) return std::nullopt;
-  return KillDeadlines{work_may_live_until_ + takeover_delay_, promise_}.kernel_timer;
+  return KillDeadlines{last_lease_end_ + takeover_delay_, promise_}.kernel_timer;
 }
 
 /// Stops the command if its node is dead or no longer the goose. If the lease is running out,
 /// SIGTERM is sent early enough for the whole grace period to elapse before the lease expires.
-void KeeperCore::watch_work() {
+void KeeperCore::check_work_deadlines() {
   if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
-  if (is_warm_ && node_is_gone()) last_hook_.reset();  // the standby dies with its node
-  if (work_.is(Stage::runs) && !may_start(now_)) end_work(work_limit());
+  if (is_warm_ && node_is_gone()) hook_timeout_.reset();  // the standby dies with its node
+  if (work_.is(Stage::runs) && !may_start(now_)) end_work(work_deadline());
   if (work_.is(Stage::runs) || !sigkill_at() || now_ < *sigkill_at()) return;
   out_.kill_work = true;
-  if (last_hook_ && now_ < work_limit()) {
+  if (hook_timeout_ && now_ < work_deadline()) {
     killed_early_ = true;
   } else {
     work_.set(Stage::is_killed, out_.transitions);
@@ -188,32 +186,33 @@ void KeeperCore::watch_work() {
 /// holds from any tenure have expired. Nothing else ends a promise early.
 void KeeperCore::release_when_free() {
   const bool never_dies = work_.is(Stage::is_killed) && now_ >= work_killed_at_ + kill_timeout;
-  if (node_ended_ && never_dies) out_.end = true;
+  if (node_ended_ && never_dies) out_.exit = true;
   if (!node_ended_ || !work_.is(Stage::none)) return;
-  const bool is_acked = acks_ > 0 && settled_ >= voters_;
-  const bool is_held = !release_began_ && held_until_ > now_;
-  const bool is_too_late = release_began_ && now_ >= *release_began_ + release_timeout(promise_);
-  const bool has_no_release = !needs_release_ || voters_ == 0 || is_unconfirmed_;
-  if (has_no_release || is_acked || is_too_late || (is_held && is_forced_)) {
-    out_.end = true;
-  } else if (!release_began_ && !is_held) {
-    release_began_ = now_;
-    out_.release = true;
+  const bool is_acked = acks_ > 0 && settled_voters_ >= voter_count_;
+  const bool is_held = !release_started_at_ && held_until_ > now_;
+  const bool is_too_late =
+      release_started_at_ && now_ >= *release_started_at_ + release_timeout(promise_);
+  const bool has_no_release = !needs_release_ || voter_count_ == 0 || is_stop_unconfirmed_;
+  if (has_no_release || is_acked || is_too_late || (is_held && is_stop_forced_)) {
+    out_.exit = true;
+  } else if (!release_started_at_ && !is_held) {
+    release_started_at_ = now_;
+    out_.send_release = true;
   }
 }
 
 std::optional<Instant> KeeperCore::wake_at() const {
-  std::optional<Instant> wake = node_hangs_at();
+  std::optional<Instant> wake = node_hang_deadline();
   const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
-  if (wake && lease_end_ && !saving_) also_at(now_ + poll_interval(promise_));
+  if (wake && lease_end_ && !is_saving_) also_at(now_ + poll_interval(promise_));
   if (const auto kill_at = sigkill_at()) {
     also_at(work_.is(Stage::runs) ? sigterm_at() : *kill_at);
   }
   if (const auto at = addresses_end_at(); at && now_ < *at) also_at(*at);
   if (node_ended_ && work_.is(Stage::is_killed)) also_at(work_killed_at_ + kill_timeout);
   if (node_ended_ && work_.is(Stage::none)) {
-    if (release_began_) {
-      also_at(*release_began_ + release_timeout(promise_));
+    if (release_started_at_) {
+      also_at(*release_started_at_ + release_timeout(promise_));
     } else if (held_until_ > now_) {
       also_at(held_until_);
     }

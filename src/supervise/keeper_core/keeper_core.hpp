@@ -31,11 +31,11 @@ struct Saving {
 struct Saved {};
 /// The node has granted a hold: a guarantee that its lease is not released before `until`. The
 /// keeper sends no Release before then, even in a later tenure.
-struct Held {
+struct HoldGranted {
   Instant until{};
 };
 /// The number of voters to which the keeper can send the Release if the node dies.
-struct Voters {
+struct VoterCount {
   std::size_t count = 0;
 };
 /// The goose is about to start its work: the command and the hooks.
@@ -43,7 +43,7 @@ struct WorkBegan {
   Duration grace{0};  ///< The time from SIGTERM to SIGKILL, if the lease lasts that long.
   /// The timeout for the last hook (--on-duck). The hook starts once all other programs are dead,
   /// and can outlive the lease. None: there is no such hook.
-  std::optional<Duration> last_hook{};
+  std::optional<Duration> hook_timeout{};
   /// True with --warm: the command also runs without a lease, and only the last hook makes it stop
   /// working. The keeper therefore kills the command unless that hook succeeds before the lease
   /// expires.
@@ -73,7 +73,7 @@ struct VoterAcked {};
 /// One more voter has either accepted the Release or turned out to be unreachable.
 struct VoterSettled {};
 /// An operator has sent a second stop signal, so all processes are killed immediately.
-struct EndNow {};
+struct ForceStop {};
 /// Time has passed. All pending messages are delivered to the KeeperCore before this event.
 struct Tick {
   /// The node's process state, as reported by the kernel just before the messages were read. None:
@@ -81,8 +81,9 @@ struct Tick {
   std::optional<ProcessSample> node{};
 };
 
-using Event = std::variant<Beat, Saving, Saved, Held, Voters, WorkBegan, EndWork, WorkEnded,
-                           CleanExit, NodeEnded, VoterAcked, VoterSettled, EndNow, Tick>;
+using Event =
+    std::variant<Beat, Saving, Saved, HoldGranted, VoterCount, WorkBegan, EndWork, WorkEnded,
+                 CleanExit, NodeEnded, VoterAcked, VoterSettled, ForceStop, Tick>;
 
 /// The actions that the keeper performs after a step, in this order.
 struct Effects {
@@ -91,13 +92,13 @@ struct Effects {
   bool end_work = false;
   /// Remove the addresses before the command has stopped, because the lease is about to expire.
   bool drop_addresses = false;
-  bool kill_work = false;            ///< Send SIGKILL to the command and all its descendants.
-  bool kill_standby = false;         ///< Also send SIGKILL to the warm command.
-  bool last_hook = false;            ///< Start the last hook.
-  std::optional<WorkEnded> over{};   ///< Tell the node that all of its work is dead.
-  bool release = false;              ///< Tell every voter of the node's death.
-  bool end = false;                  ///< Nothing is left to do, so exit.
-  std::optional<Instant> wake_at{};  ///< When the next Tick is due. An early one is harmless.
+  bool kill_work = false;                 ///< Send SIGKILL to the command and all its descendants.
+  bool kill_standby = false;              ///< Also send SIGKILL to the warm command.
+  bool start_last_hook = false;           ///< Start the last hook.
+  std::optional<WorkEnded> work_ended{};  ///< Tell the node that all of its work is dead.
+  bool send_release = false;              ///< Tell every voter of the node's death.
+  bool exit = false;                      ///< Nothing is left to do, so exit.
+  std::optional<Instant> wake_at{};       ///< When the next Tick is due. An early one is harmless.
   /// When all of the goose's processes must be dead, even if the keeper is stalled. None: there are
   /// no such processes, they have been sent SIGKILL, or the last hook (which can outlive the lease)
   /// is running.
@@ -148,8 +149,8 @@ inline constexpr Duration kill_timeout = std::chrono::seconds{10};
 [[nodiscard]] constexpr Duration grace_max(Duration promise) { return promise / 2; }
 
 /// The stages of the work (all of the goose's programs). WorkEnded moves to `last_hook` if that
-/// hook is due, and otherwise to `none`. No hook is due after EndNow, or for a warm command whose
-/// node is gone.
+/// hook is due, and otherwise to `none`. No hook is due after ForceStop, or for a warm command
+/// whose node is gone.
 struct WorkStages {
   enum class State { none, runs, ends, last_hook, is_killed };
   using enum State;
@@ -157,11 +158,11 @@ struct WorkStages {
   static constexpr auto table = std::to_array<StateRow<State>>({
       // There is no work until WorkBegan. A Release is sent only in this stage.
       {none, "none", {runs}},
-      // Programs can start until EndWork or EndNow arrives, the node dies or the lease runs low.
+      // Programs can start until EndWork or ForceStop arrives, the node dies or the lease runs low.
       {runs, "runs", {ends}},
       // The programs were sent SIGTERM, or were sent SIGKILL early to leave time for the last hook.
       {ends, "ends", {last_hook, none, is_killed}},
-      // The last hook is running, until it exits, times out or is cut short by EndNow.
+      // The last hook is running, until it exits, times out or is cut short by ForceStop.
       {last_hook, "last_hook", {none, is_killed}},
       // Everything has been sent SIGKILL.
       {is_killed, "is_killed", {last_hook, none}},
@@ -174,7 +175,7 @@ class KeeperCore {
   /// `now` must never decrease.
   [[nodiscard]] Effects step(Instant now, const Event& event);
 
-  /// True from WorkBegan until Effects::over, while the goose's programs might be running.
+  /// True from WorkBegan until Effects::work_ended, while the goose's programs might be running.
   [[nodiscard]] bool has_work() const { return !work_.is(Stage::none); }
   /// True while the goose's programs are being stopped or the last hook is running.
   [[nodiscard]] bool is_stopping_work() const { return has_work() && !work_.is(Stage::runs); }
@@ -194,26 +195,26 @@ class KeeperCore {
   void on(const Beat& beat);
   void on(const Saving& saving);
   void on(const Saved& saved);
-  void on(const Held& held);
-  void on(const Voters& voters) { voters_ = voters.count; }
+  void on(const HoldGranted& held);
+  void on(const VoterCount& voters) { voter_count_ = voters.count; }
   void on(const WorkBegan& began);
   void on(const EndWork& ending);
   void on(const WorkEnded& ended);
   void on(const CleanExit& /*exit*/) { needs_release_ = false; }
   void on(const NodeEnded& /*ended*/) { node_ended_ = true; }
   void on(const VoterAcked& /*answered*/) { ++acks_; }
-  void on(const VoterSettled& /*settled*/) { ++settled_; }
-  void on(const EndNow& now);
+  void on(const VoterSettled& /*settled*/) { ++settled_voters_; }
+  void on(const ForceStop& now);
   void on(const Tick& tick);
 
   void set_lease_end(std::optional<Instant> lease_end);
   void kill_node();
   void end_work(Instant limit);
-  void watch_work();
+  void check_work_deadlines();
   void release_when_free();
-  [[nodiscard]] std::optional<Instant> node_hangs_at() const;
+  [[nodiscard]] std::optional<Instant> node_hang_deadline() const;
   [[nodiscard]] bool node_is_gone() const { return node_killed_ || node_ended_; }
-  [[nodiscard]] Instant work_limit() const;
+  [[nodiscard]] Instant work_deadline() const;
   [[nodiscard]] Instant sigterm_at() const;
   [[nodiscard]] std::optional<Instant> addresses_end_at() const;
   [[nodiscard]] std::optional<Instant> sigkill_at() const;
@@ -229,7 +230,7 @@ class KeeperCore {
   std::optional<Silence> silence_;
   Duration promise_ = promise_default;  ///< The promise in the node's last Beat.
   std::optional<Instant> lease_end_;    ///< When the node's lease expires. None: it is a duck.
-  bool saving_ = false;  ///< The node is blocked on its disk, from Saving until Saved or a Beat.
+  bool is_saving_ = false;  ///< The node is blocked on its disk, from Saving until Saved or a Beat.
   bool node_killed_ = false;  ///< Effects::kill_node was issued. The node might still be alive.
   bool node_ended_ = false;   ///< NodeEnded has arrived, proving that the node is dead.
   /// Cleared by CleanExit.
@@ -241,26 +242,27 @@ class KeeperCore {
   Duration hook_reserve_{0};    ///< WorkBegan::hook_reserve.
   /// The last work had a takeover delay, and its last hook did not succeed. A Release would confirm
   /// a stop that nobody has verified.
-  bool is_unconfirmed_ = false;
+  bool is_stop_unconfirmed_ = false;
   /// The last hook's timeout. None: no hook is due, or it has already started.
-  std::optional<Duration> last_hook_;
+  std::optional<Duration> hook_timeout_;
   /// WorkBegan::is_warm: the command outlives the work if the on-duck hook succeeds in time.
   bool is_warm_ = false;
   bool killed_early_ = false;  ///< The command was killed early, to leave time for the last hook.
-  Instant work_limit_;         ///< When to kill a stopping command or the last hook.
+  Instant work_deadline_;      ///< When to kill a stopping command or the last hook.
   Instant work_killed_at_;     ///< When SIGKILL was last sent.
   /// The expiry time of the last lease that the node reported. Unlike `lease_end_`, it is kept when
   /// the node becomes a duck.
-  Instant work_may_live_until_;
+  Instant last_lease_end_;
 
   /// No Release is sent before this time: the end of the latest hold, or of the wait that follows a
   /// failed last hook.
   Instant held_until_;
-  std::size_t voters_ = 0;                ///< The number of voters to which a Release can be sent.
-  std::size_t acks_ = 0;                  ///< The number of voters that have accepted the Release.
-  std::size_t settled_ = 0;               ///< See VoterSettled.
-  bool is_forced_ = false;                ///< An operator has sent a second stop signal (EndNow).
-  std::optional<Instant> release_began_;  ///< When Effects::release was issued. None: not yet.
+  std::size_t voter_count_ = 0;     ///< The number of voters to which a Release can be sent.
+  std::size_t acks_ = 0;            ///< The number of voters that have accepted the Release.
+  std::size_t settled_voters_ = 0;  ///< See VoterSettled.
+  bool is_stop_forced_ = false;     ///< An operator has sent a second stop signal (ForceStop).
+  /// When Effects::send_release was issued. None: not yet.
+  std::optional<Instant> release_started_at_;
 
   Effects out_;  ///< The effects collected so far in the current step.
 };

@@ -72,7 +72,7 @@ struct StopWork {
 
 /// All messages from a node to its keeper.
 using FromNode =
-    std::variant<Beat, Saving, Saved, Held, Proof, StatusText, BeginWork, TakeAddresses,
+    std::variant<Beat, Saving, Saved, HoldGranted, Proof, StatusText, BeginWork, TakeAddresses,
                  StartProgram, StartWarmCommand, KillProgram, StopWork, CleanExit>;
 
 /// An operator wants the node to stop.
@@ -83,14 +83,14 @@ struct AddressResult {
   bool ok = true;
 };
 /// Another machine on the network also claims one of the addresses.
-struct AddressElsewhere {
-  std::size_t index = 0;                  ///< The zero-based position of the address in --vip.
-  std::array<std::uint8_t, 6> machine{};  ///< The other machine's MAC address.
+struct AddressConflict {
+  std::size_t index = 0;              ///< The zero-based position of the address in --vip.
+  std::array<std::uint8_t, 6> mac{};  ///< The other machine's MAC address.
 };
 /// The result of an ARP or NDP probe for the addresses, sent once the probe's timeout has elapsed.
 struct AddressProbed {
   /// Another machine that has one of the addresses. None: the probe found no conflict.
-  std::optional<AddressElsewhere> other{};
+  std::optional<AddressConflict> conflict{};
 };
 /// A program has exited, and all its descendants are dead. Only a foreground command's exit is
 /// reported earlier.

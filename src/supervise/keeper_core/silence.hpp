@@ -18,15 +18,15 @@ class Silence {
  public:
   /// Starts measuring at `now`. Create a new Silence on each sign of life, and also after the
   /// measuring process has stalled, because silence during that stall proves nothing.
-  explicit Silence(Instant now) : began_{now}, seen_at_{now} {}
+  explicit Silence(Instant now) : started_at_{now}, sampled_at_{now} {}
 
   /// Records that the process was silent until `now`. Without a `sample`, all of that time counts.
   void advance(Instant now, const std::optional<ProcessSample>& sample);
 
   /// The earliest time at which the counted part of the silence can reach `timeout`. A result in
-  /// the future is at least `delay_min` ahead. Once the silence has lasted for `longest`, all of it
-  /// counts.
-  [[nodiscard]] Instant reaches_at(Duration timeout) const;
+  /// the future is at least `delay_min` ahead. Once the silence has lasted for `silence_max`, all
+  /// of it counts.
+  [[nodiscard]] Instant timeout_at(Duration timeout) const;
 
   /// The multiplier for a silent process's CPU time. If at most this many processes share a core,
   /// an infinite loop is detected as quickly as on an idle machine.
@@ -34,14 +34,14 @@ class Silence {
   /// The minimum interval between samples of a process that is waiting for a CPU.
   static constexpr Duration delay_min = std::chrono::milliseconds{1};
   /// The longest tolerated silence, even if the process is waiting for a CPU or a disk.
-  static constexpr Duration longest = std::chrono::minutes{1};
+  static constexpr Duration silence_max = std::chrono::minutes{1};
 
  private:
-  Instant began_;    ///< When the silence began.
-  Instant seen_at_;  ///< The time of the last advance().
+  Instant started_at_;  ///< When the silence began.
+  Instant sampled_at_;  ///< The time of the last advance().
   /// The process's CPU time in the last sample. None: there has been no sample.
   std::optional<Duration> cpu_time_;
-  Duration counted_{0};  ///< The part of the silence that counts so far.
+  Duration counted_time_{0};  ///< The part of the silence that counts so far.
 };
 
 }  // namespace duckduckgoose::keeper

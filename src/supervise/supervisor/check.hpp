@@ -19,18 +19,18 @@ class CheckSchedule {
   /// Begins a series of attempts, the first of which is due at `now`.
   void reset(Instant now, Duration interval) {
     interval_ = interval;
-    began_ = regular_at_ = now;
+    started_at_ = next_regular_at_ = now;
     has_passed_ = false;
   }
-  void attempt_starts(Instant now) {
-    is_extra_ = now < regular_at_;
-    if (!is_extra_) regular_at_ = now + interval_;
+  void on_attempt_start(Instant now) {
+    is_extra_ = now < next_regular_at_;
+    if (!is_extra_) next_regular_at_ = now + interval_;
   }
   /// Records the result of an attempt, and returns when the next one is due.
-  [[nodiscard]] Instant attempt_ended(Instant now, bool ok) {
+  [[nodiscard]] Instant on_attempt_end(Instant now, bool ok) {
     has_passed_ = has_passed_ || ok;
-    if (has_passed_) return regular_at_;
-    return std::min(regular_at_, now + std::max(gap_min, (now - began_) / gap_divisor));
+    if (has_passed_) return next_regular_at_;
+    return std::min(next_regular_at_, now + std::max(gap_min, (now - started_at_) / gap_divisor));
   }
   /// True if the last attempt was an extra one. Its failure does not count towards any limit.
   [[nodiscard]] bool is_extra() const { return is_extra_; }
@@ -42,8 +42,8 @@ class CheckSchedule {
   static constexpr int gap_divisor = 40;
 
   Duration interval_{};
-  Instant began_;
-  Instant regular_at_;  ///< The next regular attempt starts no earlier than this.
+  Instant started_at_;
+  Instant next_regular_at_;  ///< The next regular attempt starts no earlier than this.
   bool has_passed_ = false;
   bool is_extra_ = false;
 };

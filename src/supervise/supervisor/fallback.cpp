@@ -16,7 +16,7 @@ void Fallback::follow_lease(Step& step, bool is_working) {
   if (!step.in.lease) return;
   lease_end_ = step.in.lease->until +
                (step.workload != nullptr ? step.workload->safe_takeover_delay() : Duration{0});
-  if (!is_working || !command_may_live()) return;
+  if (!is_working || !may_command_be_alive()) return;
   const Instant at = keeper::KillDeadlines{lease_end_, step.in.promise}.watchdog_thread;
   if (std::exchange(watchdog_at_, at) != at) step.out.arm_watchdog = at;
 }
@@ -25,14 +25,14 @@ bool Fallback::is_keeper_late(Step& step) {
   if (!state_.is(State::keeper)) return false;
   const Instant deadline = keeper::KillDeadlines{lease_end_, step.in.promise}.event_loop;
   if (step.in.now >= deadline || step.in.watchdog_has_killed) return true;
-  passes_to_wait_ = passes_to_read_all;
+  loop_passes_left_ = passes_to_read_all;
   step.wake_at(Timer::fallback, deadline);
   return false;
 }
 
-bool Fallback::has_read_all(Step& step) {
-  if (passes_to_wait_ == 0) return true;
-  --passes_to_wait_;
+bool Fallback::is_inbox_drained(Step& step) {
+  if (loop_passes_left_ == 0) return true;
+  --loop_passes_left_;
   step.wake_after(Timer::fallback, Duration{0});
   return false;
 }

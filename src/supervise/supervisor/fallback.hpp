@@ -43,7 +43,7 @@ class Fallback {
   [[nodiscard]] bool is_keeper_late(Step& step);
   /// Delays the fallback until the event loop has read the keeper's pending messages. Call it when
   /// Timer::fallback expires. Returns false if it has rearmed the timer for another loop pass.
-  [[nodiscard]] bool has_read_all(Step& step);
+  [[nodiscard]] bool is_inbox_drained(Step& step);
 
   void on_keeper_hook(Step& step);
   /// Takes over from the keeper and kills all programs.
@@ -56,9 +56,13 @@ class Fallback {
   void disarm_watchdog(Step& step);
 
   [[nodiscard]] State state() const { return state_.get(); }
-  [[nodiscard]] bool runs_hook() const { return state_.is(State::own_hook, State::own_hook_last); }
+  [[nodiscard]] bool is_running_hook() const {
+    return state_.is(State::own_hook, State::own_hook_last);
+  }
   /// True until the command is known to have exited.
-  [[nodiscard]] bool command_may_live() const { return state_.is(State::keeper, State::killing); }
+  [[nodiscard]] bool may_command_be_alive() const {
+    return state_.is(State::keeper, State::killing);
+  }
   [[nodiscard]] ReleaseReason reason() const { return reason_; }
   /// The expiry time of the current or most recent lease, plus the workload's takeover delay.
   [[nodiscard]] Instant lease_end() const { return lease_end_; }
@@ -70,7 +74,7 @@ class Fallback {
   std::optional<Instant> watchdog_at_;  ///< When the watchdog thread fires. None: it is disarmed.
   /// Event loop passes to wait before this process kills the command itself. If this process was
   /// stalled, the keeper's report might still be unread.
-  int passes_to_wait_ = 0;
+  int loop_passes_left_ = 0;
 };
 
 }  // namespace duckduckgoose::supervise

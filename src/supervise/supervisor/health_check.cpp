@@ -14,7 +14,7 @@ constexpr Duration kill_interval = std::chrono::seconds{2};
 }  // namespace
 
 void HealthCheck::start(Step& step) {
-  if (step.workload->programs.health.empty()) return;
+  if (step.workload->programs.health_check.empty()) return;
   step.set(state_, State::waiting);
   verdict_.reset();
   schedule_.reset(step.in.now, step.workload->health_interval);
@@ -32,7 +32,7 @@ void HealthCheck::stop(Step& step) {
 void HealthCheck::on_timer(Step& step) {
   if (state_.is(State::waiting)) {
     step.out.request = Request::start_check;
-    schedule_.attempt_starts(step.in.now);
+    schedule_.on_attempt_start(step.in.now);
     return step.wake_after(Timer::health, step.workload->health_timeout);
   }
   if (state_.is(State::killed)) {
@@ -50,16 +50,16 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
   const Instant now = step.in.now;
   const bool was_too_slow = state_.is(State::killed) && exit_code != 0;
   step.set(state_, State::waiting);
-  const std::string how = check_verdict(step.workload->programs.health,
+  const std::string how = check_verdict(step.workload->programs.health_check,
                                         was_too_slow ? std::nullopt : std::optional{exit_code},
                                         step.in.check_output, step.workload->health_timeout);
   const bool ok = how.empty();
-  step.wake_at(Timer::health, schedule_.attempt_ended(now, ok));
+  step.wake_at(Timer::health, schedule_.on_attempt_end(now, ok));
   failed_at_ = ok ? std::nullopt : std::optional{now};
   const bool counts = ok || !schedule_.is_extra();
-  if (counts && policy.check_ended(now, ok)) step.out.offer = GiveUpCause::unhealthy;
+  if (counts && policy.on_check_result(now, ok)) step.out.offer = GiveUpCause::unhealthy;
   if (ok) {
-    step.recovered = GiveUpCause::unhealthy;
+    step.resolved_cause = GiveUpCause::unhealthy;
     return set_verdict(step, "", "");
   }
   set_verdict(step, how, last_line_of(step.in.check_output));
@@ -69,7 +69,7 @@ void HealthCheck::on_exit(Step& step, int exit_code, RestartPolicy& policy) {
     return step.info("health",
                      "the health check has not passed yet: " + how +
                          "; there is no failover during the first " +
-                         wire::format_duration(policy.start_time()) +
+                         wire::format_duration(policy.start_timeout()) +
                          " after startup (--start-timeout)" + output_suffix(last_line_),
                      "health at start");
   }

@@ -8,7 +8,7 @@ namespace duckduckgoose::supervise {
 
 HookFailure to_hook_failure(int exit_code, std::optional<Duration> killed_after) {
   if (exit_code == 0) return std::nullopt;
-  return os::why_hook_failed(exit_code, killed_after);
+  return os::hook_failure_text(exit_code, killed_after);
 }
 
 void LastHook::require(Step& step) {
@@ -17,10 +17,11 @@ void LastHook::require(Step& step) {
 }
 
 void LastHook::on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby) {
-  reported_ = to_hook_failure(exit.exit_code, exit.killed_after);
-  if (!reported_ || stops_standby) warm_failure_ = reported_;
-  if (!reported_ || !stops_standby) return;
-  step.warn("hook", step.phrases.last_hook + " failed (" + *reported_ + "); stopping the command");
+  reported_failure_ = to_hook_failure(exit.exit_code, exit.killed_after);
+  if (!reported_failure_ || stops_standby) warm_failure_ = reported_failure_;
+  if (!reported_failure_ || !stops_standby) return;
+  step.warn("hook",
+            step.phrases.last_hook + " failed (" + *reported_failure_ + "); stopping the command");
 }
 
 void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interrupted) {
@@ -36,7 +37,7 @@ void LastHook::on_result(Step& step, const HookFailure& failure, bool was_interr
   if (failure) {
     step.warn("hook",
               fmt::format("{} failed ({}); {} will not {} until a retry succeeds",
-                          phrases.last_hook, *failure, phrases.self, phrases.begin),
+                          phrases.last_hook, *failure, phrases.self, phrases.acquire_phrase),
               "on-duck");
     step.wake_after(Timer::last_hook, backoff_);
     backoff_ = std::min(2 * backoff_, backoff_max);

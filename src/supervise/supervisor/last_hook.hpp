@@ -45,7 +45,7 @@ class LastHook {
   void require(Step& step);
   /// Records that the keeper will run the hook when the work stops. That run is treated as failed
   /// until the keeper reports its exit.
-  void expect_run() { reported_ = "no exit status was received"; }
+  void expect_run() { reported_failure_ = "no exit status was received"; }
   /// Handles the keeper's report that the hook has exited. `stops_standby`: the keeper stops the
   /// warm command if the hook failed.
   void on_exit(Step& step, const keeper::ProgramExited& exit, bool stops_standby);
@@ -56,13 +56,13 @@ class LastHook {
   [[nodiscard]] bool is_interrupted() const { return state_.is(State::interrupted); }
   /// The failure that the keeper reported. None: the hook succeeded. Between expect_run() and the
   /// report, the value is "no exit status was received".
-  [[nodiscard]] const HookFailure& reported() const { return reported_; }
+  [[nodiscard]] const HookFailure& reported_failure() const { return reported_failure_; }
   /// The hook's most recent failure. None: it has never failed, or has succeeded since.
   [[nodiscard]] const HookFailure& failure() const { return failure_; }
   /// The failure to show to the user, which is usually failure(). With --warm, a failed hook makes
   /// the keeper stop the command, after which the machine can take a lease again. That failure is
   /// still returned here, because the hook might have left other cleanup unfinished.
-  [[nodiscard]] const HookFailure& any_failure() const {
+  [[nodiscard]] const HookFailure& displayed_failure() const {
     return failure_ ? failure_ : warm_failure_;
   }
 
@@ -71,7 +71,7 @@ class LastHook {
 
   StateMachine<LastHookStates> state_;
   Duration backoff_ = backoff_min;  ///< The delay before the next retry.
-  HookFailure reported_;
+  HookFailure reported_failure_;
   HookFailure failure_;
   HookFailure warm_failure_;  ///< The failure that caused the warm command to be stopped.
 };

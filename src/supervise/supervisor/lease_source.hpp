@@ -30,7 +30,7 @@ class LeaseSource {
     /// When the lease expires. All programs must be dead by then. Each renewal extends it.
     Instant until{};
     /// None: the lease has not been revoked.
-    std::optional<Revocation> end{};
+    std::optional<Revocation> revocation{};
     Token token{};  ///< The fencing token, which the programs get as DUCK_TOKEN.
   };
   /// The current lease. None: this machine does not hold one.
@@ -41,24 +41,24 @@ class LeaseSource {
 
   /// When this machine can take the virtual IPs. By then the previous holder has lost the
   /// addresses, even if all its processes died without removing them.
-  [[nodiscard]] virtual keeper::TakeAddresses addresses_free() const = 0;
+  [[nodiscard]] virtual keeper::TakeAddresses address_free_times() const = 0;
 
   /// Call this before starting a program. The lease source then does not release the lease until
-  /// work_ended(). Returns false if no program is allowed to start.
-  [[nodiscard]] virtual bool work_begins() = 0;
+  /// on_work_ended(). Returns false if no program is allowed to start.
+  [[nodiscard]] virtual bool try_begin_work() = 0;
 
   /// Call this once all programs are dead. `ok` is false if the cleanup might be incomplete, in
   /// which case the next machine must wait as long as if this one had become unreachable.
-  virtual void work_ended(bool ok) = 0;
+  virtual void on_work_ended(bool ok) = 0;
 
   /// Prevents this machine from getting a lease before `until`.
   virtual void stand_aside(Instant until) = 0;
 
   /// The callback for give_back(). `is_taken` is false if no other machine can take the lease.
-  using OnAnswer = std::function<void(bool is_taken)>;
+  using OnOfferResult = std::function<void(bool is_taken)>;
   /// Gives up the lease if another machine can take it. `on_answer` can be empty, and is not called
   /// if the lease ends for another reason.
-  virtual void give_back(ReleaseReason why, OnAnswer on_answer) = 0;
+  virtual void give_back(ReleaseReason why, OnOfferResult on_answer) = 0;
 
   /// A sentence that tells the last hook why the lease is ending.
   [[nodiscard]] virtual std::string end_cause(ReleaseReason why) const = 0;

@@ -17,7 +17,7 @@ constexpr Duration long_run = std::chrono::minutes{2};
 RestartPolicy restart_policy_of(const WorkloadSettings* workload) {
   if (workload == nullptr) return {false, Duration{0}};
   const bool starts = workload->has_command() || !workload->programs.on_goose.empty();
-  return {!workload->programs.health.empty(), starts ? workload->start_timeout : Duration{0},
+  return {!workload->programs.health_check.empty(), starts ? workload->start_timeout : Duration{0},
           workload->health_retries};
 }
 
@@ -25,11 +25,11 @@ RestartPolicy restart_policy_of(const WorkloadSettings* workload) {
 
 Service::Service(const WorkloadSettings* workload)
     : has_command_{workload != nullptr && workload->has_command()},
-      is_warm_{workload != nullptr && workload->programs.warm},
+      is_warm_{workload != nullptr && workload->programs.warm_stop_timeout},
       policy_{restart_policy_of(workload)} {}
 
 void Service::start(Step& step) {
-  policy_.turn_begins();
+  policy_.on_turn_start();
   if (!is_warm_) bad_exits_ = short_runs_ = 0;
   step.out.status_changed = true;
   has_addresses_ = step.workload->programs.addresses.empty();
@@ -56,12 +56,12 @@ void Service::start_next(Step& step) {
 
 void Service::retry(Step& step) {
   policy_.on_stayed();
-  const bool is_complete = state_.is(State::running) && command_runs() && has_addresses_;
+  const bool is_complete = state_.is(State::running) && is_command_running() && has_addresses_;
   if (!is_complete) step.wake_after(Timer::start, policy_.backoff());
 }
 
 void Service::stop(Step& step) {
-  step.set(state_, command_runs() && !is_warm_ ? State::stopping : State::inactive);
+  step.set(state_, is_command_running() && !is_warm_ ? State::stopping : State::inactive);
   step.out.status_changed = true;
   step.cancel(Timer::start);
   step.cancel(Timer::start_timeout);
@@ -88,7 +88,7 @@ void Service::on_response(Step& step, Request request, bool ok) {
                            RestartPolicy::backoff_min);
   }
   if (request == Request::start_hook) {
-    policy_.hook_starts(step.in.now);
+    policy_.on_hook_start(step.in.now);
     step.info("hook", "starting the on-goose hook");
     step.wake_after(Timer::start_timeout, hook_timeout(step));
   } else if (request != Request::take_addresses) {
@@ -103,14 +103,14 @@ void Service::on_addresses(Step& step, bool ok, bool are_in_use) {
     step.out.offer = are_in_use ? GiveUpCause::address_in_use : GiveUpCause::address_refused;
     return;
   }
-  step.recovered = GiveUpCause::address_refused;
+  step.resolved_cause = GiveUpCause::address_refused;
   step.info("address", "added " + step.workload->addresses_text() + " to this machine");
   step.out.status_changed = true;
   start_next(step);
 }
 
 Duration Service::hook_timeout(const Step& step) const {
-  return std::max(step.workload->stop_timeout, policy_.start_time());
+  return std::max(step.workload->stop_timeout, policy_.start_timeout());
 }
 
 void Service::on_hook_timeout(Step& step) const {
@@ -125,23 +125,23 @@ void Service::on_hook_exit(Step& step, int exit_code) {
   step.cancel(Timer::start_timeout);
   if (exit_code != 0) {
     step.warn("hook", "the on-goose hook failed: " + os::describe_exit(exit_code));
-    policy_.hook_failed(step.in.now);
+    policy_.on_hook_failure(step.in.now);
     step.out.offer = GiveUpCause::hook_failed;
     return;
   }
   step.set(state_, State::start_command);
-  policy_.hook_succeeded(step.in.now);
-  step.recovered = GiveUpCause::hook_failed;
+  policy_.on_hook_success(step.in.now);
+  step.resolved_cause = GiveUpCause::hook_failed;
   step.info("hook", "the on-goose hook succeeded");
   start_next(step);
 }
 
 void Service::on_command_start(Step& step) {
-  policy_.command_starts(step.in.now);
+  policy_.on_command_start(step.in.now);
   ++counts_.starts;
   step.info("command", "starting the command");
   step.out.status_changed = true;
-  warm_command_runs_ = is_warm_;
+  is_warm_running_ = is_warm_;
   if (is_warm_) return;
   step.set(state_, State::running);
   health_.start(step);
@@ -182,7 +182,7 @@ void Service::note_exit(Step& step, const keeper::ProgramExited& exit) {
   }
 }
 
-std::string Service::crash_loop(Instant now) const {
+std::string Service::crash_loop_text(Instant now) const {
   return bad_exits_ > 1 && !is_stable(now) ? last_exit_ : std::string{};
 }
 
@@ -191,20 +191,20 @@ bool Service::keeps_crashing(Instant now) const {
 }
 
 bool Service::might_be_slow_start(GiveUpCause cause, Instant now) const {
-  if (!crash_loop(now).empty()) return false;
+  if (!crash_loop_text(now).empty()) return false;
   if (cause == GiveUpCause::hook_failed) return policy_.hook_gets_more_time();
   return cause == GiveUpCause::unhealthy && policy_.check_gets_more_time(now, is_active());
 }
 
 Condition Service::condition(Instant now, const WorkloadSettings& workload) const {
   using enum names::ServiceState;
-  const bool waits_for_restart = bad_exits_ > 0 && !command_runs();
-  if (waits_for_restart || !crash_loop(now).empty()) return {failing, last_exit_};
+  const bool waits_for_restart = bad_exits_ > 0 && !is_command_running();
+  if (waits_for_restart || !crash_loop_text(now).empty()) return {failing, last_exit_};
   if (!has_addresses_) return {starting, "it is waiting for its virtual IP"};
   if (state_.is(State::start_hook)) return {starting, "its on-goose hook is running"};
   if (!state_.is(State::running)) return {starting};
   const auto& verdict = health_.verdict();
-  if (workload.programs.health.empty() || verdict == "") return {running};
+  if (workload.programs.health_check.empty() || verdict == "") return {running};
   const std::string hint = output_hint(health_.last_line());
   if (!verdict || policy_.is_starting(now))
     return {starting, "its health check has not passed yet" + hint};
@@ -213,9 +213,9 @@ Condition Service::condition(Instant now, const WorkloadSettings& workload) cons
 
 /// The command is restarted as a standby once this machine has given up its lease.
 void Service::on_warm_command_lost(Step& step, int exit_code) {
-  warm_command_runs_ = false;
+  is_warm_running_ = false;
   health_.stop(step);
-  static_cast<void>(policy_.command_ended(step.in.now, exit_code));
+  static_cast<void>(policy_.on_command_exit(step.in.now, exit_code));
   step.wake_after(Timer::warm_restart, policy_.backoff());
   if (is_active()) step.out.give_back = ReleaseReason::command_failed;
   step.out.status_changed = true;
@@ -229,7 +229,7 @@ void Service::restart_or_offer(Step& step, int exit_code) {
   // A unit that exits successfully right after starting is somehow disabled on this machine.
   const bool is_idle_unit = !step.workload->unit.empty() && bad_exits_ > 0;
   const bool is_crash_loop =
-      policy_.command_ended(step.in.now, is_idle_unit ? exit_code::no : exit_code);
+      policy_.on_command_exit(step.in.now, is_idle_unit ? exit_code::no : exit_code);
   if (step.workload->on_exit == OnExit::handover) {
     step.out.offer = exit_code == 0 ? GiveUpCause::command_ended : GiveUpCause::command_failed;
   } else if (is_crash_loop) {

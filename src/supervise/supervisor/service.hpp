@@ -96,23 +96,22 @@ class Service {
 
   [[nodiscard]] State state() const { return state_.get(); }
   [[nodiscard]] bool is_active() const { return !state_.is(State::inactive, State::stopping); }
-  [[nodiscard]] bool command_runs() const {
-    return is_warm_ ? warm_command_runs_
-                    : has_command_ && state_.is(State::running, State::stopping);
+  [[nodiscard]] bool is_command_running() const {
+    return is_warm_ ? is_warm_running_ : has_command_ && state_.is(State::running, State::stopping);
   }
   /// True if this machine has the virtual IPs. Without --vip, true once the workload has been
   /// started.
   [[nodiscard]] bool has_addresses() const { return has_addresses_; }
   /// True if the command has been running long enough for earlier failures to be disregarded.
   [[nodiscard]] bool is_stable(Instant now) const {
-    return command_runs() && policy_.uptime(now) >= RestartPolicy::stable_uptime;
+    return is_command_running() && policy_.uptime(now) >= RestartPolicy::stable_uptime;
   }
   /// A clause that describes how the command keeps exiting. Empty: it has not exited prematurely
   /// twice in a row, or has since become stable.
-  [[nodiscard]] std::string crash_loop(Instant now) const;
+  [[nodiscard]] std::string crash_loop_text(Instant now) const;
   /// True if the last two runs of the command each failed within 2 minutes, and the current run has
   /// lasted neither 2 minutes nor twice as long as the previous run. This also detects crashes that
-  /// are too far apart for crash_loop().
+  /// are too far apart for crash_loop_text().
   [[nodiscard]] bool keeps_crashing(Instant now) const;
   /// True if the recent failure with this cause was a start timeout, and a longer attempt is in
   /// progress or still to come.
@@ -139,7 +138,7 @@ class Service {
   bool is_warm_;
   StateMachine<ServiceStates> state_;
   bool has_addresses_ = false;
-  bool warm_command_runs_ = false;  ///< The warm command is running, regardless of `state_`.
+  bool is_warm_running_ = false;  ///< The warm command is running, regardless of `state_`.
   RestartPolicy policy_;
   HealthCheck health_;
   Counts counts_;

@@ -22,31 +22,32 @@ std::string RecentFailure::why() const {
 }
 
 void StandAside::on_moved(Step& step, GiveUpCause cause) {
-  stayed_ = {};
+  last_retry_ = {};
   if (cause == GiveUpCause::command_ended) return;
-  moved_ = {step.in.now + aside_time, cause};
-  step.warn("aside", step.phrases.stands_aside + " for 1 min, because " + moved_.why());
+  last_failover_ = {step.in.now + stand_aside_time, cause};
+  step.warn("aside",
+            step.phrases.stand_aside_phrase + " for 1 min, because " + last_failover_.why());
   step.out.status_changed = true;
 }
 
 void StandAside::on_stayed(Step& step, GiveUpCause cause) {
-  const RecentFailure failure{step.in.now + stayed_time, cause};
-  if (cause != GiveUpCause::command_ended) stayed_ = failure;
+  const RecentFailure failure{step.in.now + failure_memory_time, cause};
+  if (cause != GiveUpCause::command_ended) last_retry_ = failure;
   step.out.status_changed = true;
   step.warn("aside",
-            step.phrases.no_successor + ", so " + step.phrases.self + " is retrying even though " +
-                failure.why(),
+            step.phrases.no_successor_phrase + ", so " + step.phrases.self +
+                " is retrying even though " + failure.why(),
             "nobody else");
 }
 
 void StandAside::forget(GiveUpCause cause) {
-  if (stayed_.cause == cause) stayed_ = {};
-  if (moved_.cause == cause) moved_ = {};
+  if (last_retry_.cause == cause) last_retry_ = {};
+  if (last_failover_.cause == cause) last_failover_ = {};
 }
 
 void StandAside::update(Step& step, bool is_blocked) {
-  const Instant until = is_blocked ? Instant::max() : moved_.until;
-  if (std::exchange(announced_, until) != until) step.out.aside_until = until;
+  const Instant until = is_blocked ? Instant::max() : last_failover_.until;
+  if (std::exchange(announced_until_, until) != until) step.out.aside_until = until;
 }
 
 }  // namespace duckduckgoose::supervise

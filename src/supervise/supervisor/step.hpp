@@ -18,12 +18,12 @@ namespace duckduckgoose::supervise {
 
 /// Log phrases that differ between a node and a runner (`run --name`). The examples are a node's.
 struct LogVocabulary {
-  std::string self;   ///< This process: "this node".
-  std::string owner;  ///< The owner of the programs: "the goose".
-  std::string begin;  ///< The phrase for taking the lease: "become the goose".
+  std::string self;            ///< This process: "this node".
+  std::string owner;           ///< The owner of the programs: "the goose".
+  std::string acquire_phrase;  ///< The phrase for taking the lease: "become the goose".
   /// The phrase for refusing the lease after a failure: "this node stays a duck".
-  std::string stands_aside;
-  std::string no_successor;  ///< There is no successor: "no other node can be the goose".
+  std::string stand_aside_phrase;
+  std::string no_successor_phrase;  ///< There is no successor: "no other node can be the goose".
   /// DUCK_CAUSE for the on-duck hook when it runs at process startup: "its node starts".
   std::string startup_cause;
   /// DUCK_CAUSE for the on-duck hook when the keeper stops the work on its own initiative: "its
@@ -46,7 +46,7 @@ struct Inputs {
   std::string_view check_output{};   ///< The tail of the output of the last finished health check.
 
   /// True if this machine holds a lease that has neither expired nor been revoked.
-  [[nodiscard]] bool may_run() const { return lease && !lease->end && now < lease->until; }
+  [[nodiscard]] bool may_run() const { return lease && !lease->revocation && now < lease->until; }
 };
 
 /// The supervisor's timers. Each expiry is delivered as an event.
@@ -55,13 +55,13 @@ enum class Timer : std::uint8_t {
   start_timeout,  ///< The on-goose hook has timed out.
   health,         ///< The next health check is due, or the current one has timed out.
   /// Stop the command: the lease has been revoked, and Revocation::at has been reached.
-  hold,
+  revocation,
   stop,          ///< Resend the stop order to the keeper.
   fallback,      ///< The keeper should have killed all programs by now.
   last_hook,     ///< Retry the on-duck hook.
   warm_restart,  ///< Restart the warm command.
 };
-inline constexpr std::size_t timers = 8;
+inline constexpr std::size_t timer_count = 8;
 
 /// Requests from the supervisor to its lease source or keeper. The driver responds to each with a
 /// Supervisor::Response.
@@ -79,7 +79,7 @@ enum class Request : std::uint8_t {
 };
 
 /// True for the requests that precede Request::begin, and do not go to the keeper.
-[[nodiscard]] constexpr bool prepares_begin(Request request) {
+[[nodiscard]] constexpr bool precedes_begin(Request request) {
   using enum Request;
   return request == acquire || request == prepare_hook || request == acquire_for_hook;
 }
@@ -118,7 +118,7 @@ struct Effects {
     ReleaseReason why{};
   };
 
-  std::array<std::optional<Instant>, timers> wake_at{};  ///< Instant::max() cancels a timer.
+  std::array<std::optional<Instant>, timer_count> wake_at{};  ///< Instant::max() cancels a timer.
   std::vector<LogEntry> log{};
   std::vector<Transition> transitions{};  ///< This step's state changes, for the log.
 
@@ -161,7 +161,7 @@ struct Step {
   Effects out{};
   /// The kind of failure that this step has shown to be resolved, such as `unhealthy` after a
   /// successful health check.
-  std::optional<GiveUpCause> recovered{};
+  std::optional<GiveUpCause> resolved_cause{};
 
   /// Changes the state of one of the supervisor's state machines, and records the transition.
   void set(auto& machine, auto state) { machine.set(state, out.transitions); }

@@ -43,16 +43,16 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
   Step step{workload_, phrases_, inputs};
   std::visit([&](const auto& it) { on(step, it); }, event);
   if (std::holds_alternative<AboutToSave>(event)) return std::move(step.out);
-  if (step.recovered) aside_.forget(*step.recovered);
+  if (step.resolved_cause) stand_aside_.forget(*step.resolved_cause);
   if (service_.is_stable(inputs.now) && state_.is(State::active)) {
-    aside_.forget(GiveUpCause::crash_loop);
-    aside_.forget(GiveUpCause::command_failed);
+    stand_aside_.forget(GiveUpCause::crash_loop);
+    stand_aside_.forget(GiveUpCause::command_failed);
   }
   // A scheduled job can make another attempt, which its lease source has to permit.
   has_exited_ = has_exited_ || (step.out.exit && !workload_->programs.is_foreground);
   const bool cannot_begin = !is_clean() || (workload_ != nullptr && inputs.keeper_is_silent);
   const bool is_working = inputs.lease && holds_lease_;
-  aside_.update(step, is_shutting_down_ || (cannot_begin && !is_working));
+  stand_aside_.update(step, is_shutting_down_ || (cannot_begin && !is_working));
   // An idle machine that still has to clean up could never use its lease, because the last hook
   // runs only while the machine has no lease.
   if (state_.is(State::idle) && !is_clean() && inputs.may_run()) {
@@ -65,9 +65,9 @@ Effects Supervisor::step(const Inputs& inputs, const Event& event) {
 bool Supervisor::is_healthy(Instant now) const {
   const auto failed_at = service_.health().failed_at();
   const bool is_ill =
-      failed_at && (!state_.is(State::idle) || now < *failed_at + StandAside::aside_time);
+      failed_at && (!state_.is(State::idle) || now < *failed_at + StandAside::stand_aside_time);
   return !is_ill && !is_unkillable_ && !last_hook_.failure() && !last_hook_.is_interrupted() &&
-         aside_.moved(now) == nullptr && aside_.stayed(now) == nullptr;
+         stand_aside_.recent_failover(now) == nullptr && stand_aside_.recent_retry(now) == nullptr;
 }
 
 Condition Supervisor::condition(Instant now) const {
@@ -77,7 +77,7 @@ Condition Supervisor::condition(Instant now) const {
   }
   if (!state_.is(State::active)) return {starting};
   Condition it = service_.condition(now, *workload_);
-  const RecentFailure* const stayed = aside_.stayed(now);
+  const RecentFailure* const stayed = stand_aside_.recent_retry(now);
   return stayed == nullptr || it.state == failing ? it : Condition{failing, stayed->why()};
 }
 
@@ -89,12 +89,12 @@ void Supervisor::on(Step& step, Timer timer) {
       return service_.on_hook_timeout(step);
     case Timer::health:
       return service_.on_health_timer(step);
-    case Timer::hold:
+    case Timer::revocation:
       return on(step, LeaseChanged{});
     case Timer::stop:
-      return send_stop(step, stop_);
+      return send_stop(step, stop_order_);
     case Timer::fallback:
-      if (fallback_.has_read_all(step)) watch_keeper(step);
+      if (fallback_.is_inbox_drained(step)) watch_keeper(step);
       return;
     case Timer::last_hook:
       return try_last_hook(step);
@@ -123,7 +123,7 @@ void Supervisor::on(Step& step, const OrphansReaped& /*reaped*/) {
 /// A warm command never starts while the work is active, because no hook would tell the new process
 /// that it should be working.
 void Supervisor::start_warm_command(Step& step) const {
-  if (!is_warm() || service_.command_runs() || is_shutting_down_) return;
+  if (!is_warm() || service_.is_command_running() || is_shutting_down_) return;
   if (step.in.keeper_responds && state_.is(State::idle)) {
     step.out.request = Request::start_warm_command;
   } else {
@@ -137,21 +137,21 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
   if (workload_ == nullptr) return;
   const Inputs& in = step.in;
   fallback_.follow_lease(step, holds_lease_);
-  if (!in.may_run()) short_lease_.reset();
+  if (!in.may_run()) tried_lease_end_.reset();
   const bool may_begin = in.may_run() && in.keeper_responds && is_clean() && !has_exited_;
   if (state_.is(State::idle) && may_begin && is_lease_long_enough(step)) {
     step.set(state_, State::scheduled);
     step.wake_after(Timer::start, Duration{0});
   }
-  if (!state_.is(State::active) || !in.lease || !in.lease->end) return;
-  const LeaseSource::Revocation& revocation = *in.lease->end;
-  if (in.now < revocation.at) return step.wake_at(Timer::hold, revocation.at);
-  if (const RecentFailure* const stayed = aside_.stayed(in.now);
+  if (!state_.is(State::active) || !in.lease || !in.lease->revocation) return;
+  const LeaseSource::Revocation& revocation = *in.lease->revocation;
+  if (in.now < revocation.at) return step.wake_at(Timer::revocation, revocation.at);
+  if (const RecentFailure* const stayed = stand_aside_.recent_retry(in.now);
       stayed && revocation.is_for_failure) {
     on(step, OfferAnswered{.cause = stayed->cause, .is_taken = true});
   }
   stop(step);
-  send_stop(step, {in.now + workload_->stop_time(in.promise), revocation.why});
+  send_stop(step, {in.now + workload_->planned_stop_time(in.promise), revocation.why});
 }
 
 /// If too little of the lease is left, the command would have to stop again immediately, so the
@@ -162,8 +162,8 @@ bool Supervisor::is_lease_long_enough(Step& step) {
   const Instant until = in.lease->until;
   const Duration needed = workload_->grace_for(in.promise) + keeper::kill_margin(in.promise) +
                           keeper::beat_interval(in.promise);
-  if (until - in.now > needed || (short_lease_ && until > *short_lease_)) return true;
-  if (std::exchange(short_lease_, until) == until) return false;
+  if (until - in.now > needed || (tried_lease_end_ && until > *tried_lease_end_)) return true;
+  if (std::exchange(tried_lease_end_, until) == until) return false;
   step.info("lease",
             "waiting for the next lease renewal before starting the command: the lease has only " +
                 wire::format_duration(until - in.now) + " left, and more than " +
@@ -175,12 +175,12 @@ void Supervisor::open(Step& step) {
   step.set(state_, step.in.may_run() && is_clean() ? State::opening : State::idle);
   if (state_.is(State::idle)) return;
   holds_lease_ = true;
-  short_lease_ = step.in.lease->until;
+  tried_lease_end_ = step.in.lease->until;
   step.out.request = Request::acquire;
 }
 
 void Supervisor::on(Step& step, const Response& response) {
-  if (prepares_begin(response.request)) return on_acquired(step, response.ok);
+  if (precedes_begin(response.request)) return on_acquired(step, response.ok);
   if (response.request == Request::begin) return response.ok ? on_begun(step) : abort_opening(step);
   service_.on_response(step, response.request, response.ok);
   if (response.request == Request::start_warm_command) try_last_hook(step);
@@ -214,7 +214,7 @@ void Supervisor::on_begun(Step& step) {
     return watch_keeper(step);
   }
   step.set(state_, State::active);
-  aside_.on_work(step.in.now);
+  stand_aside_.on_work_start(step.in.now);
   last_hook_.require(step);
   watch_keeper(step);
   if (state_.is(State::active)) service_.start(step);
@@ -240,8 +240,8 @@ void Supervisor::on(Step& step, const keeper::ProgramExited& exit) {
   if (exit.kind == on_goose) service_.on_hook_exit(step, exit.exit_code);
   if (exit.kind == health) service_.on_check_exit(step, exit.exit_code);
   if (exit.kind == on_duck) last_hook_.on_exit(step, exit, is_warm() && holds_lease_);
-  if (exit.kind != command || !service_.command_runs()) return;
-  if (fallback_.command_may_live()) warn_if_outlived(step, exit.at);
+  if (exit.kind != command || !service_.is_command_running()) return;
+  if (fallback_.may_command_be_alive()) warn_if_outlived(step, exit.at);
   service_.on_command_exit(step, exit);
   if (is_warm()) last_hook_.require(step);  // the next standby must be told its role
 }
@@ -250,10 +250,10 @@ void Supervisor::on(Step& step, const OfferAnswered& answer) {
   if (answer.is_taken) {
     const bool is_unhealthy = answer.cause == GiveUpCause::unhealthy;
     if (is_unhealthy && step.in.lease) unhealthy_token_ = step.in.lease->token;
-    service_.restart_policy().moved();
-    aside_.on_moved(step, answer.cause);
+    service_.restart_policy().on_moved();
+    stand_aside_.on_moved(step, answer.cause);
   } else if (state_.is(State::active)) {
-    aside_.on_stayed(step, answer.cause);
+    stand_aside_.on_stayed(step, answer.cause);
     service_.retry(step);
   }
 }
@@ -272,14 +272,14 @@ void Supervisor::stop(Step& step) {
 
 /// The order is resent until the keeper confirms it, because nothing else would stop the command.
 void Supervisor::send_stop(Step& step, const Effects::Stop& order) {
-  step.out.stop = stop_ = order;
+  step.out.stop = stop_order_ = order;
   step.wake_after(Timer::stop, resend_interval);
 }
 
 /// If the keeper stops the work on its own initiative, the lease was about to expire. The lease is
 /// then given up, even if it was renewed a moment later.
 void Supervisor::on(Step& step, const keeper::WorkStopping& /*stopping*/) {
-  if (!is_open()) return;
+  if (!has_open_work()) return;
   const bool is_unasked = state_.is(State::active) && step.in.may_run();
   stop(step);
   if (!is_unasked) return;
@@ -298,9 +298,9 @@ void Supervisor::on(Step& step, const keeper::LastHookBegan& /*began*/) {
 
 void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
   using enum Fallback::State;
-  if (!is_open()) return;
+  if (!has_open_work()) return;
   // Two hooks must not run at once.
-  if (fallback_.runs_hook()) return fallback_.on_keeper_done(step);
+  if (fallback_.is_running_hook()) return fallback_.on_keeper_done(step);
   const Fallback::State fallback = fallback_.state();
   step.set(state_, State::stopping);  // in case keeper::WorkStopping was lost on a full socket
   step.set(state_, State::idle);
@@ -310,16 +310,18 @@ void Supervisor::on(Step& step, const keeper::WorkEnded& ended) {
   set_unkillable(step, false);
   // If this process ran the hook itself, the keeper's result might be out of date.
   if (fallback != waiting) {
-    count_hook(step, ended.ok ? std::nullopt : last_hook_.reported(),
-               fallback == killing || (fallback == keeper_hook && step.in.watchdog_has_killed));
+    record_hook_result(
+        step, ended.ok ? std::nullopt : last_hook_.reported_failure(),
+        fallback == killing || (fallback == keeper_hook && step.in.watchdog_has_killed));
   }
   if (!holds_lease_ || !last_hook_.is_interrupted() || !open_for_hook(step)) close(step, ended.ok);
 }
 
 /// The hook cannot notify a dead warm command, so it stays due until the next warm command is
 /// running.
-void Supervisor::count_hook(Step& step, const HookFailure& failure, bool was_interrupted) {
-  if (!is_warm() || service_.command_runs()) last_hook_.on_result(step, failure, was_interrupted);
+void Supervisor::record_hook_result(Step& step, const HookFailure& failure, bool was_interrupted) {
+  if (!is_warm() || service_.is_command_running())
+    last_hook_.on_result(step, failure, was_interrupted);
 }
 
 void Supervisor::release_lease(Step& step, bool ok) {
@@ -338,7 +340,7 @@ void Supervisor::close(Step& step, bool ok) {
 // ---- Running the last hook alone
 
 void Supervisor::try_last_hook(Step& step) {
-  if (!last_hook_.is_due() || (is_warm() && !service_.command_runs())) return;
+  if (!last_hook_.is_due() || (is_warm() && !service_.is_command_running())) return;
   if (!open_for_hook(step)) step.wake_after(Timer::last_hook, LastHook::backoff_min);
 }
 
@@ -371,22 +373,22 @@ void Supervisor::watch_keeper(Step& step) {
 /// If this process is running the last hook, everything else is already dead, so let it finish.
 void Supervisor::on(Step& step, const KeeperLost& lost) {
   const bool loses_standby =
-      is_warm() && service_.command_runs() && lost.why == ReleaseReason::keeper_dead;
-  if ((!is_open() && !loses_standby) || fallback_.runs_hook()) return;
+      is_warm() && service_.is_command_running() && lost.why == ReleaseReason::keeper_dead;
+  if ((!has_open_work() && !loses_standby) || fallback_.is_running_hook()) return;
   stop(step);
   fallback_.begin(step, lost.why);
 }
 
 void Supervisor::on(Step& step, const AllKilled& killed) {
   if (fallback_.state() != Fallback::State::killing) return;
-  if (service_.command_runs()) warn_if_outlived(step, step.in.now);
+  if (service_.is_command_running()) warn_if_outlived(step, step.in.now);
   fallback_.disarm_watchdog(step);
   set_unkillable(step, false);
   service_.on_addresses_removed(step);
   step.warn("keeper", fmt::format("{} killed all of the workload's processes because the keeper "
                                   "(watchdog process) had not done so",
                                   phrases_.self));
-  if (is_warm() && service_.command_runs()) {
+  if (is_warm() && service_.is_command_running()) {
     service_.on_warm_command_lost(step, exit_of_killed);
     last_hook_.require(step);
   }
@@ -395,7 +397,7 @@ void Supervisor::on(Step& step, const AllKilled& killed) {
 }
 
 void Supervisor::on(Step& step, const HookExited& hook) {
-  if (fallback_.runs_hook()) finish_fallback(step, hook);
+  if (fallback_.is_running_hook()) finish_fallback(step, hook);
 }
 
 /// This process has now done the keeper's job. If the keeper is alive, it must still go through its
@@ -403,7 +405,7 @@ void Supervisor::on(Step& step, const HookExited& hook) {
 void Supervisor::finish_fallback(Step& step, const HookExited& hook) {
   const bool is_keeper_done = fallback_.state() == Fallback::State::own_hook_last;
   fallback_.finish(step);
-  count_hook(step, hook.failure, hook.was_interrupted);
+  record_hook_result(step, hook.failure, hook.was_interrupted);
   release_lease(step, !hook.failure);
   if (hook.keeper_is_dead || fallback_.reason() == ReleaseReason::keeper_dead) {
     step.out.remove_containment = true;

@@ -103,14 +103,16 @@ class Supervisor {
   /// True if this machine can take a lease: no program from an earlier run is alive, the on-duck
   /// hook is not due, and the warm command, if any, is running.
   [[nodiscard]] bool is_clean() const {
-    return !has_orphans_ && !last_hook_.is_due() && (!is_warm() || service_.command_runs());
+    return !has_orphans_ && !last_hook_.is_due() && (!is_warm() || service_.is_command_running());
   }
   /// True with --warm: the command runs all the time, and the hooks tell it when this machine has
   /// the lease.
-  [[nodiscard]] bool is_warm() const { return workload_ != nullptr && workload_->programs.warm; }
+  [[nodiscard]] bool is_warm() const {
+    return workload_ != nullptr && workload_->programs.warm_stop_timeout;
+  }
   /// False if the last health check or the last run of the on-duck hook failed, if a program has
   /// survived SIGKILL, or if the work failed on this machine recently (StandAside). On an idle
-  /// machine, a failed check expires after StandAside::aside_time.
+  /// machine, a failed check expires after StandAside::stand_aside_time.
   [[nodiscard]] bool is_healthy(Instant now) const;
   /// The workload's state, as shown to the user. Meaningful only while this machine holds the
   /// lease.
@@ -120,13 +122,13 @@ class Supervisor {
   /// True while this process is killing the programs or running the on-duck hook on the keeper's
   /// behalf. Exiting during that time would leave the cleanup incomplete.
   [[nodiscard]] bool is_falling_back() const {
-    return fallback_.runs_hook() ||
+    return fallback_.is_running_hook() ||
            (fallback_.state() == Fallback::State::killing && !is_unkillable_);
   }
 
   [[nodiscard]] const Service& service() const { return service_; }
   [[nodiscard]] const LastHook& last_hook() const { return last_hook_; }
-  [[nodiscard]] const StandAside& aside() const { return aside_; }
+  [[nodiscard]] const StandAside& stand_aside() const { return stand_aside_; }
   /// The token of the last lease that this machine gave up because its health check failed.
   [[nodiscard]] std::optional<Token> unhealthy_token() const { return unhealthy_token_; }
 
@@ -147,10 +149,10 @@ class Supervisor {
     service_.on_addresses(step, it.ok, it.are_in_use);
   }
   static void on(Step& step, const AddressesFree& /*free*/) {
-    step.recovered = GiveUpCause::address_in_use;
+    step.resolved_cause = GiveUpCause::address_in_use;
   }
   static void on(Step& step, const HealthyAgain& /*again*/) {
-    step.recovered = GiveUpCause::unhealthy;
+    step.resolved_cause = GiveUpCause::unhealthy;
   }
   void on(Step& step, const OfferAnswered& answer);
   void on(Step& step, const KeeperLost& lost);
@@ -158,7 +160,9 @@ class Supervisor {
   void on(Step& step, const HookExited& hook);
   void on(Step& step, const keeper::WorkStopping& stopping);
   void on(Step& step, const keeper::LastHookBegan& began);
-  void on(Step& step, const keeper::WorkUnkillable& /*lives*/) { set_unkillable(step, is_open()); }
+  void on(Step& step, const keeper::WorkUnkillable& /*lives*/) {
+    set_unkillable(step, has_open_work());
+  }
   void on(Step& step, const keeper::WorkEnded& ended);
   void on(Step& step, const keeper::ProgramExited& exit);
 
@@ -175,13 +179,13 @@ class Supervisor {
   void send_stop(Step& step, const Effects::Stop& order);
   void watch_keeper(Step& step);
   void finish_fallback(Step& step, const HookExited& hook);
-  void count_hook(Step& step, const HookFailure& failure, bool was_interrupted);
+  void record_hook_result(Step& step, const HookFailure& failure, bool was_interrupted);
   void release_lease(Step& step, bool ok);
   void close(Step& step, bool ok);
   void warn_if_outlived(Step& step, Instant dead) const;
   void set_unkillable(Step& step, bool is_unkillable);
   /// True from sending keeper::BeginWork until that work is reported to have ended.
-  [[nodiscard]] bool is_open() const { return state_.is(State::active, State::stopping); }
+  [[nodiscard]] bool has_open_work() const { return state_.is(State::active, State::stopping); }
 
   const WorkloadSettings* workload_;
   LogVocabulary phrases_;
@@ -189,7 +193,7 @@ class Supervisor {
   Service service_;
   LastHook last_hook_;
   Fallback fallback_;
-  StandAside aside_;
+  StandAside stand_aside_;
   std::optional<Token> unhealthy_token_;
 
   /// True from the moment the lease source knows that a program might run here, until the last hook
@@ -202,8 +206,8 @@ class Supervisor {
   bool is_first_run_ = true;  ///< Neither the work nor the last hook has begun in this process.
   /// The lease's expiry time at the last attempt to start the work. If too little time was left,
   /// the next attempt waits for a renewal. None: there has been no attempt under the current lease.
-  std::optional<Instant> short_lease_;
-  Effects::Stop stop_;  ///< The last stop order, which Timer::stop resends.
+  std::optional<Instant> tried_lease_end_;
+  Effects::Stop stop_order_;  ///< The last stop order, which Timer::stop resends.
 };
 
 }  // namespace duckduckgoose::supervise

@@ -64,7 +64,7 @@ struct WorkloadSettings {
   /// The time limit for a planned stop (keeper::EndWork). The keeper kills the command
   /// hook_reserve() before this limit, so the command gets at least `stop_timeout`, and never less
   /// time than it would get in a network partition.
-  [[nodiscard]] Duration stop_time(Duration promise) const {
+  [[nodiscard]] Duration planned_stop_time(Duration promise) const {
     if (takeover_delay == Duration{0}) return stop_timeout;
     return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
   }

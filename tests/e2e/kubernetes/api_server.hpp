@@ -47,7 +47,7 @@ class ApiServer {
   ApiServer& operator=(const ApiServer&) = delete;
 
   [[nodiscard]] ApiAccess access(const std::string& host = "127.0.0.1") const {
-    return {.server = wire::Address{host, port_}, .account = directory_};
+    return {.server = wire::Address{host, port_}, .account_directory = directory_};
   }
   [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] const std::string& request() const { return request_; }

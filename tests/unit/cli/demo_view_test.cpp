@@ -18,7 +18,7 @@ DemoNode node(int number) {
   one.number = number;
   one.port = static_cast<std::uint16_t>(40000 + number);
   one.relay_port = static_cast<std::uint16_t>(5000 + number);
-  one.process = 100 + number;
+  one.pid = 100 + number;
   one.state = NodeState::running;
   one.status = wire::Status{};
   one.status->role = wire::NodeRole::follower;
@@ -50,10 +50,10 @@ TEST(Names, replace_relay_addresses_in_messages) {
 
 TEST(Goose, is_the_leader_with_the_highest_term) {
   auto nodes = cluster(3);
-  EXPECT_EQ(goose_among(nodes), nullptr);
+  EXPECT_EQ(find_goose(nodes), nullptr);
   make_goose(nodes[0], Term{1});
   make_goose(nodes[2], Term{2});
-  EXPECT_EQ(goose_among(nodes)->number, 3);
+  EXPECT_EQ(find_goose(nodes)->number, 3);
 }
 
 TEST(NodeLines, show_the_state_of_each_node_and_which_peers_it_reaches) {
@@ -65,7 +65,7 @@ TEST(NodeLines, show_the_state_of_each_node_and_which_peers_it_reaches) {
   wire::MemberStatus cut = heard;
   cut.address = "127.0.0.1:5002";
   nodes[0].status->members = {heard, cut};
-  nodes[1].is_cut = true;
+  nodes[1].is_cut_off = true;
   nodes[3].state = NodeState::dead;
   nodes[3].status.reset();
   EXPECT_THAT(node_lines(nodes, 2, plain),
@@ -82,7 +82,7 @@ TEST(Picture, fits_into_80_by_24_with_all_nodes_and_many_events) {
   make_goose(nodes[0], Term{2});
   nodes[0].status->cause = std::string(300, 'x');
   const std::vector<std::string> events(100, std::string(200, 'e'));
-  const auto lines = render_screen(nodes, 1, events, Size{}, plain);
+  const auto lines = render_screen(nodes, 1, events, ScreenSize{}, plain);
   EXPECT_EQ(lines.size(), 24U);
   for (const std::string& line : lines) EXPECT_LE(line.size(), 80U) << line;
   EXPECT_THAT(lines.front(), HasSubstr("the goose is node 1, term 2"));
@@ -93,7 +93,7 @@ TEST(Picture, shows_the_newest_events) {
   const auto nodes = cluster(1);
   std::vector<std::string> events;
   for (int i = 0; i < 50; ++i) events.push_back("event " + std::to_string(i));
-  const auto lines = render_screen(nodes, 1, events, Size{}, plain);
+  const auto lines = render_screen(nodes, 1, events, ScreenSize{}, plain);
   EXPECT_EQ(lines[lines.size() - 3], "event 49");
 }
 
@@ -105,7 +105,7 @@ TEST(ChangeNarrator, reports_each_change_once_and_measures_the_gap) {
   EXPECT_THAT(narrator.narrate(nodes, 10ms),
               ElementsAre("node 1 is the goose, term 1: node 1 is it", "3 of 3 voters connected"));
   EXPECT_THAT(narrator.narrate(nodes, 20ms), IsEmpty());
-  EXPECT_EQ(narrator.gap(), std::nullopt);
+  EXPECT_EQ(narrator.leaderless_time(), std::nullopt);
 
   nodes[0].status.reset();
   EXPECT_THAT(narrator.narrate(nodes, 100ms), IsEmpty()) << "nobody has noticed yet";
@@ -119,7 +119,7 @@ TEST(ChangeNarrator, reports_each_change_once_and_measures_the_gap) {
   EXPECT_THAT(
       narrator.narrate(nodes, 1150ms),
       ElementsAre("node 2 is the goose, term 2, after 1050 ms without a goose: node 1 is it"));
-  EXPECT_EQ(narrator.gap(), Duration{1050ms});
+  EXPECT_EQ(narrator.leaderless_time(), Duration{1050ms});
 }
 
 }  // namespace

@@ -29,8 +29,8 @@ TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].status->vip_trouble = "another machine has 10.0.0.5 too";
   const auto first_with = [&](wire::RunnerStatus on_a, wire::RunnerStatus on_c) {
-    results.nodes[0].figures.runners = {std::move(on_a)};
-    results.nodes[2].figures.runners = {std::move(on_c)};
+    results.nodes[0].diagnostics.runners = {std::move(on_a)};
+    results.nodes[2].diagnostics.runners = {std::move(on_c)};
     return codes_and_texts(results).front();
   };
   const auto db = unit_runner("db", running, "unit=1111", {"cache.service", "postgresql.service"});

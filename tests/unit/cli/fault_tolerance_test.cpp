@@ -33,7 +33,7 @@ struct Case {
   std::uint64_t observers;
   std::uint64_t gone;
   FaultTolerance expected;
-  bool is_risky = false;
+  bool is_removal_risky = false;
   bool is_one_silent = false;
 };
 
@@ -56,7 +56,7 @@ TEST(FaultTolerance, is_predicted_for_the_removal_of_a_node) {
        }) {
     const wire::Status status = status_with(it.voters, it.observers, it.is_one_silent);
     EXPECT_EQ(tolerance_without(status, NodeId{it.gone}), it.expected) << it.what;
-    EXPECT_EQ(is_risky(status, NodeId{it.gone}), it.is_risky) << it.what;
+    EXPECT_EQ(is_removal_risky(status, NodeId{it.gone}), it.is_removal_risky) << it.what;
   }
 }
 

@@ -19,7 +19,7 @@ using testing::IsEmpty;
 std::vector<std::string> told(const ProbeResults& results) {
   std::vector<std::string> texts;
   for (const wire::Finding& it : diagnose(results)) {
-    texts.push_back(it.what + (it.on.empty() ? "" : " [on " + short_list(it.on) + "]") +
+    texts.push_back(it.what + (it.on.empty() ? "" : " [on " + abbreviate_list(it.on) + "]") +
                     (it.command ? " $ " + *it.command : ""));
   }
   return texts;
@@ -35,13 +35,13 @@ ProbeResults asked_on_a(QueryError silence, const std::string& error) {
 
 TEST(Reach, runner_on_another_port_is_reported_because_its_service_might_run_twice) {
   ProbeResults results = test::three_nodes();
-  results.names = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
-  results.nodes[0].figures.names = results.nodes[1].figures.names = {"web"};
+  results.services = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
+  results.nodes[0].diagnostics.names = results.nodes[1].diagnostics.names = {"web"};
   const auto finding =
       testing::HasSubstr("c:4001 runs web outside this cluster (with a different DUCK_PORT");
-  results.nodes[2].figures.foreign_names = {"report"};
+  results.nodes[2].diagnostics.foreign_names = {"report"};
   EXPECT_THAT(told(results), testing::Not(testing::Contains(testing::HasSubstr("DUCK_PORT"))));
-  results.nodes[2].figures.foreign_names = {"report", "web"};
+  results.nodes[2].diagnostics.foreign_names = {"report", "web"};
   EXPECT_THAT(told(results), testing::Contains(finding));
 }
 
@@ -130,8 +130,8 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
 
 TEST(Findings, do_not_report_a_service_as_down_if_the_goose_is_unreachable) {
   ProbeResults results = test::three_nodes();
-  results.nodes[0].figures.names = {"web"};
-  results.nodes[0].figures.runners = {{.name = "web", .state = names::ServiceState::waiting}};
+  results.nodes[0].diagnostics.names = {"web"};
+  results.nodes[0].diagnostics.runners = {{.name = "web", .state = names::ServiceState::waiting}};
   const auto says_down = testing::Contains(testing::HasSubstr("web is not running on any machine"));
   EXPECT_THAT(told(results), says_down);
   test::silence(results.nodes[1], QueryError::silent, "is not responding");
@@ -207,9 +207,9 @@ wire::ServiceStatus on_b(std::string name) {
 
 TEST(Reach, machine_that_cannot_run_a_service_is_reported) {
   ProbeResults results = test::three_nodes();
-  results.names = {on_b("mail"),
-                   {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
-  results.nodes[2].figures.ill_names = {"mail", "web"};
+  results.services = {on_b("mail"),
+                      {.name = "web", .cause = "c:4001: its on-duck hook fails", .runners = 0}};
+  results.nodes[2].diagnostics.ill_names = {"mail", "web"};
   EXPECT_THAT(told(results),
               ElementsAre("b:4001 reports that web is down: c:4001: its on-duck hook fails",
                           "c:4001 cannot run mail $ duckduckgoose status "
@@ -219,14 +219,14 @@ TEST(Reach, machine_that_cannot_run_a_service_is_reported) {
 TEST(Reach, cordon_that_leaves_a_service_down_or_without_a_spare_is_reported) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].status->members[2].cordoned = true;
-  results.names = {on_b("mail"), {.name = "web"}};
-  for (wire::ServiceStatus& it : results.names) it.waiting = {{.id = c, .address = "c:4001"}};
+  results.services = {on_b("mail"), {.name = "web"}};
+  for (wire::ServiceStatus& it : results.services) it.waiting = {{.id = c, .address = "c:4001"}};
   EXPECT_THAT(told(results), ElementsAre("b:4001 reports that web is down: c:4001 is "
                                          "cordoned $ duckduckgoose uncordon c:4001",
                                          "b:4001 is the only machine that can run mail because "
                                          "c:4001 is cordoned $ duckduckgoose uncordon c:4001"));
   results.nodes[2].status->members[2].cordoned.reset();
-  results.names.pop_back();
+  results.services.pop_back();
   EXPECT_THAT(told(results), IsEmpty());
 }
 

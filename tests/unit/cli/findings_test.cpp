@@ -23,7 +23,7 @@ using testing::IsEmpty;
 /// Formats a finding as "CODE: WHAT [on HOSTS] $ COMMAND".
 std::string text_of_finding(const wire::Finding& it) {
   std::string text = it.code + ": " + it.what;
-  if (!it.on.empty()) text += " [on " + short_list(it.on) + "]";
+  if (!it.on.empty()) text += " [on " + abbreviate_list(it.on) + "]";
   return it.command ? text + " $ " + *it.command : text;
 }
 
@@ -169,7 +169,7 @@ const std::vector<Trouble> troubles{
      "before expiry; increase the election timeout (currently 1.0 s) $ duckduckgoose set promise "
      "2000ms"},
     {"fatal_host",
-     [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::FatalHost{"rack1", 2}; },
+     [](auto& /*a*/, auto& of_b, auto& /*c*/) { of_b.fatal_host = wire::CriticalHost{"rack1", 2}; },
      "fatal_host: rack1 hosts 2 of the 3 voters, so losing it means losing quorum; start a node on "
      "another machine $ DUCK_JOIN=b:4001 duckduckgoose"},
     {"old_version", [](auto& /*a*/, auto& /*b*/, auto& of_c) { of_c.version = "0.1.10"; },
@@ -218,14 +218,14 @@ TEST(Findings, say_how_to_start_a_stopped_node) {
 TEST(Findings, suggest_the_right_start_command_for_a_local_node) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].address = "localhost:4001";
-  results.nodes[2].has_default_data = true;
+  results.nodes[2].has_default_data_dir = true;
   test::silence(results.nodes[2], QueryError::refused, "refused the connection");
   EXPECT_THAT(texts_in(results),
               ElementsAre("unreachable: localhost:4001 refused the connection $ DUCK_PORT=4001 "
                           "duckduckgoose"));
   for (const std::uint16_t port :
        {std::uint16_t{4001}, std::uint16_t{4100}}) {  // the default port, and a configured one
-    results.service_port = port;
+    results.installed_node_port = port;
     results.nodes[2].address = "localhost:" + std::to_string(port);
     EXPECT_THAT(texts_in(results), ElementsAre("unreachable: " + results.nodes[2].address +
                                                " refused the connection $ systemctl start "
@@ -302,9 +302,9 @@ TEST(Findings, report_a_node_with_a_different_secret_only_once) {
 
 TEST(Findings, report_slow_disks_machines_and_networks) {
   ProbeResults results = test::three_nodes();
-  results.nodes[0].figures.saves = {.all = 9, .slow = 3};
-  results.nodes[1].figures.round_trips = {{a, 99ms}, {c, 250ms}};
-  results.nodes[2].figures.timers = {.all = 20, .slow = 2};
+  results.nodes[0].diagnostics.saves = {.all = 9, .slow = 3};
+  results.nodes[1].diagnostics.round_trips = {{a, 99ms}, {c, 250ms}};
+  results.nodes[2].diagnostics.timers = {.all = 20, .slow = 2};
   EXPECT_THAT(
       texts_in(results),
       ElementsAre(
@@ -314,17 +314,17 @@ TEST(Findings, report_slow_disks_machines_and_networks) {
           "the network is slow $ ping c",
           "busy: c:4001 is on an overloaded machine: since the node started, 2 of 20 internal "
           "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
-  results.nodes[0].figures.saves = {.all = 9, .slow = 1};
-  results.nodes[1].figures.round_trips.clear();
-  results.nodes[2].figures.timers = {.all = 21, .slow = 2};
+  results.nodes[0].diagnostics.saves = {.all = 9, .slow = 1};
+  results.nodes[1].diagnostics.round_trips.clear();
+  results.nodes[2].diagnostics.timers = {.all = 21, .slow = 2};
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, compare_each_clock_with_the_majority) {
   ProbeResults results = test::three_nodes();
-  results.nodes[0].clock_ahead = 60s;  // the local clock is 60 s behind
-  results.nodes[1].clock_ahead = 61s;
-  results.nodes[2].clock_ahead = 20s;
+  results.nodes[0].clock_offset = 60s;  // the local clock is 60 s behind
+  results.nodes[1].clock_offset = 61s;
+  results.nodes[2].clock_offset = 20s;
   EXPECT_THAT(texts_in(results),
               ElementsAre("wrong_clock: c:4001 has a clock that is 40 s slow, so its log "
                           "timestamps are wrong [on c] $ timedatectl set-ntp true"));
@@ -361,11 +361,11 @@ TEST(Findings, report_services_that_are_down_or_have_no_spare) {
                                .runners = 1};
   };
   for (const char* const name : {"mail", "web", "report", "stock"}) {
-    results.names.push_back(on_c(name));
+    results.services.push_back(on_c(name));
   }
-  results.names[2].goose.reset();
-  results.names[2].free_in_ms = 900;
-  results.names[3].free_in_ms = 700;
+  results.services[2].goose.reset();
+  results.services[2].free_in_ms = 900;
+  results.services[3].free_in_ms = 700;
   EXPECT_THAT(
       texts_in(results),
       ElementsAre("name_nowhere: b:4001 reports that report is down: waiting another 900 ms in "
@@ -375,25 +375,25 @@ TEST(Findings, report_services_that_are_down_or_have_no_spare) {
                   "another machine can take over in 700 ms $ duckduckgoose wait --name stock",
                   "name_alone: c:4001 is the only machine that can run mail, web; start a spare on "
                   "another machine $ systemctl enable --now duckduckgoose@mail duckduckgoose@web"));
-  for (wire::ServiceStatus& it : results.names) it = on_c(it.name);
-  for (wire::ServiceStatus& it : results.names) it.waiting = {{a, "a:4001"}};
+  for (wire::ServiceStatus& it : results.services) it = on_c(it.name);
+  for (wire::ServiceStatus& it : results.services) it.waiting = {{a, "a:4001"}};
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
 TEST(Findings, report_a_machine_that_cannot_run_a_service) {
   ProbeResults results = test::three_nodes();
-  results.nodes[1].figures.ill_names = {"mail"};
+  results.nodes[1].diagnostics.ill_names = {"mail"};
   EXPECT_THAT(texts_in(results), ElementsAre("name_unhealthy: b:4001 cannot run mail $ "
                                              "duckduckgoose status --name mail b:4001"));
 }
 
 TEST(Findings, report_each_node_that_would_ignore_a_takeover_delay) {
   ProbeResults results = test::three_nodes();
-  for (ProbedNode& it : results.nodes) it.figures.delays = true;
-  results.nodes[0].figures.runners = {
+  for (ProbedNode& it : results.nodes) it.diagnostics.delays = true;
+  results.nodes[0].diagnostics.runners = {
       {.name = "db", .state = names::ServiceState::running, .job = {"delay=20s", "kind=unit"}}};
   EXPECT_THAT(texts_in(results), IsEmpty());
-  results.nodes[2].figures.delays = false;
+  results.nodes[2].diagnostics.delays = false;
   EXPECT_THAT(
       texts_in(results),
       ElementsAre("name_differs: c:4001 runs an older version that ignores DUCK_TAKEOVER_DELAY, so "

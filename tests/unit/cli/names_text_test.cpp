@@ -73,7 +73,7 @@ TEST(NamesText, explains_why_the_goose_assigns_no_services) {
       ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR  RUNNERS  TROUBLE",
                   "  mail     c:4001  running  1795478400127002  3 h  1        " + *mail.cause,
                   "  web      -       nowhere  -                 -    1        " + *mail.cause));
-  EXPECT_THAT(stranded_lines({mail}, c.id), IsEmpty());
+  EXPECT_THAT(stranded_service_lines({mail}, c.id), IsEmpty());
 }
 
 TEST(NamesText, is_empty_for_a_cluster_without_services) {
@@ -132,9 +132,9 @@ TEST(NameText, explains_why_a_service_is_down) {
 
 TEST(Cordon, lists_services_that_stay_because_they_have_no_spare) {
   const std::vector names{on(a, "alone", {}), on(a, "mail", {b}), on(b, "web", {})};
-  EXPECT_THAT(stranded_lines(names, a.id),
+  EXPECT_THAT(stranded_service_lines(names, a.id),
               ElementsAre("alone stays on a:4001 because it has no spare"));
-  EXPECT_THAT(stranded_lines(names, c.id), IsEmpty());
+  EXPECT_THAT(stranded_service_lines(names, c.id), IsEmpty());
 }
 
 // All services start on the machine that was set up first.
@@ -146,7 +146,7 @@ TEST(Spread, moves_services_until_the_counts_differ_by_at_most_one) {
   while (const auto move = next_move(names, barred)) {
     steps.push_back(move->name + " " + *move->from.address + " " + *move->to.address);
     ASSERT_LE(steps.size(), names.size());
-    barred.moved.insert(move->name);
+    barred.moved_services.insert(move->name);
     for (wire::ServiceStatus& it : names) {
       if (it.name == move->name) it = on(move->to, it.name, {a, move->to == b ? c : b});
     }
@@ -160,9 +160,9 @@ TEST(Spread, moves_a_service_only_to_one_of_its_spares) {
   const std::vector names{on(a, "n1", {}), on(a, "n2", {}), on(a, "n3", {b}), on(c, "n4", {})};
   const auto move = next_move(names, {});
   ASSERT_TRUE(move);
-  EXPECT_EQ(*move, (Move{"n3", a, b}));
-  EXPECT_EQ(next_move(names, {.moved = {"n3"}}), std::nullopt) << "no name moves twice";
-  EXPECT_EQ(next_move(names, {.excluded = {{"n3", b.id}}}), std::nullopt);
+  EXPECT_EQ(*move, (ServiceMove{"n3", a, b}));
+  EXPECT_EQ(next_move(names, {.moved_services = {"n3"}}), std::nullopt) << "no name moves twice";
+  EXPECT_EQ(next_move(names, {.excluded_targets = {{"n3", b.id}}}), std::nullopt);
 }
 
 TEST(Spread, skips_services_whose_machine_is_not_responding) {

@@ -221,7 +221,7 @@ TEST_P(EveryCommand, has_help_that_lists_its_options_and_examples) {
   EXPECT_THAT(help, HasSubstr("Usage: " + full_name(command)));
   EXPECT_THAT(command.examples, Not(IsEmpty()));
   for (const config::Example& example : command.examples) {
-    EXPECT_THAT(example.effect, Not(IsEmpty())) << example.line;
+    EXPECT_THAT(example.description, Not(IsEmpty())) << example.line;
     EXPECT_THAT(help, HasSubstr(std::string{example.line.substr(0, example.line.find('\n'))}));
   }
   for (const Opt opt : command.options) {

@@ -13,13 +13,14 @@ TEST(RecordText, says_where_a_service_is_running_and_why) {
     std::string text;
   };
   const std::vector<Evidence> cases{
-      {{.holder = "b.1", .wait = 60s}, "mail is on b (since 1970-01-01 00:00:00)"},
-      {{.holder = "b.1", .wait = 60s, .why = "was-silent", .from = "a.1"},
+      {{.holder = "b.1", .ttl = 60s}, "mail is on b (since 1970-01-01 00:00:00)"},
+      {{.holder = "b.1", .ttl = 60s, .end_reason = "was-silent", .previous_holder = "a.1"},
        "mail is on b (since 1970-01-01 00:00:00) because a stopped responding"},
-      {{.why = "was-stopped", .from = "a.1"}, "mail is down because a was stopped"},
-      {{.wait = 5s, .successor = "b.1", .why = "handed-over", .from = "a.1"},
+      {{.end_reason = "was-stopped", .previous_holder = "a.1"},
+       "mail is down because a was stopped"},
+      {{.ttl = 5s, .successor = "b.1", .end_reason = "handed-over", .previous_holder = "a.1"},
        "mail is moving to b because a handed over"},
-      {{.wait = 60s},
+      {{.ttl = 60s},
        "the lease record for mail is new, so all machines wait 60 s before starting the service, "
        "in case it is still running somewhere"}};
   setenv("TZ", "UTC", 1);

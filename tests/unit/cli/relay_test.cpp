@@ -99,12 +99,12 @@ TEST_F(RelayTest, sends_small_messages_immediately_in_both_directions) {
 TEST_F(RelayTest, delays_data_and_new_connections_while_the_target_is_cut_off) {
   const Descriptor dialler = begin_connect(relay_port);
   const Descriptor node = accepted(listener);
-  relay.cut(1, true);
+  relay.set_cut_off(1, true);
   say(dialler, "quack");
   EXPECT_FALSE(is_readable(node, never_ms));
   const Descriptor another = begin_connect(relay_port);
   EXPECT_FALSE(is_readable(listener, never_ms)) << "new connections neither";
-  relay.cut(1, false);
+  relay.set_cut_off(1, false);
   EXPECT_EQ(hear(node), "quack");
   EXPECT_TRUE(accepted(listener).is_open());
 }
@@ -112,16 +112,16 @@ TEST_F(RelayTest, delays_data_and_new_connections_while_the_target_is_cut_off) {
 TEST_F(RelayTest, delays_data_while_the_connecting_node_is_cut_off) {
   const Descriptor dialler = begin_connect(relay_port);
   const Descriptor node = accepted(listener);
-  relay.cut(2, true);
+  relay.set_cut_off(2, true);
   say(node, "honk");
   EXPECT_FALSE(is_readable(dialler, never_ms));
-  relay.cut(2, false);
+  relay.set_cut_off(2, false);
   EXPECT_EQ(hear(dialler), "honk");
 }
 
 TEST_F(RelayTest, forwards_other_clients_while_a_node_is_cut_off) {
   relay.set_pid(2, 1);  // another process, so this one is not a node
-  relay.cut(2, true);
+  relay.set_cut_off(2, true);
   const Descriptor dialler = begin_connect(relay_port);
   say(dialler, "quack");
   EXPECT_EQ(hear(accepted(listener)), "quack");
@@ -136,10 +136,10 @@ TEST_F(RelayTest, closes_the_connection_if_the_target_is_not_listening) {
 TEST(Sockets, identify_the_process_that_owns_a_connection) {
   const Descriptor listener = listen_on_free_port().value();
   const Descriptor dialler = begin_connect(port_of(listener));
-  const std::string socket = socket_between(port_of(dialler), port_of(listener));
+  const std::string socket = find_socket_name(port_of(dialler), port_of(listener));
   EXPECT_TRUE(has_open_file(getpid(), socket)) << socket;
   EXPECT_FALSE(has_open_file(getppid(), socket));
-  EXPECT_EQ(socket_between(port_of(dialler), port_of(dialler)), "");
+  EXPECT_EQ(find_socket_name(port_of(dialler), port_of(dialler)), "");
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ inline ProbedNode answer(NodeId id, const std::string& address) {
           .address = address,
           .body = "{}\n",
           .status = std::move(status),
-          .clock_ahead = Duration{0}};
+          .clock_offset = Duration{0}};
 }
 
 /// b is the goose, and a was queried first.
@@ -57,7 +57,7 @@ inline void silence(ProbedNode& node, QueryError silence, std::string error) {
   node.error_kind = silence;
   node.error = std::move(error);
   node.status.reset();
-  node.clock_ahead.reset();
+  node.clock_offset.reset();
 }
 
 }  // namespace duckduckgoose::cli::test

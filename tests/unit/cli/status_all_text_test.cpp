@@ -111,7 +111,7 @@ TEST(StatusAllText, never_hides_just_one_finding_or_note) {
   std::vector<wire::Finding> findings;
   for (int i = 0; i < 8; ++i) {
     findings.push_back({.what = "trouble " + std::string(79, 'x'), .command = "mend"});
-    results.nodes[0].figures.notes.push_back({std::nullopt, "risk " + std::to_string(i)});
+    results.nodes[0].diagnostics.notes.push_back({std::nullopt, "risk " + std::to_string(i)});
     EXPECT_THAT(status_all_lines(results, findings, page), Each(Not(StartsWith("and 1 more"))));
   }
 }
@@ -158,16 +158,16 @@ TEST(StatusAllText, begins_with_no_goose_or_no_answer_and_sets_the_exit_code) {
     it.status->mode = wire::Mode::duck;
   }
   EXPECT_THAT(lines_for(results).front(), StartsWith("NO GOOSE  since "));
-  EXPECT_EQ(exit_code_of(results, {}), exit_code::try_again);
+  EXPECT_EQ(status_all_exit_code(results, {}), exit_code::try_again);
   for (ProbedNode& it : results.nodes) test::silence(it, QueryError::refused, "refused");
   EXPECT_EQ(lines_for(results).front(), "NO ANSWER  from any of 3 nodes");
-  EXPECT_EQ(exit_code_of(results, {}), exit_code::nobody);
+  EXPECT_EQ(status_all_exit_code(results, {}), exit_code::no_node);
 }
 
 TEST(StatusAllText, exit_code_is_nonzero_if_there_are_findings) {
   const ProbeResults results = test::three_nodes();
-  EXPECT_EQ(exit_code_of(results, {}), exit_code::success);
-  EXPECT_EQ(exit_code_of(results, {{.code = "other_version"}}), exit_code::no);
+  EXPECT_EQ(status_all_exit_code(results, {}), exit_code::success);
+  EXPECT_EQ(status_all_exit_code(results, {{.code = "other_version"}}), exit_code::no);
 }
 
 TEST(StatusAllText, json_is_one_line_and_embeds_the_raw_responses) {

@@ -139,7 +139,7 @@ TEST(StatusText, shows_which_workload_settings_each_node_lacks) {
 TEST(StatusText, warns_of_a_missing_workload_and_of_a_host_with_most_votes) {
   wire::Status status = example();
   status.undone = {{"command", "vip=10.0.0.5", "on_duck"}};
-  status.fatal_host = wire::FatalHost{"10.0.0.4", 2};
+  status.fatal_host = wire::CriticalHost{"10.0.0.4", 2};
   const auto lines = status_lines(status, plain);
   EXPECT_EQ(lines[2],
             "the workload is not running: the goose, localhost:4001, was started without a "

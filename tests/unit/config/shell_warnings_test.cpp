@@ -8,7 +8,7 @@ namespace {
 
 /// The warning for `command` on a machine that has only `curl` and /bin/app.
 std::string flaw_on_small_machine(std::string_view command, bool is_check = true) {
-  Machine machine;
+  MachineAccess machine;
   machine.check_program = [](const std::string& program) -> Expected<void> {
     if (program == "curl" || program == "/bin/app") return {};
     return refuse(exit_code::not_found, "no " + program);

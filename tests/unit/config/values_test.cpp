@@ -305,12 +305,13 @@ TEST(Environment, reports_unknown_settings_and_suggests_similar_ones) {
                                  {"DUCK_PORT", "4001"},
                                  {"DUCK_NODE", "a:1"},
                                  {"OTHER", "x"}}};
-  const auto unknown = environment.unknown();
+  const auto unknown = environment.unknown_variables();
   ASSERT_EQ(unknown.size(), 2U);
   EXPECT_EQ(unknown[0].warning(), "ignoring DUCK_COLOUR: this version has no such setting");
   EXPECT_EQ(unknown[1].warning(),
             "ignoring DUCK_JION: this version has no such setting; did you mean DUCK_JOIN?");
-  const auto small = Environment{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}}.unknown();
+  const auto small =
+      Environment{{{"duck_join", "a:1"}, {"duck_of_a_game", "x"}}}.unknown_variables();
   ASSERT_EQ(small.size(), 1U);
   EXPECT_EQ(small[0].suggestion, "DUCK_JOIN");
 }
@@ -325,7 +326,7 @@ TEST(Environment, does_not_warn_about_variables_of_other_programs) {
                                  {"DUCK_ID", "1"},
                                  {"DUCK_CLUSTER", "default"},
                                  {"DUCK_RUN_ID", "1"}}};
-  EXPECT_THAT(environment.unknown(), IsEmpty());
+  EXPECT_THAT(environment.unknown_variables(), IsEmpty());
 }
 
 TEST(KeyValueText, is_split_without_trimming) {
@@ -333,9 +334,9 @@ TEST(KeyValueText, is_split_without_trimming) {
   EXPECT_EQ(split_lines("A = 1\r\n\nB=x=y"), lines);
   EXPECT_EQ(split_lines("A = 1\r\n\nB=x=y\n"), lines);
   using Parts = std::pair<std::string, std::string>;
-  EXPECT_EQ(key_and_value(lines[0]), (Parts{"A ", " 1\r"}));
-  EXPECT_EQ(key_and_value(lines[1]), std::nullopt);
-  EXPECT_EQ(key_and_value(lines[2]), (Parts{"B", "x=y"}));
+  EXPECT_EQ(split_key_value(lines[0]), (Parts{"A ", " 1\r"}));
+  EXPECT_EQ(split_key_value(lines[1]), std::nullopt);
+  EXPECT_EQ(split_key_value(lines[2]), (Parts{"B", "x=y"}));
 }
 
 }  // namespace

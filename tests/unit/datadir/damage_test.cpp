@@ -122,7 +122,7 @@ TEST(Damage, is_left_untouched_by_a_failed_load) {
 
 TEST(Damage, is_distinguished_from_an_unknown_format) {
   const Error refusal = refusal_of(
-      sealed("duckduckgoose record format 3\nwritten_by 0.9.0\n", "nothing that format 2 knows\n"));
+      seal("duckduckgoose record format 3\nwritten_by 0.9.0\n", "nothing that format 2 knows\n"));
   EXPECT_EQ(refusal.kind, ErrorKind::unknown_format);
   EXPECT_THAT(refusal.message,
               HasSubstr("it uses format 3 (written by duckduckgoose 0.9.0), but this version "

@@ -298,7 +298,7 @@ TEST_F(OnDisk, the_record_can_be_read_while_a_node_is_running) {
   EXPECT_FALSE(read_record(files_, data_).value().record);
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(full_record()));
-  const Loaded found = read_record(files_, data_).value();
+  const LoadResult found = read_record(files_, data_).value();
   EXPECT_EQ(found.record, full_record());
   EXPECT_THAT(found.text, StartsWith("duckduckgoose record format 2\nwritten_by "));
   EXPECT_THAT(found.text, HasSubstr("\nsaves 12\n"));

@@ -160,7 +160,7 @@ TEST(Format, reports_which_version_wrote_an_unknown_format) {
     const auto record =
         from_text(resealed(with(full_body(), "format 2", std::string("format ") + format)));
     ASSERT_FALSE(record);
-    EXPECT_EQ(record.error().why, Unreadable::Why::unknown_format);
+    EXPECT_EQ(record.error().kind, FormatError::Kind::unknown_format);
     EXPECT_EQ(record.error().detail,
               std::string("it uses format ") + format + " (written by duckduckgoose 0.1.0)");
   }
@@ -168,7 +168,7 @@ TEST(Format, reports_which_version_wrote_an_unknown_format) {
 
 // CRC-64/XZ and its published check value.
 TEST(Format, uses_the_crc64_of_xz) {
-  EXPECT_THAT(sealed("", "123456789"), HasSubstr("\ncold bytes=9 crc64=995dc9bbdf1939fa\nend "));
+  EXPECT_THAT(seal("", "123456789"), HasSubstr("\ncold bytes=9 crc64=995dc9bbdf1939fa\nend "));
 }
 
 TEST(Format, needs_less_than_1600_bytes_for_five_voters) {
@@ -205,7 +205,7 @@ TEST(Format, keeps_what_changes_at_an_election_in_its_first_sector) {
 Record seer(std::size_t peers, std::uint64_t saves) {
   Record record = full_record();
   record.seen.resize(peers, record.seen[0]);
-  for (Seen& seen : record.seen) seen.saves = saves++;
+  for (SeenPeer& seen : record.seen) seen.saves = saves++;
   return record;
 }
 
@@ -280,13 +280,13 @@ TEST(Format, refuses_a_hot_part_that_is_too_long) {
     const std::string head = full_body().substr(0, full_body().find("\n\n") + 1);
     const std::string longer = head + "more " + std::string(length, 'x') + "\n";
     const std::string cold = full_body().substr(head.size() + 1);
-    EXPECT_FALSE(from_text(sealed(longer, cold)));
+    EXPECT_FALSE(from_text(seal(longer, cold)));
   }
 }
 
 /// The "bytes=B crc64=C" text for `bytes`.
 std::string sum_of(const std::string& bytes) {
-  const std::string text = sealed("", bytes);
+  const std::string text = seal("", bytes);
   const auto at = text.find("cold bytes=") + 5;
   return text.substr(at, text.find('\n', at) - at);
 }

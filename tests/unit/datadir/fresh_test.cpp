@@ -26,7 +26,7 @@ TEST(Fresh, record_can_be_saved_as_the_first) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_EQ(directory->load().value(), std::nullopt);
-  const Record record = started_again(fresh_record("default", true, 1).value());
+  const Record record = count_start(fresh_record("default", true, 1).value());
   ASSERT_TRUE(directory->save(record));
   EXPECT_EQ(directory->load().value(), record);
 }
@@ -53,14 +53,14 @@ TEST(Fresh, m37_id_does_not_change_with_the_address) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
-  Record record = started_again(fresh_record("default", true, 1).value());
+  Record record = count_start(fresh_record("default", true, 1).value());
   const NodeId id = record.node.id;
   for (const char* address : {"localhost:4001", "localhost:4002", "duck.example:4001"}) {
     record.config.members = {{.id = id, .address = address, .may_lead = true}};
     record.addresses = {address};
     ASSERT_TRUE(directory->save(record));
     EXPECT_EQ(directory->load().value()->node.id, id);
-    record = started_again(*directory->load().value());
+    record = count_start(*directory->load().value());
   }
 }
 

@@ -40,7 +40,7 @@ std::vector<std::string> calls_of_save(FakeDisk& disk, Directory& directory, con
   return {disk.calls().begin() + static_cast<std::ptrdiff_t>(before), disk.calls().end()};
 }
 
-testing::Matcher<std::vector<std::string>> is_hot() {
+testing::Matcher<std::vector<std::string>> can_save_in_place() {
   return ElementsAre("fstat", "fstatat record", "pwrite", "fdatasync", "fstat", "fstatat record");
 }
 
@@ -52,7 +52,7 @@ testing::Matcher<std::vector<std::string>> is_whole() {
 TEST(HotSave, needs_one_write_one_sync_and_no_rename) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
-  EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), is_hot());
+  EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), can_save_in_place());
   EXPECT_EQ(directory.load().value(), saved_record(2));
 }
 
@@ -70,7 +70,7 @@ TEST(HotSave, still_works_after_a_refresh_ran_out_of_space) {
     const auto refreshed = directory.refresh(learnt);
     ASSERT_FALSE(refreshed) << call;
     EXPECT_EQ(refreshed.error().kind, ErrorKind::full);
-    EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), is_hot()) << call;
+    EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), can_save_in_place()) << call;
   }
 }
 
@@ -106,7 +106,7 @@ TEST(HotSave, still_remembers_an_old_copy_if_the_disk_is_full) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record met = saved_record(2);
-  met.seen[0].saves = Seen::old_copy_seen;
+  met.seen[0].saves = SeenPeer::old_copy_seen;
   ASSERT_TRUE(directory.save(met));
   Record learnt = met;
   ++learnt.saves;
@@ -127,17 +127,17 @@ TEST(HotSave, is_used_only_for_the_fields_that_elections_change) {
     ++record.saves;
     return calls_of_save(disk, directory, record);
   };
-  EXPECT_THAT(save([](Record& it) { it.term = Term{500}; }), is_hot());
-  EXPECT_THAT(save([](Record& it) { it.voted_for = NodeId{5}; }), is_hot());
-  EXPECT_THAT(save([](Record& it) { it.voted_for.reset(); }), is_hot());
-  EXPECT_THAT(save([](Record& it) { it.promise_max *= 2; }), is_hot());
-  EXPECT_THAT(save([](Record& it) { it.config.stamp = {Term{500}, 5}; }), is_hot());
-  EXPECT_THAT(save([](Record& it) { it.seen[0].saves += 1000; }), is_hot());
+  EXPECT_THAT(save([](Record& it) { it.term = Term{500}; }), can_save_in_place());
+  EXPECT_THAT(save([](Record& it) { it.voted_for = NodeId{5}; }), can_save_in_place());
+  EXPECT_THAT(save([](Record& it) { it.voted_for.reset(); }), can_save_in_place());
+  EXPECT_THAT(save([](Record& it) { it.promise_max *= 2; }), can_save_in_place());
+  EXPECT_THAT(save([](Record& it) { it.config.stamp = {Term{500}, 5}; }), can_save_in_place());
+  EXPECT_THAT(save([](Record& it) { it.seen[0].saves += 1000; }), can_save_in_place());
   EXPECT_THAT(save([](Record& it) { it.config.members.pop_back(); }), is_whole());
   EXPECT_THAT(save([](Record& it) { it.config.promise *= 2; }), is_whole());
   EXPECT_THAT(save([](Record& it) { it.seen[0].who.nonce.back() = 1; }), is_whole());
   EXPECT_THAT(save([](Record& it) { it.addresses.emplace_back("[::1]:1"); }), is_whole());
-  EXPECT_THAT(save([](Record&) {}), is_hot());
+  EXPECT_THAT(save([](Record&) {}), can_save_in_place());
 }
 
 // A refresh saves the cold part while nothing is waiting for it, so that the next election does not
@@ -146,26 +146,26 @@ TEST(HotSave, is_possible_after_a_refresh_has_saved_the_cold_part) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record record = saved_record(1);
-  EXPECT_TRUE(directory.is_hot(record));
+  EXPECT_TRUE(directory.can_save_in_place(record));
   record.seen[0].who.nonce.back() = 5;
   record.addresses = {"[::1]:9"};
-  EXPECT_FALSE(directory.is_hot(record));
+  EXPECT_FALSE(directory.can_save_in_place(record));
   ASSERT_TRUE(directory.refresh(record));
   EXPECT_EQ(directory.load().value(), record);
   for (const FakeDisk& left : disk.after_power_cut()) EXPECT_EQ(load(left).value(), record);
   record.saves = 2;
   record.term = Term{300};
-  EXPECT_TRUE(directory.is_hot(record));
-  EXPECT_THAT(calls_of_save(disk, directory, record), is_hot());
+  EXPECT_TRUE(directory.can_save_in_place(record));
+  EXPECT_THAT(calls_of_save(disk, directory, record), can_save_in_place());
 }
 
 TEST(HotSave, is_predicted_by_is_hot) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
-  EXPECT_FALSE(directory->is_hot(saved_record(1))) << "nothing is written yet";
+  EXPECT_FALSE(directory->can_save_in_place(saved_record(1))) << "nothing is written yet";
   for (std::uint64_t saves = 1; saves < 10; ++saves) {
-    EXPECT_EQ(directory->is_hot(saved_record(saves)), saves > 1 && saves % 3 != 0);
+    EXPECT_EQ(directory->can_save_in_place(saved_record(saves)), saves > 1 && saves % 3 != 0);
     ASSERT_TRUE(directory->save(saved_record(saves)));
   }
 }
@@ -205,7 +205,7 @@ TEST(HotSave, still_works_after_the_directory_object_is_moved) {
   FakeDisk disk;
   Directory first = saved_once(disk, data_path);
   Directory second = std::move(first);
-  EXPECT_THAT(calls_of_save(disk, second, saved_record(2)), is_hot());
+  EXPECT_THAT(calls_of_save(disk, second, saved_record(2)), can_save_in_place());
 }
 
 TEST(HotSave, falls_back_to_a_full_save_after_a_short_write) {
@@ -236,7 +236,7 @@ TEST(HotSave, is_used_only_after_a_format_1_record_has_been_rewritten) {
   auto directory = Directory::open(disk, data_path);
   ASSERT_EQ(directory->load().value(), full_record());
   EXPECT_THAT(calls_of_save(disk, *directory, saved_record(13)), Contains("rename record.new"));
-  EXPECT_THAT(calls_of_save(disk, *directory, saved_record(14)), is_hot());
+  EXPECT_THAT(calls_of_save(disk, *directory, saved_record(14)), can_save_in_place());
 }
 
 /// Removes the record just after a hot save has checked that it is in place.

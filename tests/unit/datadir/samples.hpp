@@ -53,8 +53,8 @@ inline Record saved_record(std::uint64_t saves) {
 /// part.
 inline std::string resealed(std::string_view text) {
   const std::size_t gap = text.find("\n\n");
-  if (gap == std::string_view::npos) return sealed(text, "");
-  return sealed(text.substr(0, gap + 1), text.substr(gap + 2));
+  if (gap == std::string_view::npos) return seal(text, "");
+  return seal(text.substr(0, gap + 1), text.substr(gap + 2));
 }
 
 /// The full record in the form that resealed() expects.

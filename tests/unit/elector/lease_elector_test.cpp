@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration wait = 60s;
+constexpr Duration ttl = 60s;
 constexpr Token clock_now{1000};
 
 Instant at(Duration time) { return Instant{} + 1h + time; }
@@ -20,15 +20,15 @@ Instant at(Duration time) { return Instant{} + 1h + time; }
 /// A store that applies each write immediately, and the machines that use it.
 class Room : public testing::Test {
  protected:
-  static LeaseElector start(const std::string& me, const std::string& former = "") {
-    return LeaseElector{{.me = me, .former = former, .wait = wait}};
+  static LeaseElector start(const std::string& own_name, const std::string& previous_name = "") {
+    return LeaseElector{{.own_name = own_name, .previous_name = previous_name, .ttl = ttl}};
   }
   void put(LeaseRecord record) {
     record.nonce = ++nonce_;
     store_ = {.version = std::to_string(nonce_), .record = std::move(record)};
   }
   std::optional<LeaseRecord> writes(LeaseElector& claim, Duration now) {
-    const auto swap = claim.write(at(now), clock_now, ++nonce_);
+    const auto swap = claim.take_write(at(now), clock_now, ++nonce_);
     if (!swap) return std::nullopt;
     EXPECT_EQ(swap->version, store_.version) << "it replaces what it has read";
     store_ = {.version = std::to_string(nonce_), .record = swap->record};
@@ -37,11 +37,12 @@ class Room : public testing::Test {
   /// The record that was written, or a placeholder that differs from all real records if there was
   /// no write.
   static LeaseRecord in(const std::optional<LeaseRecord>& written) {
-    return written.value_or(LeaseRecord{.holder = "-", .wait = -1s, .asks = "-", .successor = "-"});
+    return written.value_or(
+        LeaseRecord{.holder = "-", .ttl = -1s, .handover_to = "-", .successor = "-"});
   }
   /// One read, and a write if one is due.
   std::optional<LeaseRecord> acts(LeaseElector& claim, Duration now) {
-    claim.read(at(now), store_);
+    claim.on_read(at(now), store_);
     return writes(claim, now);
   }
   /// Reads and writes until there is nothing more to write.
@@ -63,28 +64,25 @@ struct Taking {
 };
 
 TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
-  const LeaseRecord held{.holder = "b.1", .token = Token{7}, .wait = 60s};
+  const LeaseRecord held{.holder = "b.1", .token = Token{7}, .ttl = 60s};
   const std::vector<Taking> cases{
       {{.token = Token{7}}, 0s, true, "it is free"},
       {held, 0s, false, "the command of b may run"},
       {held, 60s - 1us, false, "the clock of b may be slow"},
       {held, 60s, true, "b was silent for the wait"},
-      {{.holder = "b.1", .token = Token{7}, .wait = 90s}, 60s, false, "b counts on its own wait"},
-      {{.holder = "b.1", .token = Token{7}, .wait = 5s}, 5s, true, "b counts on its own wait"},
-      {{.token = Token{7}, .wait = 60s}, 59s, false, "an earlier holder may still run"},
-      {{.token = Token{7}, .wait = 5s, .successor = "b.1"}, 4s, false, "b is the heir"},
-      {{.token = Token{7}, .wait = 5s, .successor = "b.1"}, 5s, true, "the heir did not come"},
-      {{.token = Token{7}, .wait = 5s, .successor = "a.2"}, 0s, true, "a is the heir"},
-      {{.holder = "b.1", .token = Token{7}, .wait = 60s, .successor = "a.2"},
+      {{.holder = "b.1", .token = Token{7}, .ttl = 90s}, 60s, false, "b counts on its own wait"},
+      {{.holder = "b.1", .token = Token{7}, .ttl = 5s}, 5s, true, "b counts on its own wait"},
+      {{.token = Token{7}, .ttl = 60s}, 59s, false, "an earlier holder may still run"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 4s, false, "b is the heir"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 5s, true, "the heir did not come"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "a.2"}, 0s, true, "a is the heir"},
+      {{.holder = "b.1", .token = Token{7}, .ttl = 60s, .successor = "a.2"},
        0s,
        false,
        "the command of b has not ended yet"},
-      {{.holder = "a.2", .token = Token{7}, .wait = 60s}, 0s, true, "a late write of this start"},
-      {{.holder = "a.1", .token = Token{7}, .wait = 60s},
-       0s,
-       true,
-       "all of the last start is dead"},
-      {{.holder = "a.0", .token = Token{7}, .wait = 60s},
+      {{.holder = "a.2", .token = Token{7}, .ttl = 60s}, 0s, true, "a late write of this start"},
+      {{.holder = "a.1", .token = Token{7}, .ttl = 60s}, 0s, true, "all of the last start is dead"},
+      {{.holder = "a.0", .token = Token{7}, .ttl = 60s},
        0s,
        false,
        "nobody knows about that start"},
@@ -92,8 +90,8 @@ TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
   for (const Taking& it : cases) {
     LeaseElector claim = start("a.2", "a.1");
     put(it.record);
-    claim.read(at(0s), store_);
-    claim.read(at(it.seen_for), store_);
+    claim.on_read(at(0s), store_);
+    claim.on_read(at(it.seen_for), store_);
     const auto record = writes(claim, it.seen_for);
     EXPECT_EQ(record && record->holder == "a.2", it.may) << to_text(it.record) << ": " << it.why;
     EXPECT_FALSE(claim.until()) << "only a read counts";
@@ -102,7 +100,7 @@ TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
 
 TEST_F(Room, lease_is_not_acquired_while_its_holder_keeps_renewing) {
   put({});
-  for (Duration now = 0s; now < 3 * wait; now += 30s) {
+  for (Duration now = 0s; now < 3 * ttl; now += 30s) {
     settles(a_, now);
     EXPECT_FALSE(acts(b_, now));
   }
@@ -110,9 +108,9 @@ TEST_F(Room, lease_is_not_acquired_while_its_holder_keeps_renewing) {
 
 TEST_F(Room, lease_is_not_acquired_by_a_machine_that_does_not_want_it) {
   put({});
-  a_.wants(false);
+  a_.set_wants_lease(false);
   EXPECT_FALSE(acts(a_, 0s));
-  a_.wants(true);
+  a_.set_wants_lease(true);
   EXPECT_TRUE(acts(a_, 0s));
 }
 
@@ -120,17 +118,17 @@ TEST_F(Room, lease_is_not_acquired_by_a_machine_that_does_not_want_it) {
 TEST_F(Room, lease_is_measured_from_before_the_write) {
   put({});
   acts(a_, 0s);
-  a_.read(at(20s), store_);
-  EXPECT_EQ(a_.until(), at(minus_clock_drift(wait)));
+  a_.on_read(at(20s), store_);
+  EXPECT_EQ(a_.until(), at(minus_clock_drift(ttl)));
   acts(a_, 20s);
-  a_.read(at(30s), store_);
-  EXPECT_EQ(a_.until(), at(20s + minus_clock_drift(wait)));
+  a_.on_read(at(30s), store_);
+  EXPECT_EQ(a_.until(), at(20s + minus_clock_drift(ttl)));
 }
 
 TEST_F(Room, turn_does_not_start_if_the_write_is_confirmed_too_late) {
   put({});
   acts(a_, 0s);
-  a_.read(at(minus_clock_drift(wait)), store_);
+  a_.on_read(at(minus_clock_drift(ttl)), store_);
   EXPECT_FALSE(a_.until());
 }
 
@@ -138,11 +136,11 @@ TEST_F(Room, expired_turn_is_not_revived) {
   put({});
   settles(a_, 0s);
   acts(a_, 10s);
-  a_.read(at(minus_clock_drift(wait)), store_);
-  EXPECT_EQ(a_.until(), at(minus_clock_drift(wait)));
-  EXPECT_FALSE(writes(a_, minus_clock_drift(wait))) << "the command may not be dead yet";
+  a_.on_read(at(minus_clock_drift(ttl)), store_);
+  EXPECT_EQ(a_.until(), at(minus_clock_drift(ttl)));
+  EXPECT_FALSE(writes(a_, minus_clock_drift(ttl))) << "the command may not be dead yet";
   a_.end_turn("late");
-  a_.read(at(minus_clock_drift(wait)), store_);
+  a_.on_read(at(minus_clock_drift(ttl)), store_);
   EXPECT_FALSE(a_.until());
 }
 
@@ -150,12 +148,12 @@ TEST_F(Room, turn_does_not_start_on_a_machine_that_is_stopping) {
   put({});
   acts(a_, 0s);
   EXPECT_TRUE(a_.may_hold(at(0s)));
-  a_.wants(false);
+  a_.set_wants_lease(false);
   const auto freed = acts(a_, 1s);
   EXPECT_FALSE(a_.until());
   ASSERT_TRUE(freed);
-  EXPECT_EQ(freed->wait, 0s);
-  a_.read(at(1s), store_);
+  EXPECT_EQ(freed->ttl, 0s);
+  a_.on_read(at(1s), store_);
   EXPECT_FALSE(a_.may_hold(at(1s)));
 }
 
@@ -164,10 +162,10 @@ TEST_F(Room, stopping_machine_waits_until_its_pending_write_can_no_longer_arrive
   put({});
   const ReadResult free = store_;
   acts(a_, 0s);
-  a_.wants(false);
-  a_.read(at(1s), free);
+  a_.set_wants_lease(false);
+  a_.on_read(at(1s), free);
   EXPECT_TRUE(a_.may_hold(at(1s)));
-  a_.read(at(2s), free);
+  a_.on_read(at(2s), free);
   EXPECT_FALSE(a_.may_hold(at(2s)));
 }
 
@@ -182,8 +180,8 @@ TEST_F(Room, new_token_is_higher_than_the_previous_one_and_follows_the_clock) {
         Case{7, in_the_year_3000, token_max.value / 2}}) {
     put({.token = Token{seen}});
     LeaseElector claim = start("a.1");
-    claim.read(at(0s), store_);
-    const auto swap = claim.write(at(0s), Token{clock}, 1);
+    claim.on_read(at(0s), store_);
+    const auto swap = claim.take_write(at(0s), Token{clock}, 1);
     EXPECT_EQ(swap->record.token, Token{token});
     EXPECT_TRUE(parse_record(to_text(swap->record)));
   }
@@ -200,12 +198,14 @@ TEST_F(Room, token_stays_the_same_for_the_whole_turn) {
 TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
   put({});
   settles(a_, 0s);
-  a_.wants(false);
+  a_.set_wants_lease(false);
   EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1") << "the command is still ending";
   a_.end_turn("stopped");
   const auto freed = acts(a_, 7s);
-  EXPECT_EQ(freed,
-            (LeaseRecord{.token = clock_now, .nonce = nonce_, .why = "stopped", .from = "a.1"}));
+  EXPECT_EQ(
+      freed,
+      (LeaseRecord{
+          .token = clock_now, .nonce = nonce_, .end_reason = "stopped", .previous_holder = "a.1"}));
   EXPECT_EQ(in(acts(b_, 7s)).holder, "b.1");
   EXPECT_FALSE(acts(a_, 7s)) << "the record is not its own any more";
 }
@@ -214,27 +214,27 @@ TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
 TEST_F(Room, release_is_retried_while_the_record_still_names_the_holder) {
   put({});
   settles(a_, 0s);
-  a_.read(at(6s), store_);
-  const auto late = a_.write(at(6s), clock_now, 77);
+  a_.on_read(at(6s), store_);
+  const auto late = a_.take_write(at(6s), clock_now, 77);
   a_.end_turn("ended");
-  a_.read(at(7s), store_);
-  EXPECT_TRUE(a_.write(at(7s), clock_now, 78));
+  a_.on_read(at(7s), store_);
+  EXPECT_TRUE(a_.take_write(at(7s), clock_now, 78));
   store_ = {.version = "77", .record = late->record};
-  EXPECT_EQ(in(acts(a_, 7s)).wait, 0s);
+  EXPECT_EQ(in(acts(a_, 7s)).ttl, 0s);
 }
 
 // Rule E6.
 TEST_F(Room, missing_corrupt_or_older_record_is_replaced_by_an_empty_one) {
   const ReadResult older{.version = "old", .record = LeaseRecord{.token = Token{6}, .nonce = 1}};
   for (const ReadResult& bad : {ReadResult{}, ReadResult{.version = "hello"}, older}) {
-    put({.holder = "b.1", .token = Token{7}, .wait = 60s});
+    put({.holder = "b.1", .token = Token{7}, .ttl = 60s});
     LeaseElector claim = start("a.1");
-    claim.read(at(0s), store_);
+    claim.on_read(at(0s), store_);
     store_ = bad;
     const auto empty = acts(claim, 1s);
-    EXPECT_EQ(empty, (LeaseRecord{.token = Token{7}, .wait = 60s, .nonce = nonce_})) << bad.version;
+    EXPECT_EQ(empty, (LeaseRecord{.token = Token{7}, .ttl = 60s, .nonce = nonce_})) << bad.version;
     EXPECT_FALSE(acts(claim, 60s)) << "an earlier holder may still run";
-    claim.read(at(61s), store_);
+    claim.on_read(at(61s), store_);
     EXPECT_EQ(in(writes(claim, 120s)).holder, "a.1");
   }
 }
@@ -245,8 +245,8 @@ TEST_F(Room, holder_keeps_its_turn_after_the_record_is_lost) {
   store_ = {};
   EXPECT_EQ(in(acts(a_, 1s)).holder, "") << "a candidate may do the same at this time";
   EXPECT_EQ(in(acts(a_, 1s)).holder, "a.1");
-  a_.read(at(1s), store_);
-  EXPECT_EQ(a_.until(), at(1s + minus_clock_drift(wait)));
+  a_.on_read(at(1s), store_);
+  EXPECT_EQ(a_.until(), at(1s + minus_clock_drift(ttl)));
   EXPECT_EQ(a_.token(), clock_now);
 }
 
@@ -255,13 +255,13 @@ TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
   put({});
   settles(a_, 0s);
   settles(b_, 0s);
-  a_.seek_successor(anybody);
-  EXPECT_EQ(in(acts(a_, 1s)).asks, anybody);
+  a_.seek_successor(any_machine);
+  EXPECT_EQ(in(acts(a_, 1s)).handover_to, any_machine);
   EXPECT_FALSE(a_.has_successor());
   const LeaseRecord asked = *store_.record;
   const auto told = acts(b_, 2s);
   LeaseRecord expected = asked;
-  expected.asks = "";
+  expected.handover_to = "";
   expected.successor = "b.1";
   expected.nonce = nonce_;
   EXPECT_EQ(*told, expected) << "the heir changes nothing else";
@@ -272,11 +272,11 @@ TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
   a_.end_turn("handover");
   const auto freed = acts(a_, 8s);
   EXPECT_EQ(freed->successor, "b.1");
-  EXPECT_EQ(freed->wait, successor_timeout);
+  EXPECT_EQ(freed->ttl, successor_timeout);
   EXPECT_FALSE(acts(a_, 8s)) << "it is for the heir";
   EXPECT_EQ(in(acts(b_, 8s)).holder, "b.1");
-  b_.read(at(8s), store_);
-  EXPECT_FALSE(b_.is_late());
+  b_.on_read(at(8s), store_);
+  EXPECT_FALSE(b_.took_over_expired());
 }
 
 TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
@@ -292,10 +292,10 @@ TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
 TEST_F(Room, holder_keeps_the_lease_if_it_cancels_the_handover) {
   put({});
   settles(a_, 0s);
-  a_.seek_successor(anybody);
+  a_.seek_successor(any_machine);
   acts(a_, 1s);
   a_.seek_successor("");
-  EXPECT_EQ(in(acts(a_, 6s)).asks, "");
+  EXPECT_EQ(in(acts(a_, 6s)).handover_to, "");
   EXPECT_FALSE(acts(b_, 6s));
 }
 
@@ -303,15 +303,15 @@ TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
   put({});
   settles(a_, 0s);
   LeaseRecord asked = *store_.record;
-  asked.asks = "b";
+  asked.handover_to = "b";
   put(asked);
-  a_.read(at(1s), store_);
+  a_.on_read(at(1s), store_);
   EXPECT_EQ(a_.sought_successor(), "b");
   a_.seek_successor("");
-  a_.read(at(6s), store_);
+  a_.on_read(at(6s), store_);
   EXPECT_EQ(a_.sought_successor(), "") << "each request is heard once";
   put(asked);
-  a_.read(at(7s), store_);
+  a_.on_read(at(7s), store_);
   EXPECT_EQ(a_.sought_successor(), "b");
 }
 
@@ -319,10 +319,10 @@ TEST_F(Room, holder_accepts_a_successor_that_saw_the_handover_request_first) {
   put({});
   settles(a_, 0s);
   LeaseRecord asked = *store_.record;
-  asked.asks = anybody;
+  asked.handover_to = any_machine;
   put(asked);
   acts(b_, 1s);
-  a_.read(at(1s), store_);
+  a_.on_read(at(1s), store_);
   EXPECT_TRUE(a_.has_successor());
 }
 
@@ -335,20 +335,18 @@ TEST_F(Room, turn_ends_when_another_machine_has_taken_the_lease) {
   };
   const std::uint64_t mine = clock_now.value;
   const std::vector<Case> cases{
-      {{.holder = "b.1", .token = Token{mine + 1}, .wait = wait}, true, "b has a turn"},
-      {{.holder = "b.1", .token = Token{mine}, .wait = wait},
-       true,
-       "another elector has written it"},
-      {{.token = Token{mine + 1}, .wait = wait}, true, "another machine has had a turn"},
-      {{.token = Token{mine}, .wait = wait}, false, "somebody has cleared the holder"},
-      {{.holder = "b.1", .token = Token{mine - 1}, .wait = wait}, false, "this is an old answer"},
+      {{.holder = "b.1", .token = Token{mine + 1}, .ttl = ttl}, true, "b has a turn"},
+      {{.holder = "b.1", .token = Token{mine}, .ttl = ttl}, true, "another elector has written it"},
+      {{.token = Token{mine + 1}, .ttl = ttl}, true, "another machine has had a turn"},
+      {{.token = Token{mine}, .ttl = ttl}, false, "somebody has cleared the holder"},
+      {{.holder = "b.1", .token = Token{mine - 1}, .ttl = ttl}, false, "this is an old answer"},
   };
   for (const Case& it : cases) {
     LeaseElector claim = start("a.1");
     put({});
     settles(claim, 0s);
     put(it.record);
-    claim.read(at(1s), store_);
+    claim.on_read(at(1s), store_);
     EXPECT_EQ(claim.until() == at(1s), it.ends) << it.why;
     EXPECT_EQ(!writes(claim, 1s), it.ends) << it.why;
   }
@@ -359,46 +357,52 @@ TEST_F(Room, new_holder_knows_whether_the_last_holder_timed_out) {
   struct Case {
     LeaseRecord record;
     Duration seen_for;
-    bool is_late;
+    bool took_over_expired;
     const char* why;
   };
   const std::vector<Case> cases{
-      {{.why = "stopped", .from = "b.1"}, 0s, false, "stopped"},
-      {{.holder = "b.1", .wait = 60s, .why = "stopped", .from = "c.1"}, 60s, true, "was-silent"},
-      {{.wait = 60s}, 60s, true, ""},
-      {{.wait = 5s, .successor = "c.1", .why = "handover", .from = "b.1"}, 5s, false, "handover"},
-      {{.holder = "a.0", .wait = 60s}, 0s, false, "has-restarted"},
+      {{.end_reason = "stopped", .previous_holder = "b.1"}, 0s, false, "stopped"},
+      {{.holder = "b.1", .ttl = 60s, .end_reason = "stopped", .previous_holder = "c.1"},
+       60s,
+       true,
+       "was-silent"},
+      {{.ttl = 60s}, 60s, true, ""},
+      {{.ttl = 5s, .successor = "c.1", .end_reason = "handover", .previous_holder = "b.1"},
+       5s,
+       false,
+       "handover"},
+      {{.holder = "a.0", .ttl = 60s}, 0s, false, "has-restarted"},
   };
   for (const Case& it : cases) {
     LeaseElector claim = start("a.1", "a.0");
     put(it.record);
-    claim.read(at(0s), store_);
+    claim.on_read(at(0s), store_);
     settles(claim, it.seen_for);
     EXPECT_TRUE(claim.until());
-    EXPECT_EQ(claim.is_late(), it.is_late) << to_text(it.record);
-    EXPECT_EQ(store_.record->why, it.why);
+    EXPECT_EQ(claim.took_over_expired(), it.took_over_expired) << to_text(it.record);
+    EXPECT_EQ(store_.record->end_reason, it.why);
   }
 }
 
 // The first write reaches the store, but the writer does not read it back in time.
 TEST_F(Room, new_holder_remembers_the_timeout_even_if_its_first_write_was_confirmed_late) {
-  put({.holder = "b.1", .wait = 60s});
-  a_.read(at(0s), store_);
-  a_.read(at(60s), store_);
+  put({.holder = "b.1", .ttl = 60s});
+  a_.on_read(at(0s), store_);
+  a_.on_read(at(60s), store_);
   writes(a_, 60s);
   settles(a_, 120s);
   EXPECT_TRUE(a_.until());
-  EXPECT_TRUE(a_.is_late());
-  EXPECT_EQ(store_.record->why, "was-silent");
+  EXPECT_TRUE(a_.took_over_expired());
+  EXPECT_EQ(store_.record->end_reason, "was-silent");
 }
 
 TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
   put({});
   const ReadResult free = store_;
   acts(a_, 0s);
-  a_.read(at(1s), free);
-  EXPECT_FALSE(a_.write(at(2s - 1us), clock_now, 5));
-  EXPECT_EQ(a_.write(at(2s), clock_now, 5)->record.nonce, 5U) << "the first may still arrive";
+  a_.on_read(at(1s), free);
+  EXPECT_FALSE(a_.take_write(at(2s - 1us), clock_now, 5));
+  EXPECT_EQ(a_.take_write(at(2s), clock_now, 5)->record.nonce, 5U) << "the first may still arrive";
   store_ = {.version = "7", .record = LeaseRecord{.nonce = 7}};
   EXPECT_TRUE(acts(a_, 2s)) << "another write was earlier, so that one cannot arrive";
 }
@@ -406,29 +410,29 @@ TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
 TEST_F(Room, lease_is_renewed_immediately_if_a_delayed_write_overtook_the_last_one) {
   put({});
   settles(a_, 0s);
-  a_.read(at(10s), store_);
-  const auto late = a_.write(at(10s), clock_now, ++nonce_);
-  a_.read(at(16s), store_);
-  EXPECT_TRUE(a_.write(at(16s), clock_now, ++nonce_));
+  a_.on_read(at(10s), store_);
+  const auto late = a_.take_write(at(10s), clock_now, ++nonce_);
+  a_.on_read(at(16s), store_);
+  EXPECT_TRUE(a_.take_write(at(16s), clock_now, ++nonce_));
   ASSERT_TRUE(late);
   put(late->record);
   EXPECT_TRUE(acts(a_, 17s)) << "the turn still counts from the first second";
 }
 
 TEST_F(Room, next_read_is_scheduled_for_when_an_action_is_due) {
-  a_.read(at(0s), {});
-  EXPECT_EQ(a_.read_at(at(0s), true), at(2s)) << "it waits for its first write";
+  a_.on_read(at(0s), {});
+  EXPECT_EQ(a_.next_read_at(at(0s), true), at(2s)) << "it waits for its first write";
   put({});
   settles(a_, 0s);
-  EXPECT_EQ(a_.read_at(at(1s), false), at(6s)) << "the next write is due";
-  EXPECT_EQ(a_.read_at(at(7s), false), at(9s)) << "the store gives no answers";
-  a_.seek_successor(anybody);
-  EXPECT_EQ(a_.read_at(at(1s), true), at(3s));
+  EXPECT_EQ(a_.next_read_at(at(1s), false), at(6s)) << "the next write is due";
+  EXPECT_EQ(a_.next_read_at(at(7s), false), at(9s)) << "the store gives no answers";
+  a_.seek_successor(any_machine);
+  EXPECT_EQ(a_.next_read_at(at(1s), true), at(3s));
 
   settles(b_, 1s);
-  EXPECT_EQ(b_.read_at(at(1s), true), at(7s));
-  EXPECT_EQ(b_.read_at(at(1s), false), at(3s));
-  EXPECT_EQ(b_.read_at(at(60s), true), at(61s)) << "then it may take the record";
+  EXPECT_EQ(b_.next_read_at(at(1s), true), at(7s));
+  EXPECT_EQ(b_.next_read_at(at(1s), false), at(3s));
+  EXPECT_EQ(b_.next_read_at(at(60s), true), at(61s)) << "then it may take the record";
 }
 
 }  // namespace

@@ -15,12 +15,12 @@ const std::string shortest = "holder=,token=0,wait_ms=0,nonce=0000000000000000";
 TEST(RecordText, round_trips_all_fields) {
   const LeaseRecord record{.holder = "mail-1.4f1e9a20",
                            .token = Token{1798030987246611},
-                           .wait = 60s,
+                           .ttl = 60s,
                            .nonce = 0x9f3c1a7be204d856,
-                           .asks = "any",
+                           .handover_to = "any",
                            .successor = "mail-2.0badcafe",
-                           .why = "silent",
-                           .from = "mail-3.12345678"};
+                           .end_reason = "silent",
+                           .previous_holder = "mail-3.12345678"};
   EXPECT_EQ(to_text(record),
             "holder=mail-1.4f1e9a20,token=1798030987246611,wait_ms=60000,nonce=9f3c1a7be204d856,"
             "asks=any,heir=mail-2.0badcafe,why=silent,from=mail-3.12345678");
@@ -35,19 +35,19 @@ TEST(RecordText, ignores_keys_added_by_later_releases_or_the_store) {
 
 // If it were rounded down, the wait could end before the holder's turn does.
 TEST(RecordText, rounds_the_wait_up) {
-  EXPECT_EQ(parse_record(to_text({.wait = 5s + 1us}))->wait, 5001ms);
+  EXPECT_EQ(parse_record(to_text({.ttl = 5s + 1us}))->ttl, 5001ms);
 }
 
 TEST(RecordText, is_never_longer_than_the_limit) {
   const std::string start = runner_name(std::string(300, 'm'), std::string(32, 'f'));
   const LeaseRecord longest{.holder = start,
                             .token = token_max,
-                            .wait = record_wait_max,
+                            .ttl = record_ttl_max,
                             .nonce = ~std::uint64_t{0},
-                            .asks = sanitised(std::string(300, 'm')),
+                            .handover_to = sanitised(std::string(300, 'm')),
                             .successor = start,
-                            .why = sanitised(std::string(300, 'w')),
-                            .from = start};
+                            .end_reason = sanitised(std::string(300, 'w')),
+                            .previous_holder = start};
   const std::string version = ",version=" + std::to_string(~std::uint64_t{0});
   EXPECT_LE(to_text(longest).size() + version.size(), record_bytes_max);
   EXPECT_EQ(parse_record(to_text(longest) + version), longest);

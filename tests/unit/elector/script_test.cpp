@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const LeaseRecord record{.holder = "a.1", .token = Token{7}, .wait = 60s, .nonce = 5};
+const LeaseRecord record{.holder = "a.1", .token = Token{7}, .ttl = 60s, .nonce = 5};
 constexpr Duration long_enough = 60s;
 
 /// Runs a shell script that the test supplies. In the script, `$F` is a temporary directory.
@@ -32,15 +32,16 @@ class Scripts : public testing::Test {
     std::filesystem::remove_all(directory_);
   }
 
-  void start(const std::string& text, Duration limit = long_enough) {
+  void start(const std::string& text, Duration timeout = long_enough) {
     const std::string path = directory_ + "/script";
     std::ofstream{path} << "#!/bin/sh\nF=" << directory_ << "\n" << text << "\n";
     chmod(path.c_str(), S_IRWXU);
-    const ScriptFile file{.argv = {path}, .name = "mail", .run_id = "script-test", .limit = limit};
+    const ScriptSettings file{
+        .argv = {path}, .name = "mail", .run_id = "script-test", .timeout = timeout};
     auto lines = start_script(file);
     ASSERT_TRUE(lines) << lines.error();
     script_.emplace(
-        loop_, *std::move(lines), limit,
+        loop_, *std::move(lines), timeout,
         StoreListener{.on_error = [this](const std::string& it) { said_.push_back(it); },
                       .on_dead = [this] { loop_.stop(); }});
   }

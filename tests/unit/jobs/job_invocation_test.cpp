@@ -71,19 +71,19 @@ TEST_F(Invocation, gives_others_a_head_start_of_at_most_5_s_or_a_quarter_of_the_
   for (const auto& [period, head_start] : {std::pair<Duration, Duration>{24h, 5s}, {8s, 1s}}) {
     begin(Kind::scheduled, period);
     respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
-    EXPECT_FALSE(effects.compete);
+    EXPECT_FALSE(effects.must_compete);
     wait_for(head_start - 1ms);
-    EXPECT_FALSE(effects.compete);
+    EXPECT_FALSE(effects.must_compete);
     EXPECT_EQ(effects.wake_at, now + 1ms);
     wait_for(1ms);
-    EXPECT_TRUE(effects.compete);
+    EXPECT_TRUE(effects.must_compete);
   }
 }
 
 TEST_F(Invocation, gives_no_head_start_if_it_is_tied_to_a_service) {
   begin(Kind::with_service);
   respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
-  EXPECT_TRUE(effects.compete);
+  EXPECT_TRUE(effects.must_compete);
 }
 
 TEST_F(Invocation, with_now_starts_a_new_run_instead_of_joining_an_existing_one) {
@@ -91,11 +91,11 @@ TEST_F(Invocation, with_now_starts_a_new_run_instead_of_joining_an_existing_one)
   const std::uint64_t first = request.invocation;
   respond({.verdict = JobVerdict::waiting, .run = 1, .attempt = 1});
   ASSERT_TRUE(effects.send);
-  EXPECT_FALSE(effects.compete);
+  EXPECT_FALSE(effects.must_compete);
   EXPECT_EQ(request.run, 0U);
   EXPECT_NE(request.invocation, first);
   respond({.verdict = JobVerdict::waiting, .run = 2});
-  EXPECT_TRUE(effects.compete);
+  EXPECT_TRUE(effects.must_compete);
 }
 
 TEST_F(Invocation, with_now_does_not_wait_for_the_whole_window) {

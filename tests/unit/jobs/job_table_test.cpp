@@ -102,7 +102,7 @@ TEST_F(Jobs, repeated_report_of_a_success_changes_nothing) {
 TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_forgets_no_job) {
   const std::uint64_t run = send({}).run;
   table.advance(std::chrono::days{60});
-  table.limit_lead(std::chrono::days{60});
+  table.limit_clock_lead(std::chrono::days{60});
   EXPECT_FALSE(table.jobs.front().is_unused(table.clock));
   EXPECT_EQ(send({.age = 1h}).run, run + 1);
 }
@@ -110,7 +110,7 @@ TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_forgets_no_job) {
 TEST_F(Jobs, one_slow_clock_does_not_turn_the_table_back_before_its_records) {
   const std::uint64_t run = send({}).run;
   table.advance(24h);
-  table.limit_lead(std::chrono::days{60});
+  table.limit_clock_lead(std::chrono::days{60});
   EXPECT_EQ(send({}).run, run + 1);
 }
 

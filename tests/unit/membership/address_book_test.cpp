@@ -54,7 +54,7 @@ Strings addresses_in(const std::vector<DialTarget>& goals) {
 // address.
 TEST(AddressBook, dials_its_own_address_if_another_node_claims_it) {
   AddressBook known = known_to_n4();
-  const AddressBook::Situation all_linked{.linked = {n1, n2}, .reached = {n1, n2}};
+  const AddressBook::DialInputs all_linked{.linked = {n1, n2}, .reached = {n1, n2}};
   EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), IsEmpty());
   known.on_hello(n5, "D:4001");
   EXPECT_THAT(addresses_in(known.dial_targets(all_linked)), ElementsAre("d:4001"));
@@ -65,14 +65,14 @@ TEST(AddressBook, dials_its_own_address_if_another_node_claims_it) {
 TEST(AddressBook, dials_other_known_addresses_while_its_configuration_might_be_outdated) {
   struct Case {
     std::string what;
-    AddressBook::Situation now;
+    AddressBook::DialInputs now;
     Strings addresses;
   };
   const Strings hints{"old:4001", "10.0.0.9:4001", "10.0.0.7:4001"};
   const std::vector<Case> cases{
       {"all voters are linked", {.linked = {n1, n2}}, {}},
       // n5 might have become a voter and the goose in the meantime.
-      {"there is no goose all the same", {.linked = {n1, n2}, .is_lost = true}, hints},
+      {"there is no goose all the same", {.linked = {n1, n2}, .is_leaderless = true}, hints},
       {"a voter is missing", {.linked = {n1}}, hints},
       // n4 was partitioned until all the voters had left. Its saved addresses lead to their
       // successors.
@@ -83,8 +83,8 @@ TEST(AddressBook, dials_other_known_addresses_while_its_configuration_might_be_o
   };
   for (const Case& it : cases) {
     AddressBook known = known_to_n4();
-    known.introduced("10.0.0.7:4001");
-    known.note(n5, "10.0.0.8:4001");
+    known.on_introduction("10.0.0.7:4001");
+    known.record_address(n5, "10.0.0.8:4001");
     known.save_address_of(n5);
     EXPECT_EQ(addresses_in(known.dial_targets(it.now)), it.addresses) << it.what;
   }
@@ -112,8 +112,8 @@ TEST(AddressBook, dials_the_numeric_address_at_which_a_voter_was_last_seen) {
 
 TEST(AddressBook, forgets_introductions_when_it_gets_a_newer_configuration) {
   AddressBook known = known_to_n4();
-  EXPECT_TRUE(known.introduced("10.0.0.7:4001"));
-  EXPECT_FALSE(known.introduced("10.0.0.7:4001"));
+  EXPECT_TRUE(known.on_introduction("10.0.0.7:4001"));
+  EXPECT_FALSE(known.on_introduction("10.0.0.7:4001"));
   Configuration next = observer().config;
   next.stamp.version = 2;
   EXPECT_EQ(known.set_configuration(next), observer().config);
@@ -125,7 +125,7 @@ TEST(AddressBook, forgets_introductions_when_it_gets_a_newer_configuration) {
 TEST(AddressBook, keeps_only_the_latest_introductions) {
   AddressBook known = known_to_n4();
   for (std::size_t i = 0; i <= AddressBook::addresses_max; ++i) {
-    known.introduced("10.0.1." + std::to_string(i) + ":1");
+    known.on_introduction("10.0.1." + std::to_string(i) + ":1");
   }
   const Strings found = addresses_in(known.dial_targets({.linked = {n1}}));
   EXPECT_EQ(found.size(), AddressBook::addresses_max + 2);
@@ -162,7 +162,7 @@ TEST(AddressBook, marks_a_voter_as_displaced_if_another_node_responds_at_its_add
   struct Case {
     std::string what;
     AddressBook::DialResult answer;
-    bool is_reached;
+    bool is_connected;
     bool is_displaced;
   };
   const std::vector<Case> cases{
@@ -174,7 +174,7 @@ TEST(AddressBook, marks_a_voter_as_displaced_if_another_node_responds_at_its_add
   };
   for (const Case& it : cases) {
     AddressBook known = known_to_n4();
-    EXPECT_EQ(known.on_dial_result(it.answer, ours, it.is_reached), it.is_displaced) << it.what;
+    EXPECT_EQ(known.on_dial_result(it.answer, ours, it.is_connected), it.is_displaced) << it.what;
     EXPECT_EQ(known.displaced(), it.is_displaced ? Ids{n1} : Ids{}) << it.what;
   }
 }
@@ -187,7 +187,7 @@ TEST(AddressBook, clears_the_displaced_mark_when_the_voter_returns) {
   EXPECT_FALSE(known.on_dial_result({n1, n1, ours}, ours, false));
   const auto before = known.on_hello(n2, "c:4001");
   EXPECT_THAT(known.displaced(), IsEmpty());
-  known.refused(n2, before);
+  known.on_refused(n2, before);
   EXPECT_EQ(known.displaced(), Ids{n2}) << "the core has refused n2";
   EXPECT_EQ(known.address_of(n2), "b:4001");
 }
@@ -219,22 +219,22 @@ TEST(AddressBook, detects_that_the_cluster_has_ended_when_all_voters_are_displac
 
 TEST(AddressBook, saves_the_addresses_of_voters_and_connected_nodes) {
   AddressBook known = known_to_n4();
-  EXPECT_EQ(known.to_save(), Strings{"10.0.0.9:4001"});
+  EXPECT_EQ(known.addresses_to_save(), Strings{"10.0.0.9:4001"});
   known.set_endpoints(n1, {"10.0.0.1:4001"});
-  known.note(n5, "e:4001");
+  known.record_address(n5, "e:4001");
   known.choose_addresses({n1, n5});
-  EXPECT_EQ(known.to_save(), (Strings{"a:4001", "b:4001", "10.0.0.1:4001", "e:4001"}));
+  EXPECT_EQ(known.addresses_to_save(), (Strings{"a:4001", "b:4001", "10.0.0.1:4001", "e:4001"}));
 }
 
 TEST(AddressBook, evicts_the_least_recently_updated_non_voter) {
   AddressBook known = known_to_n4();
-  known.note(n5, "first:1");
+  known.record_address(n5, "first:1");
   const NodeId second{6};
-  known.note(second, "second:1");
-  known.note(n5, "first:2");
-  known.note(n4, "d:4001");
+  known.record_address(second, "second:1");
+  known.record_address(n5, "first:2");
+  known.record_address(n4, "d:4001");
   for (std::uint64_t id = 7; id <= AddressBook::nodes_max + 2; ++id) {
-    known.note(NodeId{id}, "other:1");
+    known.record_address(NodeId{id}, "other:1");
   }
   EXPECT_EQ(known.address_of(n1), "a:4001");
   EXPECT_EQ(known.address_of(n5), "first:2");
@@ -244,10 +244,10 @@ TEST(AddressBook, evicts_the_least_recently_updated_non_voter) {
 
 TEST(AddressBook, distinguishes_host_names_from_numeric_addresses_and_localhost) {
   for (const char* const name : {"a:1", "duck1.example.org:4001", "10.example:1"}) {
-    EXPECT_TRUE(has_name(name)) << name;
+    EXPECT_TRUE(has_host_name(name)) << name;
   }
   for (const char* const number : {"10.0.0.1:4001", "[fd00::1]:4001", "localhost:4001", ""}) {
-    EXPECT_FALSE(has_name(number)) << number;
+    EXPECT_FALSE(has_host_name(number)) << number;
   }
 }
 

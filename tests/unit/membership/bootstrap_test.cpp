@@ -34,10 +34,10 @@ Record fresh_witness() {
 /// In the order of the enumerators of StartErrorKind.
 const std::array<std::string, 3> reasons{"options: ", "protocol: ", "settings: "};
 
-std::string word_of(const Decision& decision) {
+std::string word_of(const StartDecision& decision) {
   struct Word {
-    std::string operator()(const Resume& /*resume*/) const { return "resume"; }
-    std::string operator()(const FoundAlone& it) const { return "found " + it.cluster; }
+    std::string operator()(const ResumeDecision& /*resume*/) const { return "resume"; }
+    std::string operator()(const BootstrapAlone& it) const { return "found " + it.cluster; }
     std::string operator()(const PollTargets& it) const {
       std::string word = "ask for " + it.cluster + " at";
       for (const std::string& target : it.targets) word += " " + target;
@@ -89,7 +89,7 @@ TEST(Start, resumes_the_saved_cluster_unless_the_settings_conflict) {
 // be three geese.
 TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_cluster) {
   Record alone = fresh_record();
-  const Enrolled founded = found_alone(alone, "pond", "localhost:4001");
+  const EnrolEvent founded = bootstrap_alone(alone, "pond", "localhost:4001");
   alone.cluster = founded.cluster;
   alone.config = founded.config;
   Record in_company = alone;
@@ -99,11 +99,11 @@ TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_
   const StartSettings told{.join = {"a:4001", "b:4001"},
                            .data = "/d",
                            .joins_other_host = true,
-                           .known_on_loopback = true};
+                           .is_saved_on_loopback = true};
   StartSettings on_this_host = told;
   on_this_host.joins_other_host = false;
   StartSettings known_elsewhere = told;
-  known_elsewhere.known_on_loopback = false;
+  known_elsewhere.is_saved_on_loopback = false;
   check({
       {"alone", alone, told,
        "settings: --join a:4001, b:4001: data directory /d belongs to a single-node cluster at "
@@ -220,7 +220,7 @@ TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
 }
 
 TEST(FoundAlone, derives_a_single_node_cluster_from_the_saved_record) {
-  const Enrolled founded = found_alone(fresh_record(), "pond", "localhost:4001", 100ms);
+  const EnrolEvent founded = bootstrap_alone(fresh_record(), "pond", "localhost:4001", 100ms);
   EXPECT_EQ(founded.cluster.name, "pond");
   EXPECT_NE(founded.cluster.id, ClusterId{});
   EXPECT_EQ(founded.config.stamp, (ConfigVersion{Term{0}, 1}));
@@ -240,7 +240,7 @@ TEST(FoundAlone, derives_a_single_node_cluster_from_the_saved_record) {
 // lost its data creates a different one.
 TEST(FoundAlone, derives_the_cluster_id_from_the_node_id_and_first_start_time) {
   const auto id_of = [](const Record& record) {
-    return found_alone(record, "pond", "a:1").cluster.id;
+    return bootstrap_alone(record, "pond", "a:1").cluster.id;
   };
   Record started = fresh_record();
   started.starts = 9;
@@ -264,7 +264,7 @@ const BootstrapConfig bootstrap{"pond", {"a:1", "b:1", "c:1"}, 100ms, {}};
 
 // All founders write version 1 and term 0, and use the latest `born` as the token base.
 TEST(FoundTogether, derives_the_configuration_from_the_founders_responses) {
-  const Enrolled founded = found_together(bootstrap, three_founders());
+  const EnrolEvent founded = bootstrap_together(bootstrap, three_founders());
   EXPECT_EQ(founded.cluster.name, "pond");
   EXPECT_EQ(founded.config.stamp, (ConfigVersion{Term{0}, 1}));
   EXPECT_EQ(founded.config.token_base, 300U);
@@ -275,9 +275,9 @@ TEST(FoundTogether, derives_the_configuration_from_the_founders_responses) {
 }
 
 TEST(FoundTogether, derives_the_cluster_id_from_all_settings_and_founders) {
-  const ClusterId id = found_together(bootstrap, three_founders()).cluster.id;
+  const ClusterId id = bootstrap_together(bootstrap, three_founders()).cluster.id;
   EXPECT_NE(id, ClusterId{});
-  EXPECT_EQ(found_together(bootstrap, three_founders()).cluster.id, id);
+  EXPECT_EQ(bootstrap_together(bootstrap, three_founders()).cluster.id, id);
   std::vector<std::pair<BootstrapConfig, std::vector<Founder>>> others(
       8, {bootstrap, three_founders()});
   others[0].first.cluster = "lake";
@@ -289,14 +289,14 @@ TEST(FoundTogether, derives_the_cluster_id_from_all_settings_and_founders) {
   others[6].second[1].node.born = 301;
   others[7].second[1].node.may_lead = true;
   for (const auto& [other, founders] : others)
-    EXPECT_NE(found_together(other, founders).cluster.id, id);
+    EXPECT_NE(bootstrap_together(other, founders).cluster.id, id);
 }
 
 // The cluster has never had a goose, and so many disks are lost that it can never reach a quorum.
 TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goose) {
   Record record = fresh_record();
   record.cluster = {"pond", ClusterId{99}};
-  record.config = found_together(bootstrap, three_founders()).config;
+  record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.node.id = NodeId{3};
   EXPECT_FALSE(can_never_have_leader(record, {}));
   EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}}));
@@ -310,7 +310,7 @@ TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goos
 TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   Record record = fresh_record();
   record.cluster = {"pond", ClusterId{99}};
-  record.config = found_together(bootstrap, three_founders()).config;
+  record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.config.token_base = 1'000'000;
   record.config.mark_removed(NodeId{44}, RemovedBy::operator_);
   record.node = {.id = NodeId{3}, .born = 999'000};
@@ -318,13 +318,13 @@ TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   record.term = Term{50};
   record.voted_for = NodeId{5};
   record.promise_max = 700ms;
-  const Record alone = recovered(record, 7);
+  const Record alone = recovered_record(record, 7);
   EXPECT_EQ(alone.cluster.name, "pond");
   EXPECT_NE(alone.cluster.id, ClusterId{99});
   EXPECT_EQ(alone.config.members, (std::vector{Member{NodeId{3}, "b:1"}})) << "a cordon ends";
   EXPECT_EQ(alone.config.stamp, (ConfigVersion{Term{0}, 1}));
   EXPECT_EQ(alone.config.token_base, 1'000'053U + (1U << 20U)) << "elections it has not heard of";
-  EXPECT_EQ(recovered(record, 5'000'000'000).config.token_base, 5'000'000'003U);
+  EXPECT_EQ(recovered_record(record, 5'000'000'000).config.token_base, 5'000'000'003U);
   EXPECT_TRUE(alone.config.removed.empty());
   EXPECT_EQ(alone.config.promise, bootstrap.promise);
   EXPECT_EQ(alone.term, Term{0});
@@ -338,23 +338,23 @@ TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   EXPECT_TRUE(may_be_recovered(later));
   EXPECT_FALSE(may_be_recovered(record));
   record.node.born = 2'000'000;
-  EXPECT_TRUE(may_be_recovered(recovered(record, 7))) << "it joined later";
+  EXPECT_TRUE(may_be_recovered(recovered_record(record, 7))) << "it joined later";
 }
 
 TEST(Recovered, nodes_from_the_same_cluster_issue_different_tokens) {
   Record record = fresh_record();
-  record.config = found_together(bootstrap, three_founders()).config;
+  record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.node.id = NodeId{3};
-  const Record one = recovered(record, 7);
+  const Record one = recovered_record(record, 7);
   record.node.id = NodeId{5};
-  EXPECT_NE(recovered(record, 7).config.token(Term{1}), one.config.token(Term{1}));
+  EXPECT_NE(recovered_record(record, 7).config.token(Term{1}), one.config.token(Term{1}));
 }
 
 TEST(Stillborn, cluster_is_detected_by_an_observer_once_all_voters_are_lost) {
   Record record = fresh_record();
   EXPECT_FALSE(can_never_have_leader(record, {}));
   record.cluster = {"pond", ClusterId{99}};
-  record.config = found_together(bootstrap, three_founders()).config;
+  record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.config.stamp.term = Term{4};
   EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}}));
   EXPECT_TRUE(can_never_have_leader(record, {NodeId{3}, NodeId{5}, NodeId{9}}));

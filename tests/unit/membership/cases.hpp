@@ -23,7 +23,8 @@ struct Case {
   int limit = 5;
   std::vector<std::uint64_t> removals = {};  ///< The nodes that an operator wants to remove.
   std::vector<std::uint64_t> removed = {};
-  const char* former = nullptr;  ///< The voters before the change in flight, if there is one.
+  const char* former_voters =
+      nullptr;  ///< The voters before the change in flight, if there is one.
 };
 
 inline TestCluster cluster_of(const Case& line) {
@@ -31,8 +32,8 @@ inline TestCluster cluster_of(const Case& line) {
   made.config.limits.voters = line.limit;
   for (const NodeId id : ids(line.removed)) made.config.mark_removed(id, RemovedBy::upkeep);
   made.leader_view.removals = ids(line.removals);
-  if (line.former != nullptr) {
-    made.leader_view.in_flight = InFlight{cluster(line.former, "").config.members};
+  if (line.former_voters != nullptr) {
+    made.leader_view.in_flight = InFlightChange{cluster(line.former_voters, "").config.members};
   }
   return made;
 }

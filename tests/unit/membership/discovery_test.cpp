@@ -36,22 +36,22 @@ TargetResponse fresh(const std::string& target, std::uint64_t id) {
   return {.target = target, .node = node, .cluster = {"pond", {}}, .config = {}};
 }
 
-std::string word_of(const Choice& choice) {
-  if (const auto* join = std::get_if<Join>(&choice)) return join->message;
+std::string word_of(const PollDecision& choice) {
+  if (const auto* join = std::get_if<JoinDecision>(&choice)) return join->message;
   if (const auto* again = std::get_if<PollAgain>(&choice)) return "again: " + again->message;
   const auto& refuse = std::get<StartError>(choice);
   return (refuse.reason == StartErrorKind::protocol ? "protocol: " : "settings: ") + refuse.message;
 }
 
 /// Runs one round of polling with these results.
-Choice decide(Discovery& search, const std::vector<PollResult>& heard) {
+PollDecision decide(Discovery& search, const std::vector<PollResult>& heard) {
   search.begin_round();
-  for (const PollResult& it : heard) search.on_answer(it);
+  for (const PollResult& it : heard) search.on_result(it);
   EXPECT_TRUE(search.is_complete());
   return search.decide();
 }
 
-Choice choose(const std::vector<PollResult>& heard) {
+PollDecision choose(const std::vector<PollResult>& heard) {
   PollTargets ask{"pond", {}, {}};
   for (const PollResult& it : heard) {
     ask.targets.push_back(std::visit([](const auto& one) { return one.target; }, it));
@@ -73,13 +73,14 @@ TEST(Join, joins_the_cluster_with_the_configured_name) {
 }
 
 TEST(Join, uses_the_newest_configuration_among_the_responses) {
-  const Choice choice = choose({member("a:1", 1, {Term{3}, 9}), member("b:1", 2, {Term{4}, 1}),
-                                member("c:1", 3, {Term{2}, 20})});
-  ASSERT_TRUE(std::holds_alternative<Join>(choice));
-  const Enrolled& enrolled = std::get<Join>(choice).enrolled;
+  const PollDecision choice =
+      choose({member("a:1", 1, {Term{3}, 9}), member("b:1", 2, {Term{4}, 1}),
+              member("c:1", 3, {Term{2}, 20})});
+  ASSERT_TRUE(std::holds_alternative<JoinDecision>(choice));
+  const EnrolEvent& enrolled = std::get<JoinDecision>(choice).enrolled;
   EXPECT_EQ(enrolled.cluster, (Record::Cluster{"pond", ClusterId{99}}));
   EXPECT_EQ(enrolled.config.stamp, (ConfigVersion{Term{4}, 1}));
-  EXPECT_EQ(std::get<Join>(choice).message, "joining cluster pond through b:1");
+  EXPECT_EQ(std::get<JoinDecision>(choice).message, "joining cluster pond through b:1");
 }
 
 // The node joins even if the cluster has lost its quorum.
@@ -218,13 +219,13 @@ TEST(Founding, needs_two_rounds_with_identical_responses) {
   EXPECT_EQ(word_of(decide(search, all_three)),
             "again: has found all 3 nodes of cluster pond and is checking them once more before "
             "creating it");
-  const Choice choice = decide(search, all_three);
+  const PollDecision choice = decide(search, all_three);
   EXPECT_EQ(word_of(choice), "creating cluster pond with a:1, b:1, g:1");
   const std::vector<Founder> founders{
       {"a:1", {NodeId{1}, 1, true}}, {"b:1", {NodeId{2}, 2, true}}, {"g:1", me}};
-  const Enrolled& enrolled = std::get<Join>(choice).enrolled;
-  EXPECT_EQ(enrolled.cluster, found_together(trio, founders).cluster);
-  EXPECT_EQ(enrolled.config, found_together(trio, founders).config);
+  const EnrolEvent& enrolled = std::get<JoinDecision>(choice).enrolled;
+  EXPECT_EQ(enrolled.cluster, bootstrap_together(trio, founders).cluster);
+  EXPECT_EQ(enrolled.config, bootstrap_together(trio, founders).config);
 }
 
 TEST(Founding, starts_over_if_the_second_round_differs) {
@@ -310,7 +311,7 @@ TEST(Founding, waits_for_a_new_target_to_be_polled) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
   search.begin_round();
-  for (const PollResult& it : all_three) search.on_answer(it);
+  for (const PollResult& it : all_three) search.on_result(it);
   EXPECT_TRUE(search.add_target("d:1"));
   EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: has found all 3"));
 }
@@ -394,9 +395,9 @@ TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
   founded.config.members.push_back({me.id, "g:1", true});
   Discovery search = founding();
   search.find_own_slot();
-  const Choice choice =
+  const PollDecision choice =
       decide(search, {founded, founder("b:1", 7), TargetFailure{"g:1", "refused"}});
-  EXPECT_TRUE(std::holds_alternative<Join>(choice));
+  EXPECT_TRUE(std::holds_alternative<JoinDecision>(choice));
   EXPECT_EQ(search.own_slot(), "g:1");
 }
 
@@ -432,10 +433,10 @@ TEST(Founding, needs_a_node_that_may_lead) {
 TEST(Discovery, counts_only_the_first_response_from_each_target_per_round) {
   Discovery search{me, {"pond", {"a:1", "b:1"}, {}}};
   search.begin_round();
-  search.on_answer(TargetFailure{"a:1", "refused"});
-  search.on_answer(member("a:1", 1));
+  search.on_result(TargetFailure{"a:1", "refused"});
+  search.on_result(member("a:1", 1));
   EXPECT_FALSE(search.is_complete());
-  search.on_answer(TargetFailure{"b:1", "refused"});
+  search.on_result(TargetFailure{"b:1", "refused"});
   ASSERT_TRUE(search.is_complete());
   EXPECT_EQ(word_of(search.decide()),
             "again: is waiting to join cluster pond: a:1 (refused), b:1 (refused)");

@@ -28,7 +28,7 @@ class Flock {
     const Raft& founder = cores_.at(NodeId{1});
     cores_.emplace(
         id, Raft{record, {.nonce = {static_cast<std::uint8_t>(id.value)}, .seed = id.value}, now_});
-    step(id, Enrolled{founder.record().cluster, founder.record().config});
+    step(id, EnrolEvent{founder.record().cluster, founder.record().config});
     for (const auto& [other, core] : cores_) {
       if (other == id || is_dead(other)) continue;
       step(other, link_to(cores_.at(id)));
@@ -72,7 +72,7 @@ class Flock {
 
   /// The next time that a voter is added for the reason `when`, kills it before it can acknowledge
   /// the change.
-  void kill_on_change(Why when) { kill_on_ = when; }
+  void kill_on_change(ChangeReason when) { kill_on_ = when; }
 
   [[nodiscard]] const Raft* leader() const {
     for (const auto& [id, core] : cores_) {
@@ -87,7 +87,7 @@ class Flock {
   }
   [[nodiscard]] const Raft& core(NodeId id) const { return cores_.at(id); }
   [[nodiscard]] Instant now() const { return now_; }
-  std::vector<Why> reasons() { return std::exchange(reasons_, {}); }
+  std::vector<ChangeReason> reasons() { return std::exchange(reasons_, {}); }
 
  private:
   struct Delivery {
@@ -105,13 +105,13 @@ class Flock {
   static Record started(NodeId id) {
     Record record;
     record.node = {.id = id, .born = 1'000 + id.value, .may_lead = true};
-    return started_again(record);
+    return count_start(record);
   }
 
   void found() {
     const Record record = started(NodeId{1});
     cores_.emplace(NodeId{1}, Raft{record, {.nonce = {1}, .seed = 1}, now_});
-    step(NodeId{1}, found_alone(record, "pond", address_of(NodeId{1})));
+    step(NodeId{1}, bootstrap_alone(record, "pond", address_of(NodeId{1})));
     run(promise_default);
   }
 
@@ -166,7 +166,7 @@ class Flock {
       }
       step(self, ChangeRequest{upkeep->edit, Ticket{2}});
     } else if (const auto successor = handover_due(config, *leader_view)) {
-      step(self, Drain{ReleaseReason::removed, *successor, Ticket{1}});
+      step(self, DrainRequest{ReleaseReason::removed, *successor, Ticket{1}});
     }
   }
 
@@ -180,8 +180,8 @@ class Flock {
   std::vector<NodeId> dead_;
   std::deque<Delivery> post_;
   std::vector<NodeId> removals_;
-  std::vector<Why> reasons_;
-  std::optional<Why> kill_on_;
+  std::vector<ChangeReason> reasons_;
+  std::optional<ChangeReason> kill_on_;
 };
 
 }  // namespace duckduckgoose::membership

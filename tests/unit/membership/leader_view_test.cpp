@@ -27,14 +27,14 @@ TEST(LeaderView, can_omit_observers_that_get_no_heartbeats) {
   for (int i = 0; i < 20; ++i) flock.join();
   flock.run(1s);
   const Raft& leader = *flock.leader();
-  const auto peers = [&](Observers observers) {
+  const auto peers = [&](ObserverFilter observers) {
     return leader_view_of(leader, flock.now(), {}, {}, observers)->peers;
   };
-  EXPECT_EQ(peers(Observers::all).size(), 20U);
-  const std::vector<PeerView> few = peers(Observers::promotable);
-  EXPECT_EQ(few.size(), 4 + Raft::observers_in_rounds_max);
-  EXPECT_EQ(std::ranges::count(few, true, &PeerView::voter), 4);
-  EXPECT_EQ(std::ranges::count(few, true, &PeerView::acknowledged), std::ssize(few));
+  EXPECT_EQ(peers(ObserverFilter::all).size(), 20U);
+  const std::vector<PeerView> few = peers(ObserverFilter::promotable);
+  EXPECT_EQ(few.size(), 4 + Raft::heartbeat_observers_max);
+  EXPECT_EQ(std::ranges::count(few, true, &PeerView::is_voter), 4);
+  EXPECT_EQ(std::ranges::count(few, true, &PeerView::has_acked), std::ssize(few));
 }
 
 TEST(LeaderView, does_not_exist_during_a_handover) {
@@ -42,7 +42,7 @@ TEST(LeaderView, does_not_exist_during_a_handover) {
   Raft leader = *flock.leader();
   (void)leader.step(flock.now(), WorkBegan{});
   (void)leader.step(flock.now(), StandAside{flock.now() + 1s});
-  (void)leader.step(flock.now(), Drain{ReleaseReason::stopped, {}, Ticket{1}});
+  (void)leader.step(flock.now(), DrainRequest{ReleaseReason::stopped, {}, Ticket{1}});
   EXPECT_NE(leader.leader(), nullptr);
   EXPECT_FALSE(leader_view_of(leader, flock.now()));
 }
@@ -70,7 +70,8 @@ TEST(LeaderView, promotes_the_second_and_third_node_back_to_back) {
   flock.join();
   flock.run(100ms);
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 3));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::pair_is_there, Why::number_is_even));
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::pair_is_there, ChangeReason::number_is_even));
   flock.join();
   flock.join();
   flock.run(100ms);
@@ -79,20 +80,21 @@ TEST(LeaderView, promotes_the_second_and_third_node_back_to_back) {
 
 TEST(LeaderView, undoes_the_addition_of_a_voter_that_dies_immediately) {
   Flock flock;
-  const auto tenure = flock.leader()->leadership().mine;
+  const auto tenure = flock.leader()->leadership().own_tenure;
   flock.join();
-  flock.kill_on_change(Why::pair_is_there);
+  flock.kill_on_change(ChangeReason::pair_is_there);
   flock.join();
   flock.run(5s);
   ASSERT_NE(flock.leader(), nullptr);
-  EXPECT_EQ(flock.leader()->leadership().mine, tenure);
+  EXPECT_EQ(flock.leader()->leadership().own_tenure, tenure);
   EXPECT_THAT(flock.voters(), ElementsAre(1));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::pair_is_there, Why::newcomer_is_silent));
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::pair_is_there, ChangeReason::newcomer_is_silent));
 }
 
 TEST(LeaderView, undoes_a_removal_that_cannot_take_effect) {
   Flock flock;
-  const auto tenure = flock.leader()->leadership().mine;
+  const auto tenure = flock.leader()->leadership().own_tenure;
   flock.join();
   flock.join();
   flock.run(100ms);
@@ -102,27 +104,29 @@ TEST(LeaderView, undoes_a_removal_that_cannot_take_effect) {
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2));
   flock.run(5s);
   ASSERT_NE(flock.leader(), nullptr);
-  EXPECT_EQ(flock.leader()->leadership().mine, tenure);
+  EXPECT_EQ(flock.leader()->leadership().own_tenure, tenure);
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 3));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_was_asked, Why::majority_is_silent));
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::removal_was_asked, ChangeReason::majority_is_silent));
 }
 
 TEST(LeaderView, shrinks_to_one_voter_when_one_of_three_is_removed) {
   Flock flock;
-  const auto tenure = flock.leader()->leadership().mine;
+  const auto tenure = flock.leader()->leadership().own_tenure;
   flock.join();
   flock.join();
   flock.run(100ms);
   flock.remove(NodeId{3});
   EXPECT_THAT(flock.voters(), ElementsAre(1));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::pair_is_there, Why::number_is_even,
-                                           Why::removal_was_asked, Why::number_is_even));
-  EXPECT_EQ(flock.leader()->leadership().mine, tenure);
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::pair_is_there, ChangeReason::number_is_even,
+                          ChangeReason::removal_was_asked, ChangeReason::number_is_even));
+  EXPECT_EQ(flock.leader()->leadership().own_tenure, tenure);
 }
 
 TEST(LeaderView, replaces_a_dead_voter_and_drops_two_that_have_no_replacement) {
   Flock flock;
-  const auto tenure = flock.leader()->leadership().mine;
+  const auto tenure = flock.leader()->leadership().own_tenure;
   for (int i = 0; i < 5; ++i) flock.join();
   flock.run(1s);
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 3, 4, 5));
@@ -138,9 +142,10 @@ TEST(LeaderView, replaces_a_dead_voter_and_drops_two_that_have_no_replacement) {
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 4, 5, 6));
   flock.run(2s);
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 5));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::dead_are_many, Why::dead_leaves_even));
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::dead_are_many, ChangeReason::dead_leaves_even));
   flock.run(10min);
-  EXPECT_EQ(flock.leader()->leadership().mine, tenure);
+  EXPECT_EQ(flock.leader()->leadership().own_tenure, tenure);
   EXPECT_THAT(flock.reasons(), ElementsAre());
 }
 
@@ -155,7 +160,8 @@ TEST(LeaderView, removes_the_only_voter_after_it_has_handed_over) {
   EXPECT_THAT(flock.voters(), ElementsAre(2));
   EXPECT_EQ(flock.leader()->record().config.removed_by(NodeId{1}), RemovedBy::operator_);
   EXPECT_FALSE(flock.core(NodeId{1}).is_voter());
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_needs_a_successor, Why::removal_was_asked));
+  EXPECT_THAT(flock.reasons(), ElementsAre(ChangeReason::removal_needs_a_successor,
+                                           ChangeReason::removal_was_asked));
 }
 
 TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
@@ -167,7 +173,8 @@ TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
   flock.run(200ms);
   ASSERT_NE(flock.leader(), nullptr);
   EXPECT_THAT(flock.voters(), ElementsAre(2, 3, 4));
-  EXPECT_THAT(flock.reasons(), ElementsAre(Why::removal_was_asked, Why::number_is_even));
+  EXPECT_THAT(flock.reasons(),
+              ElementsAre(ChangeReason::removal_was_asked, ChangeReason::number_is_even));
 }
 
 // Otherwise the next leader, which might not know about their removal, could hand over to one of
@@ -187,14 +194,14 @@ TEST(LeaderView, removes_others_before_the_leader) {
 }
 
 TEST(LeaderView, hands_over_for_the_leaders_removal_only_if_no_change_is_in_flight) {
-  const auto due = [](std::string_view voters, std::optional<InFlight> in_flight) {
+  const auto due = [](std::string_view voters, std::optional<InFlightChange> in_flight) {
     TestCluster made = cluster(voters, "");
     made.leader_view.removals = ids({1});
     made.leader_view.in_flight = std::move(in_flight);
     return handover_due(made.config, made.leader_view);
   };
   EXPECT_EQ(due("1 2 3", {}), NodeId{2});
-  EXPECT_EQ(due("1 2 3", InFlight{}), std::nullopt);
+  EXPECT_EQ(due("1 2 3", InFlightChange{}), std::nullopt);
   EXPECT_EQ(due("1 2o 3o", {}), std::nullopt);
 }
 

@@ -95,23 +95,23 @@ TEST(Profiles, keep_the_workload_of_a_dead_node_until_it_returns) {
     record.node.id = NodeId{1};
     record.cluster.id = ClusterId{7};
     record.config = config;
-    return Raft{started_again(record), {}, Instant{}};
+    return Raft{count_start(record), {}, Instant{}};
   };
   Configuration config = cluster("1 2", "").config;
   Profiles profiles;
   set_profile(profiles, NodeId{1}, {.address = "a:1"});
   set_profile(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
   set_profile(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
-  refresh(profiles, leader_with(config));
+  refresh_profiles(profiles, leader_with(config));
   EXPECT_FALSE(profiles.contains(NodeId{3})) << "it has neither a link nor a vote";
   config.drop(NodeId{2});
   config.mark_removed(NodeId{2}, RemovedBy::upkeep);
-  refresh(profiles, leader_with(config));
+  refresh_profiles(profiles, leader_with(config));
   EXPECT_THAT(all_work(profiles), ElementsAre("command"));
   set_profile(profiles, NodeId{4}, {.address = "b:1"});
   EXPECT_THAT(all_work(profiles), ElementsAre()) << "it is back, as n4";
   config.mark_removed(NodeId{4}, RemovedBy::operator_);
-  refresh(profiles, leader_with(config));
+  refresh_profiles(profiles, leader_with(config));
   EXPECT_EQ(profiles.size(), 1U);
 }
 
@@ -124,7 +124,7 @@ TEST(Profiles, mark_voters_that_are_barred_from_leading_as_cordoned) {
                     {NodeId{3}, {.is_witness = true}},
                     {NodeId{4}, {}},
                     {NodeId{5}, {.is_witness = true, .is_cordoned = true}}};
-  refresh(profiles, Raft{record, {}, Instant{}});
+  refresh_profiles(profiles, Raft{record, {}, Instant{}});
   EXPECT_FALSE(profiles.at(NodeId{2}).is_cordoned);
   EXPECT_FALSE(profiles.at(NodeId{3}).is_cordoned) << "it is a witness";
   EXPECT_TRUE(profiles.at(NodeId{4}).is_cordoned);
@@ -198,7 +198,7 @@ TEST(AddProfiles, copies_what_the_nodes_have_announced_into_the_leader_view) {
   EXPECT_TRUE(peers[1].can_do_work);
   EXPECT_EQ(peers[1].priority, 7);
   EXPECT_TRUE(peers[2].can_do_work) << "a witness never has to do the work";
-  EXPECT_FALSE(peers[3].is_known);
+  EXPECT_FALSE(peers[3].has_profile);
   EXPECT_FALSE(peers[4].member.may_lead) << "it stays cordoned under its new id";
   EXPECT_TRUE(peers[5].observer_only);
 }

@@ -22,14 +22,14 @@ constexpr std::size_t eligible_wanted = 2;
 bool is_responsive(const TestCluster& cluster, NodeId id) {
   if (id == cluster.leader_view.leader) return true;
   for (const PeerView& it : cluster.leader_view.peers) {
-    if (it.member.id == id) return it.acknowledged && it.silent < cluster.config.promise / 3;
+    if (it.member.id == id) return it.has_acked && it.silent_for < cluster.config.promise / 3;
   }
   return false;
 }
 
 Duration silence(const TestCluster& cluster, NodeId id) {
   for (const PeerView& it : cluster.leader_view.peers) {
-    if (it.member.id == id) return it.silent;
+    if (it.member.id == id) return it.silent_for;
   }
   return {};
 }
@@ -60,7 +60,8 @@ std::vector<Member> newcomers(const TestCluster& cluster) {
   std::vector<Member> found;
   for (const PeerView& it : cluster.leader_view.peers) {
     const NodeId id = it.member.id;
-    const bool is_prompt = it.linked && it.acknowledged && it.silent < cluster.config.promise / 5;
+    const bool is_prompt =
+        it.is_linked && it.has_acked && it.silent_for < cluster.config.promise / 5;
     const bool is_out =
         cluster.config.has(id) || cluster.config.removed_by(id) || is_asked_for(cluster, id);
     if (is_prompt && !is_out) found.push_back(it.member);
@@ -73,8 +74,8 @@ TestCluster after(const TestCluster& cluster, const Edit& edit) {
   TestCluster next = cluster;
   next.config = edited(cluster.config, edit);
   for (PeerView& it : next.leader_view.peers) {
-    it.voter = next.config.has(it.member.id);
-    it.in_configuration = is_responsive(next, it.member.id);
+    it.is_voter = next.config.has(it.member.id);
+    it.has_current_config = is_responsive(next, it.member.id);
   }
   return next;
 }
@@ -90,10 +91,10 @@ std::string picture(const TestCluster& cluster) {
   for (const PeerView& it : cluster.leader_view.peers) {
     if (cluster.config.has(it.member.id)) continue;
     text += " " + std::to_string(it.member.id.value) + (it.member.may_lead ? "" : "w");
-    if (!it.linked) text += "u";
-    text += "~" + duckduckgoose::to_text(it.silent);
+    if (!it.is_linked) text += "u";
+    text += "~" + duckduckgoose::to_text(it.silent_for);
   }
-  for (const Removed& it : cluster.config.removed) text += " -" + std::to_string(it.id.value);
+  for (const RemovedNode& it : cluster.config.removed) text += " -" + std::to_string(it.id.value);
   for (const NodeId id : cluster.leader_view.removals)
     text += " remove " + std::to_string(id.value);
   return text;
@@ -148,12 +149,12 @@ void expect_survives(const TestCluster& before, const TestCluster& next, NodeId 
                      bool is_in_force) {
   TestCluster hurt = next;
   for (PeerView& it : hurt.leader_view.peers) {
-    if (!is_in_force) it.in_configuration = false;
-    if (it.member.id == victim) it.silent = silent_after(hurt.config.promise);
+    if (!is_in_force) it.has_current_config = false;
+    if (it.member.id == victim) it.silent_for = silent_after(hurt.config.promise);
   }
   const std::size_t left = answering(hurt, before.config.members);
   if (left < majority_of(before.config.members.size()) || holds(hurt)) return;
-  if (!is_in_force) hurt.leader_view.in_flight = InFlight{before.config.members};
+  if (!is_in_force) hurt.leader_view.in_flight = InFlightChange{before.config.members};
   const auto cure = reconcile(hurt.config, hurt.leader_view);
   ASSERT_TRUE(cure) << "nothing is done about the death of " << victim.value;
   EXPECT_EQ(std::holds_alternative<Undo>(cure->edit), !is_in_force);
@@ -215,14 +216,14 @@ void expect_sound_until_rest(TestCluster cluster) {
 
 constexpr std::array silences{50ms, 250ms, 400ms, 5'000ms, 31'000ms, 180'000ms};
 
-PeerView peer(std::uint64_t number, bool is_voter, Duration silent) {
+PeerView peer(std::uint64_t number, bool is_voter, Duration silent_for) {
   const NodeId id{number};
   return {.member = {.id = id, .address = "n" + std::to_string(number)},
-          .voter = is_voter,
-          .linked = silent < 1s,
-          .acknowledged = true,
-          .in_configuration = true,
-          .silent = silent};
+          .is_voter = is_voter,
+          .is_linked = silent_for < 1s,
+          .has_acked = true,
+          .has_current_config = true,
+          .silent_for = silent_for};
 }
 
 TestCluster with_peers(const std::vector<PeerView>& peers, int limit) {
@@ -230,7 +231,7 @@ TestCluster with_peers(const std::vector<PeerView>& peers, int limit) {
   made.config.limits.voters = limit;
   made.leader_view.peers = peers;
   for (const PeerView& it : peers) {
-    if (it.voter) made.config.add(it.member);
+    if (it.is_voter) made.config.add(it.member);
   }
   return made;
 }
@@ -263,10 +264,11 @@ TestCluster random_cluster(Prng& prng) {
   std::vector<PeerView> peers;
   const std::uint64_t others = prng.below(9);
   for (std::uint64_t number = 2; number < 2 + others; ++number) {
-    const Duration silent = prng.below(2) == 0 ? 50ms : silences.at(prng.below(silences.size()));
-    PeerView made = peer(number, prng.below(2) == 0, silent);
+    const Duration silent_for =
+        prng.below(2) == 0 ? 50ms : silences.at(prng.below(silences.size()));
+    PeerView made = peer(number, prng.below(2) == 0, silent_for);
     made.member.may_lead = prng.below(4) != 0;
-    if (!made.voter && prng.below(8) == 0) made.acknowledged = false;
+    if (!made.is_voter && prng.below(8) == 0) made.has_acked = false;
     peers.push_back(made);
   }
   TestCluster made = with_peers(peers, 1 + 2 * static_cast<int>(prng.below(4)));

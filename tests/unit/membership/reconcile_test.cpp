@@ -388,7 +388,7 @@ TEST(Reconciliation, does_not_treat_a_voter_as_dead_within_a_promise_period) {
 
 TEST(Reconciliation, does_nothing_about_a_change_that_cannot_be_undone) {
   TestCluster made = cluster("1 2o~400ms", "");
-  made.leader_view.in_flight = InFlight{std::nullopt};
+  made.leader_view.in_flight = InFlightChange{std::nullopt};
   EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
 }
 

@@ -41,11 +41,11 @@ class Village {
     FAIL() << "never rests";
   }
 
-  void set_silence(NodeId id, Duration silent) {
-    view(id).silent = silent;
+  void set_silence(NodeId id, Duration silent_for) {
+    view(id).silent_for = silent_for;
     // In reality a removed node returns under a new id. Here it keeps its id.
     if (is_responsive(id))
-      std::erase_if(cluster_.config.removed, [id](const Removed& it) { return it.id == id; });
+      std::erase_if(cluster_.config.removed, [id](const RemovedNode& it) { return it.id == id; });
     refresh();
   }
 
@@ -55,7 +55,7 @@ class Village {
     return *std::ranges::find(cluster_.leader_view.peers, id,
                               [](const PeerView& it) { return it.member.id; });
   }
-  [[nodiscard]] bool is_responsive(NodeId id) { return view(id).silent < 300ms; }
+  [[nodiscard]] bool is_responsive(NodeId id) { return view(id).silent_for < 300ms; }
 
   [[nodiscard]] std::vector<Vote> votes() {
     std::vector<Vote> votes;
@@ -80,7 +80,7 @@ class Village {
     for (const PeerView& it : cluster_.leader_view.peers) {
       text += (cluster_.config.has(it.member.id) ? " *" : " ") +
               std::to_string(it.member.id.value) + "/" + it.host + (it.can_do_work ? "" : "-") +
-              (is_responsive(it.member.id) ? "" : "~" + duckduckgoose::to_text(it.silent));
+              (is_responsive(it.member.id) ? "" : "~" + duckduckgoose::to_text(it.silent_for));
     }
     return text;
   }
@@ -115,9 +115,9 @@ class Village {
 
   void refresh() {
     for (PeerView& it : cluster_.leader_view.peers) {
-      it.voter = cluster_.config.has(it.member.id);
-      it.linked = is_responsive(it.member.id);
-      it.in_configuration = it.linked;
+      it.is_voter = cluster_.config.has(it.member.id);
+      it.is_linked = is_responsive(it.member.id);
+      it.has_current_config = it.is_linked;
     }
   }
 
@@ -150,7 +150,7 @@ void expect_best_voters(Village& village) {
   const TestCluster& cluster = village.cluster();
   for (const Member& voter : cluster.config.members) {
     for (const PeerView& observer : cluster.leader_view.peers) {
-      const bool is_exchange = voter.id != village.leader() && !observer.voter &&
+      const bool is_exchange = voter.id != village.leader() && !observer.is_voter &&
                                village.is_responsive(observer.member.id) &&
                                !cluster.config.removed_by(observer.member.id) &&
                                cluster.config.members.size() >= 3;
@@ -165,7 +165,7 @@ void expect_best_voters(Village& village) {
           << voter.id.value << " votes, and " << observer.member.id.value << " can do the work";
     }
   }
-  const auto is_able_voter = [&](const PeerView& it) { return it.voter && it.can_do_work; };
+  const auto is_able_voter = [&](const PeerView& it) { return it.is_voter && it.can_do_work; };
   if (std::ranges::any_of(cluster.leader_view.peers, is_able_voter)) {
     EXPECT_TRUE(village.view(village.leader()).can_do_work) << "another voter could do the work";
   }
@@ -203,8 +203,8 @@ TEST(SpreadProperty, cluster_shrinks_only_if_no_replacement_would_survive_a_host
     const auto& members = village.cluster().config.members;
     const NodeId dead = members[prng.below(members.size())].id;
     if (voters < 3 || dead == village.leader()) continue;
-    for (const Duration silent : {400ms, 31'000ms, 180'000ms}) {
-      village.set_silence(dead, silent);
+    for (const Duration silent_for : {400ms, 31'000ms, 180'000ms}) {
+      village.set_silence(dead, silent_for);
       village.rest();
     }
     if (HasFailure()) return;
@@ -253,8 +253,8 @@ TEST(SpreadProperty, best_nodes_are_voters_before_and_after_a_host_outage) {
     for (const PeerView& it : peers) {
       if (it.host == host) lost.push_back(it.member.id);
     }
-    for (const Duration silent : {400ms, 31'000ms, 180'000ms}) {
-      for (const NodeId id : lost) village.set_silence(id, silent);
+    for (const Duration silent_for : {400ms, 31'000ms, 180'000ms}) {
+      for (const NodeId id : lost) village.set_silence(id, silent_for);
       village.rest();
       if (HasFailure()) return;
     }
@@ -278,7 +278,7 @@ void expect_undo(const Village& before, const Edit& edit) {
     }
     TestCluster middle = hurt.cluster();
     middle.config = edited(middle.config, edit);
-    middle.leader_view.in_flight = InFlight{before.cluster().config.members};
+    middle.leader_view.in_flight = InFlightChange{before.cluster().config.members};
     const bool is_undone = reconcile(middle.config, middle.leader_view).has_value();
     Village after{is_undone ? hurt.cluster() : middle};
     EXPECT_TRUE(!was_enough || after.tolerated_nodes() >= 0) << after.picture();
@@ -296,7 +296,7 @@ TEST(SpreadProperty, quorum_survives_a_node_failure_during_a_voter_swap) {
       const TestCluster& now = village.cluster();
       const auto change = reconcile(now.config, now.leader_view);
       if (!change) break;
-      if (change->why == Why::vote_moves) {
+      if (change->why == ChangeReason::vote_moves) {
         expect_undo(village, change->edit);
         TestCluster middle = now;
         middle.config = edited(now.config, change->edit);

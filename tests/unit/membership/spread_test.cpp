@@ -35,21 +35,23 @@ TEST(Hosts, can_fail_as_long_as_a_majority_of_voters_remains) {
 
 TEST(Hosts, are_fatal_if_their_votes_are_needed_for_a_majority) {
   const auto fatal = [](std::string_view text) { return fatal_host(votes(text), false); };
-  EXPECT_EQ(fatal("a a a b c"), (FatalHost{"a", 3, 5, 3}));
-  EXPECT_EQ(fatal("a a b c d~"), (FatalHost{"a", 2, 5, 3}));
+  EXPECT_EQ(fatal("a a a b c"), (CriticalHost{"a", 3, 5, 3}));
+  EXPECT_EQ(fatal("a a b c d~"), (CriticalHost{"a", 2, 5, 3}));
   EXPECT_EQ(fatal("a a b c d"), std::nullopt);
   EXPECT_EQ(fatal("a a a"), std::nullopt) << "all nodes are on one host";
-  EXPECT_EQ(fatal_host(votes("a a a"), true), (FatalHost{"a", 3, 3}));
+  EXPECT_EQ(fatal_host(votes("a a a"), true), (CriticalHost{"a", 3, 3}));
   EXPECT_EQ(fatal("a b c~"), std::nullopt) << "none may fail, whichever its host is";
   EXPECT_EQ(fatal_host(votes("a"), true), std::nullopt);
 }
 
 TEST(Hosts, stop_being_fatal_with_fewer_voters_only_if_there_are_at_least_three) {
-  const auto better = [](std::string_view text) { return fatal_host(votes(text), false)->better; };
-  EXPECT_EQ(better("a a a b c"), 3U);
-  EXPECT_EQ(better("a a a a b b c"), 5U);
-  EXPECT_EQ(better("a a b"), 0U);
-  EXPECT_EQ(better("a a a b b"), 0U) << "only a third host helps";
+  const auto better_voters = [](std::string_view text) {
+    return fatal_host(votes(text), false)->better_voters;
+  };
+  EXPECT_EQ(better_voters("a a a b c"), 3U);
+  EXPECT_EQ(better_voters("a a a a b b c"), 5U);
+  EXPECT_EQ(better_voters("a a b"), 0U);
+  EXPECT_EQ(better_voters("a a a b b"), 0U) << "only a third host helps";
 }
 
 TEST(Worth, ranks_spread_across_hosts_above_the_ability_to_run_the_workload) {

@@ -16,7 +16,7 @@
 namespace duckduckgoose::membership {
 
 /// Shows each node as its number.
-class Numbers : public Names {
+class Numbers : public NodeNamer {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override { return std::to_string(id.value); }
 };
@@ -48,13 +48,13 @@ inline Duration duration_in(std::string_view text) {
 /// `~31s` the time since its last response (default 50 ms); must come last
 inline PeerView node_in(std::string_view text) {
   PeerView view{.member = {},
-                .voter = false,
-                .linked = true,
-                .acknowledged = true,
-                .in_configuration = true,
-                .silent = std::chrono::milliseconds{50}};
+                .is_voter = false,
+                .is_linked = true,
+                .has_acked = true,
+                .has_current_config = true,
+                .silent_for = std::chrono::milliseconds{50}};
   const std::size_t tilde = text.find('~');
-  if (tilde != std::string_view::npos) view.silent = duration_in(text.substr(tilde + 1));
+  if (tilde != std::string_view::npos) view.silent_for = duration_in(text.substr(tilde + 1));
   std::string_view marks = text.substr(0, tilde);
   const auto [end, error] =
       std::from_chars(marks.data(), marks.data() + marks.size(), view.member.id.value);
@@ -64,15 +64,15 @@ inline PeerView node_in(std::string_view text) {
   for (; !marks.empty(); marks.remove_prefix(1)) {
     const char mark = marks.front();
     if (mark == 'w') view.member.may_lead = false;
-    if (mark == 'o') view.in_configuration = false;
-    if (mark == '?') view.acknowledged = view.in_configuration = false;
-    if (mark == 'u') view.linked = false;
-    if (mark == '!') view.displaced = true;
+    if (mark == 'o') view.has_current_config = false;
+    if (mark == '?') view.has_acked = view.has_current_config = false;
+    if (mark == 'u') view.is_linked = false;
+    if (mark == '!') view.is_displaced = true;
     if (mark == '-') view.can_do_work = false;
     if (mark == 'v') view.observer_only = true;
-    if (mark == 'a') view.aside = true;
-    if (mark == 'g') view.handed_over = true;
-    if (mark == 'k') view.is_known = false;
+    if (mark == 'a') view.declines_to_lead = true;
+    if (mark == 'g') view.has_handed_over = true;
+    if (mark == 'k') view.has_profile = false;
     if (mark == '/') {
       view.host = marks.substr(1, 1);
       marks.remove_prefix(1);
@@ -101,9 +101,9 @@ struct TestCluster {
   LeaderView leader_view;
 };
 
-/// `config` after `edit`. An Undo restores the members `former`.
+/// `config` after `edit`. An Undo restores the members `former_voters`.
 inline Configuration edited(Configuration config, const Edit& edit,
-                            const std::vector<Member>& former = {}) {
+                            const std::vector<Member>& former_voters = {}) {
   if (const auto* add = std::get_if<AddVoter>(&edit)) {
     config.add(add->member);
   } else if (const auto* drop = std::get_if<DropVoter>(&edit)) {
@@ -111,11 +111,11 @@ inline Configuration edited(Configuration config, const Edit& edit,
     if (drop->removed) config.mark_removed(drop->id, *drop->removed);
   } else if (const auto* bar = std::get_if<BarNode>(&edit)) {
     config.mark_removed(bar->id, bar->by);
-  } else if (const auto* moved = std::get_if<Readdress>(&edit)) {
+  } else if (const auto* moved = std::get_if<SetAddress>(&edit)) {
     std::ranges::find(config.members, moved->id, &Member::id)->address = moved->address;
   } else {
     ensure(std::holds_alternative<Undo>(edit));
-    config.members = former;
+    config.members = former_voters;
   }
   return config;
 }
@@ -130,7 +130,7 @@ inline TestCluster cluster(std::string_view voters, std::string_view observers) 
     Member member = view.member;
     member.address = "n" + std::to_string(member.id.value);
     made.config.add(member);
-    view.voter = true;
+    view.is_voter = true;
     const bool is_plain = view.host.empty() && view.can_do_work && !view.observer_only;
     if (member.id != made.leader_view.leader || !is_plain) made.leader_view.peers.push_back(view);
   }

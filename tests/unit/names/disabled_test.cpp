@@ -69,7 +69,7 @@ TEST(Disabled, name_is_placed_as_usual_if_its_machine_is_not_a_ready_spare) {
 TEST(Disabled, name_that_never_stopped_can_be_moved_afterwards) {
   Goose goose = disabled_on_n2();
   EXPECT_EQ(holder_after_enable(goose, 2100ms, runs("mail", first)), node(2).id);
-  EXPECT_EQ(goose.allocator.move(at(2100ms), "mail", {}), NameAllocator::MoveResult::begun);
+  EXPECT_EQ(goose.allocator.move(at(2100ms), "mail", {}), NameAllocator::MoveResult::started);
   goose.effects(2100ms);
   goose.ask(2100ms, node(2), {waits("mail", first)});
   EXPECT_EQ(goose.allocator.view(at(2100ms)).at(0).holder, node(3).id);

@@ -18,7 +18,7 @@ TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
   EXPECT_FALSE(authority_of(raft)) << "it has not written its term into the configuration";
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   EXPECT_FALSE(authority_of(raft));
-  now = raft.leader()->round_at;
+  now = raft.leader()->last_round_at;
   static_cast<void>(acknowledge(raft, now, n2, round_in(round)));
   const auto authority = authority_of(raft);
   ASSERT_TRUE(authority);

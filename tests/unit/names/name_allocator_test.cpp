@@ -292,9 +292,9 @@ TEST(NameAllocator, moves_a_name_at_an_operators_request) {
   goose.take(2s, node(2), {waits("mail", {}, 200)});
   goose.take(2s, node(4), {waits("mail")});
   EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{5}), MoveResult::successor_not_waiting);
-  EXPECT_FALSE(goose.allocator.view(at(2s)).front().leaves);
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{4}), MoveResult::begun);
-  EXPECT_TRUE(goose.allocator.view(at(2s)).front().leaves);
+  EXPECT_FALSE(goose.allocator.view(at(2s)).front().is_moving);
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{4}), MoveResult::started);
+  EXPECT_TRUE(goose.allocator.view(at(2s)).front().is_moving);
   EXPECT_EQ(Goose::told(node(3), goose.effects(2s)), "mail 1011001 late, end mail");
   goose.take(2100ms, node(3), {waits("mail", first)});
   EXPECT_EQ(Goose::told(node(4), goose.effects(2100ms)), "mail 1011002");
@@ -304,9 +304,9 @@ TEST(NameAllocator, moves_a_name_that_its_holder_offers_once_another_node_is_wai
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(2s, node(3), {leaves("mail", first)}), "mail 1011001 late");
-  EXPECT_FALSE(goose.allocator.view(at(2s)).front().leaves);
+  EXPECT_FALSE(goose.allocator.view(at(2s)).front().is_moving);
   goose.take(2s, node(2), {waits("mail")});
-  EXPECT_TRUE(goose.allocator.view(at(2s)).front().leaves);
+  EXPECT_TRUE(goose.allocator.view(at(2s)).front().is_moving);
   EXPECT_EQ(goose.ask(2s, node(3), {leaves("mail", first)}), "mail 1011001 late, end mail");
 }
 

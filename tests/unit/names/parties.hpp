@@ -40,7 +40,7 @@ class Goose {
                           .promise = its_promise,
                           .version = its_version,
                           .disabled = disabled,
-                          .confirmed = at(now)};
+                          .confirmed_at = at(now)};
   }
 
   NameAllocator allocator{{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s)};

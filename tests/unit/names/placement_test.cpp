@@ -93,12 +93,12 @@ TEST(Links, that_are_down_are_the_target_of_a_move_only_if_named_or_all_are_down
   goose.take(2s, node(2), {with_link(down, waits("mail"))});
   EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), links_down);
   EXPECT_EQ(goose.allocator.view(at(2s)).front().links_down, std::vector{NodeId{2}});
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{2}), begun);
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", NodeId{2}), started);
   goose.take(2s, node(3), {waits("mail", first)});
   EXPECT_EQ(Goose::told(node(2), goose.effects(2s)), "mail 1011002");
   goose.take(2s, node(2), {with_link(down, runs("mail", second))});
   goose.take(2s, node(3), {with_link(down, waits("mail"))});
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), begun) << "all links are down";
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), started) << "all links are down";
 }
 
 TEST(LastResort, gets_a_free_name_only_if_no_spare_waits) {

@@ -136,9 +136,9 @@ const Case cases[] = {
 
     {"peer_of_a_program", {.method = Method::get, .target = "/peer", .host = "localhost"}, allowed},
     {"peer_with_our_own_origin", asked(Method::get, "/peer", "http://localhost:4001"),
-     origin_at_peer},
+     peer_has_origin},
     {"peer_with_a_foreign_origin", asked(Method::get, "/peer", "http://evil.example"),
-     origin_at_peer},
+     peer_has_origin},
 
     {"json_with_charset", posted_as("application/json; charset=utf-8"), allowed},
     {"json_with_space", posted_as("application/json ;charset=utf-8"), allowed},

@@ -11,12 +11,12 @@ namespace {
 TEST(DialBackoff, waits_between_half_and_all_of_a_doubling_bound) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     DialBackoff redial{seed};
-    Duration bound = DialBackoff::wait_min;
+    Duration bound = DialBackoff::backoff_min;
     for (int attempt = 0; attempt < 12; ++attempt) {
       const Duration wait = redial.next();
       EXPECT_LE(wait, bound);
       EXPECT_GE(wait, bound / 2);
-      bound = std::min(2 * bound, DialBackoff::wait_max);
+      bound = std::min(2 * bound, DialBackoff::backoff_max);
     }
   }
 }
@@ -25,9 +25,9 @@ TEST(DialBackoff, reset_restores_the_initial_wait) {
   DialBackoff redial{7};
   for (int attempt = 0; attempt < 12; ++attempt) static_cast<void>(redial.next());
   redial.reset();
-  EXPECT_LE(redial.next(), DialBackoff::wait_min);
-  redial.reset(8 * DialBackoff::wait_min);
-  EXPECT_GE(redial.next(), 4 * DialBackoff::wait_min);
+  EXPECT_LE(redial.next(), DialBackoff::backoff_min);
+  redial.reset(8 * DialBackoff::backoff_min);
+  EXPECT_GE(redial.next(), 4 * DialBackoff::backoff_min);
 }
 
 TEST(DialBackoff, jitter_depends_on_the_seed) {

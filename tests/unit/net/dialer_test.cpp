@@ -112,11 +112,11 @@ TEST(Dial, times_out_if_the_connection_is_not_accepted) {
   limits.connect_timeout = 50ms;
   // The first dial fills the backlog and waits for the upgrade. The kernel does not answer the next
   // one.
-  const Dial first{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
-  const Dial second{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
+  const DialAttempt first{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
+  const DialAttempt second{network.loop, "127.0.0.1:" + port.port(), {}, [](const auto&) {}};
   const auto link = network.dial("127.0.0.1:" + port.port(), limits);
   ASSERT_FALSE(link);
-  EXPECT_EQ(link.error().kind, DialError::Kind::no_answer);
+  EXPECT_EQ(link.error().kind, DialError::Kind::connect_timeout);
   EXPECT_EQ(link.error().text(), "127.0.0.1:" + port.port() + " did not respond within 50 ms");
 }
 
@@ -125,14 +125,14 @@ TEST(Dial, retries_the_connection_at_the_configured_interval) {
   TestNetwork network;
   DialOptions limits;
   limits.connect_timeout = 900ms;
-  limits.repeat_after = 20ms;
+  limits.retry_interval = 20ms;
   limits.link.handshake_timeout = 50ms;
   constexpr int tries = 10;  // on a busy machine one try may take too long
   bool was_answered = false;
   for (int i = 0; i < tries && !was_answered; ++i) {
     const DeafPort port{0};
     const std::string address = "127.0.0.1:" + port.port();
-    const Dial first{network.loop, address, {}, [](const auto&) {}};  // fills the backlog
+    const DialAttempt first{network.loop, address, {}, [](const auto&) {}};  // fills the backlog
     const TimerId room = network.loop.wake_at(Loop::now() + 50ms, [&] { port.take_one(); });
     const auto link = network.dial(address, limits);
     network.loop.cancel(room);
@@ -156,11 +156,12 @@ TEST(Dial, reports_the_http_status_of_a_rejected_upgrade) {
 TEST(Dial, is_cancelled_when_destroyed_or_replaced) {
   TestNetwork network;
   {
-    const Dial dial{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
+    const DialAttempt dial{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
   }
-  Dial replaced{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
+  DialAttempt replaced{network.loop, network.address(), {}, [](const auto&) { FAIL(); }};
   int links = 0;
-  replaced = Dial{network.loop, network.address(), {}, [&](std::expected<Link, DialError> link) {
+  replaced =
+      DialAttempt{network.loop, network.address(), {}, [&](std::expected<Link, DialError> link) {
                     links += link.has_value() ? 1 : 0;
                     network.changed();
                   }};
@@ -171,14 +172,14 @@ TEST(Dial, can_be_destroyed_from_inside_its_callback) {
   TestNetwork network;
   const DeafPort port;
   int calls = 0;
-  Dial dial;
+  DialAttempt dial;
   for (const std::string& address :
        {network.address(), "localhost:" + port.port(), std::string{"x"}}) {
-    dial = Dial{network.loop, address, {}, [&](const auto&) {
-                  dial = Dial{};
-                  ++calls;
-                  network.changed();
-                }};
+    dial = DialAttempt{network.loop, address, {}, [&](const auto&) {
+                         dial = DialAttempt{};
+                         ++calls;
+                         network.changed();
+                       }};
     const int before = calls;
     EXPECT_TRUE(network.until([&] { return calls == before + 1; }));
   }

@@ -9,20 +9,20 @@
 namespace duckduckgoose::net::test {
 namespace {
 
-using enum FairScheduler::Rank;
+using enum FairScheduler::Priority;
 
 TEST(FairScheduler, steps_run_in_the_order_of_their_rank) {
   Loop loop;
   FairScheduler& scheduler = loop.impl().scheduler;
   std::string order;
   for (const char name : {'a', 'b'}) {
-    scheduler.add(last, [&, name] {
+    scheduler.add(new_handshake, [&, name] {
       order += name;
-      scheduler.add(begun, [&, name] { order += static_cast<char>(name - 'a' + 'A'); });
+      scheduler.add(in_progress, [&, name] { order += static_cast<char>(name - 'a' + 'A'); });
     });
   }
-  scheduler.add(first, [&] { order += '1'; });
-  scheduler.add(last, [&] { loop.stop(); });
+  scheduler.add(peer, [&] { order += '1'; });
+  scheduler.add(new_handshake, [&] { loop.stop(); });
   loop.run();
   EXPECT_EQ(order, "1aAbB") << "a handshake that has begun ends before another one begins";
 }
@@ -33,11 +33,11 @@ TEST(FairScheduler, requests_do_not_wait_for_all_handshakes) {
   int before = 0;
   std::function<void()> handshake = [&] {
     const Instant begin = Loop::now();
-    while (Loop::now() < begin + FairScheduler::share) continue;
-    if (++before < 100) scheduler.add(first, handshake);
+    while (Loop::now() < begin + FairScheduler::time_budget) continue;
+    if (++before < 100) scheduler.add(peer, handshake);
   };
-  scheduler.add(first, handshake);
-  for (int i = 0; i < 100; ++i) scheduler.add(last, handshake);
+  scheduler.add(peer, handshake);
+  for (int i = 0; i < 100; ++i) scheduler.add(new_handshake, handshake);
   scheduler.add(request, [&] { loop.stop(); });
   loop.run();
   EXPECT_LT(before, 3);
@@ -56,10 +56,10 @@ TEST(FairScheduler, steps_do_not_starve_timers) {
   other_work();
   const auto long_step = [&] {
     const Instant begin = Loop::now();
-    while (Loop::now() < begin + FairScheduler::share) continue;
+    while (Loop::now() < begin + FairScheduler::time_budget) continue;
     if (--left == 0) loop.stop();
   };
-  for (int i = 0; i < steps; ++i) loop.impl().scheduler.add(last, long_step);
+  for (int i = 0; i < steps; ++i) loop.impl().scheduler.add(new_handshake, long_step);
   loop.run();
   EXPECT_GE(turns, steps / 2);
 }

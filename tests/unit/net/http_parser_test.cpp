@@ -5,7 +5,7 @@
 namespace duckduckgoose::net {
 namespace {
 
-constexpr RequestBounds bounds{
+constexpr RequestLimits bounds{
     .header_bytes_max = 1024, .target_bytes_max = 256, .body_bytes_max = 256};
 
 constexpr std::string_view get = "GET /status?x HTTP/1.1\r\nHost: localhost:4001\r\n\r\n";
@@ -25,8 +25,8 @@ TEST(RequestParser, parses_the_headers_that_a_node_needs) {
   EXPECT_EQ(head.origin, "http://a");
   EXPECT_EQ(head.sec_fetch_site, "none");
   EXPECT_EQ(head.content_type, "application/json");
-  EXPECT_TRUE(head.upgrade);
-  EXPECT_TRUE(head.to_websocket);
+  EXPECT_TRUE(head.wants_upgrade);
+  EXPECT_TRUE(head.wants_websocket);
   EXPECT_EQ(head.websocket_key, "k");
   EXPECT_EQ(head.websocket_version, "13");
   EXPECT_EQ(parser.body(), "{}");

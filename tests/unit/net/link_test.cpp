@@ -40,7 +40,7 @@ TEST(Link, reports_its_direction_and_remote_address) {
 
 TEST(Link, sends_one_shared_buffer_to_many_peers) {
   TestNetwork network;
-  const Text text = std::make_shared<const std::string>("for all");
+  const SharedFrame text = std::make_shared<const std::string>("for all");
   for (int i = 0; i < 3; ++i) network.link();
   for (LinkSide& side : network.accepted) EXPECT_TRUE(side.link.send(text));
   ASSERT_TRUE(network.until([&] {
@@ -71,12 +71,12 @@ TEST(Link, closes_when_the_send_queue_overflows) {
   DialOptions limits;
   limits.link.queue_frames_max = 1'000'000;
   const auto [ours, theirs] = network.link(limits);
-  const Text text = std::make_shared<const std::string>(10'000, 'x');
+  const SharedFrame text = std::make_shared<const std::string>(10'000, 'x');
   int sent = 0;
   while (ours->link.send(text)) ++sent;
   EXPECT_GE(sent, 100) << "the bound is 1 MiB";
   EXPECT_FALSE(ours->end) << "never from inside send()";
-  EXPECT_FALSE(ours->link.open());
+  EXPECT_FALSE(ours->link.is_open());
   EXPECT_FALSE(ours->link.send("more"));
   ASSERT_TRUE(network.until([&] { return ours->end.has_value(); }));
   EXPECT_EQ(ours->end, LinkEnd::queue_full);
@@ -90,7 +90,7 @@ TEST(Link, limits_the_number_of_queued_frames) {
   limits.link.queue_frames_max = 10;
   limits.link.queue_bytes_max = 1U << 30U;
   const auto [ours, theirs] = network.link(limits);
-  const Text text = std::make_shared<const std::string>(10'000'000, 'x');
+  const SharedFrame text = std::make_shared<const std::string>(10'000'000, 'x');
   int sent = 0;
   while (ours->link.send(text)) ++sent;
   EXPECT_EQ(sent, 10);
@@ -194,7 +194,7 @@ TEST(Link, pings_keep_an_idle_link_open) {
     });
     ASSERT_TRUE(network.until([&] { return passed || ours->end; }));
     network.loop.cancel(timer);
-    has_stayed = ours->link.open();
+    has_stayed = ours->link.is_open();
   }
   EXPECT_TRUE(has_stayed);
 }
@@ -202,12 +202,12 @@ TEST(Link, pings_keep_an_idle_link_open) {
 TEST(Link, pong_updates_the_last_heard_time) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
-  const Instant before = ours->link.last_heard();
+  const Instant before = ours->link.last_heard_at();
   ours->link.ping();
   ours->link.ping();  // only one ping is outstanding at a time
   ASSERT_TRUE(network.until([&] {
     network.loop.wake_at(Loop::now() + 1ms, [&] { network.changed(); });
-    return ours->link.last_heard() > before;
+    return ours->link.last_heard_at() > before;
   }));
   EXPECT_TRUE(ours->frames.empty());
 }
@@ -233,11 +233,11 @@ TEST(Link, detects_a_killed_peer_immediately) {
   if (peer == 0) {
     Loop loop;
     Link link;
-    const Dial dial{loop, address, {}, [&](std::expected<Link, DialError> result) {
-                      link = std::move(*result);
-                      link.start([](std::string_view) {}, [](LinkEnd, std::string_view) {});
-                      link.send("here");
-                    }};
+    const DialAttempt dial{loop, address, {}, [&](std::expected<Link, DialError> result) {
+                             link = std::move(*result);
+                             link.start([](std::string_view) {}, [](LinkEnd, std::string_view) {});
+                             link.send("here");
+                           }};
     loop.run();
     _exit(0);
   }

@@ -50,7 +50,7 @@ TEST_F(Local, delivers_complete_lines_in_order_before_eof) {
     ASSERT_NE(line, nullptr);
     constexpr uid_t nobody = 65534;  // The kernel reports unmapped users with this ID.
     if (getuid() != nobody) {
-      EXPECT_EQ(line->user(), getuid());
+      EXPECT_EQ(line->peer_uid(), getuid());
       EXPECT_EQ(owner_of(path()), getuid());
     }
     using std::filesystem::perms;
@@ -151,11 +151,11 @@ TEST_F(Local, server_reports_why_it_cannot_listen) {
 TEST_F(Local, lists_only_socket_paths_that_fit_in_a_socket_address) {
   setenv("XDG_RUNTIME_DIR", "/run/user/1000", 1);  // NOLINT(concurrency-mt-unsafe)
   EXPECT_EQ(
-      local_paths(4001, "/data"),
+      runner_socket_paths(4001, "/data"),
       (std::vector<std::string>{"/run/duckduckgoose/4001.sock",
                                 "/run/user/1000/duckduckgoose/4001.sock", "/data/runners.sock"}));
   unsetenv("XDG_RUNTIME_DIR");  // NOLINT(concurrency-mt-unsafe)
-  EXPECT_EQ(local_paths(4001, "/" + std::string(100, 'x')),
+  EXPECT_EQ(runner_socket_paths(4001, "/" + std::string(100, 'x')),
             std::vector<std::string>{"/run/duckduckgoose/4001.sock"});
 }
 

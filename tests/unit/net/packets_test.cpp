@@ -20,12 +20,12 @@ TEST(Packets, arrive_intact_and_in_order_before_eof) {
   Loop loop;
   const Pair pair;
   std::vector<std::string> heard;
-  Packets here{loop,
-               pair.ends[0],
-               {.on_packet = [&](std::string_view packet) { heard.emplace_back(packet); },
-                .on_end = [&] { loop.stop(); }}};
+  PacketSocket here{loop,
+                    pair.ends[0],
+                    {.on_packet = [&](std::string_view packet) { heard.emplace_back(packet); },
+                     .on_end = [&] { loop.stop(); }}};
   {
-    Packets there{loop, pair.ends[1], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
+    PacketSocket there{loop, pair.ends[1], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
     EXPECT_TRUE(there.send("one"));
     EXPECT_TRUE(there.send(std::string("\0\1", 2)));
   }
@@ -38,8 +38,9 @@ TEST(Packets, arrive_intact_and_in_order_before_eof) {
 TEST(Packets, send_fails_instead_of_blocking_if_the_peer_does_not_read) {
   Loop loop;
   const Pair pair;
-  const Packets here{loop, pair.ends[0], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
-  Packets there{loop, pair.ends[1], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
+  const PacketSocket here{
+      loop, pair.ends[0], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
+  PacketSocket there{loop, pair.ends[1], {.on_packet = [](std::string_view) {}, .on_end = [] {}}};
   constexpr int many = 100'000;
   int sent = 0;
   while (sent < many && there.send("packet")) ++sent;

@@ -16,7 +16,7 @@ using std::chrono_literals::operator""s;
 
 /// A name server that does not answer until the test ends.
 std::latch* over = nullptr;
-Lookup ask_the_dead(const std::string&) {
+LookupResult ask_the_dead(const std::string&) {
   over->wait();
   return std::unexpected{LookupError{"too late"}};
 }
@@ -27,30 +27,30 @@ class DeadNameServer {
   DeadNameServer() { over = &latch_; }
   ~DeadNameServer() {
     latch_.count_down();
-    while (blocking_lookup("all done", 10s, all_done).error().clause != "all done") {
+    while (blocking_lookup("all done", 10s, all_done).error().reason != "all done") {
     }
   }
   DeadNameServer(const DeadNameServer&) = delete;
   DeadNameServer& operator=(const DeadNameServer&) = delete;
 
  private:
-  static Lookup all_done(const std::string&) {
+  static LookupResult all_done(const std::string&) {
     return std::unexpected{LookupError{lookups_in_flight() == 1 ? "all done" : "not yet"}};
   }
   std::latch latch_{1};
 };
 
 TEST(Resolver, uses_the_system_resolver) {
-  const Lookup found = blocking_lookup("localhost", 10s);
-  ASSERT_TRUE(found) << found.error().clause;
+  const LookupResult found = blocking_lookup("localhost", 10s);
+  ASSERT_TRUE(found) << found.error().reason;
   for (const auto& address : *found) EXPECT_TRUE(address.is_loopback());
   EXPECT_FALSE(blocking_lookup("no-such-name.invalid", 10s));
 }
 
 TEST(Resolver, delivers_the_result_asynchronously_on_the_loop) {
   Loop loop;
-  std::optional<Lookup> found;
-  const PendingLookup lookup{loop, "127.0.0.1", 10s, [&](Lookup result) {
+  std::optional<LookupResult> found;
+  const PendingLookup lookup{loop, "127.0.0.1", 10s, [&](LookupResult result) {
                                found = std::move(result);
                                loop.stop();
                              }};
@@ -63,25 +63,25 @@ TEST(Resolver, delivers_the_result_asynchronously_on_the_loop) {
 TEST(Resolver, times_out_on_a_dead_name_server_without_delaying_other_names) {
   const DeadNameServer dead;  // does not answer before the end of the test
   Loop loop;
-  std::optional<Lookup> given_up;
-  std::optional<Lookup> found;
+  std::optional<LookupResult> given_up;
+  std::optional<LookupResult> found;
   const auto stop_after_both = [&] {
     if (given_up && found) loop.stop();
   };
   const PendingLookup hanging{loop, "hanging", 50ms,
-                              [&](Lookup result) {
+                              [&](LookupResult result) {
                                 given_up = std::move(result);
                                 stop_after_both();
                               },
                               ask_the_dead};
-  const PendingLookup quick{loop, "127.0.0.1", 10s, [&](Lookup result) {
+  const PendingLookup quick{loop, "127.0.0.1", 10s, [&](LookupResult result) {
                               found = std::move(result);
                               stop_after_both();
                             }};
   loop.run();
   EXPECT_TRUE(*found);
-  EXPECT_EQ(given_up->error().clause, "DNS lookup timed out after 50 ms");
-  EXPECT_EQ(blocking_lookup("hanging", 1ms, ask_the_dead).error().clause,
+  EXPECT_EQ(given_up->error().reason, "DNS lookup timed out after 50 ms");
+  EXPECT_EQ(blocking_lookup("hanging", 1ms, ask_the_dead).error().reason,
             "DNS lookup timed out after 1 ms");
 }
 
@@ -89,8 +89,9 @@ TEST(Resolver, destroying_a_lookup_cancels_its_callback) {
   const DeadNameServer dead;
   Loop loop;
   {
-    const PendingLookup hanging{loop, "hanging", 10s, [](const Lookup&) { FAIL(); }, ask_the_dead};
-    const PendingLookup quick{loop, "127.0.0.1", 10s, [](const Lookup&) { FAIL(); }};
+    const PendingLookup hanging{loop, "hanging", 10s, [](const LookupResult&) { FAIL(); },
+                                ask_the_dead};
+    const PendingLookup quick{loop, "127.0.0.1", 10s, [](const LookupResult&) { FAIL(); }};
   }
   loop.wake_at(Loop::now() + 20ms, [&] { loop.stop(); });
   loop.run();
@@ -102,16 +103,17 @@ TEST(Resolver, limits_the_number_of_concurrent_lookups) {
   std::vector<std::unique_ptr<PendingLookup>> hanging;
   for (std::size_t i = 0; i < lookups_max; ++i) {
     hanging.push_back(std::make_unique<PendingLookup>(
-        loop, "hanging" + std::to_string(i), 10s, [](const Lookup&) { FAIL(); }, ask_the_dead));
+        loop, "hanging" + std::to_string(i), 10s, [](const LookupResult&) { FAIL(); },
+        ask_the_dead));
   }
-  std::optional<Lookup> refused;
-  const PendingLookup one_more{loop, "127.0.0.2", 10s, [&](Lookup result) {
+  std::optional<LookupResult> refused;
+  const PendingLookup one_more{loop, "127.0.0.2", 10s, [&](LookupResult result) {
                                  refused = std::move(result);
                                  loop.stop();
                                }};
   loop.run();
   ASSERT_TRUE(refused);
-  EXPECT_EQ(refused->error().clause, "too many DNS lookups are already pending");
+  EXPECT_EQ(refused->error().reason, "too many DNS lookups are already pending");
 }
 
 // Otherwise repeated lookups of one name with a dead DNS server would use up the threads that other
@@ -120,8 +122,8 @@ TEST(Resolver, coalesces_concurrent_lookups_of_the_same_name) {
   std::optional<DeadNameServer> dead{std::in_place};
   Loop loop;
   std::vector<std::string> order;
-  const auto note = [&](const Lookup& result) {
-    order.push_back(result.error().clause);
+  const auto note = [&](const LookupResult& result) {
+    order.push_back(result.error().reason);
     if (order.size() == 3) loop.stop();
     dead.reset();
   };
@@ -135,11 +137,13 @@ TEST(Resolver, coalesces_concurrent_lookups_of_the_same_name) {
 }
 
 /// A name server that answers after its caller has given up.
-Lookup ask_the_slow(const std::string& host) {
+LookupResult ask_the_slow(const std::string& host) {
   over->wait();
   return known_addresses(host);
 }
-Lookup ask_the_silent(const std::string&) { return std::unexpected{LookupError{"nothing kept"}}; }
+LookupResult ask_the_silent(const std::string&) {
+  return std::unexpected{LookupError{"nothing kept"}};
+}
 
 // Otherwise a name with a slow DNS server could never be resolved.
 TEST(Resolver, caches_a_late_result_for_the_next_caller) {
@@ -148,7 +152,7 @@ TEST(Resolver, caches_a_late_result_for_the_next_caller) {
     EXPECT_TRUE(blocking_lookup("::1", 1ms, ask_the_slow).error().is_timeout);
     Loop loop;
     {
-      const PendingLookup given_up{loop, "127.0.0.1", 10s, [](const Lookup&) { FAIL(); },
+      const PendingLookup given_up{loop, "127.0.0.1", 10s, [](const LookupResult&) { FAIL(); },
                                    ask_the_slow};
     }
   }
@@ -156,16 +160,16 @@ TEST(Resolver, caches_a_late_result_for_the_next_caller) {
   const auto kept = blocking_lookup("127.0.0.1", 10s, ask_the_slow);
   ASSERT_TRUE(kept);
   EXPECT_EQ(kept->front().to_string(), "127.0.0.1");
-  EXPECT_EQ(blocking_lookup("127.0.0.1", 10s, ask_the_silent).error().clause, "nothing kept");
+  EXPECT_EQ(blocking_lookup("127.0.0.1", 10s, ask_the_silent).error().reason, "nothing kept");
 }
 
 // A node bootstraps a cluster only after two rounds in which it has resolved all names.
 TEST(Resolver, caches_a_slow_result_for_later_callers) {
   static int asked = 0;
-  const LookupFn ask_slowly = [](const std::string&) -> Lookup {
+  const LookupFn ask_slowly = [](const std::string&) -> LookupResult {
     ++asked;
     const Instant began = Loop::now();
-    while (Loop::now() - began < slow_after) std::this_thread::sleep_for(slow_after);
+    while (Loop::now() - began < slow_threshold) std::this_thread::sleep_for(slow_threshold);
     return known_addresses("127.0.0.1");
   };
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(blocking_lookup("slow", 10s, ask_slowly));

@@ -21,8 +21,8 @@ constexpr std::string_view get_first = "GET /first HTTP/1.1\r\nHost: localhost\r
 constexpr std::string_view get_second = "GET /second HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
 TEST(Query, decodes_percent_escapes_and_keeps_invalid_ones) {
-  EXPECT_EQ(decoded("n1%3A4001"), "n1:4001");
-  EXPECT_EQ(decoded("50%25 of %zz%4z%3"), "50% of %zz%4z%3");
+  EXPECT_EQ(percent_decode("n1%3A4001"), "n1:4001");
+  EXPECT_EQ(percent_decode("50%25 of %zz%4z%3"), "50% of %zz%4z%3");
 }
 
 TEST(Server, responds_on_every_loopback_address) {
@@ -44,7 +44,7 @@ TEST(Server, gives_the_handler_the_request_and_its_sender) {
   EXPECT_EQ(client.answer()->status, 202U);
   EXPECT_EQ(seen.method, Method::post);
   EXPECT_EQ(seen.path(), "/members");
-  EXPECT_EQ(value_of(seen.target, "x"), "1");
+  EXPECT_EQ(query_value(seen.target, "x"), "1");
   EXPECT_EQ(seen.body, "{}");
   EXPECT_TRUE(seen.from_loopback);
   EXPECT_TRUE(seen.remote.starts_with("[::1]:")) << seen.remote;
@@ -96,10 +96,10 @@ TEST(Server, sends_no_body_and_no_length_with_204) {
 }
 
 TEST(Server, streams_a_response_until_either_side_closes) {
-  std::optional<Feed> feed;
+  std::optional<ResponseStream> feed;
   RunningServer server{[&](const Request&, Responder responder) {
-    feed.emplace(responder.begin({.body = "one "}));
-    EXPECT_EQ(feed->send("two "), Feed::Sent::yes);
+    feed.emplace(responder.begin_stream({.body = "one "}));
+    EXPECT_EQ(feed->send("two "), ResponseStream::SendResult::sent);
   }};
   RawClient reader{server.port()};
   reader.send(get_first);
@@ -113,7 +113,7 @@ TEST(Server, streams_a_response_until_either_side_closes) {
   const auto send = [&](std::string_view more) {
     return server.in_loop([&](Server&) { return feed->send(more); });
   };
-  EXPECT_EQ(send("three"), Feed::Sent::yes);
+  EXPECT_EQ(send("three"), ResponseStream::SendResult::sent);
   EXPECT_EQ(reader.bytes(5), "three");
   server.in_loop([&](Server&) { feed.reset(); });
   EXPECT_TRUE(reader.ends());
@@ -123,22 +123,22 @@ TEST(Server, streams_a_response_until_either_side_closes) {
     gone.send(get_first);
     EXPECT_EQ(gone.bytes(4), "HTTP");
   }
-  while (send({}) != Feed::Sent::never) std::this_thread::yield();
+  while (send({}) != ResponseStream::SendResult::closed) std::this_thread::yield();
 }
 
 TEST(Server, does_not_block_when_a_streaming_client_stops_reading) {
-  std::optional<Feed> feed;
+  std::optional<ResponseStream> feed;
   RunningServer server{
-      [&](const Request&, Responder responder) { feed.emplace(responder.begin({})); }};
+      [&](const Request&, Responder responder) { feed.emplace(responder.begin_stream({})); }};
   RawClient reader{server.port()};
   reader.send(get_first);
   EXPECT_EQ(reader.bytes(4), "HTTP");
   const std::string much(1'000'000, 'x');
   const auto send = [&] { return server.in_loop([&](Server&) { return feed->send(much); }); };
   std::size_t sent = 0;
-  for (; send() == Feed::Sent::yes; ++sent) ASSERT_LT(sent, 1000U);
+  for (; send() == ResponseStream::SendResult::sent; ++sent) ASSERT_LT(sent, 1000U);
   EXPECT_GT(reader.bytes(sent * much.size()).size(), much.size()) << "nothing of it is lost";
-  while (send() == Feed::Sent::not_now) std::this_thread::yield();
+  while (send() == ResponseStream::SendResult::would_block) std::this_thread::yield();
 }
 
 // Otherwise one client could monopolise the loop.
@@ -149,7 +149,7 @@ TEST(Server, yields_to_the_loop_between_pipelined_requests) {
   server.emplace([&](const Request& request, Responder responder) {
     EXPECT_EQ(turns, requests++);
     const Instant begin = Loop::now();
-    while (Loop::now() < begin + FairScheduler::share) continue;
+    while (Loop::now() < begin + FairScheduler::time_budget) continue;
     server->loop().post([&] { ++turns; });
     echo(request, std::move(responder));
   });

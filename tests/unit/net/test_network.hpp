@@ -77,11 +77,11 @@ class TestNetwork {
   std::expected<LinkSide*, DialError> dial(const std::string& address, DialOptions options = {}) {
     if (!options.credentials) options.credentials = usual_credentials();
     std::optional<std::expected<Link, DialError>> result;
-    const Dial attempt{loop, address, std::move(options),
-                       [&](std::expected<Link, DialError> outcome) {
-                         result = std::move(outcome);
-                         changed();
-                       }};
+    const DialAttempt attempt{loop, address, std::move(options),
+                              [&](std::expected<Link, DialError> outcome) {
+                                result = std::move(outcome);
+                                changed();
+                              }};
     if (!until([&] { return result.has_value(); }))
       throw std::runtime_error{"the dial never ended"};
     if (!*result) return std::unexpected{result->error()};

@@ -117,7 +117,7 @@ TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
     return Role{static_cast<std::uint8_t>(
         std::stoi(RawClient{server.port(), v4, credentials}.get("/x").body))};
   };
-  EXPECT_EQ(role_of(std::nullopt), Role::stranger);
+  EXPECT_EQ(role_of(std::nullopt), Role::anonymous);
   EXPECT_EQ(role_of(Credentials::for_operator(secrets())), Role::operator_);
   EXPECT_EQ(role_of(node_credentials()), Role::node);
 }
@@ -207,7 +207,7 @@ TEST(TlsLink, exposes_the_identity_in_the_peers_certificate) {
   const auto [ours, theirs] = network.link(with(node_credentials()));
   EXPECT_EQ(ours->link.caller().role, Role::node);
   EXPECT_EQ(theirs->link.caller().role, Role::node);
-  EXPECT_EQ(theirs->link.caller().key, secrets().first().name());
+  EXPECT_EQ(theirs->link.caller().key, secrets().first().key_id());
   const auto [plain, accepted] = network.link();
   EXPECT_EQ(plain->link.caller(), trust::Caller{});
   EXPECT_EQ(accepted->link.caller(), trust::Caller{});
@@ -240,11 +240,11 @@ TEST(TlsLink, can_be_rejected_because_of_its_certificate_role) {
       });
   const std::string address = "localhost:" + std::to_string(server->port());
   std::string why;
-  const Dial dial{loop, address, with(Credentials::for_operator(secrets())),
-                  [&](const std::expected<Link, DialError>& link) {
-                    why = link ? "" : link.error().text();
-                    loop.stop();
-                  }};
+  const DialAttempt dial{loop, address, with(Credentials::for_operator(secrets())),
+                         [&](const std::expected<Link, DialError>& link) {
+                           why = link ? "" : link.error().text();
+                           loop.stop();
+                         }};
   loop.run();
   EXPECT_EQ(why, address + " only accepts connections from nodes that have the same shared secret");
 }

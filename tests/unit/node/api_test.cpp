@@ -187,7 +187,7 @@ TEST(Result, recognises_a_request_that_the_goose_does_not_support) {
   const auto is_unknown = [](const std::string& type, const std::string& detail) {
     const wire::Problem problem{.type = type, .status = 404, .detail = detail};
     return is_unknown_request(
-        received({.id = 1, .status = problem.status, .body = wire::to_json(problem)}));
+        result_from({.id = 1, .status = problem.status, .body = wire::to_json(problem)}));
   };
   EXPECT_TRUE(is_unknown_request(unknown_request("GET")));
   EXPECT_FALSE(is_unknown("unknown_node", "No node has the ID or address n9."));

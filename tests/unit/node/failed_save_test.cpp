@@ -47,7 +47,7 @@ class Caller {
 
   std::uint64_t saves_ = 0;
   net::Link link_;
-  net::Dial dial_;
+  net::DialAttempt dial_;
 };
 
 // After a restart, the node's save count is one higher than the count on disk. If peers had seen

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "net/dialer.hpp"
-#include "node/notices.hpp"
+#include "node/notice_sender.hpp"
 #include "test_cluster.hpp"
 #include "wire/frame.hpp"
 #include "wire/ids.hpp"
@@ -20,7 +20,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 constexpr std::size_t flock_size = 70;
-static_assert(flock_size > Engine::few_links_max, "else they count as few");
+static_assert(flock_size > Engine::eager_links_max, "else they count as few");
 
 /// Three voters, which is the configured maximum, and many observers that are full nodes.
 class Flock : public ::testing::Test {
@@ -101,7 +101,7 @@ class WatchingDucks {
 
  private:
   struct Duck {
-    net::Dial dial;
+    net::DialAttempt dial;
     net::Link link;
     std::string id;
     bool knows_goose = false;
@@ -110,18 +110,19 @@ class WatchingDucks {
 
   void join(const std::string& address) {
     Duck& duck = ducks_.emplace_back();
-    duck.dial = net::Dial{cluster_.loop(), address, net::DialOptions{},
-                          [&duck](std::expected<net::Link, net::DialError> done) {
-                            ASSERT_TRUE(done) << done.error().text();
-                            duck.link = std::move(*done);
-                            duck.link.start([&duck](std::string_view text) { hear(duck, text); },
-                                            [](net::LinkEnd, std::string_view) {});
-                          }};
+    duck.dial =
+        net::DialAttempt{cluster_.loop(), address, net::DialOptions{},
+                         [&duck](std::expected<net::Link, net::DialError> done) {
+                           ASSERT_TRUE(done) << done.error().text();
+                           duck.link = std::move(*done);
+                           duck.link.start([&duck](std::string_view text) { hear(duck, text); },
+                                           [](net::LinkEnd, std::string_view) {});
+                         }};
   }
 
   static void hear(Duck& duck, std::string_view text) {
     const auto frame = wire::decode_frame(text);
-    if (const auto* message = frame ? std::get_if<wire::Unbound>(&*frame) : nullptr) {
+    if (const auto* message = frame ? std::get_if<wire::WireMessage>(&*frame) : nullptr) {
       const auto* const notice = std::get_if<Notice>(&message->body);
       if (notice != nullptr) (notice->leader ? duck.knows_goose : duck.knows_no_goose) = true;
     }
@@ -159,8 +160,8 @@ TEST(WatchingDucks, learn_the_goose_as_soon_as_they_connect) {
   patient.promise = 60s;
   cluster.start_as("a", patient);
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a"; }));
-  const WatchingDucks ducks{cluster, "a", 2 * Raft::observers_in_rounds_max};
-  EXPECT_TRUE(cluster.until([&] { return ducks.told() == 2 * Raft::observers_in_rounds_max; }));
+  const WatchingDucks ducks{cluster, "a", 2 * Raft::heartbeat_observers_max};
+  EXPECT_TRUE(cluster.until([&] { return ducks.told() == 2 * Raft::heartbeat_observers_max; }));
 }
 
 // After a handover, the old goose waits briefly before announcing that there is no goose, because a
@@ -171,7 +172,7 @@ TEST(WatchingDucks, are_not_notified_of_the_brief_gap_during_a_handover) {
   const WatchingDucks ducks{cluster, "a", 20};
   ASSERT_TRUE(cluster.until([&] { return ducks.told() == 20; }));
   ASSERT_EQ(cluster.ask("a", "POST", "/handover", "{}").status, 200U);
-  cluster.run_for(2 * Notices::no_goose_delay);
+  cluster.run_for(2 * NoticeSender::no_goose_delay);
   EXPECT_EQ(ducks.told(true), 0);
 }
 
@@ -185,7 +186,7 @@ TEST(WatchingDucks, are_notified_if_no_successor_is_elected) {
   cluster.begin_to_stop("a");
   // The first few observers receive heartbeats, so they get the goose's Release, not this notice.
   EXPECT_TRUE(cluster.until(
-      [&] { return ducks.told(true) >= 20 - static_cast<int>(Raft::observers_in_rounds_max); }));
+      [&] { return ducks.told(true) >= 20 - static_cast<int>(Raft::heartbeat_observers_max); }));
 }
 
 // Many nodes leave simultaneously when a group of machines is scaled down. The goose queues only a

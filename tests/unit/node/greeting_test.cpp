@@ -39,7 +39,7 @@ TEST(Greeting, distinguishes_a_self_dial_from_a_clone) {
 TEST(Greeting, rejects_another_cluster_and_flags_one_with_the_same_name) {
   const Greeting same_name = greet(hello(1), hello(2, 8));
   EXPECT_TRUE(refusal(same_name).is_foreign);
-  EXPECT_THAT(refusal(same_name).here, HasSubstr("default (0000000000000008)"));
+  EXPECT_THAT(refusal(same_name).to_log, HasSubstr("default (0000000000000008)"));
   wire::Hello other = hello(2, 8);
   other.cluster = "prod";
   EXPECT_FALSE(refusal(greet(hello(1), other)).is_foreign);
@@ -50,7 +50,7 @@ TEST(Greeting, rejects_a_peer_that_expects_a_different_node_id) {
   lost.to = NodeId{9};
   EXPECT_THAT(refusal(greet(hello(1), lost)).to_peer,
               HasSubstr("now belongs to a different node, with ID 0000000000000001"));
-  EXPECT_EQ(refusal(greet(hello(1), lost)).here,
+  EXPECT_EQ(refusal(greet(hello(1), lost)).to_log,
             "the peer is trying to reach the node that previously had this node's address; it will "
             "stop trying once the goose has replaced the old node");
   lost.to = NodeId{1};
@@ -72,9 +72,9 @@ TEST(Greeting, rejects_a_join_across_machines_if_either_advertises_loopback) {
     const wire::Hello lost = at(loopback, fresh);
     const std::string rest = " address is " + std::string{loopback} +
                              ", which other machines cannot reach; add --advertise HOST:PORT on ";
-    EXPECT_EQ(refusal(greet(member, lost, true)).here, "the peer's" + rest + "the peer");
+    EXPECT_EQ(refusal(greet(member, lost, true)).to_log, "the peer's" + rest + "the peer");
     EXPECT_EQ(refusal(greet(member, lost, true)).to_peer, "this node's" + rest + "this node");
-    EXPECT_EQ(refusal(greet(lost, member, true)).here, "this node's" + rest + "this node");
+    EXPECT_EQ(refusal(greet(lost, member, true)).to_log, "this node's" + rest + "this node");
     const wire::Hello founder = at(loopback, member);
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(founder, fresh, true)));
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(fresh, founder, true)));
@@ -87,11 +87,11 @@ TEST(Greeting, rejects_a_join_across_machines_if_either_advertises_loopback) {
 TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_node) {
   const wire::Hello older{.protocol = {.min = 1, .max = 1}};
   Message message{.config = Configuration{}, .body = Heartbeat{}};
-  EXPECT_FALSE(reduced_for(older, message));
+  EXPECT_FALSE(strip_config_for(older, message));
   message.config->disabled = {{.name = "mail"}};
-  EXPECT_FALSE(reduced_for(wire::Hello{}, message));
-  ASSERT_TRUE(reduced_for(older, message));
-  EXPECT_FALSE(reduced_for(older, message)->config);
+  EXPECT_FALSE(strip_config_for(wire::Hello{}, message));
+  ASSERT_TRUE(strip_config_for(older, message));
+  EXPECT_FALSE(strip_config_for(older, message)->config);
 }
 
 // The message names both version ranges, and the node that must be upgraded first.
@@ -103,16 +103,16 @@ TEST(Greeting, rejects_a_peer_with_no_common_protocol_version) {
   newer.protocol = {.min = 8, .max = 9};
   newer.version = "0.9.0";
   const RefusePeer at_old = refusal(greet(old, newer));
-  EXPECT_EQ(at_old.code, Close::protocol_error);
+  EXPECT_EQ(at_old.code, CloseCode::protocol_error);
   EXPECT_TRUE(at_old.is_other_protocol);
-  EXPECT_EQ(at_old.here,
+  EXPECT_EQ(at_old.to_log,
             "no common protocol version: the peer (0.9.0) speaks 8 to 9, this node (0.3.1) "
             "speaks 1; first upgrade this node to a release that supports both 1 and 2");
   EXPECT_EQ(at_old.to_peer,
             "no common protocol version: the peer speaks 1, this node speaks 8 to 9; upgrade the "
             "peer to speak both 1 and 2");
   const RefusePeer at_newer = refusal(greet(newer, old));
-  EXPECT_EQ(at_newer.here,
+  EXPECT_EQ(at_newer.to_log,
             "no common protocol version: the peer (0.3.1) speaks 1, this node (0.9.0) speaks 8 "
             "to 9; first upgrade the peer to a release that supports both 1 and 2");
   EXPECT_EQ(at_newer.to_peer,
@@ -136,8 +136,8 @@ TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
   for (const bool first_dialled : {true, false}) {
     for (const bool next_dialled : {true, false}) {
       for (const bool is_lower : {true, false}) {
-        const LinkOrigin first{.mine = 3, .theirs = 8, .dialled = first_dialled};
-        const LinkOrigin next{.mine = 4, .theirs = 9, .dialled = next_dialled};
+        const LinkSerials first{.mine = 3, .theirs = 8, .dialled = first_dialled};
+        const LinkSerials next{.mine = 4, .theirs = 9, .dialled = next_dialled};
         EXPECT_TRUE(is_preferred(next, first, is_lower));
         EXPECT_FALSE(is_preferred(first, next, is_lower));
       }
@@ -146,26 +146,26 @@ TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
 }
 
 TEST(PreferredLink, is_the_one_dialled_by_the_lower_id_after_a_simultaneous_dial) {
-  const LinkOrigin mine{.mine = 3, .theirs = 9, .dialled = true};
-  const LinkOrigin theirs{.mine = 4, .theirs = 8, .dialled = false};
+  const LinkSerials mine{.mine = 3, .theirs = 9, .dialled = true};
+  const LinkSerials theirs{.mine = 4, .theirs = 8, .dialled = false};
   EXPECT_TRUE(is_preferred(mine, theirs, true));
   EXPECT_FALSE(is_preferred(mine, theirs, false));
-  const LinkOrigin uncounted{.mine = 3, .theirs = 0, .dialled = true};
-  const LinkOrigin uncounted_too{.mine = 4, .theirs = 0, .dialled = false};
+  const LinkSerials uncounted{.mine = 3, .theirs = 0, .dialled = true};
+  const LinkSerials uncounted_too{.mine = 4, .theirs = 0, .dialled = false};
   EXPECT_TRUE(is_preferred(uncounted, uncounted_too, true)) << "the other node does not count";
 }
 
 // If the two nodes chose different links, each would close the link that the other one uses.
 TEST(PreferredLink, is_the_same_for_both_nodes) {
-  const auto at_the_other = [](const LinkOrigin& it) {
-    return LinkOrigin{.mine = it.theirs, .theirs = it.mine, .dialled = !it.dialled};
+  const auto at_the_other = [](const LinkSerials& it) {
+    return LinkSerials{.mine = it.theirs, .theirs = it.mine, .dialled = !it.dialled};
   };
   for (unsigned bits = 0; bits < 32; ++bits) {
     const bool is_lower = (bits & 1U) != 0;
-    const LinkOrigin a{.mine = 2, .theirs = 2, .dialled = (bits & 2U) != 0};
-    const LinkOrigin b{.mine = (bits & 4U) != 0 ? 1U : 3U,
-                       .theirs = (bits & 8U) != 0 ? 1U : 3U,
-                       .dialled = (bits & 16U) != 0};
+    const LinkSerials a{.mine = 2, .theirs = 2, .dialled = (bits & 2U) != 0};
+    const LinkSerials b{.mine = (bits & 4U) != 0 ? 1U : 3U,
+                        .theirs = (bits & 8U) != 0 ? 1U : 3U,
+                        .dialled = (bits & 16U) != 0};
     const bool is_a = is_preferred(a, b, is_lower);
     EXPECT_EQ(is_a, is_preferred(at_the_other(a), at_the_other(b), !is_lower)) << bits;
     EXPECT_NE(is_a, is_preferred(b, a, is_lower)) << bits;

@@ -54,49 +54,49 @@ class SavedHistory : public ::testing::Test {
 TEST_F(SavedHistory, is_restored_after_a_restart) {
   wire::PastTenure first;
   run([&first](History& it) {
-    EXPECT_TRUE(it.began(cluster, tenure(1), true));
-    it.ended(net::Loop::now() + 3ms, true);
-    it.explain("kernel update");
-    EXPECT_TRUE(it.began(cluster, tenure(2), true));
-    first = it.of(cluster, 100).tenures.back();
+    EXPECT_TRUE(it.record_start(cluster, tenure(1), true));
+    it.record_end(net::Loop::now() + 3ms, true);
+    it.set_next_reason("kernel update");
+    EXPECT_TRUE(it.record_start(cluster, tenure(2), true));
+    first = it.latest(cluster, 100).tenures.back();
   });
   EXPECT_GE(first.lasted_ms, 3U);
   EXPECT_EQ(first.until, first.from + std::chrono::milliseconds{*first.lasted_ms});
   EXPECT_EQ(first.about, std::nullopt);
   EXPECT_EQ(said, "") << "a new node has nothing to complain about";
   run([&first](History& it) {
-    EXPECT_FALSE(it.began(cluster, tenure(2), false)) << "it is the goose still";
-    const auto tenures = it.of(cluster, 100).tenures;
+    EXPECT_FALSE(it.record_start(cluster, tenure(2), false)) << "it is the goose still";
+    const auto tenures = it.latest(cluster, 100).tenures;
     ASSERT_EQ(tenures.size(), 2U);
     EXPECT_EQ(tenures[0].because, "kernel update");
     EXPECT_EQ(tenures[1], first);
-    EXPECT_EQ(it.of(cluster, 1).tenures.size(), 1U);
+    EXPECT_EQ(it.latest(cluster, 1).tenures.size(), 1U);
   });
   EXPECT_FALSE(std::filesystem::exists(path + "/history.new"));
 }
 
 TEST_F(SavedHistory, estimates_the_end_of_a_tenure_that_was_open_at_shutdown) {
-  run([](History& it) { it.began(cluster, tenure(1), true); });
+  run([](History& it) { it.record_start(cluster, tenure(1), true); });
   const auto before = wall_now();
   run([&](History& it) {
-    const auto last = it.of(cluster, 1).tenures.front();
+    const auto last = it.latest(cluster, 1).tenures.front();
     ASSERT_TRUE(last.until);
     EXPECT_LE(*last.until, before);
     EXPECT_GE(*last.until, before - 1min);
     EXPECT_TRUE(last.is_estimate("until") && last.is_estimate("lasted_ms"));
-    it.began(cluster, tenure(1), false);
-    EXPECT_FALSE(it.of(cluster, 1).tenures.front().until) << "it is the goose still";
+    it.record_start(cluster, tenure(1), false);
+    EXPECT_FALSE(it.latest(cluster, 1).tenures.front().until) << "it is the goose still";
   });
 }
 
 // n1 was partitioned, and learns of the next goose long after its election.
 TEST_F(SavedHistory, marks_times_that_the_node_did_not_witness_as_estimates) {
-  run([](History& it) { it.began(cluster, tenure(1), true); });
+  run([](History& it) { it.record_start(cluster, tenure(1), true); });
   run([](History& it) {
-    it.began(cluster, tenure(1), false);
-    it.ended(net::Loop::now() - 4s, false);
-    it.began(cluster, tenure(2), false);
-    const auto tenures = it.of(cluster, 100).tenures;
+    it.record_start(cluster, tenure(1), false);
+    it.record_end(net::Loop::now() - 4s, false);
+    it.record_start(cluster, tenure(2), false);
+    const auto tenures = it.latest(cluster, 100).tenures;
     for (const char* key : {"from", "gap_ms", "lasted_ms"}) {
       EXPECT_TRUE(tenures[0].is_estimate(key)) << key;
     }
@@ -108,7 +108,7 @@ TEST_F(SavedHistory, marks_times_that_the_node_did_not_witness_as_estimates) {
     told.gap_ms = 1200;
     told.about.reset();
     it.learn(told);
-    const auto learnt = it.of(cluster, 1).tenures.front();
+    const auto learnt = it.latest(cluster, 1).tenures.front();
     EXPECT_EQ(learnt.cause, told.cause);
     EXPECT_EQ(learnt.gap_ms, 1200U);
     EXPECT_FALSE(learnt.is_estimate("gap_ms"));
@@ -117,27 +117,28 @@ TEST_F(SavedHistory, marks_times_that_the_node_did_not_witness_as_estimates) {
 
 TEST_F(SavedHistory, has_exact_times_for_a_failover_in_which_the_node_voted) {
   run([](History& it) {
-    it.began(cluster, tenure(1), true);
-    it.ended(net::Loop::now(), false);
-    it.began(cluster, tenure(2), true);
-    for (const auto& tenure : it.of(cluster, 100).tenures) EXPECT_EQ(tenure.about, std::nullopt);
+    it.record_start(cluster, tenure(1), true);
+    it.record_end(net::Loop::now(), false);
+    it.record_start(cluster, tenure(2), true);
+    for (const auto& tenure : it.latest(cluster, 100).tenures)
+      EXPECT_EQ(tenure.about, std::nullopt);
   });
 }
 
 TEST_F(SavedHistory, carries_over_into_a_recovered_cluster) {
-  run([](History& it) { it.began(cluster, tenure(1), true); });
+  run([](History& it) { it.record_start(cluster, tenure(1), true); });
   run([](History& it) {
     it.continue_in_next_cluster();
-    EXPECT_EQ(it.of(recovered, 100).tenures.size(), 1U) << "it has had no goose yet";
-    it.began(recovered, tenure(2), true);
+    EXPECT_EQ(it.latest(recovered, 100).tenures.size(), 1U) << "it has had no goose yet";
+    it.record_start(recovered, tenure(2), true);
   });
-  run([](History& it) { EXPECT_EQ(it.of(recovered, 100).tenures.size(), 2U); });
+  run([](History& it) { EXPECT_EQ(it.latest(recovered, 100).tenures.size(), 2U); });
 }
 
 TEST_F(SavedHistory, keeps_at_most_100_tenures) {
   run([](History& it) {
-    for (std::uint64_t term = 1; term <= 150; ++term) it.began(cluster, tenure(term), true);
-    const auto tenures = it.of(cluster, 1000).tenures;
+    for (std::uint64_t term = 1; term <= 150; ++term) it.record_start(cluster, tenure(term), true);
+    const auto tenures = it.latest(cluster, 1000).tenures;
     ASSERT_EQ(tenures.size(), History::tenures_max);
     EXPECT_EQ(tenures.front().term, Term{150});
   });
@@ -146,22 +147,22 @@ TEST_F(SavedHistory, keeps_at_most_100_tenures) {
 TEST_F(SavedHistory, starts_empty_if_the_file_is_unreadable) {
   for (const char* text : {"", "{\"cluster_id\":\"00", "ELF\x7f"}) {
     write(text);
-    run([](History& it) { EXPECT_TRUE(it.of(cluster, 100).tenures.empty()); });
+    run([](History& it) { EXPECT_TRUE(it.latest(cluster, 100).tenures.empty()); });
     EXPECT_THAT(said, HasSubstr("cannot read the history in")) << text;
   }
   std::filesystem::remove(path + "/history");
   std::filesystem::create_directory(path + "/history");
-  run([](History& it) { EXPECT_TRUE(it.began(cluster, tenure(1), true)); });
+  run([](History& it) { EXPECT_TRUE(it.record_start(cluster, tenure(1), true)); });
   EXPECT_THAT(said, HasSubstr("Is a directory"));
 }
 
 TEST_F(SavedHistory, starts_empty_in_a_different_cluster) {
-  run([](History& it) { it.began(ClusterId{8}, tenure(1), true); });
+  run([](History& it) { it.record_start(ClusterId{8}, tenure(1), true); });
   run([](History& it) {
-    EXPECT_TRUE(it.of(cluster, 100).tenures.empty());
-    it.began(cluster, tenure(1), true);
-    it.began(cluster, tenure(2), true);
-    EXPECT_EQ(it.of(cluster, 100).tenures.size(), 2U);
+    EXPECT_TRUE(it.latest(cluster, 100).tenures.empty());
+    it.record_start(cluster, tenure(1), true);
+    it.record_start(cluster, tenure(2), true);
+    EXPECT_EQ(it.latest(cluster, 100).tenures.size(), 2U);
   });
   EXPECT_THAT(said, HasSubstr("belongs to a different cluster"));
 }

@@ -29,7 +29,7 @@ class HotSaves : public ::testing::Test {
 
   /// True if the state file of `name` lists the current incarnation of `other`.
   bool knows(const std::string& name, const std::string& other) {
-    for (const Seen& seen : record_of(name).seen) {
+    for (const SeenPeer& seen : record_of(name).seen) {
       if (seen.who.id == cluster[other].id() && seen.who.starts == cluster.status(other).starts) {
         return true;
       }
@@ -84,7 +84,7 @@ TEST_F(HotSaves, are_prepared_again_after_a_peer_restarts) {
   ASSERT_TRUE(cluster.until([&] { return knows("a", "c") && knows("b", "c"); }));
   const Record after = record_of("a");
   EXPECT_EQ(after.saves, before.saves) << "no message rests on it";
-  EXPECT_EQ(vitals_of(after), vitals_of(before));
+  EXPECT_EQ(critical_fields_of(after), critical_fields_of(before));
 }
 
 TEST_F(HotSaves, cause_no_writes_while_the_cluster_is_idle) {

@@ -71,7 +71,7 @@ TEST_F(NodeWithKeeper, publishes_its_lease_expiry_without_sending_a_message) {
   for (int i = 0; i < 20; ++i) {
     cluster.run_for(100ms);
     EXPECT_GT(os::Liveness::get(liveness->lease_end), net::Loop::now());
-    EXPECT_LE(net::Loop::now() - os::Liveness::get(liveness->goose),
+    EXPECT_LE(net::Loop::now() - os::Liveness::get(liveness->goose_alive_at),
               keeper::beat_interval(promise_default));
   }
   EXPECT_THAT(messages, IsEmpty());
@@ -96,8 +96,8 @@ TEST_F(NodeWithKeeper, notifies_the_keeper_of_a_hold_before_responding) {
   const Instant before = net::Loop::now();
   const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":100)"));
-  ASSERT_NE(last<keeper::Held>(), nullptr);
-  EXPECT_GT(last<keeper::Held>()->until, before + 100ms);
+  ASSERT_NE(last<keeper::HoldGranted>(), nullptr);
+  EXPECT_GT(last<keeper::HoldGranted>()->until, before + 100ms);
 }
 
 TEST_F(NodeWithKeeper, grants_no_hold_if_the_keeper_is_unreachable) {
@@ -169,7 +169,7 @@ TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
                                    liveness,
                                    {.beat = [&] { return keeper::Beat{.lease_end = lease_end}; },
                                     .on_stop = {},
-                                    .on_work = {},
+                                    .on_workload_message = {},
                                     .on_silent = [] {},
                                     .on_dead = {}}};
   ++liveness->keeper_ticks;
@@ -192,7 +192,7 @@ TEST_F(OneMachine, busy_goose_signals_liveness_between_callbacks) {
       liveness,
       {.beat = [] { return keeper::Beat{.lease_end = net::Loop::now() + 1s}; },
        .on_stop = {},
-       .on_work = {},
+       .on_workload_message = {},
        .on_silent = [] {},
        .on_dead = {}}};
   ++liveness->keeper_ticks;
@@ -203,7 +203,7 @@ TEST_F(OneMachine, busy_goose_signals_liveness_between_callbacks) {
       world.spend(1ms);
       ++liveness->keeper_ticks;
       line.keep_alive();
-      EXPECT_LT(world.now() - os::Liveness::get(liveness->goose),
+      EXPECT_LT(world.now() - os::Liveness::get(liveness->goose_alive_at),
                 keeper::leader_hang_timeout(promise_default) / 2);
       ++turns;
     });

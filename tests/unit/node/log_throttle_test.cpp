@@ -16,7 +16,7 @@ constexpr Instant start{};
 /// The number of lines suppressed before `message`, or nullopt if `message` is suppressed too.
 std::optional<std::uint64_t> written(LogThrottle& repeats, const std::string& message,
                                      Instant now) {
-  const auto due = repeats.due("topic", {.message = message}, now);
+  const auto due = repeats.admit("topic", {.message = message}, now);
   return due ? std::optional{due->suppressed} : std::nullopt;
 }
 
@@ -70,8 +70,8 @@ TEST(LogThrottle, writes_the_last_suppressed_line_after_a_delay) {
   EXPECT_EQ(repeats.wake_at(), std::nullopt) << "that was the last line already";
   EXPECT_FALSE(written(repeats, "linked", start + 300ms));
   ASSERT_EQ(repeats.wake_at(), start + 1s);
-  EXPECT_TRUE(repeats.overdue(start + 999ms).empty());
-  const auto late = repeats.overdue(start + 1s);
+  EXPECT_TRUE(repeats.take_overdue(start + 999ms).empty());
+  const auto late = repeats.take_overdue(start + 1s);
   ASSERT_EQ(late.size(), 1U);
   EXPECT_EQ(late.front().line.message, "linked");
   EXPECT_EQ(late.front().suppressed, 2U);

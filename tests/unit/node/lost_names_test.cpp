@@ -93,9 +93,9 @@ TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
                                   .goose = wire::GooseStatus{.id = NodeId{1}, .address = "a:4001"},
                                   .token = Token{8}};
   const NameHistory::LastGoose goose{
-      .id = NodeId{2}, .until = began + 60s, .is_estimate = false, .unnoticed = 1250ms};
+      .id = NodeId{2}, .until = began + 60s, .is_estimate = false, .detection_delay = 1250ms};
   ASSERT_TRUE(turns.update({again}, Term{2}, began + 70s, goose));
-  const wire::PastTenure turn = turns.of("mail").front();
+  const wire::PastTenure turn = turns.turns_for("mail").front();
   EXPECT_EQ(turn.cause, "the service stopped on a:4001 while there was no goose");
   EXPECT_EQ(turn.gap_ms, 11250U);
   EXPECT_TRUE(turn.is_estimate("gap_ms")) << "the longest time that is possible";
@@ -110,8 +110,8 @@ TEST(NameHistory, does_not_replace_an_exact_time_with_an_estimate) {
   turn.from += 1min;
   turn.mark_estimate("from");
   turns.learn({{.name = "mail", .tenures = {turn}}});
-  ASSERT_EQ(turns.of("mail").size(), 1U);
-  EXPECT_EQ(turns.of("mail").front().from, wire::WallTime{1h});
+  ASSERT_EQ(turns.turns_for("mail").size(), 1U);
+  EXPECT_EQ(turns.turns_for("mail").front().from, wire::WallTime{1h});
 }
 
 // After a power outage, each node has its own estimate. All are upper bounds, so the shortest is
@@ -121,12 +121,12 @@ TEST(Gap, is_the_shortest_estimate_of_any_node) {
   Log log{{.sink = [](std::string_view) {}}};
   History history{cluster.loop(), log, "/data"};
   wire::PastTenure tenure{.goose = {.id = NodeId{1}}, .token = Token{1}};
-  ASSERT_TRUE(history.began(ClusterId{7}, tenure, true));
-  history.ended(net::Loop::now(), false);
+  ASSERT_TRUE(history.record_start(ClusterId{7}, tenure, true));
+  history.record_end(net::Loop::now(), false);
   cluster.run_for(1s);
   tenure.token = Token{2};
-  ASSERT_TRUE(history.began(ClusterId{7}, tenure, false));
-  const auto gap = [&] { return history.of(ClusterId{7}, 1).tenures.front().gap_ms; };
+  ASSERT_TRUE(history.record_start(ClusterId{7}, tenure, false));
+  const auto gap = [&] { return history.latest(ClusterId{7}, 1).tenures.front().gap_ms; };
   tenure.gap_ms = 20'000;
   tenure.mark_estimate("gap_ms");
   history.learn(tenure);

@@ -49,7 +49,7 @@ class Machines : public ::testing::Test {
         supervise::WorkloadSettings{.programs = {.command = {"command"},
                                                  .on_goose = {},
                                                  .on_duck = {},
-                                                 .health = {},
+                                                 .health_check = {},
                                                  .containment = *os::Containment::choose({}, "")}};
     return settings;
   }
@@ -232,7 +232,7 @@ TEST_F(Machines, status_names_a_failure_domain_that_holds_a_majority_of_votes) {
   start(together);
   ASSERT_TRUE(has_voters(3));
   EXPECT_EQ(leading().tolerates_hosts, 0U);
-  EXPECT_EQ(leading().fatal_host, (wire::FatalHost{"rack1", 2}));
+  EXPECT_EQ(leading().fatal_host, (wire::CriticalHost{"rack1", 2}));
 }
 
 // As after `kubectl scale --replicas 3`.

@@ -34,13 +34,13 @@ TEST(LeastInHour, is_empty_in_the_first_minute_after_boot) {
 class LoneGoose : public ::testing::Test {
  protected:
   void SetUp() override {
-    step(membership::found_alone(core.record(), "pond", "localhost:4001"));
+    step(membership::bootstrap_alone(core.record(), "pond", "localhost:4001"));
     while (core.leader() == nullptr) go_on();
   }
 
   void step(const Event& event) {
     const Effects effects = core.step(now, event);
-    metrics.stepped(effects, core, now);
+    metrics.on_step(effects, core, now);
     wake_at = effects.wake_at.value_or(now);
   }
 
@@ -53,7 +53,7 @@ class LoneGoose : public ::testing::Test {
   static Record fresh() {
     Record record;
     record.node = {.id = NodeId{1}};
-    return started_again(record);
+    return count_start(record);
   }
 
   Instant now = start;
@@ -103,7 +103,7 @@ class Duck : public ::testing::Test {
     Effects effects;
     effects.announce = Leadership{.term = term, .cause = {.code = CauseCode::proof_of_death}};
     if (goose) effects.announce->leader = Incarnation{.id = *goose};
-    metrics.stepped(effects, core, start + when);
+    metrics.on_step(effects, core, start + when);
   }
 
   Raft core{Record{}, {}, start};

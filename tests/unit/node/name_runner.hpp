@@ -25,7 +25,7 @@ class NameRunner {
     const std::string address = cluster[node].address();
     const auto port = static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
     line_ = net::LocalConnection::connect(
-        loop_, net::local_paths(port, "/" + node).front(),
+        loop_, net::runner_socket_paths(port, "/" + node).front(),
         {.on_line = [this](std::string_view text) { read(text); }, .on_end = [] {}});
     EXPECT_TRUE(line_) << node << " does not listen for runners";
     hello.name = name;

@@ -27,7 +27,7 @@ class SharedNames : public ::testing::Test {
   wire::NameStatus status(const std::string& node, const std::string& name) {
     const auto answer = cluster.ask(node, "GET", "/names/" + name + "/status");
     EXPECT_EQ(answer.status, 200U) << answer.body;
-    return wire::parse_status_of(name, answer.body).value_or(wire::NameStatus{});
+    return wire::parse_name_status(name, answer.body).value_or(wire::NameStatus{});
   }
   unsigned code(const std::string& node, const std::string& method, const std::string& target,
                 const std::string& body = {}) {
@@ -229,7 +229,7 @@ TEST_F(SharedNames, handover_waits_for_a_hold_to_expire) {
   ASSERT_TRUE(cluster.until([&] { return names("a").names.front().waiting.size() == 1; }));
   const auto hold = [&](const std::string& node) {
     const auto answer = cluster.ask(node, "POST", "/names/mail/hold", R"({"ms":900})");
-    return wire::parse_status_of("mail", answer.body).value_or(wire::NameStatus{}).held_for_ms;
+    return wire::parse_name_status("mail", answer.body).value_or(wire::NameStatus{}).held_for_ms;
   };
   EXPECT_EQ(hold("c"), 0U);
   const Instant began = net::Loop::now();
@@ -412,9 +412,9 @@ TEST(NameHistory, evicts_the_oldest_names_beyond_its_limit) {
   for (int day = 1; day <= 1000; ++day) EXPECT_TRUE(look(day));
   EXPECT_EQ(turns.all().size(), NameHistory::names_max);
   EXPECT_EQ(turns.changes().size(), NameHistory::names_max);
-  EXPECT_EQ(turns.of("job-2000").size(), 1U);
-  EXPECT_EQ(turns.of("job-1999").front().lasted_ms, 86'400'000U);
-  EXPECT_TRUE(turns.of("job-1001").empty());
+  EXPECT_EQ(turns.turns_for("job-2000").size(), 1U);
+  EXPECT_EQ(turns.turns_for("job-1999").front().lasted_ms, 86'400'000U);
+  EXPECT_TRUE(turns.turns_for("job-1001").empty());
 }
 
 TEST_F(SharedNames, api_rejects_unknown_paths_wrong_methods_and_malformed_requests) {

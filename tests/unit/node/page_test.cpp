@@ -22,7 +22,7 @@ std::string policy_of(const net::Response& answer) {
 
 TEST(Page, is_self_contained_and_at_most_60_kB) {
   const net::Response page =
-      page_for({.id = NodeId{1}, .members = {{.id = NodeId{1}, .address = "a:4001"}}});
+      page_response({.id = NodeId{1}, .members = {{.id = NodeId{1}, .address = "a:4001"}}});
   EXPECT_LE(page.body.size(), 60'000U);
   EXPECT_THAT(page.body, Not(HasSubstr("@PAGE"))) << "a part is missing";
   EXPECT_THAT(page.body, Not(HasSubstr("src=")));
@@ -36,7 +36,7 @@ TEST(Page, content_security_policy_allows_a_limited_number_of_other_nodes) {
   for (std::size_t i = 1; i <= fallback_nodes_max; ++i) {
     status.members.push_back({.address = std::to_string(i) + ".net:1"});
   }
-  const std::string policy = policy_of(page_for(status));
+  const std::string policy = policy_of(page_response(status));
   EXPECT_THAT(policy, HasSubstr("connect-src 'self' 1.net:1 2.net:1 "));
   EXPECT_THAT(policy, HasSubstr(" 31.net:1;"));
 }

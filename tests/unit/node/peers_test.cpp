@@ -42,14 +42,14 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
     return hello;
   }
   [[nodiscard]] wire::Welcome welcome() const override { return {}; }
-  void reached_at(const std::string& /*local*/) override {}
-  [[nodiscard]] bool found_itself(const std::string& address) override {
+  void on_local_address(const std::string& /*local*/) override {}
+  [[nodiscard]] bool on_self_dial(const std::string& address) override {
     found.push_back(address);
     return false;
   }
   [[nodiscard]] bool is_old_copy(const wire::Hello& /*joiner*/) override { return false; }
-  [[nodiscard]] std::optional<Refusal> linked(const wire::Hello& theirs,
-                                              bool is_reconnect) override {
+  [[nodiscard]] std::optional<Refusal> on_link_up(const wire::Hello& theirs,
+                                                  bool is_reconnect) override {
     if (is_reconnect) anew.push_back(theirs.incarnation.id);
     return std::nullopt;
   }
@@ -57,15 +57,15 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
   void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) override {
     met.emplace_back(who, hosts);
   }
-  void lost(NodeId /*who*/, const LostLink& link) override { losses.push_back(link.why); }
-  void received(Message /*message*/, const wire::NamePayload& /*name_payload*/) override {}
-  void received(const Incarnation& /*from*/, const wire::NamePayload& /*name_payload*/) override {}
+  void on_link_down(NodeId /*who*/, const LostLink& link) override { losses.push_back(link.why); }
+  void on_message(Message /*message*/, const wire::NamePayload& /*name_payload*/) override {}
+  void on_names(const Incarnation& /*from*/, const wire::NamePayload& /*name_payload*/) override {}
   void on_unsupported(NodeId /*who*/, const std::string& /*type*/) override {}
-  void called(NodeId /*who*/, const wire::Call& /*call*/) override {}
-  void introduced(const std::string& /*address*/) override {}
-  void answered(NodeId /*looked_for*/, const wire::Hello& /*theirs*/) override {}
+  void on_call(NodeId /*who*/, const wire::Call& /*call*/) override {}
+  void on_introduction(const std::string& /*address*/) override {}
+  void on_dial_result(NodeId /*looked_for*/, const wire::Hello& /*theirs*/) override {}
   void on_foreign_cluster(const std::string& /*who*/, const wire::Hello& /*theirs*/) override {}
-  [[nodiscard]] Joiner* joining() override { return nullptr; }
+  [[nodiscard]] Joiner* joiner() override { return nullptr; }
 
   bool fresh = false;
   std::vector<std::pair<NodeId, std::vector<std::string>>> met;
@@ -78,7 +78,7 @@ class AcceptingOwner final : public ThisNode, public PeersOwner {
 class OneNode : public OneMachine {
  protected:
   struct Other {
-    net::Dial dial;
+    net::DialAttempt dial;
     net::Link link;
     std::vector<std::string> heard;
     std::string end;
@@ -93,7 +93,7 @@ class OneNode : public OneMachine {
   /// Dials in as another node, and sends a hello if `id` is set.
   Other& join(std::optional<NodeId> id, std::uint64_t starts = 1, std::uint64_t link = 0) {
     Other& other = others.emplace_back();
-    other.dial = net::Dial{
+    other.dial = net::DialAttempt{
         loop, "localhost:" + std::to_string(server->port()), net::DialOptions{},
         [&other, id, starts, link](std::expected<net::Link, net::DialError> done) {
           ASSERT_TRUE(done) << done.error().text();
@@ -177,7 +177,7 @@ TEST_F(OneNode, closes_its_earlier_links_when_it_joins_a_cluster) {
   const Other& other = join(NodeId{100});
   ASSERT_TRUE(until([&] { return !other.heard.empty(); }));
   owner.fresh = false;
-  peers.joined();
+  peers.on_joined();
   ASSERT_TRUE(until([&] { return other.is_over; }));
   EXPECT_EQ(other.end, "the peer has just joined a cluster and needs a new connection");
 }
@@ -313,7 +313,7 @@ TEST_F(OneNode, reports_why_the_newer_of_two_links_closed) {
       newer.link.close(1000, "the cable is out");
       ASSERT_TRUE(until([&] { return newer.is_over; }));
     }
-    older.link.close(std::to_underlying(Close::replaced), "duplicate connection");
+    older.link.close(std::to_underlying(CloseCode::replaced), "duplicate connection");
     ASSERT_TRUE(until([&] { return owner.losses.size() == lost + 1; }));
     EXPECT_THAT(
         owner.losses.back(),

@@ -20,7 +20,7 @@ class OneRoute : public OneMachine {
     ASSERT_TRUE(server);
     target = {.address = "localhost:" + std::to_string(server->port()), .id = NodeId{2}};
     reach();
-    routes.bound(target, NodeId{2});
+    routes.on_bound(target, NodeId{2});
   }
 
   /// Sets the targets, and waits for one more dial to succeed.
@@ -52,7 +52,7 @@ class OneRoute : public OneMachine {
 TEST_F(OneRoute, observer_waits_before_redialling) {
   const Instant lost_at = net::Loop::now();
   be_patient(400ms);
-  routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
+  routes.on_link_down(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach({.timeout = 400ms});
   EXPECT_GE(net::Loop::now() - lost_at, 200ms);
 }
@@ -77,9 +77,9 @@ TEST_F(OneRoute, observer_redials_when_the_voter_changes_its_address) {
 
 TEST_F(OneRoute, backs_off_after_a_short_lived_link) {
   const Instant lost_at = net::Loop::now();
-  routes.lost(NodeId{2}, Redialer::settled_after / 2, {.why = "lost"});
+  routes.on_link_down(NodeId{2}, Redialer::settled_after / 2, {.why = "lost"});
   reach();
-  EXPECT_GE(net::Loop::now() - lost_at, net::DialBackoff::wait_min / 2);
+  EXPECT_GE(net::Loop::now() - lost_at, net::DialBackoff::backoff_min / 2);
 }
 
 // When a voter rejects this node, its address becomes a target again as soon as the link closes.
@@ -87,16 +87,16 @@ TEST_F(OneRoute, backs_off_after_a_short_lived_link) {
 TEST_F(OneRoute, keeps_backing_off_for_an_address_without_an_id) {
   target.id.reset();
   reach();
-  routes.bound(target, NodeId{2});
+  routes.on_bound(target, NodeId{2});
   const Instant began = net::Loop::now();
   for (int i = 0; i < 4; ++i) {
     routes.set({}, [](NodeId) { return true; }, {.is_urgent = true});
-    routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
+    routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
     target.had_voter = !target.had_voter;  // the address is still the same
     reach({.is_urgent = true});
-    routes.bound(target, NodeId{2});
+    routes.on_bound(target, NodeId{2});
   }
-  EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::wait_min / 2);
+  EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::backoff_min / 2);
 }
 
 // A voter is dialled both by its host name and at the IP address where it was last seen. Using both
@@ -105,10 +105,10 @@ TEST_F(OneRoute, redials_a_rejecting_voter_only_by_name_while_the_name_works) {
   const DialTarget place{"127.0.0.1:" + std::to_string(server->port()), std::nullopt, true};
   const DialPolicy policy{.is_urgent = true};
   const auto refuse = [&] {
-    routes.bound(reached, NodeId{2});
-    routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
+    routes.on_bound(reached, NodeId{2});
+    routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   };
-  routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
+  routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   reach(policy, {place});
   while (reached.id) {  // the IP address is a new target, so it is dialled once
     refuse();
@@ -128,14 +128,14 @@ TEST_F(OneRoute, redials_a_rejecting_voter_only_by_name_while_the_name_works) {
 TEST_F(OneRoute, sole_voter_waits_for_the_minimum_backoff) {
   const Instant lost_at = net::Loop::now();
   routes.set({target}, [](NodeId) { return true; }, {.backoff_min = 300ms});
-  routes.lost(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
+  routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
   reach({.backoff_min = 300ms});
   EXPECT_GE(net::Loop::now() - lost_at, 300ms);
 }
 
 TEST_F(OneRoute, redials_a_voter_immediately_when_the_goose_is_lost) {
   be_patient(1h);
-  routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
+  routes.on_link_down(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach({.is_urgent = true});  // within 50 s, not half an hour
 }
 
@@ -145,19 +145,19 @@ TEST_F(OneRoute, urgent_redial_does_not_back_off_after_network_failures) {
   constexpr int times = 20;
   const Instant begin = net::Loop::now();
   for (int i = 0; i < times; ++i) {
-    routes.lost(NodeId{2}, Duration{0}, {.why = "lost"});
+    routes.on_link_down(NodeId{2}, Duration{0}, {.why = "lost"});
     reach({.is_urgent = true});
-    routes.bound(target, NodeId{2});
+    routes.on_bound(target, NodeId{2});
   }
   EXPECT_LT(net::Loop::now() - begin, 15s) << "growing waits are as long together, at least";
 }
 
 TEST_F(OneRoute, voter_redials_after_the_election_delay) {
   const Instant lost_at = net::Loop::now();
-  routes.lost(NodeId{2}, Redialer::settled_after, {.why = "lost"});
+  routes.on_link_down(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach();
   EXPECT_GE(net::Loop::now() - lost_at, Redialer::election_delay);
-  EXPECT_LT(net::Loop::now() - lost_at, net::DialBackoff::wait_min / 2);
+  EXPECT_LT(net::Loop::now() - lost_at, net::DialBackoff::backoff_min / 2);
 }
 
 }  // namespace

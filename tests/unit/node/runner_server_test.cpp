@@ -21,7 +21,7 @@ using ::testing::HasSubstr;
 struct Caller {
   explicit Caller(TestCluster& cluster) : port{cluster["a"].port()} {
     line = net::LocalConnection::connect(
-        cluster.loop(), net::local_paths(port, "/a").front(),
+        cluster.loop(), net::runner_socket_paths(port, "/a").front(),
         {.on_line = [this](std::string_view text) { heard += std::string{text} + "\n"; },
          .on_end = [this] { has_ended = true; }});
   }

@@ -25,13 +25,13 @@ using ::testing::Not;
 class Stranger {
  public:
   Stranger(TestCluster& cluster, const std::string& name) : cluster_{cluster} {
-    dial_ = net::Dial{cluster.loop(), cluster[name].address(), net::DialOptions{},
-                      [this](std::expected<net::Link, net::DialError> done) {
-                        ASSERT_TRUE(done) << done.error().text();
-                        link_ = std::move(*done);
-                        link_.start([this](std::string_view text) { heard_.emplace_back(text); },
-                                    [this](net::LinkEnd, std::string_view text) { end_ = text; });
-                      }};
+    dial_ = {cluster.loop(), cluster[name].address(), net::DialOptions{},
+             [this](std::expected<net::Link, net::DialError> done) {
+               ASSERT_TRUE(done) << done.error().text();
+               link_ = std::move(*done);
+               link_.start([this](std::string_view text) { heard_.emplace_back(text); },
+                           [this](net::LinkEnd, std::string_view text) { end_ = text; });
+             }};
     EXPECT_TRUE(cluster.until([this] { return !heard_.empty(); })) << "no hello";
   }
 
@@ -54,7 +54,7 @@ class Stranger {
 
  private:
   TestCluster& cluster_;
-  net::Dial dial_;
+  net::DialAttempt dial_;
   net::Link link_;
   std::vector<std::string> heard_;
   std::optional<std::string> end_;

@@ -60,7 +60,7 @@ class WorkOfGoose : public ::testing::Test {
     return {.command = command,
             .on_goose = on_goose,
             .on_duck = on_duck,
-            .health = health,
+            .health_check = health,
             .containment = *os::Containment::choose({}, "")};
   }
 

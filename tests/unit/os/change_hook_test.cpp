@@ -27,7 +27,7 @@ class Changes : public testing::Test {
   void TearDown() override { std::filesystem::remove_all(directory); }
 
   /// In `command`, `$F` is the temporary directory.
-  void start(const std::string& command, Duration limit = 30s, bool queues_all = false) {
+  void start(const std::string& command, Duration timeout = 30s, bool queues_changes = false) {
     const std::string said = directory + "/said";
     const auto on_error = [said](const std::string& message) {
       std::ofstream{said, std::ios::app} << message << "\n";
@@ -35,8 +35,8 @@ class Changes : public testing::Test {
     auto started = start_change_hook({.command = "F=" + directory + "; " + command,
                                       .run_id = "change-hook-test",
                                       .on_error = on_error,
-                                      .limit = limit,
-                                      .queues_all = queues_all});
+                                      .timeout = timeout,
+                                      .queues_changes = queues_changes});
     ASSERT_TRUE(started) << started.error();
     line = *std::move(started);
   }
@@ -167,7 +167,7 @@ TEST_F(OtherHelpers, kill_leftover_processes_before_reporting) {
                    .environment = environment_with({})};
   };
   const auto channel = os::start(
-      {.name = "helper", .run_id = "side-process-test", .limit = 60s, .program = program});
+      {.name = "helper", .run_id = "side-process-test", .timeout = 60s, .make_program = program});
   ASSERT_TRUE(channel) << channel.error();
   ASSERT_TRUE(notify_change(channel->get(), {}));
   std::array<char, 64> report{};

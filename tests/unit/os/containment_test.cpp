@@ -54,7 +54,7 @@ bool has_ended(pid_t child) { return find_process(child)->has_ended; }
 
 std::string run_id() { return "containment-test-" + std::to_string(getpid()); }
 
-class Contained : public testing::TestWithParam<Level> {
+class Contained : public testing::TestWithParam<ContainLevel> {
  protected:
   void SetUp() override {
     adopt_orphans();
@@ -65,7 +65,7 @@ class Contained : public testing::TestWithParam<Level> {
   void TearDown() override {
     if (!containment_) return;
     EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
-    containment_->end();
+    containment_->remove();
     while (waitpid(-1, nullptr, 0) > 0) {
     }
   }
@@ -86,9 +86,9 @@ TEST_P(Contained, passes_on_the_exit_code_of_its_program) {
 // was about to start.
 TEST_P(Contained, starts_no_program_for_a_forbidden_process) {
   const Program program{{"sh", "-c", "exit 7"}, environment_with({})};
-  containment_->forbid(getpid());
+  containment_->forbid_starts(getpid());
   EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), exit_code::not_executable);
-  containment_->permit_all();
+  containment_->permit_starts();
   EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), 7);
 }
 
@@ -148,12 +148,12 @@ TEST_P(Contained, kill_all_spares_children_that_predate_the_containment) {
 }
 
 TEST_P(Contained, kill_all_succeeds_after_the_cgroup_was_removed) {
-  containment_->end();
+  containment_->remove();
   EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
 }
 
 TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
-  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
   const Ready ready;
   ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
   ready.wait();
@@ -163,7 +163,7 @@ TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
 
 // nginx and other programs overwrite their environment with a process title for ps(1).
 TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
-  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
   const auto program = containment_->start(
       {.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
   ASSERT_TRUE(program);
@@ -175,7 +175,7 @@ TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
 // The kernel kills these processes when the keeper dies. That can take a while, and the node must
 // be able to tell that they are still alive.
 TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) {
-  auto chosen = Containment::choose(Level::pidns, run_id());
+  auto chosen = Containment::choose(ContainLevel::pidns, run_id());
   if (!chosen) GTEST_SKIP() << chosen.error();
   const auto first =
       chosen->start({.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
@@ -192,7 +192,7 @@ TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) 
 
 // A process that ps(1) shows as a zombie may still have running threads.
 TEST_P(Contained, kill_all_finds_a_process_whose_main_thread_has_exited) {
-  if (GetParam() == Level::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
   const Ready ready;
   const std::string text =
       "import ctypes, os, threading, time\n"
@@ -221,7 +221,9 @@ TEST_P(Contained, sigterm_to_the_process_group_terminates_the_program) {
   EXPECT_EQ(exit_code_of_child(*program), exit_code::signalled + SIGTERM);
 }
 
-INSTANTIATE_TEST_SUITE_P(All, Contained, testing::Values(Level::sweep, Level::cgroup, Level::pidns),
+INSTANTIATE_TEST_SUITE_P(All, Contained,
+                         testing::Values(ContainLevel::sweep, ContainLevel::cgroup,
+                                         ContainLevel::pidns),
                          [](const auto& it) { return std::string{to_text(it.param)}; });
 
 // If the child mistook its new parent for the chooser (the process that called choose()), it would
@@ -230,7 +232,7 @@ TEST(Containment, detects_that_the_process_that_created_it_has_died) {
   adopt_orphans();
   const pid_t chooser = fork();
   if (chooser == 0) {
-    const Containment chosen = *Containment::choose(Level::sweep, run_id());
+    const Containment chosen = *Containment::choose(ContainLevel::sweep, run_id());
     const pid_t self = getpid();
     if (fork() != 0) pause();
     const bool knows_it_lives = chosen.living_chooser() == self;
@@ -250,7 +252,7 @@ TEST(Containment, kills_everything_even_while_its_creator_is_exiting) {
   const pid_t chooser = fork();
   if (chooser == 0) {
     adopt_orphans();
-    const Containment chosen = *Containment::choose(Level::sweep, run_id());
+    const Containment chosen = *Containment::choose(ContainLevel::sweep, run_id());
     const Ready has_started;
     const Ready has_memory;
     const pid_t self = getpid();
@@ -278,7 +280,8 @@ TEST(Containment, kills_everything_even_while_its_creator_is_exiting) {
 }
 
 TEST(Containment, level_names_round_trip) {
-  for (const Level it : {Level::sweep, Level::pid1, Level::cgroup, Level::pidns}) {
+  for (const ContainLevel it :
+       {ContainLevel::sweep, ContainLevel::pid1, ContainLevel::cgroup, ContainLevel::pidns}) {
     EXPECT_EQ(parse_level(to_text(it)), it);
   }
   EXPECT_FALSE(parse_level("none"));
@@ -286,14 +289,14 @@ TEST(Containment, level_names_round_trip) {
 
 // pidns is used only on request.
 TEST(Containment, defaults_to_the_first_available_of_cgroup_pid1_and_sweep) {
-  for (const Level it : {Level::cgroup, Level::pid1, Level::sweep}) {
+  for (const ContainLevel it : {ContainLevel::cgroup, ContainLevel::pid1, ContainLevel::sweep}) {
     auto wished = Containment::choose(it, run_id());
     if (!wished) continue;
-    wished->end();
+    wished->remove();
     auto chosen = Containment::choose({}, run_id());
     ASSERT_TRUE(chosen);
     EXPECT_EQ(to_text(chosen->level()), to_text(it));
-    return chosen->end();
+    return chosen->remove();
   }
   FAIL() << "a sweep can always be had";
 }
@@ -302,8 +305,8 @@ TEST(Containment, defaults_to_the_first_available_of_cgroup_pid1_and_sweep) {
 TEST(Containment, process_that_enters_a_killed_services_cgroup_never_runs) {
   auto made = Cgroup::make(run_id());
   if (!made) GTEST_SKIP() << made.error();
-  auto chosen = *Containment::choose(Level::sweep, run_id());
-  chosen.add_service(*made);
+  auto chosen = *Containment::choose(ContainLevel::sweep, run_id());
+  chosen.add_unit_cgroup(*made);
   EXPECT_FALSE(chosen.kill(getpid(), 0)) << "the service does not run";
   const pid_t late = fork();
   if (late == 0) _exit(made->enter() ? 0 : 1);
@@ -321,8 +324,8 @@ TEST(Containment, kill_freezes_the_cgroups_of_all_services) {
   const auto first = Cgroup::make(run_id() + "a");
   const auto second = Cgroup::make(run_id() + "b");
   if (!first || !second) GTEST_SKIP() << "no control group can be made";
-  auto chosen = *Containment::choose(Level::sweep, run_id());
-  for (const Cgroup& group : {*first, *second}) chosen.add_service(group);
+  auto chosen = *Containment::choose(ContainLevel::sweep, run_id());
+  for (const Cgroup& group : {*first, *second}) chosen.add_unit_cgroup(group);
   static_cast<void>(chosen.kill(getpid(), 0));
   for (const Cgroup& group : {*first, *second}) {
     EXPECT_EQ(read_pseudo_file(group.path() + "/cgroup.freeze"), "1\n");
@@ -331,7 +334,7 @@ TEST(Containment, kill_freezes_the_cgroups_of_all_services) {
 }
 
 TEST(Containment, rejects_an_unavailable_level) {
-  const auto chosen = Containment::choose(Level::pid1, run_id());
+  const auto chosen = Containment::choose(ContainLevel::pid1, run_id());
   ASSERT_FALSE(chosen);
   EXPECT_NE(chosen.error().find(std::to_string(getpid())), std::string::npos);
 }

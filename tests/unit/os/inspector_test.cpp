@@ -52,7 +52,7 @@ void wait_for(ProcessInspector& inspector, State state) {
 TEST(ProcessInspector, distinguishes_a_sleeping_from_a_stopped_process) {
   const Child child{sleep_on};
   ProcessInspector inspector{child.id()};
-  wait_for(inspector, State::asleep);
+  wait_for(inspector, State::sleeping);
   EXPECT_THAT(inspector.describe(), ::testing::StartsWith("it was sleeping (state S"));
   kill(child.id(), SIGSTOP);
   wait_for(inspector, State::stopped);
@@ -63,7 +63,7 @@ TEST(ProcessInspector, measures_the_cpu_time_of_a_running_process) {
   const Child child{run_on};
   ProcessInspector inspector{child.id()};
   wait_for(inspector, State::ready);
-  inspector.mark();
+  inspector.set_baseline();
   const Duration before = inspector.sample().value().cpu_time;
   while (inspector.sample().value().cpu_time < before + 20ms) usleep(1000);
   EXPECT_THAT(inspector.describe(),

@@ -68,7 +68,7 @@ TEST(MemoryHolder, is_spared_when_the_workload_is_killed) {
   const pid_t process = fork();
   if (process == 0) {
     start_memory_holder();
-    const auto chosen = Containment::choose(Level::sweep, "memory-holder");
+    const auto chosen = Containment::choose(ContainLevel::sweep, "memory-holder");
     const bool are_dead = chosen && chosen->kill_all(getpid(), 0, std::chrono::seconds{1});
     const std::vector<pid_t> left = children_of(getpid());
     const auto holder = left.empty() ? std::nullopt : find_process(left.front());

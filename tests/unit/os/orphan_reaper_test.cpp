@@ -26,7 +26,7 @@ Process dead_process() {
   const pid_t id = fork();
   if (id == 0) _exit(0);
   EXPECT_EQ(waitpid(id, nullptr, 0), id);
-  return {.id = id, .parent = getpid(), .started = 1, .has_ended = true};
+  return {.id = id, .parent = getpid(), .start_ticks = 1, .has_ended = true};
 }
 
 /// Starts a child that sleeps with `run_id` in its environment, and waits until it has called exec.
@@ -45,7 +45,7 @@ pid_t left_behind(const std::string& run_id, uid_t user = getuid()) {
 
 /// The marker of a run whose node and keeper are dead.
 RunMarker note_of(const std::string& run_id) {
-  RunMarker note = current_run_marker(*Containment::choose(Level::sweep, run_id));
+  RunMarker note = current_run_marker(*Containment::choose(ContainLevel::sweep, run_id));
   note.node = dead_process();
   note.keeper = dead_process();
   return note;
@@ -127,13 +127,13 @@ TEST(EarlierRun, is_ignored_if_its_node_is_still_running) {
   EXPECT_TRUE(parse_earlier_marker(to_text(note)));
   note.node = *find_process(getpid());
   EXPECT_FALSE(parse_earlier_marker(to_text(note)));
-  ++note.node.started;
+  ++note.node.start_ticks;
   EXPECT_TRUE(parse_earlier_marker(to_text(note))) << "another process has got its id";
 }
 
 TEST(EarlierRun, is_ignored_if_it_belongs_to_another_boot_or_container) {
   RunMarker note = note_of(own_run_id());
-  note.world = "another";
+  note.boot_and_namespace = "another";
   EXPECT_FALSE(parse_earlier_marker(to_text(note)));
 }
 
@@ -151,7 +151,7 @@ TEST(EarlierRun, marker_names_no_keeper_if_the_keeper_had_already_died) {
   ASSERT_EQ(pipe(ends), 0);
   const pid_t keeper = fork();
   if (keeper == 0) {
-    const auto chosen = Containment::choose(Level::sweep, own_run_id());
+    const auto chosen = Containment::choose(ContainLevel::sweep, own_run_id());
     const pid_t chooser = getpid();
     if (fork() != 0) _exit(0);
     while (getppid() == chooser) std::this_thread::sleep_for(1ms);

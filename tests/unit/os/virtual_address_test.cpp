@@ -39,14 +39,14 @@ TEST(VirtualAddress, rejects_an_invalid_prefix_length) {
 // This request needs no privileges. The kernel rejects it because its header is not empty.
 TEST(Netlink, reports_the_kernels_error_message) {
   const KernelResponse answer =
-      change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,
-                                           ndmsg{.ndm_family = AF_INET,
-                                                 .ndm_pad1 = 0,
-                                                 .ndm_pad2 = 0,
-                                                 .ndm_ifindex = 0,
-                                                 .ndm_state = NUD_REACHABLE,
-                                                 .ndm_flags = 0,
-                                                 .ndm_type = 0}});
+      send_change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,
+                                                ndmsg{.ndm_family = AF_INET,
+                                                      .ndm_pad1 = 0,
+                                                      .ndm_pad2 = 0,
+                                                      .ndm_ifindex = 0,
+                                                      .ndm_state = NUD_REACHABLE,
+                                                      .ndm_flags = 0,
+                                                      .ndm_type = 0}});
   EXPECT_EQ(answer.error, EINVAL);
   EXPECT_NE(answer.text.find("neighbor"), std::string::npos) << answer.text;
 }

@@ -20,7 +20,8 @@ using namespace std::chrono_literals;
 Program sleeper() { return {.argv = {"sleep", "1000"}, .environment = environment_with({})}; }
 
 Containment contained(const std::string& name) {
-  return Containment::choose(Level::sweep, "backstop-" + name + std::to_string(getpid())).value();
+  return Containment::choose(ContainLevel::sweep, "backstop-" + name + std::to_string(getpid()))
+      .value();
 }
 
 /// Waits for a child to exit, and returns its exit code as a shell would report it.

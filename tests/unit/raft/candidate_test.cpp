@@ -91,8 +91,8 @@ TEST(PreCandidate, becomes_a_follower_on_a_heartbeat) {
 TEST(Candidate, becomes_leader_with_a_majority_of_votes) {
   Campaigning it;
   const Effects effects = answer_vote(it.raft, it.now, n3);
-  EXPECT_EQ(effects.announce.value().mine.value().term, Term{2});
-  EXPECT_EQ(effects.announce.value().mine.value().token, Token{1'000'002});
+  EXPECT_EQ(effects.announce.value().own_tenure.value().term, Term{2});
+  EXPECT_EQ(effects.announce.value().own_tenure.value().token, Token{1'000'002});
   EXPECT_EQ(effects.announce.value().cause.electors, (std::vector{n1, n3}));
   EXPECT_EQ(sent<Heartbeat>(effects).size(), 2U);
 }
@@ -179,7 +179,7 @@ TEST(Candidate, does_not_become_leader_on_expired_promises) {
   Campaigning it;
   const Effects effects = answer_vote(it.raft, it.now + minus_clock_drift(1s), n2);
   EXPECT_FALSE(it.raft.leader());
-  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
 }
 
 // Rule 8: a candidate that has lost releases its voters.
@@ -199,12 +199,12 @@ TEST(Candidate, gives_up_immediately_if_the_connected_voters_cannot_elect_it) {
   Campaigning it;
   static_cast<void>(it.raft.step(it.now, LinkDown{n2}));
   const Effects effects = answer_vote(it.raft, it.now, n3, Ballot::vote_is_given);
-  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
 }
 
 TEST(PreCandidate, ignores_a_handover_request) {
   Asking it;
-  static_cast<void>(it.raft.step(it.now, Drain{.reason = ReleaseReason::stopped}));
+  static_cast<void>(it.raft.step(it.now, DrainRequest{.reason = ReleaseReason::stopped}));
   EXPECT_TRUE(is<PreCandidate>(it.raft));
 }
 
@@ -217,7 +217,7 @@ TEST(PreCandidate, becomes_a_follower_when_it_stands_aside) {
 TEST(Candidate, gives_up_when_no_voter_replies) {
   Campaigning it;
   const Effects effects = it.raft.step(it.effects.wake_at.value(), Tick{});
-  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }
 
@@ -240,7 +240,7 @@ TEST(Candidate, requests_a_longer_promise_after_votes_arrived_too_late) {
     const SentRound round = std::get<Candidate>(it.raft.role()).round;
     const Term term = it.raft.record().term;
     static_cast<void>(it.raft.step(std::get<Candidate>(it.raft.role()).give_up_at, Tick{}));
-    const Instant comes_at = round.stamp + vote_takes;
+    const Instant comes_at = round.sent_at + vote_takes;
     const VoteReply late{false, term, round.id, Ballot::granted};
     static_cast<void>(it.raft.step(comes_at, Received{message({.id = n2, .term = term}, late)}));
     it.now = wait_until_it_asks(it.raft, comes_at);
@@ -297,7 +297,7 @@ TEST(Candidate, gives_up_when_it_receives_a_newer_configuration) {
   Campaigning it;
   const Sender newer{.id = n2, .term = Term{2}, .config = voters({n1, n2, n3, n4}, {Term{1}, 5})};
   const Effects effects = it.raft.step(it.now, Received{message(newer, HeartbeatReply{}, true)});
-  EXPECT_TRUE(has_trace(effects, TraceKind::lost));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
   EXPECT_EQ(it.raft.record().config.stamp, (ConfigVersion{Term{1}, 5}));
 }
 
@@ -305,7 +305,7 @@ TEST(Candidate, gives_up_when_it_receives_a_newer_configuration) {
 TEST(Candidate, becomes_leader_immediately_as_the_only_voter) {
   Raft raft = node({.config = voters({n1})});
   const Effects effects = raft.step(at(0ms), Tick{});
-  EXPECT_EQ(effects.announce.value().mine.value().term, Term{2});
+  EXPECT_EQ(effects.announce.value().own_tenure.value().term, Term{2});
   EXPECT_EQ(effects.persist.value().promise_max, 0s) << "nobody relies on its lease yet (rule 6)";
 }
 

@@ -83,7 +83,7 @@ TEST(Change, of_only_the_term_does_not_delay_a_handover) {
   static_cast<void>(acknowledge(raft, now, n2, round_in(first)));
   now = raft.leader()->heartbeat_at;
   static_cast<void>(raft.step(now, Tick{}));
-  const Effects effects = raft.step(now, Drain{ReleaseReason::handover, n2, Ticket{3}});
+  const Effects effects = raft.step(now, DrainRequest{ReleaseReason::handover, n2, Ticket{3}});
   EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
 }
 
@@ -119,7 +119,7 @@ TEST(Change, of_voters_waits_for_a_hold_granted_under_a_longer_promise) {
   Configuration config = voters({n1});
   config.promise = 10s;
   auto [alone, now] = leader({.config = config});
-  ASSERT_EQ(alone.step(now, Hold{9s}).held, now + 9s);
+  ASSERT_EQ(alone.step(now, Hold{9s}).held_until, now + 9s);
   static_cast<void>(alone.step(now, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}}));
   static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
   const auto join = [&](Instant at_time) {
@@ -142,7 +142,7 @@ Elected leader_inside_a_longer_hold() {
   Configuration config = voters({n1, n2, n3, n4});
   config.promise = 10s;
   Elected it = settled_leader({.config = config});
-  EXPECT_EQ(it.raft.step(it.now, Hold{9s}).held, it.now + 9s);
+  EXPECT_EQ(it.raft.step(it.now, Hold{9s}).held_until, it.now + 9s);
   const Effects lowered =
       it.raft.step(it.now, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}});
   for (const NodeId id : {n2, n3, n4}) {
@@ -186,7 +186,7 @@ TEST(Change, is_refused_by_a_follower) {
 TEST(Change, is_refused_while_the_leader_is_draining) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
-  static_cast<void>(raft.step(now, Drain{}));
+  static_cast<void>(raft.step(now, DrainRequest{}));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::draining);
 }
 
@@ -217,7 +217,7 @@ TEST(Change, that_is_invalid_is_refused_with_a_reason) {
   auto [raft, now] = settled_leader();
   EXPECT_EQ(ask(raft, now, DropVoter{n1, RemovedBy::operator_}), Outcome::is_leader);
   EXPECT_EQ(ask(raft, now, DropVoter{n5, std::nullopt}), Outcome::unknown_node);
-  EXPECT_EQ(ask(raft, now, Readdress{n5, "localhost:1"}), Outcome::unknown_node);
+  EXPECT_EQ(ask(raft, now, SetAddress{n5, "localhost:1"}), Outcome::unknown_node);
   EXPECT_EQ(ask(raft, now, BarNode{n2}), Outcome::out_of_range);
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 49ms}), Outcome::out_of_range);
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 61s}), Outcome::out_of_range);
@@ -267,7 +267,7 @@ TEST(Undo, restores_the_previous_members_under_the_next_version) {
   auto [raft, now] = leader_with_observer();
   static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}}));
   const Effects effects = raft.step(now, ChangeRequest{Undo{}, Ticket{4}});
-  EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::lost, {}}}));
+  EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::leadership_lost, {}}}));
   EXPECT_EQ(raft.record().config.stamp, (ConfigVersion{Term{2}, 4}));
   EXPECT_FALSE(raft.record().config.has(n4));
   EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo) << "an undo is not undone";
@@ -351,10 +351,11 @@ TEST(Node, removed_by_an_operator_stays_removed_even_if_the_cluster_forgets_it) 
 TEST(Enrolled, gives_a_fresh_node_its_cluster_and_term_however_high_the_term_is) {
   Record fresh;
   fresh.node = {n4, 1, true};
-  Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
+  Raft raft{count_start(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
   EXPECT_FALSE(raft.step(at(0ms), Tick{}).wake_at);
   const Term far{5 * term_jump_max};
-  const Effects effects = raft.step(at(1ms), Enrolled{{"pond", cluster}, voters(three, {far, 3})});
+  const Effects effects =
+      raft.step(at(1ms), EnrolEvent{{"pond", cluster}, voters(three, {far, 3})});
   EXPECT_EQ(effects.persist.value().cluster.id, cluster);
   EXPECT_EQ(effects.persist.value().term, far);
 }
@@ -362,9 +363,9 @@ TEST(Enrolled, gives_a_fresh_node_its_cluster_and_term_however_high_the_term_is)
 TEST(Enrolled, node_becomes_leader_immediately_as_the_only_voter) {
   Record fresh;
   fresh.node = {n1, 1, true};
-  Raft raft{started_again(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
+  Raft raft{count_start(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
   const Effects effects =
-      raft.step(at(1ms), Enrolled{{"pond", cluster}, voters({n1}, {Term{0}, 1})});
+      raft.step(at(1ms), EnrolEvent{{"pond", cluster}, voters({n1}, {Term{0}, 1})});
   EXPECT_LE(effects.wake_at.value(), at(1ms));
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::founded);
 }
@@ -372,7 +373,7 @@ TEST(Enrolled, node_becomes_leader_immediately_as_the_only_voter) {
 // For example, after an operator has recovered the cluster.
 TEST(Node, reports_the_cause_given_at_startup_when_it_becomes_leader) {
   const Cause cause{.code = CauseCode::founded, .previous = n1};
-  Raft raft{started_again(record_of({.config = voters({n1})})),
+  Raft raft{count_start(record_of({.config = voters({n1})})),
             {.nonce = {4}, .seed = 4, .cause = cause},
             at(0ms)};
   EXPECT_EQ(raft.leadership().cause, cause);
@@ -381,7 +382,7 @@ TEST(Node, reports_the_cause_given_at_startup_when_it_becomes_leader) {
 
 // A voter that has been down since the bootstrap returns to a cluster that has had many leaders.
 TEST(Node, does_not_report_a_bootstrap_as_the_cause_if_there_were_earlier_leaders) {
-  Raft raft{started_again(record_of({.config = voters({n1}, {Term{7}, 2})})),
+  Raft raft{count_start(record_of({.config = voters({n1}, {Term{7}, 2})})),
             {.nonce = {4}, .seed = 4, .cause = {.code = CauseCode::founded}},
             at(0ms)};
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::promise_ran_out);
@@ -394,7 +395,7 @@ TEST(Observers, get_heartbeats_only_up_to_a_limit_of_eight) {
     EXPECT_EQ(sent<Notice>(linked).size(), 1U) << "a node that links up is told who leads";
   }
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
-  EXPECT_EQ(sent<Heartbeat>(round).size(), 2U + Raft::observers_in_rounds_max);
+  EXPECT_EQ(sent<Heartbeat>(round).size(), 2U + Raft::heartbeat_observers_max);
   const Effects changed =
       raft.step(raft.leader()->heartbeat_at, ChangeRequest{ChangeSettings{.promise = 2s}, {}});
   EXPECT_TRUE(changed.notice) << "the others hear of a change at once";
@@ -405,18 +406,18 @@ TEST(Leader, does_not_let_a_late_acknowledgement_override_a_newer_one) {
   auto [raft, now] = settled_leader();
   const Sender before{.id = n2, .term = Term{2}, .config = raft.record().config};
   const Round old_round = round_in(raft.step(raft.leader()->heartbeat_at, Tick{}));
-  now = raft.leader()->round_at;
+  now = raft.leader()->last_round_at;
   const Effects changed = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
   EXPECT_EQ(outcome_in(acknowledge(raft, now, n2, round_in(changed))), Outcome::in_force);
   static_cast<void>(
       raft.step(now, Received{message(before, HeartbeatReply{old_round, std::nullopt})}));
-  EXPECT_EQ(raft.leader()->find(n2)->acknowledged, raft.record().config.stamp);
+  EXPECT_EQ(raft.leader()->find(n2)->acked_stamp, raft.record().config.stamp);
 }
 
 TEST(Leader, tracks_what_each_node_has_acknowledged) {
   auto [raft, now] = leader_with_observer();
-  EXPECT_EQ(raft.leader()->find(n4)->acknowledged, raft.record().config.stamp);
-  EXPECT_EQ(raft.leader()->find(n4)->heard, now);
+  EXPECT_EQ(raft.leader()->find(n4)->acked_stamp, raft.record().config.stamp);
+  EXPECT_EQ(raft.leader()->find(n4)->heard_at, now);
   EXPECT_EQ(raft.leader()->find(n5), nullptr);
   EXPECT_EQ(raft.links().front().who, life(n4));
 }

@@ -9,8 +9,8 @@ namespace {
 // The tenure is withdrawn in the same step that sends the Release, so perform() withdraws it first.
 TEST(Handover, withdraws_and_releases_in_one_step) {
   auto [raft, now] = settled_leader();
-  const auto tenure = raft.leadership().mine;
-  const Effects effects = raft.step(now + 1ms, Drain{.successor = n3, .ticket = Ticket{4}});
+  const auto tenure = raft.leadership().own_tenure;
+  const Effects effects = raft.step(now + 1ms, DrainRequest{.successor = n3, .ticket = Ticket{4}});
   EXPECT_EQ(effects.withdraw, tenure);
   ASSERT_EQ(sent<Release>(effects).size(), 2U);
   EXPECT_EQ(sent<Release>(effects).front(),
@@ -23,13 +23,13 @@ TEST(Handover, chooses_the_voter_that_responded_most_recently) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 101ms, n3, round_in(round)));
-  const Effects effects = raft.step(now + 102ms, Drain{});
+  const Effects effects = raft.step(now + 102ms, DrainRequest{});
   EXPECT_EQ(sent<Release>(effects).front().successor, n3);
 }
 
 TEST(Handover, frees_the_old_leader_to_vote) {
   auto [raft, now] = settled_leader();
-  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Sender next{.id = n2, .term = Term{3}, .config = raft.record().config};
   EXPECT_EQ(ballot_in(raft.step(now + 2ms, request_vote(next))), Ballot::granted);
 }
@@ -37,7 +37,7 @@ TEST(Handover, frees_the_old_leader_to_vote) {
 // A leader that has handed over never leads again in that term.
 TEST(Handover, lets_the_others_campaign_first) {
   auto [raft, now] = settled_leader();
-  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Instant asks = wait_until_it_asks(raft, now + 1ms);
   EXPECT_GE(asks, now + 1001ms);
   EXPECT_EQ(std::get<PreCandidate>(raft.role()).asked, Term{3});
@@ -48,11 +48,11 @@ TEST(Handover, lets_the_others_campaign_first) {
 TEST(Handover, waits_for_the_workload_to_stop) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
-  const Effects drains = raft.step(now + 1ms, Drain{.ticket = Ticket{4}});
+  const Effects drains = raft.step(now + 1ms, DrainRequest{.ticket = Ticket{4}});
   EXPECT_TRUE(drains.answers.empty());
   EXPECT_TRUE(sent<Release>(drains).empty());
   EXPECT_TRUE(raft.leader());
-  EXPECT_EQ(raft.step(now + 2ms, Hold{1s}).held, now + 2ms)
+  EXPECT_EQ(raft.step(now + 2ms, Hold{1s}).held_until, now + 2ms)
       << "no new hold is given while draining";
   EXPECT_FALSE(sent<Heartbeat>(raft.step(raft.leader()->heartbeat_at, Tick{})).empty());
   const Effects ended = raft.step(raft.leader()->heartbeat_at, WorkEnded{});
@@ -68,10 +68,10 @@ TEST(Handover, skips_a_voter_that_stands_aside) {
   const Instant then = now + 150ms;
   static_cast<void>(acknowledge(raft, then, n3, round_in(round)));
   static_cast<void>(acknowledge(raft, then, n2, round_in(round), 1s));
-  const Effects refused = raft.step(then, Drain{.successor = n2});
+  const Effects refused = raft.step(then, DrainRequest{.successor = n2});
   ASSERT_EQ(refused.answers.size(), 1U);
   EXPECT_EQ(refused.answers.front().outcome, Outcome::voters_silent);
-  const auto releases = sent<Release>(raft.step(then, Drain{}));
+  const auto releases = sent<Release>(raft.step(then, DrainRequest{}));
   ASSERT_FALSE(releases.empty());
   EXPECT_EQ(releases.front().successor, n3);
 }
@@ -83,18 +83,19 @@ TEST(Handover, is_refused_if_all_other_voters_stand_aside) {
   for (const NodeId it : {n2, n3}) {
     static_cast<void>(acknowledge(raft, then, it, round_in(round), 100ms));
   }
-  const Effects refused = raft.step(then, Drain{});
+  const Effects refused = raft.step(then, DrainRequest{});
   ASSERT_EQ(refused.answers.size(), 1U);
   EXPECT_EQ(refused.answers.front().outcome, Outcome::no_successor);
   EXPECT_NE(raft.leader(), nullptr);
-  EXPECT_FALSE(sent<Release>(raft.step(then + 100ms, Drain{})).empty()) << "now they can lead";
+  EXPECT_FALSE(sent<Release>(raft.step(then + 100ms, DrainRequest{})).empty())
+      << "now they can lead";
 }
 
 // If the on-duck hook fails, no Release is sent until the lease that was current then has expired.
 TEST(Handover, waits_for_the_lease_to_expire_if_the_workload_failed_to_stop) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
-  static_cast<void>(raft.step(now + 1ms, Drain{}));
+  static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Instant lease_end = raft.lease_end().value();
   ASSERT_TRUE(sent<Release>(raft.step(now + 2ms, WorkEnded{.ok = false})).empty());
   EXPECT_EQ(raft.held_until(), lease_end);
@@ -106,9 +107,9 @@ TEST(Handover, waits_for_the_lease_to_expire_if_the_workload_failed_to_stop) {
 
 TEST(Handover, waits_for_a_hold_to_expire) {
   auto [raft, now] = settled_leader();
-  const Instant held = raft.step(now, Hold{300ms}).held.value();
+  const Instant held = raft.step(now, Hold{300ms}).held_until.value();
   EXPECT_EQ(held, now + 300ms);
-  ASSERT_TRUE(raft.step(now + 1ms, Drain{}).answers.empty());
+  ASSERT_TRUE(raft.step(now + 1ms, DrainRequest{}).answers.empty());
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 150ms, n2, round_in(round)));
   const Effects inside = raft.step(held - 1us, Tick{});
@@ -119,35 +120,35 @@ TEST(Handover, waits_for_a_hold_to_expire) {
 
 TEST(Handover, waits_for_the_longest_hold_to_expire) {
   auto [raft, now] = settled_leader();
-  const Instant held = raft.step(now, Hold{300ms}).held.value();
+  const Instant held = raft.step(now, Hold{300ms}).held_until.value();
   static_cast<void>(raft.step(now + 1ms, Hold{10ms}));
-  static_cast<void>(raft.step(now + 2ms, Drain{}));
+  static_cast<void>(raft.step(now + 2ms, DrainRequest{}));
   EXPECT_TRUE(sent<Release>(raft.step(held - 1us, LinkDown{n5})).empty());
   EXPECT_EQ(sent<Release>(raft.step(held, Tick{})).size(), 2U);
 }
 
 TEST(Hold, ends_no_later_than_the_lease) {
   auto [raft, now] = settled_leader();
-  EXPECT_EQ(raft.step(now, Hold{1h}).held, raft.lease_end());
+  EXPECT_EQ(raft.step(now, Hold{1h}).held_until, raft.lease_end());
 }
 
 TEST(Hold, is_not_granted_by_a_follower) {
   Raft follower = node();
-  EXPECT_EQ(follower.step(at(1ms), Hold{1s}).held, at(1ms));
+  EXPECT_EQ(follower.step(at(1ms), Hold{1s}).held_until, at(1ms));
 }
 
 // A leader is deposed during its own hold, campaigns and loses. It must not send a losing
 // candidate's Release yet, because that would also end the promises that back the hold.
 TEST(Hold, from_an_earlier_tenure_delays_the_release_after_a_lost_election) {
   auto [raft, now] = settled_leader();
-  const Instant held = raft.step(now, Hold{800ms}).held.value();
+  const Instant held = raft.step(now, Hold{800ms}).held_until.value();
   const Sender higher{.id = n3, .term = Term{5}, .config = raft.record().config};
   const Message refusal = message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old});
   static_cast<void>(raft.step(now + 1ms, Received{refusal}));
   const Instant asks = wait_until_it_asks(raft, now + 1ms);
   static_cast<void>(answer_vote(raft, asks, n2));
   const Effects lost = answer_vote(raft, asks, n2, Ballot::vote_is_given);
-  EXPECT_TRUE(has_trace(lost, TraceKind::lost));
+  EXPECT_TRUE(has_trace(lost, TraceKind::lost_election));
   EXPECT_TRUE(sent<Release>(lost).empty());
   EXPECT_TRUE(sent<Release>(raft.step(held - 1us, LinkDown{n5})).empty());
   EXPECT_FALSE(sent<Release>(raft.step(held, LinkDown{n5})).empty());
@@ -155,34 +156,35 @@ TEST(Hold, from_an_earlier_tenure_delays_the_release_after_a_lost_election) {
 
 TEST(Handover, is_refused_without_a_possible_successor) {
   auto [raft, now] = settled_leader();
-  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n4})), Outcome::unknown_node);
+  EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n4})), Outcome::unknown_node);
   auto [alone, then] = leader({.config = voters({n1})});
   for (const auto reason :
        {ReleaseReason::handover, ReleaseReason::stopped, ReleaseReason::removed}) {
-    EXPECT_EQ(outcome_in(alone.step(then, Drain{.reason = reason})), Outcome::no_successor);
+    EXPECT_EQ(outcome_in(alone.step(then, DrainRequest{.reason = reason})), Outcome::no_successor);
   }
   EXPECT_TRUE(alone.leader());
   static_cast<void>(alone.step(then, StandAside{then + 1s}));
-  EXPECT_EQ(outcome_in(alone.step(then, Drain{})), Outcome::in_force);
+  EXPECT_EQ(outcome_in(alone.step(then, DrainRequest{})), Outcome::in_force);
   EXPECT_FALSE(alone.leader());
 }
 
 TEST(Handover, to_an_unresponsive_voter_is_refused) {
   auto [raft, now] = leader();
-  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n3})), Outcome::voters_silent);
+  EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n3})), Outcome::voters_silent);
 }
 
 // n3 has the newest configuration, but has not responded for a whole promise period, so it might be
 // dead.
 TEST(Handover, to_a_voter_that_has_not_responded_for_a_promise_period_is_refused) {
   auto [raft, now] = settled_leader();
-  const Instant heard = raft.leader()->find(n3)->heard;
-  while (raft.leader()->heartbeat_at < heard + 1s) {
+  const Instant heard_at = raft.leader()->find(n3)->heard_at;
+  while (raft.leader()->heartbeat_at < heard_at + 1s) {
     now = raft.leader()->heartbeat_at;
     static_cast<void>(acknowledge(raft, now, n2, round_in(raft.step(now, Tick{}))));
   }
-  ASSERT_EQ(raft.leader()->find(n3)->acknowledged, raft.record().config.stamp);
-  EXPECT_EQ(outcome_in(raft.step(heard + 1s, Drain{.successor = n3})), Outcome::voters_silent);
+  ASSERT_EQ(raft.leader()->find(n3)->acked_stamp, raft.record().config.stamp);
+  EXPECT_EQ(outcome_in(raft.step(heard_at + 1s, DrainRequest{.successor = n3})),
+            Outcome::voters_silent);
   EXPECT_TRUE(raft.leader());
 }
 
@@ -198,27 +200,27 @@ TEST(Handover, to_a_voter_with_an_outdated_configuration_is_refused) {
   static_cast<void>(acknowledge(raft, now, n3, round_in(raft.step(now, Tick{}))));
   const Effects changed = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
   static_cast<void>(acknowledge(raft, now, n3, round_in(changed)));
-  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::voters_silent);
+  EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n2})), Outcome::voters_silent);
 }
 
 TEST(Handover, is_refused_while_another_is_in_progress) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
-  static_cast<void>(raft.step(now, Drain{}));
-  EXPECT_EQ(outcome_in(raft.step(now, Drain{})), Outcome::draining);
+  static_cast<void>(raft.step(now, DrainRequest{}));
+  EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{})), Outcome::draining);
 }
 
 TEST(Handover, is_refused_by_a_follower) {
   Raft follower = node();
-  EXPECT_EQ(outcome_in(follower.step(at(1ms), Drain{})), Outcome::not_leader);
+  EXPECT_EQ(outcome_in(follower.step(at(1ms), DrainRequest{})), Outcome::not_leader);
 }
 
 TEST(Handover, that_outlasts_the_lease_is_reported_as_lost) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
-  static_cast<void>(raft.step(now, Drain{.ticket = Ticket{4}}));
+  static_cast<void>(raft.step(now, DrainRequest{.ticket = Ticket{4}}));
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
-  EXPECT_EQ(outcome_in(lapsed), Outcome::lost);
+  EXPECT_EQ(outcome_in(lapsed), Outcome::leadership_lost);
   EXPECT_TRUE(sent<Release>(lapsed).empty()) << "the command may still live";
 }
 

@@ -32,7 +32,7 @@ TEST(Message, to_another_node_is_refused) {
 TEST(Message, to_a_fresh_node_is_refused) {
   Record fresh;
   fresh.node = {n1, 1, true};
-  Raft raft{started_again(fresh), {}, at(0ms)};
+  Raft raft{count_start(fresh), {}, at(0ms)};
   Message early = beat({.id = n2});
   early.cluster = ClusterId{};
   EXPECT_EQ(refused(raft, early), Refusal::other_cluster);
@@ -123,8 +123,8 @@ TEST(Record, stores_the_incarnations_of_the_voters_that_the_node_has_seen) {
   Raft raft = node();
   static_cast<void>(raft.step(at(1ms), request_pre_vote({.id = n4})));
   const Effects effects = raft.step(at(2ms), heartbeat({.id = n2, .saves = 33}));
-  EXPECT_EQ(effects.persist.value().seen, (std::vector{Seen{life(n2), 33}}));
-  Raft again{started_again(raft.record()), {}, at(3ms)};
+  EXPECT_EQ(effects.persist.value().seen, (std::vector{SeenPeer{life(n2), 33}}));
+  Raft again{count_start(raft.record()), {}, at(3ms)};
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 2, .saves = 33})), Refusal::old_copy);
 }
 
@@ -136,7 +136,7 @@ TEST(Record, remembers_an_old_copy_across_a_restart) {
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
   Record record = raft.record();
   record.seen = raft.seen();
-  Raft again{started_again(record), {}, at(3ms)};
+  Raft again{count_start(record), {}, at(3ms)};
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 5, .saves = 31})), Refusal::old_copy);
 }
 

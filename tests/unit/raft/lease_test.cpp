@@ -8,74 +8,74 @@ namespace {
 
 Lease lease_with(std::vector<SentRound> rounds) {
   Lease lease;
-  for (const SentRound& it : rounds) lease.sent(it);
+  for (const SentRound& it : rounds) lease.on_sent(it);
   return lease;
 }
 
 TEST(Lease, starts_when_the_round_is_sent_and_allows_for_clock_drift) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
-  EXPECT_TRUE(lease.acknowledged(n2, Round{1}));
-  EXPECT_EQ(lease.ends(voters(three), n1), at(989ms)) << "1010 ms * 0.99 / 1.01, less 1 ms";
+  EXPECT_TRUE(lease.on_acknowledged(n2, Round{1}));
+  EXPECT_EQ(lease.expires_at(voters(three), n1), at(989ms)) << "1010 ms * 0.99 / 1.01, less 1 ms";
 }
 
 TEST(Lease, lasts_as_long_as_the_promises_of_a_majority) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 1010ms}});
   const Configuration five = voters({n1, n2, n3, n4, n5});
-  lease.acknowledged(n2, Round{2});
-  EXPECT_EQ(lease.ends(five, n1), Instant{}) << "two of five are no majority";
-  lease.acknowledged(n3, Round{1});
-  EXPECT_EQ(lease.ends(five, n1), at(989ms));
-  lease.acknowledged(n4, Round{2});
-  EXPECT_EQ(lease.ends(five, n1), at(1089ms));
+  lease.on_acknowledged(n2, Round{2});
+  EXPECT_EQ(lease.expires_at(five, n1), Instant{}) << "two of five are no majority";
+  lease.on_acknowledged(n3, Round{1});
+  EXPECT_EQ(lease.expires_at(five, n1), at(989ms));
+  lease.on_acknowledged(n4, Round{2});
+  EXPECT_EQ(lease.expires_at(five, n1), at(1089ms));
 }
 
 TEST(Lease, needs_the_other_voter_if_there_are_two) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
-  lease.acknowledged(n1, Round{1});
-  EXPECT_EQ(lease.ends(voters({n1, n2}), n1), Instant{});
+  lease.on_acknowledged(n1, Round{1});
+  EXPECT_EQ(lease.expires_at(voters({n1, n2}), n1), Instant{});
 }
 
 TEST(Lease, of_a_single_voter_runs_from_its_last_round) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
-  lease.acknowledged(n1, Round{1});
-  EXPECT_EQ(lease.ends(voters({n1}), n1), at(989ms));
+  lease.on_acknowledged(n1, Round{1});
+  EXPECT_EQ(lease.expires_at(voters({n1}), n1), at(989ms));
 }
 
 TEST(Lease, ignores_acknowledgements_from_observers) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
-  lease.acknowledged(n4, Round{1});
-  lease.acknowledged(n5, Round{1});
-  EXPECT_EQ(lease.ends(voters(three), n1), Instant{});
+  lease.on_acknowledged(n4, Round{1});
+  lease.on_acknowledged(n5, Round{1});
+  EXPECT_EQ(lease.expires_at(voters(three), n1), Instant{});
 }
 
 // Rule 5: an old round counts with the promise that it carried, not with the current one.
 TEST(Lease, counts_each_round_with_the_promise_that_it_carried) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 101ms}});
-  lease.acknowledged(n2, Round{1});
-  lease.acknowledged(n2, Round{2});
-  EXPECT_EQ(lease.ends(voters(three), n1), at(989ms));
+  lease.on_acknowledged(n2, Round{1});
+  lease.on_acknowledged(n2, Round{2});
+  EXPECT_EQ(lease.expires_at(voters(three), n1), at(989ms));
 }
 
 // n2's replies arrive out of order.
 TEST(Lease, is_not_shortened_by_a_late_acknowledgement) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 1010ms}});
-  lease.acknowledged(n2, Round{2});
-  lease.acknowledged(n2, Round{1});
-  EXPECT_EQ(lease.ends(voters(three), n1), at(1089ms));
-  EXPECT_EQ(lease.confirmed(voters(three), n1), at(100ms));
+  lease.on_acknowledged(n2, Round{2});
+  lease.on_acknowledged(n2, Round{1});
+  EXPECT_EQ(lease.expires_at(voters(three), n1), at(1089ms));
+  EXPECT_EQ(lease.confirmed_at(voters(three), n1), at(100ms));
 }
 
 TEST(Lease, ignores_the_acknowledgement_of_an_unknown_round) {
   Lease lease = lease_with({{Round{5}, at(0ms), 1010ms}});
-  EXPECT_FALSE(lease.acknowledged(n2, Round{4}));
-  EXPECT_FALSE(lease.acknowledged(n2, Round{6}));
+  EXPECT_FALSE(lease.on_acknowledged(n2, Round{4}));
+  EXPECT_FALSE(lease.on_acknowledged(n2, Round{6}));
 }
 
 TEST(Lease, keeps_a_bounded_number_of_rounds) {
   Lease lease;
-  for (std::uint64_t i = 1; i <= Lease::rounds_max + 1; ++i) lease.sent({Round{i}, at(0ms), 1s});
-  EXPECT_FALSE(lease.acknowledged(n2, Round{1}));
-  EXPECT_TRUE(lease.acknowledged(n2, Round{2}));
+  for (std::uint64_t i = 1; i <= Lease::rounds_max + 1; ++i) lease.on_sent({Round{i}, at(0ms), 1s});
+  EXPECT_FALSE(lease.on_acknowledged(n2, Round{1}));
+  EXPECT_TRUE(lease.on_acknowledged(n2, Round{2}));
 }
 
 // Rule 5: votes are the first acknowledgements. The lease starts at a time taken before they were
@@ -101,22 +101,22 @@ TEST(Leader, dates_its_last_contact_with_a_voter_by_the_send_time_of_the_round) 
   const Effects round = raft.step(sent_at, Tick{});
   const Effects next = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, sent_at + 300ms, n3, round_in(round)));
-  EXPECT_EQ(raft.leader()->find(n3)->heard, sent_at);
+  EXPECT_EQ(raft.leader()->find(n3)->heard_at, sent_at);
   static_cast<void>(acknowledge(raft, sent_at + 300ms, n3, round_in(next)));
   static_cast<void>(acknowledge(raft, sent_at + 301ms, n3, round_in(round)));
-  EXPECT_EQ(raft.leader()->find(n3)->heard, sent_at + 100ms);
+  EXPECT_EQ(raft.leader()->find(n3)->heard_at, sent_at + 100ms);
 }
 
 // Rule 5: a node leads only while its lease is valid. An acknowledgement cannot renew an expired
 // lease.
 TEST(Leader, steps_down_on_an_expired_lease_before_handling_the_next_event) {
   auto [raft, now] = settled_leader();
-  const auto tenure = raft.leadership().mine;
+  const auto tenure = raft.leadership().own_tenure;
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   const Instant end = raft.lease_end().value();
   const Effects effects = acknowledge(raft, end, n2, round_in(round));
   EXPECT_EQ(effects.withdraw, tenure);
-  EXPECT_TRUE(has_trace(effects, TraceKind::lapsed));
+  EXPECT_TRUE(has_trace(effects, TraceKind::lease_expired));
   EXPECT_FALSE(raft.leader());
   EXPECT_EQ(effects.announce.value().cause.code, CauseCode::lost_majority);
   EXPECT_EQ(effects.announce.value().cause.heard, 1U);
@@ -219,7 +219,7 @@ TEST(Leader, does_not_reuse_round_ids_after_a_restart) {
   auto [first, now] = leader();
   Record record = first.record();
   const Round last = round_in(first.step(first.leader()->heartbeat_at, Tick{}));
-  Raft second{started_again(record), {.nonce = {5}, .seed = 5}, now};
+  Raft second{count_start(record), {.nonce = {5}, .seed = 5}, now};
   const Instant asks = wait_until_it_asks(second, now);
   EXPECT_GT(std::get<PreCandidate>(second.role()).round, last);
   static_cast<void>(asks);
@@ -241,7 +241,7 @@ TEST(Leader, confirms_a_read_only_with_a_round_sent_after_the_request) {
   auto [raft, now] = settled_leader();
   const Effects before = raft.step(raft.leader()->heartbeat_at, Tick{});
   const Instant asked = now + 150ms;
-  const Effects effects = raft.step(asked, Confirm{Ticket{7}});
+  const Effects effects = raft.step(asked, ConfirmRequest{Ticket{7}});
   EXPECT_TRUE(effects.answers.empty());
   const Effects old_round = acknowledge(raft, asked, n2, round_in(before));
   EXPECT_TRUE(old_round.answers.empty());
@@ -253,10 +253,10 @@ TEST(Leader, confirms_a_read_only_with_a_round_sent_after_the_request) {
 // would arrive too late and the voter would appear unresponsive.
 TEST(Leader, batches_read_confirmations_into_few_rounds) {
   auto [raft, now] = settled_leader();
-  const Effects first = raft.step(now + 20ms, Confirm{Ticket{1}});
+  const Effects first = raft.step(now + 20ms, ConfirmRequest{Ticket{1}});
   EXPECT_EQ(sent<Heartbeat>(first).size(), 2U);
-  EXPECT_TRUE(raft.step(now + 21ms, Confirm{Ticket{2}}).send.empty());
-  const Effects soon = raft.step(now + 22ms, Confirm{Ticket{3}});
+  EXPECT_TRUE(raft.step(now + 21ms, ConfirmRequest{Ticket{2}}).send.empty());
+  const Effects soon = raft.step(now + 22ms, ConfirmRequest{Ticket{3}});
   EXPECT_TRUE(soon.send.empty());
   EXPECT_EQ(soon.wake_at, now + 20ms + Duration{1s} / Lease::rounds_max);
   EXPECT_EQ(acknowledge(raft, now + 23ms, n2, round_in(first)).answers.size(), 1U);
@@ -266,22 +266,22 @@ TEST(Leader, batches_read_confirmations_into_few_rounds) {
 
 TEST(Leader, fails_pending_read_confirmations_when_its_lease_expires) {
   auto [raft, now] = settled_leader();
-  static_cast<void>(raft.step(now + 1ms, Confirm{Ticket{1}}));
+  static_cast<void>(raft.step(now + 1ms, ConfirmRequest{Ticket{1}}));
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
-  EXPECT_EQ(lapsed.answers, (std::vector{Answer{Ticket{1}, Outcome::lost, {}}}));
+  EXPECT_EQ(lapsed.answers, (std::vector{Answer{Ticket{1}, Outcome::leadership_lost, {}}}));
 }
 
 TEST(Leader, limits_the_number_of_pending_read_confirmations) {
   auto [raft, now] = settled_leader();
   for (std::uint64_t i = 0; i < Raft::confirms_max; ++i) {
-    EXPECT_TRUE(raft.step(now + 1ms, Confirm{Ticket{i}}).answers.empty());
+    EXPECT_TRUE(raft.step(now + 1ms, ConfirmRequest{Ticket{i}}).answers.empty());
   }
-  EXPECT_EQ(outcome_in(raft.step(now + 1ms, Confirm{Ticket{999}})), Outcome::too_many);
+  EXPECT_EQ(outcome_in(raft.step(now + 1ms, ConfirmRequest{Ticket{999}})), Outcome::too_many);
 }
 
 TEST(Follower, refuses_to_confirm_a_read) {
   Raft follower = node();
-  EXPECT_EQ(outcome_in(follower.step(at(1ms), Confirm{Ticket{1}})), Outcome::not_leader);
+  EXPECT_EQ(outcome_in(follower.step(at(1ms), ConfirmRequest{Ticket{1}})), Outcome::not_leader);
 }
 
 }  // namespace

@@ -25,8 +25,8 @@ TEST(Preference, decides_the_successor_in_a_handover) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 101ms, n2, round_in(round)));
-  static_cast<void>(raft.step(now + 102ms, Prefer{{n1, n3, n2}}));
-  const Effects effects = raft.step(now + 102ms, Drain{});
+  static_cast<void>(raft.step(now + 102ms, Preference{{n1, n3, n2}}));
+  const Effects effects = raft.step(now + 102ms, DrainRequest{});
   EXPECT_EQ(sent<Release>(effects).front().successor, n3) << "although n2 was heard later";
 }
 
@@ -35,7 +35,7 @@ TEST(Preference, decides_who_campaigns_first_after_a_reported_crash) {
   Raft raft = follower_of_n3();
   EXPECT_TRUE(has_trace(raft.step(at(1ms), released(death, {.id = n3})), TraceKind::campaigns));
   raft = follower_of_n3();
-  static_cast<void>(raft.step(at(0ms), Prefer{{n2, n1, n3}}));
+  static_cast<void>(raft.step(at(0ms), Preference{{n2, n1, n3}}));
   const Effects effects = raft.step(at(1ms), released(death, {.id = n3}));
   EXPECT_FALSE(has_trace(effects, TraceKind::campaigns));
   EXPECT_EQ(effects.wake_at, at(51ms)) << "the turn of n2 is a twentieth of the promise";
@@ -47,7 +47,7 @@ TEST(Preference, decides_who_campaigns_first_after_a_timeout) {
     for (const bool is_first : {true, false}) {
       Raft raft = follower_of_n3();
       static_cast<void>(
-          raft.step(at(1ms), Prefer{is_first ? std::vector{n1, n2} : std::vector{n2, n1}}));
+          raft.step(at(1ms), Preference{is_first ? std::vector{n1, n2} : std::vector{n2, n1}}));
       Instant heard = at(100ms);
       static_cast<void>(raft.step(heard, heartbeat({.id = n3}, Round{2})));
       if (is_noticed) static_cast<void>(raft.step(at(200ms), LinkDown{n3}));
@@ -61,7 +61,7 @@ TEST(Preference, decides_who_campaigns_first_after_a_timeout) {
 // The preferred voter died earlier and is disconnected, so no node waits for it.
 TEST(Preference, for_a_dead_voter_does_not_delay_the_election) {
   Raft raft = follower_of_n3();
-  static_cast<void>(raft.step(at(1ms), Prefer{{n2, n1, n3}}));
+  static_cast<void>(raft.step(at(1ms), Preference{{n2, n1, n3}}));
   static_cast<void>(raft.step(at(2ms), LinkDown{n2}));
   static_cast<void>(raft.step(at(100ms), heartbeat({.id = n3}, Round{2})));
   EXPECT_LT(wait_until_it_asks(raft, at(200ms)), at(1150ms));
@@ -75,7 +75,7 @@ TEST(Preference, decides_which_observers_get_heartbeats) {
     if (number < 18) expected.push_back(NodeId{number});
   }
   EXPECT_EQ(raft.heartbeat_targets(), expected) << "those with the lowest ids";
-  static_cast<void>(raft.step(now, Prefer{{NodeId{29}, NodeId{28}, NodeId{99}, n2}}));
+  static_cast<void>(raft.step(now, Preference{{NodeId{29}, NodeId{28}, NodeId{99}, n2}}));
   expected.resize(expected.size() - 2);
   expected.insert(expected.end(), {NodeId{28}, NodeId{29}});
   EXPECT_EQ(raft.heartbeat_targets(), expected) << "n99 is not linked";
@@ -83,8 +83,7 @@ TEST(Preference, decides_which_observers_get_heartbeats) {
 
 TEST(Observer, in_observer_only_mode_follows_the_leader_without_acknowledging) {
   const Past past{.self = n4};
-  Raft raft{
-      started_again(record_of(past)), {.nonce = nonce_of(n4), .observer_only = true}, at(0ms)};
+  Raft raft{count_start(record_of(past)), {.nonce = nonce_of(n4), .observer_only = true}, at(0ms)};
   const Effects effects = raft.step(at(1ms), heartbeat({.id = n2, .to = n4}));
   EXPECT_TRUE(effects.send.empty());
   EXPECT_EQ(raft.leadership().leader, life(n2));
@@ -92,7 +91,7 @@ TEST(Observer, in_observer_only_mode_follows_the_leader_without_acknowledging) {
 
 // Otherwise restarting a voter as an observer would cost the cluster a vote.
 TEST(Voter, in_observer_only_mode_acknowledges_heartbeats_until_it_is_demoted) {
-  Raft raft{started_again(record_of({})), {.nonce = nonce_of(n1), .observer_only = true}, at(0ms)};
+  Raft raft{count_start(record_of({})), {.nonce = nonce_of(n1), .observer_only = true}, at(0ms)};
   EXPECT_TRUE(reply_in<HeartbeatReply>(raft.step(at(1ms), heartbeat({.id = n2}))));
 }
 
@@ -114,7 +113,7 @@ TEST(Change, that_bars_a_voter_from_leading_does_not_remove_its_vote) {
   EXPECT_TRUE(config.has(n2));
   EXPECT_FALSE(config.may_lead(n2));
   EXPECT_EQ(outcome_in(acknowledge(raft, now, n3, round_in(effects))), Outcome::in_force);
-  EXPECT_EQ(outcome_in(raft.step(now, Drain{.successor = n2})), Outcome::unknown_node);
+  EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n2})), Outcome::unknown_node);
   const Effects again = raft.step(now, ChangeRequest{SetMayLead{n2, true}, Ticket{4}});
   EXPECT_TRUE(again.persist.value().config.may_lead(n2));
 }

@@ -128,7 +128,7 @@ TEST(Release, counts_for_the_next_leader_only_if_no_term_came_in_between) {
     static_cast<void>(answer_vote(it.raft, asked, n3));
     static_cast<void>(answer_vote(it.raft, asked, n3));
     ASSERT_TRUE(is<Leader>(it.raft));
-    const bool knows_all = it.raft.last_unreleased() < asked;
+    const bool knows_all = it.raft.unclean_change_at() < asked;
     EXPECT_EQ(knows_all, between == Term{1});
   }
 }
@@ -140,14 +140,14 @@ TEST(Release, does_not_cover_earlier_leaders) {
   static_cast<void>(it.raft.step(at(10ms), heartbeat({.id = n3, .term = Term{3}})));
   static_cast<void>(it.raft.step(at(1100ms), heartbeat({.id = n2, .term = Term{4}})));
   static_cast<void>(it.raft.step(at(1101ms), released(of(n2, Term{4}), {.id = n2})));
-  EXPECT_EQ(it.raft.last_unreleased(), at(1100ms));
+  EXPECT_EQ(it.raft.unclean_change_at(), at(1100ms));
 }
 
 TEST(Release, is_not_needed_by_the_very_first_leader) {
   const Elected first = leader({.config = voters(three, {}), .term = {}});
-  EXPECT_EQ(first.raft.last_unreleased(), Instant{});
+  EXPECT_EQ(first.raft.unclean_change_at(), Instant{});
   const Elected second = leader();
-  EXPECT_EQ(second.raft.last_unreleased(), second.now) << "somebody has led in term 1";
+  EXPECT_EQ(second.raft.unclean_change_at(), second.now) << "somebody has led in term 1";
 }
 
 TEST(Release, of_a_dead_incarnation_covers_every_term) {

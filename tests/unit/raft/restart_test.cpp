@@ -8,7 +8,7 @@ namespace {
 
 TEST(Restart, increments_the_start_and_save_counts) {
   const Record before = record_of({});
-  const Record after = started_again(before);
+  const Record after = count_start(before);
   EXPECT_EQ(after.starts, before.starts + 1);
   EXPECT_EQ(after.saves, before.saves + 1);
 }
@@ -46,12 +46,12 @@ TEST(Restart, keeps_promise_max_until_the_earlier_promises_have_expired) {
 TEST(SingleVoter, leads_immediately_after_a_restart_unless_its_lease_was_relied_on) {
   auto [raft, now] = leader({.config = voters({n1})});
   EXPECT_EQ(raft.record().promise_max, 0s);
-  Raft idle{started_again(raft.record()), {.nonce = {9}, .seed = 9}, now};
-  EXPECT_TRUE(idle.step(now, Tick{}).announce.value().mine);
+  Raft idle{count_start(raft.record()), {.nonce = {9}, .seed = 9}, now};
+  EXPECT_TRUE(idle.step(now, Tick{}).announce.value().own_tenure);
 
   const Effects held = raft.step(now, Hold{10ms});
   EXPECT_EQ(held.persist.value().promise_max, 1s) << "saved with the step that gives the hold";
-  Raft relied_on{started_again(raft.record()), {.nonce = {9}, .seed = 9}, now};
+  Raft relied_on{count_start(raft.record()), {.nonce = {9}, .seed = 9}, now};
   EXPECT_FALSE(relied_on.step(now, Tick{}).announce);
   EXPECT_GE(wait_until_it_asks(relied_on, now), now + 1s);
 }
@@ -66,12 +66,12 @@ TEST(SingleVoter, that_started_a_command_also_waits_after_a_restart) {
 TEST(SingleVoter, saves_a_promise_that_covers_its_hold_after_lowering_the_promise) {
   auto [raft, now] = leader({.config = voters({n1})});
   const Effects held = raft.step(now, Hold{900ms});
-  ASSERT_EQ(held.held, now + 900ms);
+  ASSERT_EQ(held.held_until, now + 900ms);
   Record record = raft.record();
   auto [other, then] = leader({.config = voters({n1})});
   static_cast<void>(other.step(then, ChangeRequest{ChangeSettings{.promise = 50ms}, Ticket{1}}));
   const Effects later = other.step(then + 1ms, Hold{900ms});
-  EXPECT_GE(later.persist.value().promise_max, later.held.value() - (then + 1ms));
+  EXPECT_GE(later.persist.value().promise_max, later.held_until.value() - (then + 1ms));
 }
 
 TEST(Leader, saves_a_promise_that_covers_a_lease_extended_by_a_late_acknowledgement) {

@@ -69,7 +69,7 @@ inline Record record_of(const Past& past) {
 
 /// A node that started at `at(0)` and has no leader.
 inline Raft node(const Past& past = {}) {
-  return Raft{started_again(record_of(past)),
+  return Raft{count_start(record_of(past)),
               {.nonce = nonce_of(past.self), .seed = past.self.value},
               at(0ms)};
 }

@@ -5,7 +5,7 @@
 namespace duckduckgoose::test {
 namespace {
 
-struct Short : Names {
+struct Short : NodeNamer {
   [[nodiscard]] std::string name_of(NodeId id) const override {
     return "n" + std::to_string(id.value);
   }
@@ -58,7 +58,8 @@ TEST(Text, formats_events) {
   EXPECT_EQ(to_text(Event{ChangeRequest{ChangeSettings{.promise = 2s}, {}}}),
             "asked to set promise 2s");
   EXPECT_EQ(to_text(Event{Hold{300ms}}), "asked to hold 300ms");
-  EXPECT_EQ(to_text(Event{Drain{.reason = ReleaseReason::stopped}}), "asked to drain: stopped");
+  EXPECT_EQ(to_text(Event{DrainRequest{.reason = ReleaseReason::stopped}}),
+            "asked to drain: stopped");
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ struct SpareAndActive {
     for (const std::size_t machine : {0U, 1U}) {
       sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
       runner.on_line = [](std::string_view /*line*/) {};
-      runner.settings.workload->programs.health = "health";
+      runner.settings.workload->programs.health_check = "health";
       runner.settings.workload->programs.addresses = {
           {.text = "10.0.9.9", .interface = "eth1", .is_guarded = true}};
       runner.start();

@@ -19,18 +19,18 @@ class Notifications : public ::testing::Test {
     }
     return calls;
   }
-  void run() { ASSERT_EQ(step({.state = running, .start = "moved"}), "running: moved"); }
+  void run() { ASSERT_EQ(step({.state = running, .start_cause = "moved"}), "running: moved"); }
 
   const std::string lost_lease = "stopped: this machine has lost its lease";
   const std::string ready = "ready: this machine can take over again";
-  StateChanges changes;
+  StateChangeFilter changes;
   Instant now = Instant{} + 1h;
 };
 
 TEST_F(Notifications, skip_transient_states_and_repetitions) {
   for (const auto state : {aside, waiting, starting}) EXPECT_EQ(step({.state = state}), "");
   run();
-  EXPECT_EQ(step({.state = running, .start = "another cause"}), "");
+  EXPECT_EQ(step({.state = running, .start_cause = "another cause"}), "");
   EXPECT_EQ(step({.state = failing, .failure = "check"}), "failed: check");
   EXPECT_EQ(step({.state = starting}), "");
   EXPECT_EQ(step({.state = running}), "running: the service has recovered");
@@ -39,7 +39,7 @@ TEST_F(Notifications, skip_transient_states_and_repetitions) {
 
 TEST_F(Notifications, do_not_reuse_the_cause_of_an_earlier_stop) {
   run();
-  EXPECT_EQ(step({.state = stopping, .stop = "handover"}), "");
+  EXPECT_EQ(step({.state = stopping, .stop_cause = "handover"}), "");
   EXPECT_EQ(step({}), "stopped: handover");
   run();
   EXPECT_EQ(step({}), lost_lease);
@@ -47,26 +47,28 @@ TEST_F(Notifications, do_not_reuse_the_cause_of_an_earlier_stop) {
 
 TEST_F(Notifications, report_a_stop_only_once_it_is_confirmed) {
   run();
-  EXPECT_EQ(step({.state = stopping, .stop = "handover", .might_run = true}), "");
-  EXPECT_EQ(step({.state = aside, .might_run = true}), "");
-  EXPECT_EQ(step({.state = aside, .failure = "hook", .unready = "hook", .might_run = true}),
-            "failed: hook");
+  EXPECT_EQ(step({.state = stopping, .stop_cause = "handover", .might_be_running = true}), "");
+  EXPECT_EQ(step({.state = aside, .might_be_running = true}), "");
+  EXPECT_EQ(
+      step({.state = aside, .failure = "hook", .why_unready = "hook", .might_be_running = true}),
+      "failed: hook");
   EXPECT_EQ(step({}), "stopped: handover");
 }
 
 TEST_F(Notifications, report_a_failed_cleanup_on_a_spare_as_unready) {
-  EXPECT_EQ(step({.state = aside, .failure = "hook", .unready = "hook", .might_run = true}),
-            "unready: hook");
+  EXPECT_EQ(
+      step({.state = aside, .failure = "hook", .why_unready = "hook", .might_be_running = true}),
+      "unready: hook");
   EXPECT_EQ(step({}), ready);
 }
 
 TEST_F(Notifications, wait_for_the_cause_of_a_start) {
-  EXPECT_EQ(step({.state = running, .start = "vague", .awaits_start = true}), "");
-  EXPECT_EQ(step({.state = running, .start = "power cut"}, 1s), "running: power cut");
+  EXPECT_EQ(step({.state = running, .start_cause = "vague", .awaits_cause = true}), "");
+  EXPECT_EQ(step({.state = running, .start_cause = "power cut"}, 1s), "running: power cut");
 }
 
 TEST_F(Notifications, give_up_waiting_for_the_cause) {
-  const StateFacts facts{.state = running, .start = "vague", .awaits_start = true};
+  const StateFacts facts{.state = running, .start_cause = "vague", .awaits_cause = true};
   EXPECT_EQ(step(facts), "");
   EXPECT_EQ(step(facts, 1s), "");
   EXPECT_EQ(changes.wake_at(), now + 1s);
@@ -75,24 +77,24 @@ TEST_F(Notifications, give_up_waiting_for_the_cause) {
 }
 
 TEST_F(Notifications, keep_a_start_that_ends_before_its_cause_is_known) {
-  EXPECT_EQ(step({.state = running, .start = "vague", .awaits_start = true}), "");
+  EXPECT_EQ(step({.state = running, .start_cause = "vague", .awaits_cause = true}), "");
   EXPECT_EQ(step({}), "running: vague; " + lost_lease);
 }
 
 TEST_F(Notifications, report_a_spare_that_stays_cut_off_for_ten_seconds) {
-  EXPECT_EQ(step({.cut_off = "no node"}), "");
+  EXPECT_EQ(step({.why_cut_off = "no node"}), "");
   EXPECT_EQ(step({}, 9s), "");
-  EXPECT_EQ(step({.cut_off = "no node"}), "");
-  EXPECT_EQ(step({.cut_off = "no goose"}, 9s), "");
+  EXPECT_EQ(step({.why_cut_off = "no node"}), "");
+  EXPECT_EQ(step({.why_cut_off = "no goose"}, 9s), "");
   EXPECT_EQ(changes.wake_at(), now + 1s);
-  EXPECT_EQ(step({.cut_off = "no goose"}, 1s), "unready: no goose");
+  EXPECT_EQ(step({.why_cut_off = "no goose"}, 1s), "unready: no goose");
   EXPECT_FALSE(changes.wake_at());
   EXPECT_EQ(step({}), ready);
 }
 
 TEST_F(Notifications, do_not_report_a_spare_as_ready_while_it_is_cut_off) {
-  EXPECT_EQ(step({.state = aside, .unready = "check"}), "unready: check");
-  EXPECT_EQ(step({.cut_off = "no node"}), "");
+  EXPECT_EQ(step({.state = aside, .why_unready = "check"}), "unready: check");
+  EXPECT_EQ(step({.why_cut_off = "no node"}), "");
   EXPECT_EQ(step({}), ready);
 }
 

@@ -179,7 +179,7 @@ TEST(Turn, expires_if_the_node_does_not_respond) {
 
 // The other machine might disappear again before the command has stopped.
 TEST(Turn, of_an_unhealthy_command_ends_even_if_the_handover_is_cancelled) {
-  Machine it{[](auto& workload) { workload.programs.health = "health"; }};
+  Machine it{[](auto& workload) { workload.programs.health_check = "health"; }};
   it.behaviours["health"] = badly;
   it.behaviours["command"].stops_after = 3s;
   it.give(7);
@@ -214,7 +214,7 @@ TEST(Turn, with_more_than_a_command_ends_by_a_handover_when_the_command_exits) {
   using Adapt = std::function<void(supervise::WorkloadSettings&)>;
   for (const Adapt& adapt : std::initializer_list<Adapt>{
            [](auto& workload) { workload.programs.on_goose = "on-goose"; }, with_hook,
-           [](auto& workload) { workload.programs.health = "health"; },
+           [](auto& workload) { workload.programs.health_check = "health"; },
            [](auto& workload) {
              workload.programs.addresses = {{.text = "10.0.9.9", .interface = "eth0"}};
            }}) {
@@ -256,7 +256,7 @@ TEST(Turn, passes_the_cause_of_its_end_to_the_on_duck_hook) {
         Case{{}, badly, "its health check failed"}, Case{badly, ok, "its command failed"}}) {
     Machine it{[](auto& workload) {
       workload.programs.on_duck = "on-duck";
-      workload.programs.health = "health";
+      workload.programs.health_check = "health";
     }};
     it.behaviours = {{"command", command}, {"health", health}};
     it.give(7);

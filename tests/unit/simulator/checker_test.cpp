@@ -154,7 +154,7 @@ TEST(Checker, detects_a_leadership_confirmation_from_a_non_leader) {
 TEST(Checker, allows_a_confirmation_at_the_instant_of_stepping_down_but_not_later) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
-  const Tenure tenure = *world.places()[goose].process->leadership().mine;
+  const Tenure tenure = *world.places()[goose].process->leadership().own_tenure;
   const auto confirm = [&] {
     world.checker().asked(goose, Ticket{4711}, true, world.now());
     Effects effects;

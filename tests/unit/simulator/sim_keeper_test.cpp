@@ -45,7 +45,7 @@ struct Working {
         supervise::WorkloadSettings{.programs = {.command = {"command"},
                                                  .on_goose = "on-goose",
                                                  .on_duck = "on-duck",
-                                                 .health = "",
+                                                 .health_check = "",
                                                  .containment = *os::Containment::choose({}, "")}};
     adapt(*settings.workload);
     for (std::size_t place = 0; place < founders; ++place) {
@@ -249,7 +249,7 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
 TEST(SimKeeper, hands_over_promptly_while_a_health_check_is_running) {
   Working it{[](supervise::WorkloadSettings& workload) {
     workload.programs.command.clear();
-    workload.programs.health = "health";
+    workload.programs.health_check = "health";
   }};
   it.cluster.world.programs.behaviour = [](const fake::Program& program) {
     return fake::Behaviour{.runs_for = program.what.argv.back() == "health" ? 1500ms : 1ms};
@@ -305,7 +305,7 @@ struct Addressed {
         .programs = {.command = {},
                      .on_goose = "",
                      .on_duck = "",
-                     .health = "",
+                     .health_check = "",
                      .addresses = {{.text = "10.0.9.9", .interface = "eth0"}},
                      .containment = *os::Containment::choose({}, "")}};
     for (std::size_t place = 0; place < 5; ++place) {

@@ -181,7 +181,8 @@ TEST(SimCluster, a_restarted_node_remembers_the_ip_addresses_of_voters_with_host
   it.cluster.run_for(1s);
   const auto server = it.cluster.world.machine(it.cluster[0].machine).listeners.at(4001).lock();
   for (const char* const voter : {"10.0.0.2", "10.0.0.3"}) {
-    EXPECT_NE(std::ranges::find(server->first, voter), server->first.end()) << voter;
+    EXPECT_NE(std::ranges::find(server->voter_addresses, voter), server->voter_addresses.end())
+        << voter;
   }
 }
 

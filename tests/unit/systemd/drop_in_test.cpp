@@ -50,7 +50,7 @@ TEST(Recorder, confirms_a_stop_only_from_real_exit_codes) {
       {"stop-post", command("a ; code=exited ; status=0 }"), "", false,
        "ExecStop=a ; code=exited ; status=0 } did not run"}};
   for (const Row& it : rows) {
-    const StopProof proof = judge_stop(unit_with(
+    const StopVerdict proof = judge_stop(unit_with(
         {{"SubState", it.step}, {"ExecStop", it.commands}, {"SuccessExitStatus", it.success}}));
     EXPECT_EQ(proof.is_proven, it.is_proven) << it.commands;
     EXPECT_EQ(proof.problem, it.problem) << it.commands;
@@ -61,13 +61,13 @@ TEST(Guard, refuses_with_an_exit_status_that_is_not_in_success_exit_status) {
   const auto listing = [](const std::string& list) {
     return unit_with({{"SuccessExitStatus", list}});
   };
-  EXPECT_EQ(refusing_exit(listing("143")), ExitStatus{1});
-  EXPECT_EQ(refusing_exit(listing("0 1 2 12")), ExitStatus{3});
-  EXPECT_EQ(failing_exit(listing("1")), ExitStatus{255});
-  EXPECT_EQ(failing_exit(listing("255 KILL")), (ExitStatus{SIGUSR1, true}));
+  EXPECT_EQ(refusal_status(listing("143")), ExitStatus{1});
+  EXPECT_EQ(refusal_status(listing("0 1 2 12")), ExitStatus{3});
+  EXPECT_EQ(failure_status(listing("1")), ExitStatus{255});
+  EXPECT_EQ(failure_status(listing("255 KILL")), (ExitStatus{SIGUSR1, true}));
   std::string all = "KILL USR1 USR2 ALRM";
   for (int code = 1; code < 255; ++code) all += " " + std::to_string(code);
-  EXPECT_EQ(refusing_exit(listing(all)), ExitStatus{255});
+  EXPECT_EQ(refusal_status(listing(all)), ExitStatus{255});
   EXPECT_TRUE(why_guard_is_inactive(listing(all + " 255")).contains("its SuccessExitStatus="));
 }
 

@@ -24,7 +24,7 @@ TEST(UnitSandbox, is_accepted_if_our_commands_can_work_in_it) {
        {"PrivateNetwork", "yes"}}};
   for (const UnitProperties& it : units) {
     EXPECT_EQ(obstacle_in(it), "");
-    EXPECT_EQ(note_on_sandbox(it), "");
+    EXPECT_EQ(sandbox_warning(it), "");
   }
 }
 
@@ -50,7 +50,7 @@ TEST(UnitSandbox, is_refused_with_the_setting_and_the_fix) {
 TEST(UnitSandbox, gets_only_a_note_if_the_guard_can_still_ask_the_node) {
   const UnitProperties unit{{"TemporaryFileSystem", "/run:ro"}};
   EXPECT_EQ(obstacle_in(unit), "");
-  EXPECT_TRUE(note_on_sandbox(unit).contains("add BindPaths=/run/duckduckgoose-names"));
+  EXPECT_TRUE(sandbox_warning(unit).contains("add BindPaths=/run/duckduckgoose-names"));
 }
 
 }  // namespace

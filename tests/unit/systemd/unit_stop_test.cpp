@@ -21,14 +21,14 @@ using Record = OneshotState;
 constexpr Instant at(int second) { return Instant{std::chrono::seconds{second}}; }
 
 constexpr StopPlan oneshot{.method = Method::graceful_oneshot,
-                           .start_wait = 5s,
+                           .start_wait_max = 5s,
                            .hurry_at = at(10),
                            .kill_leftovers_at = at(20),
                            .kill_at = at(30)};
 constexpr StopPlan killing{.method = Method::kill, .can_repeat_cleanup = true};
 
-UnitReport with_record(UnitReport report, Record record) {
-  report.earlier_record = report.record = record;
+UnitReport with_record(UnitReport report, Record oneshot_state) {
+  report.prior_oneshot_state = report.oneshot_state = oneshot_state;
   return report;
 }
 UnitReport busy(UnitPhase phase) { return {.phase = phase, .has_processes = true}; }
@@ -43,7 +43,7 @@ struct Row {
   int second = 0;
   std::optional<UnitReport> report;
   UnitJob job = UnitJob::none;
-  GroupAction group = GroupAction::none;
+  CgroupAction cgroup_action = CgroupAction::none;
   Verdict verdict = Verdict::open;
 };
 
@@ -53,7 +53,7 @@ void expect_steps(const StopPlan& plan, const std::vector<Row>& rows) {
     SCOPED_TRACE("row " + std::to_string(&row - rows.data()));
     const StopEffects effects = stop.step(at(row.second), row.report);
     EXPECT_EQ(effects.job, row.job);
-    EXPECT_EQ(effects.group, row.group);
+    EXPECT_EQ(effects.cgroup_action, row.cgroup_action);
     ASSERT_EQ(verdict_of(stop), row.verdict);
   }
 }
@@ -63,8 +63,8 @@ TEST(UnitStop, of_a_oneshot_unit_waits_for_its_start_and_its_reload) {
                {{19, busy(checking)},
                 {40, busy(starting)},
                 {40, busy(reloading)},
-                {40, {{.phase = active, .start_running_for = 4s}}},
-                {40, {{.phase = active, .start_running_for = 5s}}, UnitJob::stop_unless_starting}});
+                {40, {{.phase = active, .start_elapsed = 4s}}},
+                {40, {{.phase = active, .start_elapsed = 5s}}, UnitJob::stop_unless_starting}});
 }
 
 TEST(UnitStop, of_a_oneshot_unit_depends_on_the_record_and_not_on_the_result) {
@@ -78,18 +78,19 @@ TEST(UnitStop, of_a_oneshot_unit_depends_on_the_record_and_not_on_the_result) {
 }
 
 TEST(UnitStop, is_not_judged_by_a_record_that_has_just_changed) {
-  expect_steps(oneshot, {{0, {{.earlier_record = Record::stopped, .record = Record::started}}}});
+  expect_steps(oneshot,
+               {{0, {{.prior_oneshot_state = Record::stopped, .oneshot_state = Record::started}}}});
 }
 
 TEST(UnitStop, kills_leftovers_in_time_in_every_phase) {
   expect_steps(oneshot, {{19, busy(terminating)},
                          {19, busy(inactive)},
                          {19, busy(cleaning_up)},
-                         {20, busy(terminating), {}, GroupAction::kill},
-                         {20, busy(inactive), {}, GroupAction::kill},
-                         {20, busy(cleaning_up), {}, GroupAction::kill_leftovers},
+                         {20, busy(terminating), {}, CgroupAction::kill},
+                         {20, busy(inactive), {}, CgroupAction::kill},
+                         {20, busy(cleaning_up), {}, CgroupAction::kill_leftovers},
                          {29, busy(stopping)},
-                         {30, busy(stopping), {}, GroupAction::kill_leftovers},
+                         {30, busy(stopping), {}, CgroupAction::kill_leftovers},
                          {30, UnitReport{}, {}, {}, Verdict::confirmed}});
 }
 
@@ -98,9 +99,9 @@ TEST(UnitStop, kills_leftovers_while_systemd_keeps_trying_to_start_the_unit) {
     return UnitReport{.phase = phase, .has_job = true, .has_processes = true};
   };
   expect_steps(oneshot, {{19, queued(checking)},
-                         {20, queued(checking), {}, GroupAction::kill_leftovers},
-                         {20, queued(inactive), {}, GroupAction::kill_leftovers},
-                         {20, queued(failed), {}, GroupAction::kill_leftovers},
+                         {20, queued(checking), {}, CgroupAction::kill_leftovers},
+                         {20, queued(inactive), {}, CgroupAction::kill_leftovers},
+                         {20, queued(failed), {}, CgroupAction::kill_leftovers},
                          {20, queued(starting)}});
 }
 
@@ -131,19 +132,19 @@ TEST(UnitStop, is_requested_again_if_a_start_replaces_its_job) {
 
 TEST(UnitStop, by_killing_thaws_the_group_only_for_the_cleanup) {
   const UnitReport cleanup{.phase = cleaning_up, .has_processes = true, .has_only_cleanup = true};
-  expect_steps(killing, {{0, busy(starting), {}, GroupAction::freeze_and_kill},
-                         {0, {{.has_job = true}}, {}, GroupAction::freeze},
-                         {0, busy(cleaning_up), {}, GroupAction::freeze_and_kill},
-                         {0, cleanup, {}, GroupAction::thaw},
-                         {0, busy(starting), {}, GroupAction::freeze_and_kill},
-                         {0, busy(inactive), {}, GroupAction::freeze_and_kill},
-                         {0, {}, {}, GroupAction::freeze_and_kill, Verdict::unconfirmed}});
+  expect_steps(killing, {{0, busy(starting), {}, CgroupAction::freeze_and_kill},
+                         {0, {{.has_job = true}}, {}, CgroupAction::freeze},
+                         {0, busy(cleaning_up), {}, CgroupAction::freeze_and_kill},
+                         {0, cleanup, {}, CgroupAction::thaw},
+                         {0, busy(starting), {}, CgroupAction::freeze_and_kill},
+                         {0, busy(inactive), {}, CgroupAction::freeze_and_kill},
+                         {0, {}, {}, CgroupAction::freeze_and_kill, Verdict::unconfirmed}});
 }
 
 TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_if_the_unit_is_guarded) {
   UnitReport killed{.phase = failed, .cleanup_was_killed = true};
   const Row confirms{.report = killed, .verdict = Verdict::confirmed};
-  expect_steps(killing, {{0, killed, UnitJob::refused_start, GroupAction::thaw}, confirms});
+  expect_steps(killing, {{0, killed, UnitJob::refused_start, CgroupAction::thaw}, confirms});
   expect_steps({.method = Method::kill}, {confirms});
   killed.is_guarded = false;
   expect_steps(killing, {{.report = killed, .verdict = Verdict::confirmed}});
@@ -151,7 +152,7 @@ TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_if_the_unit_is_guarded) {
 
 TEST(UnitStop, by_killing_stops_a_start_that_has_lost_its_processes) {
   std::vector<Row> rows(UnitStop::stuck_reports_max,
-                        {0, {{.phase = starting}}, {}, GroupAction::freeze});
+                        {0, {{.phase = starting}}, {}, CgroupAction::freeze});
   rows.back().job = UnitJob::stop;
   expect_steps(killing, rows);
 }
@@ -180,13 +181,13 @@ bool is_safe(const StopPlan& plan, const UnitStop& stop, const StopEffects& effe
   if (!unit) return !stop.is_confirmed();
   if (stop.is_confirmed()) {
     return unit->has_ended() && !unit->has_processes &&
-           (!is_oneshot || unit->record == Record::stopped);
+           (!is_oneshot || unit->oneshot_state == Record::stopped);
   }
-  if (!is_oneshot) return effects.group != GroupAction::thaw || !unit->has_started();
+  if (!is_oneshot) return effects.cgroup_action != CgroupAction::thaw || !unit->has_started();
   const bool runs_command = unit->has_started() || unit->is(checking, stopping, cleaning_up);
-  const bool spares_command =
-      effects.group == GroupAction::none ||
-      (effects.group == GroupAction::kill_leftovers && unit->is(checking, stopping, cleaning_up));
+  const bool spares_command = effects.cgroup_action == CgroupAction::none ||
+                              (effects.cgroup_action == CgroupAction::kill_leftovers &&
+                               unit->is(checking, stopping, cleaning_up));
   return (!runs_command || spares_command) && (effects.job == UnitJob::none || unit->is(active));
 }
 
@@ -234,13 +235,15 @@ TEST(OneshotState, follows_what_systemd_reports) {
       {{.phase = inactive, .has_stop_command = false}, Record::started, Record::started},
       {{.phase = inactive}, Record::started, Record::stopped}};
   for (const Change& it : changes) {
-    EXPECT_EQ(next_record(with_record(it.report, it.from)), it.to) << &it - changes.data();
+    EXPECT_EQ(next_oneshot_state(with_record(it.report, it.from)), it.to) << &it - changes.data();
   }
 }
 
 TEST(OneshotState, is_not_undone_by_an_older_report) {
-  EXPECT_EQ(next_record({.phase = active, .earlier_record = Record::started}), Record::stopped);
-  EXPECT_EQ(next_record({.phase = inactive, .record = Record::started}), Record::started);
+  EXPECT_EQ(next_oneshot_state({.phase = active, .prior_oneshot_state = Record::started}),
+            Record::stopped);
+  EXPECT_EQ(next_oneshot_state({.phase = inactive, .oneshot_state = Record::started}),
+            Record::started);
 }
 
 TEST(OneshotState, keeps_its_failure_unless_the_unit_is_blocked_anyway) {
@@ -313,18 +316,18 @@ TEST_F(Group, kills_processes_that_block_a_restart_but_leaves_handovers_to_the_k
   group = UnitGroup{std::vector{StopPlan{}}, at(8) - at(0)};
   const auto kill_at = [this](int time, UnitPhase phase) {
     const auto kills = group.step(at(time), std::vector{busy(phase)}).kills;
-    return kills.empty() ? GroupAction::none : kills.front().second;
+    return kills.empty() ? CgroupAction::none : kills.front().second;
   };
   ASSERT_EQ(job_in(group.begin()), Job(UnitJob::start, 0));
-  EXPECT_EQ(kill_at(0, starting), GroupAction::none);
-  EXPECT_EQ(kill_at(10, terminating), GroupAction::none);
-  EXPECT_EQ(kill_at(17, terminating), GroupAction::none);
-  EXPECT_EQ(kill_at(18, terminating), GroupAction::kill);
-  EXPECT_EQ(kill_at(19, cleaning_up), GroupAction::none);
-  EXPECT_EQ(kill_at(27, cleaning_up), GroupAction::kill_leftovers);
+  EXPECT_EQ(kill_at(0, starting), CgroupAction::none);
+  EXPECT_EQ(kill_at(10, terminating), CgroupAction::none);
+  EXPECT_EQ(kill_at(17, terminating), CgroupAction::none);
+  EXPECT_EQ(kill_at(18, terminating), CgroupAction::kill);
+  EXPECT_EQ(kill_at(19, cleaning_up), CgroupAction::none);
+  EXPECT_EQ(kill_at(27, cleaning_up), CgroupAction::kill_leftovers);
   EXPECT_EQ(job_in(group.leave(at(30))), Job(UnitJob::stop, 0));
-  EXPECT_EQ(kill_at(30, terminating), GroupAction::none);
-  EXPECT_EQ(kill_at(40, terminating), GroupAction::none);
+  EXPECT_EQ(kill_at(30, terminating), CgroupAction::none);
+  EXPECT_EQ(kill_at(40, terminating), CgroupAction::none);
 }
 
 TEST_F(Group, suspends_the_stop_timeout_only_while_a_restart_job_is_queued) {

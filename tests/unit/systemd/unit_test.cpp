@@ -14,10 +14,10 @@
 namespace duckduckgoose::systemd {
 namespace {
 
-std::string refusal_of(const UnitProperties& more, bool has_delay = false) {
+std::string refusal_of(const UnitProperties& more, bool has_takeover_delay = false) {
   UnitProperties unit{{"Id", "web.service"}, {"LoadState", "loaded"}, {"Type", "forking"}};
   for (const auto& [key, value] : more) unit[key] = value;
-  return why_unit_is_unusable(unit, has_delay);
+  return why_unit_is_unusable(unit, has_takeover_delay);
 }
 
 TEST(Unit, is_rejected_if_another_unit_triggers_it) {
@@ -44,8 +44,8 @@ TEST(UnitProperties, are_not_split_by_line_breaks_in_a_command) {
       "LogExtraFields=A=x\n\ny\nActiveState=inactive\n\nActiveState=active\n");
   ASSERT_EQ(units.size(), 2U);
   EXPECT_TRUE(report_of(units[0]).has_ended());
-  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=(null)"));
-  EXPECT_TRUE(value_of(units[0], "ExecStopPost").contains("code=killed"));
+  EXPECT_TRUE(property_of(units[0], "ExecStopPost").contains("code=(null)"));
+  EXPECT_TRUE(property_of(units[0], "ExecStopPost").contains("code=killed"));
   EXPECT_TRUE(report_of(units[1]).is_active());
 }
 
@@ -88,15 +88,15 @@ TEST(Units, are_rejected_if_listed_twice_or_against_their_systemd_ordering) {
   const UnitProperties db{{"Id", "db.service"}};
   const UnitProperties cache{{"Id", "cache.service"}};
   const UnitProperties app{{"Id", "app.service"}, {"After", "basic.target db.service"}};
-  EXPECT_EQ(why_not_in_order(std::vector{db, cache, app}), "");
-  EXPECT_TRUE(why_not_in_order(std::vector{app, cache, db})
+  EXPECT_EQ(why_order_is_invalid(std::vector{db, cache, app}), "");
+  EXPECT_TRUE(why_order_is_invalid(std::vector{app, cache, db})
                   .ends_with("list db.service before app.service"));
-  EXPECT_TRUE(why_not_in_order(std::vector{db, db}).contains("listed twice"));
+  EXPECT_TRUE(why_order_is_invalid(std::vector{db, db}).contains("listed twice"));
 }
 
 TEST(Units, total_stop_timeout_is_the_sum_capped_at_four_minutes) {
   using namespace std::chrono_literals;
-  const Unit unit{.name = {}, .group = {}, .stop_timeout = 90s};
+  const Unit unit{.name = {}, .cgroup = {}, .stop_timeout = 90s};
   EXPECT_EQ(total_stop_timeout(std::vector{unit, unit}), 3min);
   EXPECT_EQ(total_stop_timeout(std::vector{unit, unit, unit}), 4min);
 }
@@ -152,7 +152,7 @@ struct FakeSystemd {
       }
       return std::optional{all};
     };
-    return notes_on_dependencies(web, ask).value();
+    return dependency_warnings(web, ask).value();
   }
 
   /// The only note, up to the end of its first sentence.
@@ -219,8 +219,8 @@ TEST(UnitNotes, list_dependencies_that_start_at_boot_only_through_this_unit) {
 
 TEST(UnitNotes, are_unavailable_if_systemd_does_not_respond) {
   const auto silent = [](const auto&) { return std::nullopt; };
-  EXPECT_FALSE(notes_on_dependencies({{"Wants", "a.service"}}, silent));
-  EXPECT_FALSE(notes_on_dependencies({{"WantedBy", "a.service"}}, silent));
+  EXPECT_FALSE(dependency_warnings({{"Wants", "a.service"}}, silent));
+  EXPECT_FALSE(dependency_warnings({{"WantedBy", "a.service"}}, silent));
 }
 
 TEST(UnitNotes, report_a_changed_type_slice_or_control_group) {
@@ -243,21 +243,21 @@ TEST(UnitNotes, report_a_changed_type_slice_or_control_group) {
 TEST(UnitNotes, warn_that_a_oneshot_unit_cannot_ignore_a_failed_stop) {
   UnitProperties unit{{"Id", "web.service"},
                       {"ExecStop", "{ path=down ; argv[]=down ; ignore_errors=yes }"}};
-  EXPECT_TRUE(notes_on_settings(unit).empty());
+  EXPECT_TRUE(setting_warnings(unit).empty());
   unit["RemainAfterExit"] = "yes";
-  ASSERT_EQ(notes_on_settings(unit).size(), 1U);
-  EXPECT_TRUE(notes_on_settings(unit).front().contains("blocks a failover"));
+  ASSERT_EQ(setting_warnings(unit).size(), 1U);
+  EXPECT_TRUE(setting_warnings(unit).front().contains("blocks a failover"));
   unit["ExecStop"] = "{ path=down ; argv[]=down ; ignore_errors=no }";
-  EXPECT_TRUE(notes_on_settings(unit).empty());
+  EXPECT_TRUE(setting_warnings(unit).empty());
 }
 
 TEST(UnitNotes, report_a_main_process_in_another_control_group) {
   const UnitProperties web{{"Id", "web.service"}, {"PAMName", "login"}};
-  EXPECT_EQ(note_on_main_process(web, ""), "");
-  EXPECT_EQ(note_on_main_process(web, "1:cpu:/\n0::/system.slice/web.service\n"), "");
-  EXPECT_EQ(note_on_main_process(web, "0::/system.slice/web.service/workers\n"), "");
-  EXPECT_NE(note_on_main_process(web, "0::/system.slice/my-web.service\n"), "");
-  const std::string note = note_on_main_process(web, "0::/user.slice/session-3.scope\n");
+  EXPECT_EQ(main_process_warning(web, ""), "");
+  EXPECT_EQ(main_process_warning(web, "1:cpu:/\n0::/system.slice/web.service\n"), "");
+  EXPECT_EQ(main_process_warning(web, "0::/system.slice/web.service/workers\n"), "");
+  EXPECT_NE(main_process_warning(web, "0::/system.slice/my-web.service\n"), "");
+  const std::string note = main_process_warning(web, "0::/user.slice/session-3.scope\n");
   EXPECT_TRUE(note.contains("is in session-3.scope, outside") && note.contains("PAMName=")) << note;
 }
 

@@ -43,10 +43,10 @@ TEST(Access, matches_the_table_in_the_security_docs) {
   struct Caller {
     std::string name;
     Role role;
-    bool from_here;
+    bool from_loopback;
   };
   const std::vector<Caller> callers{
-      {"stranger", Role::stranger, false},  {"stranger, over loopback", Role::stranger, true},
+      {"stranger", Role::anonymous, false}, {"stranger, over loopback", Role::anonymous, true},
       {"operator", Role::operator_, false}, {"operator, over loopback", Role::operator_, true},
       {"node", Role::node, false},          {"node, over loopback", Role::node, true}};
   const std::vector actions{Action::read, Action::hold, Action::change, Action::leave,
@@ -58,7 +58,8 @@ TEST(Access, matches_the_table_in_the_security_docs) {
     ASSERT_EQ(row.size(), actions.size() + 1);
     EXPECT_EQ(row[0], callers[i].name);
     for (std::size_t j = 0; j < actions.size(); ++j) {
-      EXPECT_EQ(row[j + 1], may(callers[i].role, callers[i].from_here, actions[j]) ? "yes" : "no")
+      EXPECT_EQ(row[j + 1],
+                may(callers[i].role, callers[i].from_loopback, actions[j]) ? "yes" : "no")
           << row[0] << ", column " << j + 1;
     }
   }

@@ -26,7 +26,7 @@ TEST(Secret, has_the_same_text_and_name_in_every_release) {
   const auto zeros = Secret::parse(text);
   ASSERT_TRUE(zeros) << zeros.error();
   EXPECT_EQ(zeros->text(), text);
-  EXPECT_EQ(zeros->name().value, 0x9811d77c8ab6b4bfU);
+  EXPECT_EQ(zeros->key_id().value, 0x9811d77c8ab6b4bfU);
 }
 
 TEST(Secret, with_one_wrong_character_fails_the_checksum) {
@@ -68,9 +68,9 @@ TEST(Secrets, are_parsed_one_per_line_ignoring_comments_and_whitespace) {
   const auto secrets = Secrets::parse("# since May\n\n  " + first.text() + "\r\n" + second.text());
   ASSERT_TRUE(secrets) << secrets.error();
   EXPECT_EQ(secrets->all(), (std::vector{first, second}));
-  EXPECT_EQ(secrets->standing(first.name()), Secrets::Standing::current);
-  EXPECT_EQ(secrets->standing(second.name()), Secrets::Standing::old);
-  EXPECT_EQ(secrets->standing(Secret::generate().name()), Secrets::Standing::none);
+  EXPECT_EQ(secrets->key_status(first.key_id()), Secrets::KeyStatus::current);
+  EXPECT_EQ(secrets->key_status(second.key_id()), Secrets::KeyStatus::old);
+  EXPECT_EQ(secrets->key_status(Secret::generate().key_id()), Secrets::KeyStatus::none);
 }
 
 // docs/security.md says `cat new >>secret`, and many tools write no trailing newline.

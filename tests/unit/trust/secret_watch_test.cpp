@@ -18,7 +18,7 @@ TEST(SecretChanges, ignore_a_partially_written_file) {
   const std::string old = Secret::generate().text() + "\n";
   const std::string both = Secret::generate().text() + "\n" + old;
   const std::string half = both.substr(0, old.size());
-  SecretChanges looks{of(old)};
+  SecretDebouncer looks{of(old)};
   EXPECT_FALSE(looks.add(of(half)));
   EXPECT_FALSE(looks.add(of(both)));
   EXPECT_EQ(looks.add(of(both)), of(both));

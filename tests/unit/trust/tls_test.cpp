@@ -72,7 +72,7 @@ TEST(Tls, nodes_with_the_same_secret_trust_each_other) {
   const Meeting meeting{node({secret}), node({secret})};
   EXPECT_EQ(meeting.client_error, "");
   EXPECT_EQ(meeting.server_error, "");
-  const Caller expected{.role = Role::node, .key = secret.name()};
+  const Caller expected{.role = Role::node, .key = secret.key_id()};
   EXPECT_EQ(meeting.client.caller(), expected);
   EXPECT_EQ(meeting.server.caller(), expected);
 }
@@ -128,7 +128,7 @@ TEST(Tls, operator_is_accepted_as_client_but_not_as_server) {
   const Credentials person = Credentials::for_operator(secrets_of({secret}));
   const Meeting asking{person, node({secret})};
   EXPECT_EQ(asking.client_error, "");
-  EXPECT_EQ(asking.server.caller(), (Caller{.role = Role::operator_, .key = secret.name()}));
+  EXPECT_EQ(asking.server.caller(), (Caller{.role = Role::operator_, .key = secret.key_id()}));
   const Meeting pretending{node({secret}), person};
   EXPECT_EQ(pretending.client_error, "presented a certificate that is not a node certificate");
 }
@@ -149,7 +149,7 @@ TEST(Tls, secret_can_be_rotated_without_rejected_connections) {
     EXPECT_EQ(forth.client_error + forth.server_error, "") << step;
     const Meeting back{node(files[step]), node(files[step - 1])};
     EXPECT_EQ(back.client_error + back.server_error, "") << step;
-    EXPECT_EQ(back.server.caller().key, files[step].front().name());
+    EXPECT_EQ(back.server.caller().key, files[step].front().key_id());
   }
 }
 
@@ -309,7 +309,7 @@ TEST(Tls, distinguishes_a_clean_close_from_a_lost_connection) {
   std::array<char, 10> into{};
   Meeting finished{node({secret}), node({secret})};
   finished.client.finish();
-  EXPECT_EQ(finished.server.read(into)->need, Tls::Need::end);
+  EXPECT_EQ(finished.server.read(into)->need, Tls::Need::eof);
   Meeting lost{node({secret}), node({secret})};
   lost.sockets.client.close();
   EXPECT_EQ(error_of(lost.server.read(into)), "closed the connection");

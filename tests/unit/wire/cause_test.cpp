@@ -12,7 +12,7 @@ constexpr NodeId b{2};
 constexpr NodeId c{3};
 
 /// Names the nodes with IDs 1, 2 and 3 "A", "B" and "C".
-class Letters final : public Names {
+class Letters final : public NodeNamer {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override {
     return std::string(1, static_cast<char>('A' + static_cast<int>(id.value) - 1));
@@ -113,7 +113,9 @@ TEST(Cause, describes_startup_proof_of_death_and_a_newer_term) {
             "promise_ran_out: A found no goose after starting and was elected by A and C");
 }
 
-std::string told(const NoGoose& why) { return std::string{code_of(why)} + ": " + message_of(why); }
+std::string told(const NoGooseReason& why) {
+  return std::string{code_of(why)} + ": " + message_of(why);
+}
 
 TEST(NoGoose, explains_a_pending_bootstrap_or_a_lost_quorum) {
   EXPECT_EQ(
@@ -133,9 +135,9 @@ TEST(NoGoose, explains_a_pending_bootstrap_or_a_lost_quorum) {
 
 TEST(NoGoose, says_how_long_the_node_must_wait_before_voting) {
   EXPECT_EQ(
-      told(Promised{.left = 700ms, .restarted_ago = Duration{300ms}}),
+      told(VoteEmbargo{.time_left = 700ms, .restarted_ago = Duration{300ms}}),
       "promised: this node restarted 300 ms ago and must wait another 700 ms before it can vote");
-  EXPECT_EQ(told(Promised{.left = 700ms, .to = "B"}),
+  EXPECT_EQ(told(VoteEmbargo{.time_left = 700ms, .to = "B"}),
             "promised: this node is waiting to hear from B; it can vote for a new goose in 700 ms, "
             "when the election timeout expires");
 }
@@ -146,18 +148,18 @@ TEST(NoGoose, describes_foreign_clusters_local_problems_and_elections) {
       "foreign_cluster: localhost:4002 belongs to a different cluster that is also named default "
       "(ID 0000000000000001), while this node's cluster has ID 0000000000000002; stop the nodes of "
       "the unwanted cluster, run `duckduckgoose reset` on each, and start them again");
-  EXPECT_EQ(told(DiskFailed{"fsync of record.new: No space left on device"}),
+  EXPECT_EQ(told(DiskFailure{"fsync of record.new: No space left on device"}),
             "disk_failed: disk error: fsync of record.new: No space left on device");
-  EXPECT_EQ(told(StandingAside{42s, "its command fails again and again"}),
+  EXPECT_EQ(told(StandAsidePeriod{42s, "its command fails again and again"}),
             "standing_aside: this node will not become the goose for another 42 s because its "
             "command fails again and again; no other node has taken over");
-  EXPECT_EQ(told(HookFailed{"exit code 2"}),
+  EXPECT_EQ(told(OnDuckFailure{"exit code 2"}),
             "hook_failed: the on-duck hook on this node failed (exit code 2), so the node cannot "
             "become the goose until the hook succeeds");
-  EXPECT_EQ(told(CleaningUp{"runs its on-duck hook before it may become the goose"}),
+  EXPECT_EQ(told(CleanupPending{"runs its on-duck hook before it may become the goose"}),
             "cleaning_up: this node runs its on-duck hook before it may become the goose");
-  EXPECT_EQ(told(Electing{Term{8}}), "electing: the voters are electing a goose in term 8");
-  EXPECT_EQ(told(Electing{Term{8}, "no contact with the goose B for 5 s"}),
+  EXPECT_EQ(told(ElectionPending{Term{8}}), "electing: the voters are electing a goose in term 8");
+  EXPECT_EQ(told(ElectionPending{Term{8}, "no contact with the goose B for 5 s"}),
             "electing: no contact with the goose B for 5 s");
 }
 

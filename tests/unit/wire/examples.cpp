@@ -192,7 +192,7 @@ std::vector<std::string> example_frames() {
                                    .members = {{node_a, "localhost:4001", true}},
                                    .disabled = {{"db", 1795478400116, "a restore", 20s}}};
   const names::RenewResponse shortened{.number = 1, .lasts = 1500ms, .promise = 1s};
-  frames.push_back(encode(disabling, {.renewal = shortened, .cautious = true}));
+  frames.push_back(encode(disabling, {.renewal = shortened, .is_cautious = true}));
   frames.push_back(encode(message_with(VoteReply{}), {.grants_left = 1100ms}));
   return frames;
 }

@@ -19,7 +19,7 @@ inline constexpr Incarnation life_a{node_a,
                                      0x54, 0x48, 0xbb, 0xb2, 0x5b, 0x4f}};
 inline constexpr Incarnation life_b{node_b, 1, {0xff}};
 /// The binding of a link on which A sends to B.
-inline constexpr Binding a_to_b{cluster_id, life_a, node_b};
+inline constexpr LinkEnds a_to_b{cluster_id, life_a, node_b};
 
 [[nodiscard]] Configuration example_config();
 [[nodiscard]] Hello example_hello();

@@ -91,7 +91,7 @@ TEST(Frame, every_example_message_round_trips) {
   std::set<std::string_view> types;
   for (const Message& message : example_messages()) {
     const std::string text = encode(message);
-    EXPECT_EQ(bound(decoded<Unbound>(text), a_to_b), message) << text;
+    EXPECT_EQ(to_message(decoded<WireMessage>(text), a_to_b), message) << text;
     types.insert(type_of(message.body));
   }
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message has no example";
@@ -101,20 +101,21 @@ TEST(Frame, messages_from_real_raft_cores_round_trip) {
   std::set<std::string_view> types;
   for (const Message& message : real_messages()) {
     const std::string text = encode(message);
-    const Binding binding{message.cluster, message.from, message.to};
-    ASSERT_EQ(bound(decoded<Unbound>(text), binding), message) << text;
+    const LinkEnds binding{message.cluster, message.from, message.to};
+    ASSERT_EQ(to_message(decoded<WireMessage>(text), binding), message) << text;
     types.insert(type_of(message.body));
   }
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message was never said";
 }
 
 TEST(Frame, grant_information_is_piggybacked_on_heartbeats_and_votes) {
-  const NamePayload warning{.cautious = true};
+  const NamePayload warning{.is_cautious = true};
   const Message beat{.body = Heartbeat{.promise = promise_default}};
-  EXPECT_EQ(decoded<Unbound>(encode(beat, warning)).name_payload, warning);
+  EXPECT_EQ(decoded<WireMessage>(encode(beat, warning)).name_payload, warning);
   EXPECT_FALSE(encode(beat).contains("cautious"));
   const NamePayload report{.grants_left = Duration{0}};
-  EXPECT_EQ(decoded<Unbound>(encode(Message{.body = VoteReply{}}, report)).name_payload, report);
+  EXPECT_EQ(decoded<WireMessage>(encode(Message{.body = VoteReply{}}, report)).name_payload,
+            report);
 }
 
 TEST(Frame, service_renewals_are_piggybacked_on_heartbeats_and_their_replies) {
@@ -122,13 +123,13 @@ TEST(Frame, service_renewals_are_piggybacked_on_heartbeats_and_their_replies) {
   const Message reply = message_with(HeartbeatReply{Round{88}, std::nullopt});
   for (const names::RenewResponse& answer : example_answers()) {
     EXPECT_EQ(decoded<names::RenewResponse>(encode(answer)), answer);
-    EXPECT_EQ(decoded<Unbound>(encode(beat, {answer})).name_payload, NamePayload{answer});
+    EXPECT_EQ(decoded<WireMessage>(encode(beat, {answer})).name_payload, NamePayload{answer});
   }
   for (const names::RenewRequest& question : example_questions()) {
     EXPECT_EQ(decoded<names::RenewRequest>(encode(question)), question);
     const std::string text = encode(reply, {question});
-    EXPECT_EQ(decoded<Unbound>(text).name_payload, NamePayload{question});
-    EXPECT_EQ(bound(decoded<Unbound>(text), a_to_b), reply);
+    EXPECT_EQ(decoded<WireMessage>(text).name_payload, NamePayload{question});
+    EXPECT_EQ(to_message(decoded<WireMessage>(text), a_to_b), reply);
   }
   EXPECT_EQ(encode(reply, {}), encode(reply)) << "a cluster without names writes no key";
 }
@@ -175,8 +176,8 @@ TEST(Frame, sender_of_a_message_is_taken_from_the_connection) {
   const std::string text = encode(message_with(Rejected{Refusal::clone}));
   EXPECT_EQ(text.find("9f3c1a7be204d856"), std::string::npos);
   EXPECT_EQ(text.find("5b0e4c1d77aa9e20"), std::string::npos);
-  const Message received =
-      bound(decoded<Unbound>(text), {.cluster = ClusterId{9}, .from = life_b, .to = node_c});
+  const Message received = to_message(decoded<WireMessage>(text),
+                                      {.cluster = ClusterId{9}, .from = life_b, .to = node_c});
   EXPECT_EQ(received.cluster, ClusterId{9});
   EXPECT_EQ(received.from, life_b);
   EXPECT_EQ(received.to, node_c);
@@ -185,7 +186,7 @@ TEST(Frame, sender_of_a_message_is_taken_from_the_connection) {
 TEST(Frame, a_broadcast_notice_is_addressed_to_the_node_that_receives_it) {
   Message notice = message_with(Notice{life_a, {}});
   notice.to = NodeId{};
-  EXPECT_EQ(bound(decoded<Unbound>(encode(notice)), a_to_b).to, node_b);
+  EXPECT_EQ(to_message(decoded<WireMessage>(encode(notice)), a_to_b).to, node_b);
 }
 
 TEST(Frame, welcome_round_trips_with_and_without_a_cluster) {
@@ -223,7 +224,7 @@ TEST(Frame, the_largest_configuration_fits_into_a_frame) {
   Message message = message_with(Rejected{Refusal::clone});
   message.config = config;
   ASSERT_LE(encode(message).size(), frame_bytes_max);
-  EXPECT_EQ(bound(decoded<Unbound>(encode(message)), a_to_b), message);
+  EXPECT_EQ(to_message(decoded<WireMessage>(encode(message)), a_to_b), message);
 }
 
 TEST(Frame, invalid_utf8_bytes_are_replaced) {
@@ -235,7 +236,7 @@ TEST(Frame, invalid_utf8_bytes_are_replaced) {
 }
 
 TEST(Frame, a_type_from_a_newer_version_is_unknown_rather_than_malformed) {
-  EXPECT_EQ(decoded<Unknown>(R"({"type":"gossip","about":[1.5,{"x":null}]})").type, "gossip");
+  EXPECT_EQ(decoded<UnknownFrame>(R"({"type":"gossip","about":[1.5,{"x":null}]})").type, "gossip");
   EXPECT_EQ(decoded<Unsupported>(encode(Unsupported{"gossip"})).type, "gossip");
 }
 
@@ -244,7 +245,7 @@ TEST(Frame, keys_from_a_newer_version_are_ignored_at_every_level) {
       decoded<Call>(R"({"trace":{"id":1e9},"type":"call","id":7,"method":"GET","target":"/",)"
                     R"("body":"","ttl":-1})");
   EXPECT_EQ(call, (Call{7, "GET", "/", ""}));
-  const auto unbound = decoded<Unbound>(
+  const auto unbound = decoded<WireMessage>(
       R"({"type":"rejected","saves":1,"term":2,"stamp":{"term":2,"version":1,"x":0.5},)"
       R"("body":{"refusal":"clone","why":"?"}})");
   EXPECT_EQ(unbound.body, Body{Rejected{Refusal::clone}});
@@ -260,7 +261,7 @@ TEST(Frame, a_cause_from_a_newer_version_is_accepted) {
   };
   replace("\"handover\"", "\"eclipse\"");
   replace("\"stopped\"", "\"bored\"");
-  const auto unbound = decoded<Unbound>(text);
+  const auto unbound = decoded<WireMessage>(text);
   const Cause& cause = std::get<Heartbeat>(unbound.body).cause;
   EXPECT_EQ(cause.code, CauseCode::none_yet);
   EXPECT_EQ(cause.release, std::nullopt);

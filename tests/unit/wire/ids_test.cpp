@@ -9,7 +9,7 @@ TEST(Ids, are_sixteen_lower_case_hex_digits) {
   EXPECT_EQ(to_text(NodeId{0x9f3c1a7be204d856}), "9f3c1a7be204d856");
   EXPECT_EQ(to_text(ClusterId{1}), "0000000000000001");
   EXPECT_EQ(hex_text(~std::uint64_t{0}), "ffffffffffffffff");
-  EXPECT_EQ(short_text(NodeId{0x9f3c1a7be204d856}), "9f3c1a7b");
+  EXPECT_EQ(short_id(NodeId{0x9f3c1a7be204d856}), "9f3c1a7b");
 }
 
 TEST(Ids, round_trip_through_text) {
@@ -34,10 +34,10 @@ TEST(Ids, are_rejected_if_malformed_or_all_zeros) {
 }
 
 TEST(NodesMeant, are_found_by_address_host_or_id) {
-  const std::vector<NodeName> nodes{{NodeId{0xaaaa000000000001}, "a.example:4002"},
-                                    {NodeId{0xaaaa000000000002}, "b.example:4002"},
-                                    {NodeId{0xbbbb000000000003}, "b.example:4003"},
-                                    {NodeId{0xbbbb000000000004}, "10.0.0.4:4001"}};
+  const std::vector<NodeAddress> nodes{{NodeId{0xaaaa000000000001}, "a.example:4002"},
+                                       {NodeId{0xaaaa000000000002}, "b.example:4002"},
+                                       {NodeId{0xbbbb000000000003}, "b.example:4003"},
+                                       {NodeId{0xbbbb000000000004}, "10.0.0.4:4001"}};
   const auto meant = [&](std::string_view word) { return match_nodes(word, nodes).size(); };
   EXPECT_EQ(match_nodes("a", nodes), std::vector{nodes[0].id});
   EXPECT_EQ(match_nodes("a.example", nodes), std::vector{nodes[0].id});

@@ -66,16 +66,16 @@ TEST(Lists, accept_commas_whitespace_quotes_and_brackets) {
 
 TEST(Mistakes, are_recognised_and_explained) {
   for (const char* typed : {"3 # machines", "3\t# machines", "# machines"}) {
-    EXPECT_THAT(common_mistake(typed), HasSubstr("comment to its own line"));
+    EXPECT_THAT(describe_mistake(typed), HasSubstr("comment to its own line"));
   }
   for (const char* typed : {"$HOSTNAME:4001", "${NAME}", "{{ name }}", "<host>:4001",
                             "REPLACE: the line that `x` has written"}) {
-    EXPECT_THAT(common_mistake(typed), HasSubstr("placeholder")) << typed;
+    EXPECT_THAT(describe_mistake(typed), HasSubstr("placeholder")) << typed;
   }
-  EXPECT_THAT(common_mistake("a:1;b:2"), HasSubstr("comma"));
-  EXPECT_THAT(common_mistake("\"a:1"), HasSubstr("remove the quotes"));
-  EXPECT_THAT(common_mistake("mail\r"), HasSubstr("Windows"));
-  EXPECT_EQ(common_mistake("a#1:4001"), "");
+  EXPECT_THAT(describe_mistake("a:1;b:2"), HasSubstr("comma"));
+  EXPECT_THAT(describe_mistake("\"a:1"), HasSubstr("remove the quotes"));
+  EXPECT_THAT(describe_mistake("mail\r"), HasSubstr("Windows"));
+  EXPECT_EQ(describe_mistake("a#1:4001"), "");
 }
 
 TEST(Names, are_compared_and_converted_using_ascii_case_rules) {

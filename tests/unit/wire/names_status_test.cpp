@@ -85,8 +85,8 @@ TEST(NamePath, is_split_into_the_service_name_and_the_rest) {
   ASSERT_TRUE(path);
   EXPECT_EQ(path->name, "mail");
   EXPECT_EQ(path->rest, "/status");
-  EXPECT_EQ(target_of(path->name, path->rest), "/names/mail/status");
-  EXPECT_EQ(target_of("", "/status"), "/status");
+  EXPECT_EQ(service_path(path->name, path->rest), "/names/mail/status");
+  EXPECT_EQ(service_path("", "/status"), "/status");
   EXPECT_EQ(parse_name_path("/names/status")->rest, "");
   for (const char* other : {"/names", "/names/", "/names//status", "/names/a%20b/status",
                             "/namesmail/status", "/status", "/names/-x", "/names/../status"}) {
@@ -123,7 +123,7 @@ TEST(NameStatus, uses_the_same_keys_and_order_as_the_node_status) {
       R"("since":"2026-11-24T00:06:11.123Z","since_ms":48211,"was_goose_ms":3,"priority":100,)"
       R"("insecure":false,"secure":true,"promise_ms":1000,"version":"0.2.0",)"
       R"("held_for_ms":500})");
-  EXPECT_EQ(parse_status_of("mail", to_json(example())), example());
+  EXPECT_EQ(parse_name_status("mail", to_json(example())), example());
 }
 
 }  // namespace

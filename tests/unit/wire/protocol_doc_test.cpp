@@ -48,8 +48,8 @@ std::string compact(const std::string& json) {
   return out;
 }
 
-std::string encoded(const Unbound& unbound) {
-  return encode(bound(unbound, a_to_b), unbound.name_payload);
+std::string encoded(const WireMessage& unbound) {
+  return encode(to_message(unbound, a_to_b), unbound.name_payload);
 }
 
 template <class F>
@@ -57,7 +57,7 @@ std::string encoded(const F& frame) {
   return encode(frame);
 }
 
-std::string encoded(const Unknown& /*unknown*/) { return "a frame that is not known"; }
+std::string encoded(const UnknownFrame& /*unknown*/) { return "a frame that is not known"; }
 
 std::string type_of_frame(const std::string& json) {
   const auto begin = json.find(':') + 2;

@@ -26,7 +26,7 @@ class TestCluster {
       record.node.id = NodeId{id};
       record.cluster.id = cluster_id;
       record.config = config;
-      cores_.emplace_back(started_again(std::move(record)),
+      cores_.emplace_back(count_start(std::move(record)),
                           Raft::Options{.nonce = {static_cast<std::uint8_t>(id)}, .seed = id},
                           now_);
     }
@@ -93,7 +93,8 @@ class TestCluster {
 std::vector<Message> real_messages() {
   TestCluster cluster;
   cluster.run(2s);
-  cluster.step_leader(Drain{.reason = ReleaseReason::handover, .successor = {}, .ticket = {}});
+  cluster.step_leader(
+      DrainRequest{.reason = ReleaseReason::handover, .successor = {}, .ticket = {}});
   cluster.run(1s);
   cluster.step_leader(ChangeRequest{AddVoter{TestCluster::member(4)}, Ticket{1}});
   cluster.run(1s);

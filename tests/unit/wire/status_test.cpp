@@ -42,7 +42,7 @@ Status example() {
       .voters_connected = 3,
       .tolerates = 1,
       .tolerates_hosts = 0,
-      .fatal_host = FatalHost{"db1", 2, 3},
+      .fatal_host = CriticalHost{"db1", 2, 3},
       .observers = 0,
       .config = ConfigVersion{Term{7}, 4},
       .cause = "localhost:4002 was stopped by its operator and handed over to localhost:4001",
@@ -212,9 +212,9 @@ TEST(Members, secret_mismatch_is_detected_from_the_message_of_an_older_node) {
 }
 
 TEST(Done, reports_whether_the_change_has_taken_effect) {
-  const Done done{.in_force = false, .detail = "localhost:4002 is still silent"};
+  const ChangeResponse done{.in_force = false, .detail = "localhost:4002 is still silent"};
   EXPECT_EQ(to_json(done), R"({"in_force":false,"detail":"localhost:4002 is still silent"})");
-  EXPECT_EQ(parse_done(to_json(done)), done);
+  EXPECT_EQ(parse_change_response(to_json(done)), done);
 }
 
 TEST(Problem, follows_rfc_9457) {

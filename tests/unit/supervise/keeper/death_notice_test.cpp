@@ -70,7 +70,7 @@ keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
 /// Waits until a socket is ready or the next address is due to be tried, and returns the progress.
 Host::Progress resume(DeathNotice& notice) {
   std::vector<pollfd> waits;
-  notice.add_to(waits);
+  notice.add_poll_fds(waits);
   const Duration rest = notice.wake_at() ? *notice.wake_at() - os::now() : Duration{10s};
   const auto ms = std::chrono::ceil<std::chrono::milliseconds>(std::max(rest, Duration{0}));
   poll(waits.data(), waits.size(), static_cast<int>(ms.count()));

@@ -39,9 +39,9 @@ class Scene final : public Host {
       os::Workload workload{.command = command,
                             .on_goose = "on-goose",
                             .on_duck = warm ? "on-duck" : "",
-                            .health = "",
+                            .health_check = "",
                             .containment = *os::Containment::choose({}, "a run"),
-                            .warm = warm};
+                            .warm_stop_timeout = warm};
       keeper_.emplace(*this, static_cast<pid_t>(node_),
                       command.empty() ? std::nullopt : std::optional{std::move(workload)});
     });
@@ -92,15 +92,15 @@ class Scene final : public Host {
     message_ = *next;
     return message_;
   }
-  [[nodiscard]] std::optional<Death> next_death() override {
+  [[nodiscard]] std::optional<ChildExit> reap_child() override {
     if (last_word_) {
       messages_.push_back(*std::exchange(last_word_, std::nullopt));
-      return Death{.process = static_cast<pid_t>(node_), .exit_code = 137, .signal = SIGKILL};
+      return ChildExit{.process = static_cast<pid_t>(node_), .exit_code = 137, .signal = SIGKILL};
     }
     const auto* const child = world_.programs.ended_child(keeper_process_);
     if (child == nullptr) return std::nullopt;
     const pid_t id = child->id;
-    return Death{.process = id, .exit_code = *world_.programs.reap(id)};
+    return ChildExit{.process = id, .exit_code = *world_.programs.reap(id)};
   }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
   void notify(const keeper::FromKeeper& message) override {
@@ -108,8 +108,8 @@ class Scene final : public Host {
   }
   void kill_node() override {}
   void log_error(const std::string& /*message*/) override {}
-  std::size_t prepare(keeper::Proof proof) override { return proof.voters.size(); }
-  void release() override { released_at = now(); }
+  std::size_t set_proof(keeper::Proof proof) override { return proof.voters.size(); }
+  void start_release() override { released_at = now(); }
   [[nodiscard]] Progress resume_release() override { return {}; }
   void wake_at(std::optional<Instant> /*at*/) override {}
 
@@ -148,7 +148,7 @@ TEST(Keeper, reads_the_last_messages_of_a_dead_node_before_notifying_the_voters)
   const Instant began = scene.now();
   scene.hear({keeper::Proof{.request = "it is dead", .response = "taken", .voters = {{"a place"}}},
               keeper::Beat{.promise = 1s, .lease_end = began + 900ms}});
-  scene.die_after(keeper::Held{began + 500ms});
+  scene.die_after(keeper::HoldGranted{began + 500ms});
   EXPECT_FALSE(scene.released_at);
   scene.take_turn_at(began + 499ms);
   EXPECT_FALSE(scene.released_at);
@@ -196,7 +196,7 @@ struct Standby {
   }
   Scene scene{{"command"}, 2s};
   keeper::Beat beat{.promise = 1s, .lease_end = scene.now() + 900ms, .at = scene.now()};
-  keeper::WorkBegan work{.grace = 250ms, .last_hook = 2s, .is_warm = true};
+  keeper::WorkBegan work{.grace = 250ms, .hook_timeout = 2s, .is_warm = true};
 };
 
 TEST(KeeperOfStandby, leaves_the_command_running_if_the_hook_succeeds) {
@@ -238,7 +238,7 @@ TEST(KeeperOfStandby, reports_the_exit_of_the_command_even_if_a_hook_died_with_i
   scene.let_hooks({.stops_after = std::nullopt}, 0ms);
   scene.hear({StartWarmCommand{}});
   scene.hear({Beat{.promise = 1s, .lease_end = scene.now() + 900ms},
-              BeginWork{{.grace = 250ms, .last_hook = 2s, .is_warm = true}, "", {}},
+              BeginWork{{.grace = 250ms, .hook_timeout = 2s, .is_warm = true}, "", {}},
               StartProgram{ProgramKind::on_goose}});
   scene.hear({StopWork{{scene.now() + 500ms}, ""}});
   scene.all_programs().kill_all("a run");
@@ -250,7 +250,7 @@ TEST(KeeperOfStandby, stops_the_command_after_the_hook_if_the_node_exits_meanwhi
   Scene scene{{"command"}, 2s};
   scene.let_hooks({.runs_for = 10ms}, 0ms);
   scene.hear({keeper::Beat{}, keeper::StartWarmCommand{},
-              keeper::BeginWork{{.last_hook = 2s, .is_warm = true}, "", {}}});
+              keeper::BeginWork{{.hook_timeout = 2s, .is_warm = true}, "", {}}});
   scene.go_on_for(1ms);
   scene.die_after(keeper::CleanExit{});
   scene.take_turn_at(scene.now() + 20ms);

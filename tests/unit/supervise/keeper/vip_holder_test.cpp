@@ -25,13 +25,13 @@ struct Clock final : Host {
   [[nodiscard]] pid_t id() const override { return 1; }
   [[nodiscard]] std::optional<int> next_signal() override { return {}; }
   [[nodiscard]] std::optional<std::string_view> next_message() override { return {}; }
-  [[nodiscard]] std::optional<Death> next_death() override { return {}; }
+  [[nodiscard]] std::optional<ChildExit> reap_child() override { return {}; }
   [[nodiscard]] os::Liveness& liveness() override { return shared; }
   void notify(const keeper::FromKeeper& /*message*/) override {}
   void kill_node() override {}
   void log_error(const std::string& /*message*/) override {}
-  std::size_t prepare(keeper::Proof /*proof*/) override { return 0; }
-  void release() override {}
+  std::size_t set_proof(keeper::Proof /*proof*/) override { return 0; }
+  void start_release() override {}
   [[nodiscard]] Progress resume_release() override { return {}; }
   void wake_at(std::optional<Instant> /*at*/) override {}
 
@@ -52,7 +52,7 @@ struct AddressesOfKeeper : ::testing::Test {
     return {.command = {},
             .on_goose = "",
             .on_duck = "",
-            .health = "",
+            .health_check = "",
             .addresses = {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = is_guarded}},
             .containment = *os::Containment::choose({}, "a run")};
   }
@@ -76,17 +76,17 @@ struct AddressesOfKeeper : ::testing::Test {
 TEST_F(AddressesOfKeeper, are_removed_if_the_lease_expired_while_they_were_being_added) {
   on_change = [this] { clock.time += 1s; };  // simulates a stall of this process
   VipHolder addresses{clock, workload(false)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0s);
   EXPECT_THAT(had_it, ElementsAre(true, false));
-  EXPECT_FALSE(addresses.are_here());
+  EXPECT_FALSE(addresses.has_addresses());
 }
 
 TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t /*machine*/) { ++announcements; };
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   const auto announcements_between = [&](Duration from, Duration until) {
     announcements = 0;
     for (Duration at = from; at < until; at += 100ms) maintain(addresses, at);
@@ -101,7 +101,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
 
 TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0ms);
   maintain(addresses, 100ms);
   world.run_until(began + 599ms);
@@ -114,7 +114,7 @@ TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
 
 TEST_F(AddressesOfKeeper, are_not_renewed_when_the_lease_is_about_to_expire) {
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0ms);
   maintain(addresses, 400ms, 500ms);
   world.run_until(began + 501ms);
@@ -124,7 +124,7 @@ TEST_F(AddressesOfKeeper, are_not_renewed_when_the_lease_is_about_to_expire) {
 // The lifetime of the address is much shorter than a long promise.
 TEST_F(AddressesOfKeeper, are_renewed_in_time_even_with_a_long_promise) {
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0s, 59s, 60s);
   for (int turn = 0; turn < 100; ++turn) {
     maintain(addresses, *addresses.wake_at() - began, 59s, 60s);
@@ -142,7 +142,7 @@ struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Dur
     std::optional<Instant> gone_at;
     on_change = [&] { gone_at = had_it.back() ? gone_at : gone_at.value_or(world.now()); };
     VipHolder addresses{clock, workload(is_guarded)};
-    addresses.want({});
+    addresses.acquire({});
     for (Duration at{0}; at < promise;) {
       maintain(addresses, at, promise - at, promise);
       world.call(keeper, [&] { static_cast<void>(addresses.probe_result()); });
@@ -171,7 +171,7 @@ INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
 // Otherwise the keeper would spin in a busy loop.
 TEST_F(AddressesOfKeeper, request_no_immediate_wake_up_while_the_lease_is_too_short) {
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0ms, 500ms);
   EXPECT_EQ(addresses.wake_at(), std::nullopt);
   maintain(addresses, 100ms);
@@ -181,23 +181,23 @@ TEST_F(AddressesOfKeeper, request_no_immediate_wake_up_while_the_lease_is_too_sh
 
 TEST_F(AddressesOfKeeper, are_restored_and_guarded_again_if_the_nftables_rules_are_removed) {
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0ms);
   world.addresses.remove_guard(0, "10.0.0.5");
   maintain(addresses, 1s);
   EXPECT_TRUE(world.addresses.is_guarded(0, "10.0.0.5"));
-  EXPECT_TRUE(addresses.are_here());
+  EXPECT_TRUE(addresses.has_addresses());
 }
 
 // Otherwise the neighbours would keep sending to the machine that had the addresses in between.
 TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   VipHolder addresses{clock, workload(true)};
   for (const Duration came : {0s, 10s}) {
-    addresses.want({});
+    addresses.acquire({});
     maintain(addresses, came, 9s, 10s);
     EXPECT_EQ(addresses.wake_at(), clock.time + 100ms) << "for the next announcement";
     for (Duration at = came; at < came + 4s; at += 100ms) maintain(addresses, at, 9s, 10s);
-    world.call(keeper, [&] { EXPECT_TRUE(addresses.leave()); });
+    world.call(keeper, [&] { EXPECT_TRUE(addresses.release()); });
   }
 }
 
@@ -205,7 +205,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_m
   std::vector<Duration> times;
   world.addresses.on_announcement = [&](std::size_t) { times.push_back(clock.time - began); };
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   for (Duration at{0}; at < 140s; at += 100ms) maintain(addresses, at);
   EXPECT_THAT(times, ElementsAre(0s, 100ms, 1100ms, 3s, 5s, 10s, 70s, 130s));
 }
@@ -215,7 +215,7 @@ TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t) { ++announcements; };
   VipHolder addresses{clock, workload(true)};
-  addresses.want({});
+  addresses.acquire({});
   maintain(addresses, 0s);
   maintain(addresses, 5s, -4s);
   EXPECT_EQ(announcements, 1);
@@ -225,29 +225,29 @@ TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
 TEST_F(AddressesOfKeeper, are_not_added_while_another_machine_responds_to_probes) {
   world.addresses.keep(1, "10.0.0.5", 1min);
   VipHolder addresses{clock, workload(false)};
-  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  addresses.acquire({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at < 3s; at += 10ms) maintain(addresses, at);
-  EXPECT_FALSE(addresses.are_here());
+  EXPECT_FALSE(addresses.has_addresses());
   world.addresses.remove(1, "10.0.0.5");
   for (Duration at = 3s; at < 3050ms; at += 10ms) maintain(addresses, at);
-  EXPECT_TRUE(addresses.are_here());
+  EXPECT_TRUE(addresses.has_addresses());
 }
 
 TEST_F(AddressesOfKeeper, are_added_after_the_linger_time_if_no_probe_is_answered) {
   VipHolder addresses{clock, workload(false)};
-  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  addresses.acquire({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at <= 1440ms; at += 10ms) maintain(addresses, at);
-  EXPECT_FALSE(addresses.are_here());
+  EXPECT_FALSE(addresses.has_addresses());
   maintain(addresses, 1450ms);
-  EXPECT_TRUE(addresses.are_here());
+  EXPECT_TRUE(addresses.has_addresses());
 }
 
 TEST_F(AddressesOfKeeper, are_added_eventually_even_if_another_machine_keeps_responding) {
   world.addresses.keep(1, "10.0.0.5", 1min);
   VipHolder addresses{clock, workload(false)};
-  addresses.want({.free_at = began + 1450ms, .surely_free_at = began + 6s});
+  addresses.acquire({.free_at = began + 1450ms, .surely_free_at = began + 6s});
   for (Duration at{0}; at <= 6s; at += 10ms) maintain(addresses, at);
-  EXPECT_TRUE(addresses.are_here());
+  EXPECT_TRUE(addresses.has_addresses());
 }
 
 }  // namespace

@@ -18,14 +18,14 @@ TEST(KeeperCore, timeouts_match_the_documentation) {
 // The voters end their promises early only if they have proof that the node is dead.
 TEST(KeeperCore, sends_the_release_when_the_node_dies) {
   Scene keeper;
-  EXPECT_EQ(keeper.give(0ms, Voters{2}), "");
+  EXPECT_EQ(keeper.give(0ms, VoterCount{2}), "");
   EXPECT_EQ(keeper.give(10ms, as_goose(900ms)), "");
   EXPECT_EQ(keeper.give(50ms, NodeEnded{}), "release");
 }
 
 TEST(KeeperCore, exits_once_one_voter_has_acked_and_the_others_are_unreachable) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, NodeEnded{});
   EXPECT_EQ(keeper.give(2ms, VoterAcked{}), "");
   EXPECT_EQ(keeper.give(2ms, VoterSettled{}), "");
@@ -34,7 +34,7 @@ TEST(KeeperCore, exits_once_one_voter_has_acked_and_the_others_are_unreachable) 
 
 TEST(KeeperCore, gives_up_on_unreachable_voters_after_the_release_timeout) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, NodeEnded{});
   keeper.give(2ms, VoterSettled{});
   keeper.give(2ms, VoterSettled{});
@@ -49,7 +49,7 @@ TEST(KeeperCore, exits_immediately_if_there_are_no_other_voters) {
 
 TEST(KeeperCore, does_not_report_the_death_of_a_node_that_has_released_its_lease) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, CleanExit{});
   EXPECT_EQ(keeper.give(2ms, NodeEnded{}), "end");
 }
@@ -57,7 +57,7 @@ TEST(KeeperCore, does_not_report_the_death_of_a_node_that_has_released_its_lease
 // A node that has sent nothing yet might be loading its state file or waiting for DNS.
 TEST(KeeperCore, sets_no_timeout_while_the_node_is_starting) {
   Scene keeper;
-  EXPECT_EQ(keeper.give(0ms, Voters{2}), "");
+  EXPECT_EQ(keeper.give(0ms, VoterCount{2}), "");
   EXPECT_FALSE(keeper.wake_at());
 }
 
@@ -65,7 +65,7 @@ TEST(KeeperCore, sets_no_timeout_while_the_node_is_starting) {
 /// node sent its last beat at 100 ms, and has used `share` percent of a CPU since then.
 std::string watched(ProcessSample::State state, int share, Duration end) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));
   keeper.sees([state, share](Instant now) {
     return ProcessSample{state, 1h + (now - at(100ms)) * share / 100};
@@ -76,7 +76,7 @@ std::string watched(ProcessSample::State state, int share, Duration end) {
 
 TEST(KeeperCore, kills_a_stopped_or_sleeping_goose_within_a_quarter_of_the_promise) {
   EXPECT_EQ(watched(ProcessSample::State::stopped, 0, 5s), "[350] kill node");
-  EXPECT_EQ(watched(ProcessSample::State::asleep, 0, 5s), "[350] kill node");
+  EXPECT_EQ(watched(ProcessSample::State::sleeping, 0, 5s), "[350] kill node");
 }
 
 TEST(KeeperCore, kills_a_goose_in_an_infinite_loop_even_on_a_contended_cpu) {
@@ -95,7 +95,7 @@ TEST(KeeperCore, tolerates_a_goose_that_waits_for_cpu_or_disk_for_up_to_a_minute
 TEST(KeeperCore, ignores_cpu_time_used_before_the_last_beat) {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 5h}; });
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(0ms, as_goose(1000ms));
   keeper.give(0ms, Tick{});
   // The extra hour of CPU time was used before the next beat.
@@ -113,7 +113,7 @@ TEST(KeeperCore, uses_the_long_hang_timeout_for_a_goose_without_other_voters) {
 
 TEST(KeeperCore, kills_a_goose_that_hangs) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(349ms), "");
   EXPECT_EQ(keeper.run(5s), "[350] kill node");
@@ -123,7 +123,7 @@ TEST(KeeperCore, kills_a_goose_that_hangs) {
 // If the node survives SIGKILL, there is no proof of its death, so the promise must expire.
 TEST(KeeperCore, sends_no_release_until_the_node_is_confirmed_dead) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(1h), "[350] kill node");
 }
@@ -144,7 +144,7 @@ TEST(KeeperCore, does_not_kill_a_node_that_keeps_sending_beats) {
 // If the keeper was stalled, the node might have been stalled too, so its silence proves nothing.
 TEST(KeeperCore, restarts_the_hang_timeout_after_waking_up_late) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));  // considered hung at 350 ms
   EXPECT_EQ(keeper.give_alone(500ms, Tick{}), "");
   EXPECT_EQ(keeper.run(5s), "[750] kill node");
@@ -152,7 +152,7 @@ TEST(KeeperCore, restarts_the_hang_timeout_after_waking_up_late) {
 
 TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(349ms), "");
   EXPECT_EQ(keeper.give_alone(399ms, Tick{}), "kill node");
@@ -163,7 +163,7 @@ TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
 TEST(KeeperCore, does_not_kill_the_node_after_a_machine_pause_of_any_length) {
   for (Duration pause = 10ms; pause < 1s; pause += 10ms) {
     Scene keeper;
-    keeper.give(0ms, Voters{2});
+    keeper.give(0ms, VoterCount{2});
     keeper.give(100ms, as_goose(1080ms));
     keeper.give(160ms, as_goose(1080ms));
     const Duration end = 165ms + pause;
@@ -174,7 +174,7 @@ TEST(KeeperCore, does_not_kill_the_node_after_a_machine_pause_of_any_length) {
 
 TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, Beat{.promise = 50ms, .lease_end = at(148ms)});
   EXPECT_EQ(keeper.run(5s), "[125] kill node");
 }
@@ -183,7 +183,7 @@ TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
 // node is no longer the goose, so there is no need to kill it.
 TEST(KeeperCore, waits_for_a_save_that_outlasts_the_lease) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1000ms));
   keeper.give(110ms, Saving{at(1080ms)});
   EXPECT_EQ(keeper.run(5s), "");
@@ -200,7 +200,7 @@ TEST(KeeperCore, kills_a_node_whose_save_never_completes) {
 
 TEST(KeeperCore, waits_for_a_save_until_a_long_lease_expires) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, Beat{.promise = 1min, .lease_end = at(59s)});
   keeper.give(3s, Saving{at(59s)});
   EXPECT_EQ(keeper.run(58s), "");
@@ -220,12 +220,12 @@ TEST(KeeperCore, waits_for_a_slow_save_on_a_duck) {
 // The keeper waits for every hold, even one granted in an earlier tenure.
 TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, as_goose(900ms));
-  keeper.give(2ms, Held{at(700ms)});
+  keeper.give(2ms, HoldGranted{at(700ms)});
   keeper.give(3ms, as_duck());
   keeper.give(4ms, as_goose(950ms));
-  keeper.give(5ms, Held{at(200ms)});
+  keeper.give(5ms, HoldGranted{at(200ms)});
   EXPECT_EQ(keeper.give(10ms, NodeEnded{}), "");
   EXPECT_EQ(keeper.run(5s), "[700] release; [1200] end");
 }
@@ -234,36 +234,36 @@ TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
 // only after it has learned of the node's death.
 TEST(KeeperCore, honours_a_hold_that_it_reads_after_the_node_has_died) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
-  keeper.give(1ms, Held{at(50ms)});
+  keeper.give(0ms, VoterCount{2});
+  keeper.give(1ms, HoldGranted{at(50ms)});
   EXPECT_EQ(keeper.give(10ms, NodeEnded{}), "");
-  EXPECT_EQ(keeper.give(11ms, Held{at(300ms)}), "");
+  EXPECT_EQ(keeper.give(11ms, HoldGranted{at(300ms)}), "");
   EXPECT_EQ(keeper.run(5s), "[300] release; [800] end");
 }
 
 TEST(KeeperCore, kills_the_node_immediately_on_a_second_stop_signal) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, as_goose(900ms));
-  EXPECT_EQ(keeper.give(10ms, EndNow{}), "kill node");
+  EXPECT_EQ(keeper.give(10ms, ForceStop{}), "kill node");
   EXPECT_EQ(keeper.give(11ms, NodeEnded{}), "release");
 }
 
 // Exiting without a Release is always safe, because the promise expires on its own.
 TEST(KeeperCore, exits_without_a_release_on_a_second_stop_signal_during_a_hold) {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, as_goose(900ms));
-  keeper.give(2ms, Held{at(800ms)});
-  EXPECT_EQ(keeper.give(10ms, EndNow{}), "kill node");
+  keeper.give(2ms, HoldGranted{at(800ms)});
+  EXPECT_EQ(keeper.give(10ms, ForceStop{}), "kill node");
   EXPECT_EQ(keeper.give(11ms, NodeEnded{}), "end");
 }
 
 TEST(KeeperCore, exits_without_waiting_for_the_node_on_a_third_stop_signal) {
   Scene keeper;
   keeper.give(1ms, as_goose(900ms));
-  EXPECT_EQ(keeper.give(10ms, EndNow{}), "kill node");
-  EXPECT_EQ(keeper.give(11ms, EndNow{}), "end");
+  EXPECT_EQ(keeper.give(10ms, ForceStop{}), "kill node");
+  EXPECT_EQ(keeper.give(11ms, ForceStop{}), "end");
 }
 
 }  // namespace

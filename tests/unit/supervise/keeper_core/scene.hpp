@@ -26,11 +26,11 @@ inline std::string words(const Effects& orders) {
   add(orders.drop_addresses, "drop addresses");
   add(orders.kill_work, "kill work");
   add(orders.kill_standby, "kill standby");
-  add(orders.last_hook, "last hook");
-  add(orders.over && orders.over->ok, "over");
-  add(orders.over && !orders.over->ok, "over badly");
-  add(orders.release, "release");
-  add(orders.end, "end");
+  add(orders.start_last_hook, "last hook");
+  add(orders.work_ended && orders.work_ended->ok, "over");
+  add(orders.work_ended && !orders.work_ended->ok, "over badly");
+  add(orders.send_release, "release");
+  add(orders.exit, "end");
   return text;
 }
 

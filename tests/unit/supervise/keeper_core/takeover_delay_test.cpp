@@ -10,10 +10,11 @@ namespace {
 Scene with_takeover_delay() {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 1h}; });
-  keeper.give(0ms, Voters{1});
+  keeper.give(0ms, VoterCount{1});
   keeper.give(10ms, as_goose(1000ms));
   keeper.give(
-      20ms, WorkBegan{.grace = 250ms, .last_hook = 8s, .takeover_delay = 20s, .hook_reserve = 5s});
+      20ms,
+      WorkBegan{.grace = 250ms, .hook_timeout = 8s, .takeover_delay = 20s, .hook_reserve = 5s});
   return keeper;
 }
 

@@ -8,7 +8,7 @@ namespace {
 /// A goose whose lease expires at 1,000 ms is running a command with a grace period of 250 ms.
 Scene working() {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(10ms, as_goose(1000ms));
   keeper.give(20ms, WorkBegan{250ms});
   return keeper;
@@ -132,15 +132,15 @@ TEST(Work, is_killed_immediately_by_a_keeper_that_wakes_up_late) {
 
 TEST(Work, is_killed_immediately_on_a_second_stop_signal) {
   Scene keeper = working();
-  EXPECT_EQ(keeper.give(100ms, EndNow{}), "kill node, end work, kill work");
+  EXPECT_EQ(keeper.give(100ms, ForceStop{}), "kill node, end work, kill work");
 }
 
 /// Like working(), but with a last hook (--on-duck) that has a timeout of 2 s.
 Scene working_with_last_hook() {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(10ms, as_goose(1000ms));
-  keeper.give(20ms, WorkBegan{.grace = 250ms, .last_hook = 2s});
+  keeper.give(20ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s});
   return keeper;
 }
 
@@ -200,19 +200,20 @@ TEST(LastHook, starts_even_if_the_lease_has_already_expired) {
 TEST(LastHook, starts_immediately_on_a_duck) {
   Scene keeper;
   keeper.give(0ms, as_duck());
-  EXPECT_EQ(keeper.give(10ms, WorkBegan{.grace = 250ms, .last_hook = 2s}), "end work, kill work");
+  EXPECT_EQ(keeper.give(10ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s}),
+            "end work, kill work");
   EXPECT_EQ(keeper.give(10ms, EndWork{at(10ms)}), "");
   EXPECT_EQ(keeper.give(11ms, WorkEnded{}), "last hook");
   EXPECT_EQ(keeper.give(1s, EndWork{at(10ms)}), "") << "said again, it does not cut it short";
   EXPECT_EQ(keeper.give(1500ms, WorkEnded{.ok = false}), "over badly");
-  EXPECT_EQ(keeper.give(2s, WorkBegan{.grace = 250ms, .last_hook = 2s}), "end work, kill work");
+  EXPECT_EQ(keeper.give(2s, WorkBegan{.grace = 250ms, .hook_timeout = 2s}), "end work, kill work");
   EXPECT_EQ(keeper.give(2001ms, WorkEnded{}), "last hook");
   EXPECT_EQ(keeper.give(2002ms, WorkEnded{}), "over");
 }
 
 TEST(LastHook, is_skipped_after_a_second_stop_signal) {
   Scene keeper = working_with_last_hook();
-  EXPECT_EQ(keeper.give(100ms, EndNow{}), "kill node, end work, kill work");
+  EXPECT_EQ(keeper.give(100ms, ForceStop{}), "kill node, end work, kill work");
   keeper.give(101ms, NodeEnded{});
   EXPECT_EQ(keeper.give(110ms, WorkEnded{}), "over badly, end");
 }
@@ -221,7 +222,7 @@ TEST(LastHook, is_killed_on_a_second_stop_signal) {
   Scene keeper = working_with_last_hook();
   keeper.give(100ms, NodeEnded{});
   keeper.give(110ms, WorkEnded{});
-  EXPECT_EQ(keeper.give(120ms, EndNow{}), "kill work");
+  EXPECT_EQ(keeper.give(120ms, ForceStop{}), "kill work");
   EXPECT_EQ(keeper.give(121ms, WorkEnded{.ok = false}), "over badly, end");
 }
 
@@ -239,9 +240,9 @@ TEST(LastHook, gets_the_last_half_grace_period_of_a_planned_stop) {
 /// Like working_with_last_hook(), but the command keeps running without a lease (--warm).
 Scene working_warm() {
   Scene keeper;
-  keeper.give(0ms, Voters{2});
+  keeper.give(0ms, VoterCount{2});
   keeper.give(10ms, as_goose(1000ms));
-  keeper.give(20ms, WorkBegan{.grace = 250ms, .last_hook = 2s, .is_warm = true});
+  keeper.give(20ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s, .is_warm = true});
   return keeper;
 }
 
@@ -286,7 +287,7 @@ TEST(Standby, is_killed_when_its_node_dies_even_during_the_last_hook) {
 TEST(Standby, last_hook_gets_its_full_timeout_if_there_is_no_lease) {
   Scene keeper;
   keeper.give(0ms, as_duck());
-  keeper.give(10ms, WorkBegan{.grace = 250ms, .last_hook = 2s, .is_warm = true});
+  keeper.give(10ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s, .is_warm = true});
   EXPECT_EQ(keeper.give(11ms, WorkEnded{}), "last hook");
   EXPECT_EQ(keeper.give(1900ms, WorkEnded{.ok = false}), "over badly");
 }

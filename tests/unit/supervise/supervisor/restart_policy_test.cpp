@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 /// `start` to the last check.
 Duration moves_after(RestartPolicy& policy, Instant start) {
   for (Duration at{0}; at < 10min; at += 2s) {
-    if (policy.check_ended(start + at, false)) return at;
+    if (policy.on_check_result(start + at, false)) return at;
   }
   return Duration::max();
 }
@@ -20,8 +20,8 @@ TEST(RestartPolicy, doubles_the_start_timeout_after_each_unsuccessful_start) {
   RestartPolicy policy{true, 10s};
   Instant now{};
   for (const Duration expected : {10s, 20s, 40s, 80s, 90s, 90s}) {
-    policy.turn_begins();
-    policy.command_starts(now);
+    policy.on_turn_start();
+    policy.on_command_start(now);
     EXPECT_EQ(moves_after(policy, now), expected);
     now += 10min;
   }
@@ -29,28 +29,28 @@ TEST(RestartPolicy, doubles_the_start_timeout_after_each_unsuccessful_start) {
 
 TEST(RestartPolicy, stops_tolerating_failed_checks_once_a_check_has_passed) {
   RestartPolicy policy{true, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
-  EXPECT_FALSE(policy.check_ended(Instant{1s}, false));
-  EXPECT_FALSE(policy.check_ended(Instant{2s}, true));
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
+  EXPECT_FALSE(policy.on_check_result(Instant{1s}, false));
+  EXPECT_FALSE(policy.on_check_result(Instant{2s}, true));
   EXPECT_EQ(moves_after(policy, Instant{3s}), 4s);
 }
 
 TEST(RestartPolicy, resets_the_failed_check_count_when_a_check_passes) {
   RestartPolicy policy{true, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
   for (int i = 0; i < 100; ++i) {
-    EXPECT_FALSE(policy.check_ended(Instant{i * 2s}, i % 3 == 0)) << i;
+    EXPECT_FALSE(policy.on_check_result(Instant{i * 2s}, i % 3 == 0)) << i;
   }
 }
 
 TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_over) {
   RestartPolicy policy{true, 0s};
-  policy.turn_begins();
+  policy.on_turn_start();
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(moves_after(policy, Instant{}), 4s);
-    EXPECT_FALSE(policy.check_ended(Instant{}, false)) << "the answer is not there yet";
+    EXPECT_FALSE(policy.on_check_result(Instant{}, false)) << "the answer is not there yet";
     policy.on_stayed();
   }
 }
@@ -58,8 +58,8 @@ TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_ov
 // A machine that found no spare at first must still hand over promptly to one that appears later.
 TEST(RestartPolicy, offers_unhealthy_work_again_without_a_new_start_timeout) {
   RestartPolicy policy{true, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
   EXPECT_EQ(moves_after(policy, Instant{}), 10s);
   policy.on_stayed();
   EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
@@ -67,61 +67,61 @@ TEST(RestartPolicy, offers_unhealthy_work_again_without_a_new_start_timeout) {
 
 TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_before_the_first_pass) {
   RestartPolicy policy{true, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
-  EXPECT_FALSE(policy.command_ended(Instant{6s}, 0));
-  policy.command_starts(Instant{7s});
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
+  EXPECT_FALSE(policy.on_command_exit(Instant{6s}, 0));
+  policy.on_command_start(Instant{7s});
   EXPECT_EQ(moves_after(policy, Instant{7s}), 4s);
 }
 
 TEST(RestartPolicy, resets_the_start_timeout_on_a_restart_after_a_check_has_passed) {
   RestartPolicy policy{true, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
-  EXPECT_FALSE(policy.check_ended(Instant{2s}, true));
-  EXPECT_FALSE(policy.command_ended(Instant{100s}, 1));
-  policy.command_starts(Instant{101s});
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
+  EXPECT_FALSE(policy.on_check_result(Instant{2s}, true));
+  EXPECT_FALSE(policy.on_command_exit(Instant{100s}, 1));
+  policy.on_command_start(Instant{101s});
   EXPECT_EQ(moves_after(policy, Instant{101s}), 10s);
 }
 
 TEST(RestartPolicy, derives_the_next_start_timeout_from_the_last_successful_start) {
   RestartPolicy policy{true, 10s};
   for (const auto& [took, next] : {std::pair{20s, 40s}, {80s, 90s}, {1s, 10s}}) {
-    policy.turn_begins();
-    policy.command_starts(Instant{});
-    EXPECT_FALSE(policy.check_ended(Instant{took}, true));
-    EXPECT_EQ(policy.start_time(), next);
+    policy.on_turn_start();
+    policy.on_command_start(Instant{});
+    EXPECT_FALSE(policy.on_check_result(Instant{took}, true));
+    EXPECT_EQ(policy.start_timeout(), next);
   }
 }
 
 TEST(RestartPolicy, begins_with_the_configured_start_timeout) {
   for (const auto& [given, then] : {std::pair{60s, 90s}, {200s, 200s}, {1s, 2s}, {0s, 0s}}) {
     RestartPolicy policy{true, given};
-    policy.turn_begins();
-    EXPECT_EQ(policy.start_time(), given);
-    policy.command_starts(Instant{});
-    policy.turn_begins();
-    EXPECT_EQ(policy.start_time(), then);
+    policy.on_turn_start();
+    EXPECT_EQ(policy.start_timeout(), given);
+    policy.on_command_start(Instant{});
+    policy.on_turn_start();
+    EXPECT_EQ(policy.start_timeout(), then);
   }
 }
 
 TEST(RestartPolicy, gives_the_on_goose_hook_more_time_until_it_succeeds) {
   RestartPolicy policy{false, 10s};
-  policy.turn_begins();
-  policy.hook_starts(Instant{});
+  policy.on_turn_start();
+  policy.on_hook_start(Instant{});
   policy.on_stayed();
-  policy.hook_starts(Instant{10s});
-  EXPECT_EQ(policy.start_time(), 20s);
-  policy.hook_succeeded(Instant{12s});
-  policy.turn_begins();
-  EXPECT_EQ(policy.start_time(), 10s);
+  policy.on_hook_start(Instant{10s});
+  EXPECT_EQ(policy.start_timeout(), 20s);
+  policy.on_hook_success(Instant{12s});
+  policy.on_turn_start();
+  EXPECT_EQ(policy.start_timeout(), 10s);
 }
 
 TEST(RestartPolicy, check_gets_more_time_until_the_longest_attempt_has_failed) {
   RestartPolicy policy{true, 40s};
   for (const bool expected : {true, true, false}) {
-    policy.turn_begins();
-    policy.command_starts(Instant{});
+    policy.on_turn_start();
+    policy.on_command_start(Instant{});
     EXPECT_EQ(policy.check_gets_more_time(Instant{10min}, false), expected);
     EXPECT_TRUE(policy.check_gets_more_time(Instant{89s}, true));
     EXPECT_FALSE(policy.check_gets_more_time(Instant{90s}, true));
@@ -131,8 +131,8 @@ TEST(RestartPolicy, check_gets_more_time_until_the_longest_attempt_has_failed) {
 TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
   RestartPolicy policy{false, 40s};
   for (const bool expected : {true, true, false}) {
-    policy.hook_starts(Instant{});
-    policy.hook_failed(Instant{policy.start_time()});
+    policy.on_hook_start(Instant{});
+    policy.on_hook_failure(Instant{policy.start_timeout()});
     policy.on_stayed();
     EXPECT_EQ(policy.hook_gets_more_time(), expected);
   }
@@ -140,20 +140,20 @@ TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
 
 TEST(RestartPolicy, measures_the_uptime_of_a_command_from_its_latest_start) {
   RestartPolicy policy{false, 10s};
-  policy.turn_begins();
-  policy.command_starts(Instant{});
-  EXPECT_FALSE(policy.command_ended(Instant{12s}, 1));
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
+  EXPECT_FALSE(policy.on_command_exit(Instant{12s}, 1));
   for (int i = 1; i <= 3; ++i) {
-    policy.command_starts(Instant{i * 20s});
-    EXPECT_EQ(policy.command_ended(Instant{i * 20s + 1s}, 1), i == 3);
+    policy.on_command_start(Instant{i * 20s});
+    EXPECT_EQ(policy.on_command_exit(Instant{i * 20s + 1s}, 1), i == 3);
   }
 }
 
 /// Simulates one run of the command, which exits with `exit_code` after `ran`. Returns true if the
 /// policy asks for a failover.
 bool fails(RestartPolicy& policy, int exit_code = 1, Duration ran = 10ms) {
-  policy.command_starts(Instant{});
-  return policy.command_ended(Instant{ran}, exit_code);
+  policy.on_command_start(Instant{});
+  return policy.on_command_exit(Instant{ran}, exit_code);
 }
 
 TEST(RestartPolicy, backs_off_exponentially_while_no_other_machine_takes_over) {
@@ -165,7 +165,7 @@ TEST(RestartPolicy, backs_off_exponentially_while_no_other_machine_takes_over) {
     EXPECT_EQ(policy.backoff(), pause);
     if (must_move) policy.on_stayed();
   }
-  policy.moved();
+  policy.on_moved();
   EXPECT_FALSE(fails(policy));
   EXPECT_EQ(policy.backoff(), 1s);
 }

@@ -24,11 +24,11 @@ class Supervised : public ::testing::Test {
     return {.programs = {.command = {"command"},
                          .on_goose = "on-goose",
                          .on_duck = "on-duck",
-                         .health = "check",
-                         .containment = *os::Containment::choose(os::Level::sweep, "")}};
+                         .health_check = "check",
+                         .containment = *os::Containment::choose(os::ContainLevel::sweep, "")}};
   }
   explicit Supervised(std::optional<Duration> warm = {}) {
-    settings.programs.warm = warm;
+    settings.programs.warm_stop_timeout = warm;
     supervisor = Supervisor{&settings, {}};
   }
 

@@ -12,9 +12,9 @@ namespace duckduckgoose::node {
 /// After a handover, a new goose usually announces itself to all observers within milliseconds.
 /// Until then this node is busy with the election, in which observers play no part. The notice that
 /// there is no goose is therefore delayed, and usually never sent.
-class Notices {
+class NoticeSender {
  public:
-  Notices(net::Loop& loop, const Engine& engine, Peers& peers)
+  NoticeSender(net::Loop& loop, const Engine& engine, Peers& peers)
       : loop_{loop}, engine_{engine}, peers_{peers} {}
 
   /// Sends the notice to the connected nodes that do not receive heartbeats. A no-goose notice
@@ -23,7 +23,7 @@ class Notices {
   /// Sends the delayed notice immediately, if there is one.
   void send_delayed();
   /// Discards the delayed no-goose notice. Call this when there is a new goose.
-  void discard_delayed() { waiting_.reset(); }
+  void discard_delayed() { delayed_.reset(); }
 
   static constexpr Duration no_goose_delay = std::chrono::milliseconds{50};
 
@@ -31,7 +31,7 @@ class Notices {
   net::Loop& loop_;
   const Engine& engine_;
   Peers& peers_;
-  std::optional<Message> waiting_;  ///< The notice to send when `timer_` fires, if any.
+  std::optional<Message> delayed_;  ///< The notice to send when `timer_` fires, if any.
   net::Timer timer_;
 };
 

@@ -7,9 +7,9 @@ namespace duckduckgoose::node {
 /// Logs warnings about persistent problems while this node is the goose: unresponsive voters, work
 /// (a command, hook or virtual IP) that no node is doing, and observers that respond too slowly to
 /// become voters.
-class Warnings {
+class WarningMonitor {
  public:
-  explicit Warnings(const StatusInputs& inputs) : inputs_{inputs} {}
+  explicit WarningMonitor(const StatusInputs& inputs) : inputs_{inputs} {}
 
   /// Call about twice per promise.
   void check(Instant now);

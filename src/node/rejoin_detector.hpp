@@ -24,9 +24,10 @@ struct NewId {
 using InstanceEnd = std::variant<ProcessExit, NewId>;
 
 /// Detects when this node cannot keep its current ID and must rejoin under a new one.
-class Rejoining {
+class RejoinDetector {
  public:
-  Rejoining(const Context& context, const Engine& engine, membership::AddressBook& address_book)
+  RejoinDetector(const Context& context, const Engine& engine,
+                 membership::AddressBook& address_book)
       : context_{context}, engine_{engine}, address_book_{address_book} {}
 
   /// True if the goose has automatically removed this node for being unreachable too long.
@@ -36,12 +37,12 @@ class Rejoining {
 
   /// True if the message is from a goose with a lower term than this node's. Call this before
   /// passing the message to the core.
-  [[nodiscard]] bool is_from_goose_behind(const Message& message) const;
-  /// Call this after a message for which is_from_goose_behind() was true. `stamp` is the message's
+  [[nodiscard]] bool is_from_stale_goose(const Message& message) const;
+  /// Call this after a message for which is_from_stale_goose() was true. `stamp` is the message's
   /// configuration version. Returns a NewId once such messages have been arriving for three
   /// promises, because this node can never follow that goose.
-  [[nodiscard]] std::optional<InstanceEnd> on_goose_behind(ConfigVersion stamp);
-  void goose_changed() { goose_behind_.reset(); }
+  [[nodiscard]] std::optional<InstanceEnd> on_stale_goose(ConfigVersion stamp);
+  void on_goose_change() { stale_goose_.reset(); }
 
   /// Returns a NewId if the cluster can never elect a goose again. Call this when a node has
   /// responded at a voter's address.
@@ -57,7 +58,7 @@ class Rejoining {
  private:
   /// When this node first and last heard from a goose with a lower term than its own. An observer
   /// can never follow such a goose, because the goose adopts a higher term only from a voter.
-  struct GooseBehind {
+  struct StaleGoose {
     Instant first;
     Instant last;
   };
@@ -65,7 +66,7 @@ class Rejoining {
   const Context& context_;
   const Engine& engine_;
   membership::AddressBook& address_book_;
-  std::optional<GooseBehind> goose_behind_;
+  std::optional<StaleGoose> stale_goose_;
 };
 
 }  // namespace duckduckgoose::node

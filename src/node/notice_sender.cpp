@@ -1,20 +1,20 @@
-#include "node/notices.hpp"
+#include "node/notice_sender.hpp"
 
 namespace duckduckgoose::node {
 
-void Notices::send(const Message& notice) {
+void NoticeSender::send(const Message& notice) {
   const auto& body = std::get<Notice>(notice.body);
-  waiting_.reset();
+  delayed_.reset();
   if (body.leader || body.cause.code != CauseCode::handover) {
     return peers_.send_to_others(notice, engine_.raft().heartbeat_targets());
   }
-  waiting_ = notice;
+  delayed_ = notice;
   timer_ = loop_.timer_at(net::Loop::now() + no_goose_delay, [this] { send_delayed(); });
 }
 
-void Notices::send_delayed() {
-  if (waiting_) peers_.send_to_others(*waiting_, engine_.raft().heartbeat_targets());
-  waiting_.reset();
+void NoticeSender::send_delayed() {
+  if (delayed_) peers_.send_to_others(*delayed_, engine_.raft().heartbeat_targets());
+  delayed_.reset();
 }
 
 }  // namespace duckduckgoose::node

@@ -1,4 +1,4 @@
-#include "node/status/warnings.hpp"
+#include "node/status/warning_monitor.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +14,7 @@ constexpr int checks_until_slow = 10;
 
 }  // namespace
 
-bool Warnings::Reminder::is_due(bool lasts, Instant now) {
+bool WarningMonitor::Reminder::is_due(bool lasts, Instant now) {
   const bool begins = !lasts || backoff == Duration{0};
   if (!begins && now < due) return false;
   backoff = begins ? reminder_backoff_min : std::min(2 * backoff, reminder_backoff_max);
@@ -25,7 +25,7 @@ bool Warnings::Reminder::is_due(bool lasts, Instant now) {
 /// Warns if this node is the goose and something is missing. The goose can continue without some of
 /// the voters, but the next failure might cost it its quorum. A goose that cannot do the work hands
 /// over within milliseconds to a node that can, so if this persists, no node can.
-void Warnings::check(Instant now) {
+void WarningMonitor::check(Instant now) {
   const bool leads = engine_.raft().leader() != nullptr;
   const std::string missing = leads ? silent_voters_text(inputs_, now) : std::string{};
   if (voters_reminder_.is_due(!missing.empty(), now)) log_.warn("voters", missing);
@@ -40,12 +40,12 @@ void Warnings::check(Instant now) {
 
 /// Warns if the cluster has room for two more voters, but an observer consistently responds so late
 /// that the goose could not keep its lease with that vote. This happens when the node is far away.
-void Warnings::check_observers() {
+void WarningMonitor::check_observers() {
   const auto view = engine_.leader_view();
   const Configuration& config = engine_.config();
   const auto peers = view ? view->peers : std::vector<membership::PeerView>{};
   const auto is_observer = [](const membership::PeerView& it) {
-    return it.linked && !it.voter && !it.observer_only;
+    return it.is_linked && !it.is_voter && !it.observer_only;
   };
   const bool could_vote =
       config.members.size() + 2 <= static_cast<std::size_t>(config.limits.voters) &&
@@ -54,8 +54,8 @@ void Warnings::check_observers() {
   const Duration late = membership::promote_within(config.promise) + config.promise / 10;
   std::map<NodeId, int> slow;
   for (const membership::PeerView& it : peers) {
-    const bool is_slow = could_vote && is_observer(it) && it.acknowledged && it.silent >= late &&
-                         it.silent < config.promise;
+    const bool is_slow = could_vote && is_observer(it) && it.has_acked && it.silent_for >= late &&
+                         it.silent_for < config.promise;
     if (is_slow) slow[it.member.id] = slow_observers_[it.member.id] + 1;
   }
   slow_observers_ = std::move(slow);

@@ -9,7 +9,7 @@
 namespace duckduckgoose::systemd {
 
 /// The time budget for stopping a service with oneshot units, shared by several processes.
-class StopTimes {
+class StopBudget {
  public:
   /// Saves the runner's timeouts for the commands that stop the units of `name`. They cannot be
   /// passed as arguments, because the binary might be downgraded while the runner is running.
@@ -17,18 +17,18 @@ class StopTimes {
                                                      Duration takeover_delay,
                                                      Duration stop_timeout);
 
-  explicit StopTimes(std::string name);
+  explicit StopBudget(std::string name);
 
   struct Deadlines {
-    Instant next_unit;  ///< See UnitGroup::leave().
-    Instant kill;       ///< The end of the stop time.
+    Instant next_unit_at;  ///< See UnitGroup::leave().
+    Instant kill_at;       ///< The end of the stop time.
   };
   /// The deadlines of a stop that began at this time.
-  [[nodiscard]] Deadlines from(Instant began) const;
+  [[nodiscard]] Deadlines deadlines_from(Instant began) const;
   /// Starts the clock for the stop, unless another process has already done so.
-  [[nodiscard]] Deadlines begin() const;
-  /// See StopPlan::start_wait.
-  [[nodiscard]] Duration start_wait() const { return takeover_delay_ / 2; }
+  [[nodiscard]] Deadlines start_clock() const;
+  /// See StopPlan::start_wait_max.
+  [[nodiscard]] Duration start_wait_max() const { return takeover_delay_ / 2; }
   /// The time limit for a planned stop. None: the runner is an older version.
   [[nodiscard]] std::optional<Duration> stop_timeout() const {
     return is_saved_ ? std::optional{stop_timeout_} : std::nullopt;

@@ -1,4 +1,4 @@
-#include "systemd/stop_times.hpp"
+#include "systemd/stop_budget.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -13,24 +13,25 @@
 
 namespace duckduckgoose::systemd {
 
-os::RunDirectory::Result StopTimes::save(const std::string& name, Duration takeover_delay,
-                                         Duration stop_timeout) {
+os::RunDirectory::Result StopBudget::save(const std::string& name, Duration takeover_delay,
+                                          Duration stop_timeout) {
   return os::RunDirectory{name}.write_or_remove(
-      os::RunDirectory::times,
+      os::RunDirectory::timeouts_file,
       std::to_string(takeover_delay.count()) + " " + std::to_string(stop_timeout.count()));
 }
 
-StopTimes::StopTimes(std::string name) : name_{std::move(name)} {
+StopBudget::StopBudget(std::string name) : name_{std::move(name)} {
   std::string delay;
   std::string timeout;
-  std::istringstream{os::RunDirectory{name_}.read(os::RunDirectory::times)} >> delay >> timeout;
+  std::istringstream{os::RunDirectory{name_}.read(os::RunDirectory::timeouts_file)} >> delay >>
+      timeout;
   takeover_delay_ = Duration{leading_number(delay)};
   stop_timeout_ = Duration{leading_number(timeout)};
   is_saved_ = !delay.empty();
   if (is_saved_) return;
   // The runner is an older version that kept running through an upgrade.
   const std::string file =
-      os::text_of_file(std::string{config::names_directory} + "/" + name_, os::settings_bytes_max);
+      os::read_or_empty(std::string{config::names_directory} + "/" + name_, os::settings_bytes_max);
   const auto in_file =
       wire::parse_duration(config::value_in_service_file(file, "DUCK_TAKEOVER_DELAY"));
   takeover_delay_ = stop_timeout_ = in_file.value_or(Duration{0});
@@ -39,17 +40,17 @@ StopTimes::StopTimes(std::string name) : name_{std::move(name)} {
 /// The keeper enforces the stop time while `unit follow` is running, and always allows at least the
 /// time computed here. The last quarter is held in reserve, so that the units are killed before the
 /// next machine starts the service and before the keeper kills `unit end`.
-StopTimes::Deadlines StopTimes::from(Instant began) const {
+StopBudget::Deadlines StopBudget::deadlines_from(Instant began) const {
   const Duration time = std::min(takeover_delay_, stop_timeout_);
-  return {.next_unit = began + time / 3, .kill = began + time * 3 / 4};
+  return {.next_unit_at = began + time / 3, .kill_at = began + time * 3 / 4};
 }
 
-StopTimes::Deadlines StopTimes::begin() const {
+StopBudget::Deadlines StopBudget::start_clock() const {
   const TurnLog log{name_};
-  const auto earlier = log.first(TurnLog::stopping);
+  const auto earlier = log.first_detail(TurnLog::stop_began);
   const Instant began = earlier ? Instant{Duration{leading_number(*earlier)}} : os::now();
-  log.add(TurnLog::stopping, std::to_string(began.time_since_epoch().count()));
-  return from(began);
+  log.add(TurnLog::stop_began, std::to_string(began.time_since_epoch().count()));
+  return deadlines_from(began);
 }
 
 }  // namespace duckduckgoose::systemd

@@ -16,7 +16,7 @@ namespace duckduckgoose::runner {
 
 /// A runner's connection to the local node. A runner outlives many restarts of its node, so this
 /// class keeps reconnecting until a node responds.
-class LocalNode {
+class LocalNodeConnection {
  public:
   struct Listener {
     /// The node has sent its hello and is accepting requests.
@@ -24,14 +24,14 @@ class LocalNode {
     std::function<void(const names::RunnerResponse& response)> on_response = [](const auto&) {};
     std::function<void()> on_wakeup = [] {};  ///< The node has an update and wants a new request.
     /// No node is listening, or the connection has closed. Not called again until after `on_hello`.
-    std::function<void()> on_lost = [] {};
-    std::function<void(const jobs::JobResponse& response)> on_job = [](const auto&) {};
+    std::function<void()> on_disconnected = [] {};
+    std::function<void(const jobs::JobResponse& response)> on_job_response = [](const auto&) {};
     std::function<void(const names::RunnerNotice& notice)> on_notice = [](const auto&) {};
-    std::function<void(const names::HoldResponse& response)> on_held = [](const auto&) {};
+    std::function<void(const names::HoldResponse& response)> on_hold_response = [](const auto&) {};
   };
-  /// `paths`: where the node might be listening (net::local_paths()).
-  LocalNode(net::Loop& loop, std::vector<std::string> paths, const names::RunnerHello& hello,
-            Listener listener);
+  /// `paths`: where the node might be listening (net::runner_socket_paths()).
+  LocalNodeConnection(net::Loop& loop, std::vector<std::string> paths,
+                      const names::RunnerHello& hello, Listener listener);
 
   /// Starts connecting after `delay`. The listener is called only from the loop.
   void connect_after(Duration delay);
@@ -55,7 +55,7 @@ class LocalNode {
   /// The socket addresses on which the node might be listening, in the format used by connect(2).
   [[nodiscard]] std::vector<std::string> addresses() const;
 
-  /// The fixed reconnection delay that replaces the backoff after hurry(true).
+  /// The fixed reconnection delay that replaces the backoff after set_fast_reconnect(true).
   static constexpr Duration fast_reconnect_delay = std::chrono::milliseconds{10};
   static constexpr Duration backoff_min = std::chrono::milliseconds{50};
   static constexpr Duration backoff_max = std::chrono::seconds{1};
@@ -73,9 +73,9 @@ class LocalNode {
   std::string hello_;  ///< The encoded RunnerHello, sent first on each connection.
   Listener listener_;
   std::unique_ptr<net::LocalConnection> connection_;  ///< Null: this runner is not connected.
-  std::size_t next_path_ = 0;  ///< The index in `paths_` at which the next connect() starts.
+  std::size_t next_path_index_ = 0;  ///< The index in `paths_` at which the next connect() starts.
   bool is_connected_ = false;
-  bool is_known_lost_ = false;  ///< The listener was told that there is no node.
+  bool has_reported_loss_ = false;  ///< The listener was told that there is no node.
   bool is_fast_reconnect_ = false;
   Duration backoff_ = backoff_min;
   net::Timer timer_;  ///< Calls connect(), or times out the wait for the hello.

@@ -1,4 +1,4 @@
-#include "node/rejoining.hpp"
+#include "node/rejoin_detector.hpp"
 
 #include "node/identity.hpp"
 #include "os/exit_code.hpp"
@@ -11,7 +11,7 @@ constexpr int promises_until_new_id = 3;
 
 }  // namespace
 
-bool Rejoining::is_from_goose_behind(const Message& message) const {
+bool RejoinDetector::is_from_stale_goose(const Message& message) const {
   const auto* const notice = std::get_if<Notice>(&message.body);
   const bool speaks_as_goose = std::holds_alternative<Heartbeat>(message.body) ||
                                (notice != nullptr && notice->leader == message.from);
@@ -22,22 +22,22 @@ bool Rejoining::is_from_goose_behind(const Message& message) const {
 
 /// This node cannot follow a goose with a lower term. The goose would adopt a voter's term, but it
 /// ignores the term of a node that it has dropped from the voters, so that node needs a new ID.
-std::optional<InstanceEnd> Rejoining::on_goose_behind(ConfigVersion stamp) {
+std::optional<InstanceEnd> RejoinDetector::on_stale_goose(ConfigVersion stamp) {
   const Instant now = net::Loop::now();
   const Duration promise = engine_.config().promise;
   const bool follows = engine_.leadership().leader.has_value();
   const bool was_removed = engine_.config().removed_by(engine_.id()).has_value();
   if (follows || stamp != engine_.config().stamp || was_removed) {
-    goose_behind_.reset();
+    stale_goose_.reset();
     return std::nullopt;
   }
-  if (!goose_behind_ || now - goose_behind_->last > 2 * promise) goose_behind_ = {now, now};
-  goose_behind_->last = now;
-  if (now - goose_behind_->first < promises_until_new_id * promise) return std::nullopt;
+  if (!stale_goose_ || now - stale_goose_->last > 2 * promise) stale_goose_ = {now, now};
+  stale_goose_->last = now;
+  if (now - stale_goose_->first < promises_until_new_id * promise) return std::nullopt;
   return NewId{.in_cluster = true, .why = "the cluster no longer accepts this node's ID"};
 }
 
-std::optional<InstanceEnd> Rejoining::check_cluster_defunct() {
+std::optional<InstanceEnd> RejoinDetector::check_cluster_defunct() {
   // Without --join, this node would create a cluster of its own.
   if (context_.settings.join.empty()) return std::nullopt;
   const Record& mine = engine_.record();
@@ -54,8 +54,8 @@ std::optional<InstanceEnd> Rejoining::check_cluster_defunct() {
 /// then elected a goose, there would be two geese. Recovery is not the only possible cause of a
 /// second cluster: if founders lose their disks during bootstrap, two clusters can form that both
 /// list the same node as a voter.
-std::optional<InstanceEnd> Rejoining::on_foreign_cluster(const std::string& who,
-                                                         const wire::Hello& theirs) const {
+std::optional<InstanceEnd> RejoinDetector::on_foreign_cluster(const std::string& who,
+                                                              const wire::Hello& theirs) const {
   const Configuration& config = address_book_.config();
   const bool was_led = engine_.record().config.stamp.term > Term{};
   const bool is_out = config.removed_by(engine_.id()) == RemovedBy::operator_;
