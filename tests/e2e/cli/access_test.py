@@ -18,7 +18,7 @@ from tests.support import harness, skips
 from tests.support.secret_fixture import UNAUTHORISED, SecretTest
 
 ELSEWHERE = "192.0.2.77"
-MISLED = "elsewhere.example"  # Another machine's name, which an attacker points at this one.
+MISLED = "elsewhere.example"  # An attacker's hostname that resolves to this machine.
 INSIDE = "ACCESS_TEST_INSIDE"
 MACHINE_SECRET = "/etc/duckduckgoose/secret"
 
@@ -77,7 +77,7 @@ class Table(AccessTest):
             self.assertEqual(self.caller(self.goose.port, host=ELSEWHERE).ask("GET", path)[0], 200)
 
     def test_connection_from_another_machine_to_loopback_is_dropped(self):
-        """The kernel accepts such connections if route_localnet is set."""
+        """The kernel routes remote connections to loopback if route_localnet is set."""
         asker = http.client.HTTPConnection("127.0.0.1", self.goose.port, timeout=harness.LIMIT,
                                            source_address=(ELSEWHERE, 0))
         self.addCleanup(asker.close)
@@ -110,7 +110,7 @@ class Poor(harness.Node):
 class Crowd(AccessTest):
     def test_flood_of_connections_does_not_evict_a_voter(self):
         goose = self.reachable("--secret-file", self.secret, kind=Poor)
-        voter = self.caller(goose.port, host=ELSEWHERE)  # from the only voter's address
+        voter = self.caller(goose.port, host=ELSEWHERE)  # Connects from the voter's address.
         self.assertEqual(voter.ask("GET", "/ping")[0], 200)
         strangers = [socket.create_connection(("127.0.0.1", goose.port), timeout=harness.LIMIT)
                      for _ in range(50)]
@@ -130,12 +130,12 @@ class File(AccessTest):
         self.assertTrue(self.reachable().status()["secure"])
         self.assertFalse(self.first().status()["secure"], "it listens on loopback only")
 
-    def test_default_secret_that_the_node_does_not_use_does_not_block_only(self):
+    def test_default_secret_that_the_node_does_not_use_does_not_block_the_only_command(self):
         self.machine_secret()
         here = ["--node", self.first(DUCK_PROMISE=harness.LONG).address]
         self.assertEqual(harness.call("only", *here, "--", "echo", "ran"), (0, "ran\n", ""))
 
-    def test_default_secret_makes_only_require_tls_if_another_user_owns_the_port(self):
+    def test_default_secret_makes_the_only_command_need_tls_if_another_user_owns_the_port(self):
         self.machine_secret()
         node = self.node()
         node.wrapper = ["setpriv", "--reuid=65534", "--clear-groups"]
@@ -166,7 +166,7 @@ class File(AccessTest):
 
 
 class Commands(AccessTest):
-    def test_use_tls_for_a_remote_node_if_they_have_a_secret(self):
+    def test_use_tls_for_a_remote_node_when_given_a_secret(self):
         secure, lab = self.reachable("--secret-file", self.secret), self.reachable("--insecure")
         with_secret = ["--secret-file", self.secret, "--node"]
         at_lab = [*with_secret, f"{ELSEWHERE}:{lab.port}"]
@@ -186,7 +186,7 @@ class Port(AccessTest):
         path.write_text(text, encoding="ascii")
         self.addCleanup(path.unlink)
 
-    def test_port_in_the_configuration_file_is_the_fallback(self):
+    def test_port_in_the_configuration_file_is_used_if_no_node_is_specified(self):
         node = self.first()
         self.settings("duckduckgoose", f'#DUCK_PORT=1\nDUCK_PORT="{node.port}"\nDUCK_HOST=a\n')
         name = f"job-{node.port}"
@@ -307,7 +307,7 @@ class Misled(AccessTest):
         to_goose = ["--node", f"{ELSEWHERE}:{self.goose.port}"]
         self.assertEqual(harness.call("only", *to_goose, *job), (0, "ran\n", ""))
 
-    def test_only_uses_tls_for_the_local_node_too(self):
+    def test_only_uses_tls_even_for_the_local_node_when_given_a_secret(self):
         """While the node is down, any process can listen on its port."""
         job = ["--secret-file", self.secret, "--", "echo", "ran"]
         own = ["--node", f"localhost:{self.goose.port}"]
@@ -330,7 +330,7 @@ class Misled(AccessTest):
                 self.assertEqual(caller.ask("GET", f"{path}&node={trap}")[0], 421)
 
     def test_hold_request_can_address_the_node_by_its_hostname(self):
-        """Web pages can use this name too, because an outsider cannot rebind it."""
+        """The machine's hostname is also a valid Host header: an outsider cannot rebind it."""
         caller = self.caller(self.goose.port, self.certificate("operator"), ELSEWHERE)
         name = f"{socket.gethostname()}:{self.goose.port}"
         self.assertEqual(caller.ask("GET", f"/status?hold=10&node={name}",

@@ -19,7 +19,7 @@ OK = b"HTTP/1.1 200 OK\r\n\r\n"
 
 
 class Server(socketserver.ThreadingTCPServer):
-    """Sends `response` to every request. With `more`, it then keeps sending those bytes."""
+    """An HTTP server that answers every request with `response`, then repeats `more` forever."""
 
     daemon_threads = True
 
@@ -73,7 +73,7 @@ class Probe(harness.ClusterTest):
         interim = b"HTTP/1.1 100 Continue\r\n\r\n"
         self.assertEqual(self.code_of(f"http://{Server(self, b'', interim).address}"), 4)
 
-    def test_the_probe_waits_for_the_body(self) -> None:
+    def test_probe_waits_for_the_response_body_before_exiting(self) -> None:
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         listener.settimeout(harness.LIMIT)
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/"
@@ -85,7 +85,7 @@ class Probe(harness.ClusterTest):
                 connection.sendall(b"fine")
                 self.assertEqual(probe.wait(harness.LIMIT), 0)
 
-    def test_tcp_needs_only_a_connection(self) -> None:
+    def test_tcp_probe_passes_as_soon_as_it_connects(self) -> None:
         self.assertEqual(self.code_of(f"tcp://{Server(self, b'').address}"), 0)
         self.assertEqual(self.code_of(f"tcp://localhost:{harness.free_port()}"), 3)
 
@@ -128,7 +128,7 @@ class Checks(ServiceTest):
             return str(response.read().decode())
 
     def systemd(self) -> tuple[pathlib.Path, Callable[[str], None]]:
-        """Returns a NOTIFY_SOCKET path, and a function that waits for a status with given text."""
+        """Returns a NOTIFY_SOCKET path, and a function that waits for a matching status."""
         path = pathlib.Path(self.folder, "notify")
         listener = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         listener.bind(str(path))
@@ -159,7 +159,7 @@ class Checks(ServiceTest):
             f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(goose, "/metrics")))
         self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(goose, "/metrics"))
 
-    def test_only_the_status_counts_if_the_body_outlasts_the_timeout(self) -> None:
+    def test_http_status_decides_the_check_even_if_the_body_times_out(self) -> None:
         server = Server(self)
         server.stalls = True
         url = f"http://{server.address}/"
@@ -169,7 +169,7 @@ class Checks(ServiceTest):
         server.response = b"HTTP/1.1 503 Down\r\n\r\n"
         self.until_state("failing", "HTTP error status")
 
-    def test_a_redirect_passes_with_one_warning_and_a_note(self) -> None:
+    def test_redirect_passes_the_check_but_causes_a_warning_and_a_status_note(self) -> None:
         server = Server(self, b"HTTP/1.1 301 Moved\r\nLocation: /next\r\n\r\n")
         url = f"http://{server.address}/"
         runner = self.run_at(self.a.port, "--health", url, "--ready", url,
@@ -187,14 +187,14 @@ class Checks(ServiceTest):
         until_notes(self.a, "DUCK_READY")
         self.assertEqual(len(re.findall("level=warn.*redirect", runner.words())), 2)
 
-    def test_an_ordinary_start_logs_no_warning(self) -> None:
+    def test_normal_startup_does_not_log_pending_checks_as_warnings(self) -> None:
         port = harness.free_port()
         check = f"echo $DUCK_NAME is not up; test -e {self.switch}"
         runner = self.run_at(port, "--ready", check + ".ready", "--health", check,
                              "--health-retries", "1", "--start-timeout", "10m")
         self.assert_says(runner, "waiting for the local node")
         self.assert_says(runner, "the readiness check failed")
-        # These two become warnings if they persist, so check only the first occurrence of each.
+        # Each message is later repeated as a warning, so check only its first occurrence.
         for words in "waiting for the local node", "the readiness check failed":
             first = next(it for it in runner.words().splitlines() if words in it)
             self.assertIn("level=info", first)
@@ -235,13 +235,13 @@ class Checks(ServiceTest):
         assert_local("password-health")
         self.assertNotIn("199999", runner.words())
 
-    def test_the_last_line_of_a_nodes_check_is_in_its_systemd_status(self) -> None:
+    def test_output_of_a_nodes_failing_health_check_appears_in_its_systemd_status(self) -> None:
         path, until_status = self.systemd()
         node = self.first(DUCK_HEALTH="echo $WORD; false", WORD="password", NOTIFY_SOCKET=path)
         until_status("password")
         self.assertNotIn("password", json.dumps(node.status()))
 
-    def test_service_that_expects_no_spare_has_no_finding_without_one(self) -> None:
+    def test_missing_spare_is_not_reported_if_expect_spare_is_off(self) -> None:
         self.run_at(self.a.port, "--expect-spare", "no", "--ready", "true")
         self.until_state("running")
         self.run_at(self.b.port, "--expect-spare", "no", "--ready", "false")

@@ -57,7 +57,7 @@ def command_rows():
 
 
 def own_options():
-    """Yields a row for each option that a node lacks, or that means something else for a node."""
+    """Yields a row for each subcommand option that is not identical to a node option."""
     of_a_node = {it[:2] for it in options_of("run") if it[0] not in NOT_OF_A_NODE}
     found = {}
     for name in help_text.commands_in(help_of()):

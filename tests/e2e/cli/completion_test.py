@@ -35,7 +35,7 @@ class Bash(unittest.TestCase):
     def test_completes_commands_after_help(self):
         self.assertEqual(completed("help", "han"), ["handover"])
 
-    def test_completes_choices_and_directories_as_values(self):
+    def test_completes_argument_values_from_fixed_choices_or_directories(self):
         self.assertEqual(completed("--log-format", "l"), ["logfmt"])
         self.assertEqual(completed("completion", "z"), ["zsh"])
         self.assertEqual(completed("reset", "--data", "/us"), ["/usr"])

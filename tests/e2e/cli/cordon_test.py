@@ -59,7 +59,7 @@ class Cordon(fake_runner.FakeRunnersTest):
             self.assertEqual(command.wait(harness.LIMIT), 0)
         self.assertIsNot(self.book.holder("mail"), slow)
 
-    def test_reports_what_is_still_running_when_it_times_out(self):
+    def test_reports_the_services_that_are_still_running_on_timeout(self):
         first, second, _ = self.nodes
         slow = self.wait_for("mail", first, SlowRunner)
         self.wait_for("mail", second)
@@ -77,7 +77,7 @@ class Cordon(fake_runner.FakeRunnersTest):
         self.assertIn("is already cordoned", out)
         self.assertIsNot(self.book.holder("mail"), slow)
 
-    def test_on_the_goose_waits_until_the_next_goose_has_moved_its_services(self):
+    def test_cordoning_the_goose_waits_until_its_services_have_left_the_machine(self):
         goose = self.until_one_goose(self.nodes)
         other = next(it for it in self.nodes if it is not goose)
         self.wait_for("mail", goose)
@@ -105,7 +105,7 @@ class Cordon(fake_runner.FakeRunnersTest):
 
 
 class DecliningRunner(fake_runner.FakeRunner):
-    """Mimics an older runner that is unavailable as a spare: it does not report a state."""
+    """Mimics a runner from an older release that declines the lease without saying why."""
 
     def ask(self, line, state=None):
         super().ask(line, "over")
@@ -138,7 +138,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
             if it["address"] == self.a.address))
         return out
 
-    def test_fails_cordon_until_the_spare_is_ready(self):
+    def test_makes_cordon_fail_until_the_spare_is_ready(self):
         self.run_at(self.b.port, "--ready", f"test -e {self.switch}")
         self.until_machines("running", "aside")
         cause = f"{self.b.address} is not taking over (the readiness check (DUCK_READY) "
@@ -150,18 +150,18 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         self.started(2)
         self.assertEqual(self.a.command("cordon")[0], 0)
 
-    def test_fails_cordon_if_the_spare_is_cordoned(self):
+    def test_makes_cordon_fail_if_the_spare_is_cordoned(self):
         self.run_at(self.b.port)
         self.assertEqual(self.b.command("cordon")[0], 0)
         self.until_machines("running", "aside")
         self.assert_cordon_fails(f"{self.b.address} is not taking over (its node is cordoned)")
 
-    def test_fails_cordon_if_the_hook_of_the_spare_fails(self):
+    def test_makes_cordon_fail_if_the_spares_on_duck_hook_fails(self):
         self.run_at(self.b.port, "--on-duck", "false")
         self.until_machines("running", "aside")
         self.assert_cordon_fails(f"{self.b.address} is not taking over")
 
-    def test_fails_cordon_while_a_member_is_unreachable_because_it_might_be_a_spare(self):
+    def test_makes_cordon_fail_while_a_possible_spare_is_unreachable(self):
         self.hand_over_to(self.c, self.c)
         self.b.kill()
         self.assert_cordon_fails(f"{self.b.address} is unreachable")
@@ -171,7 +171,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         self.assertEqual((code, err), (0, ""))
         self.assertIn(f"{self.name} stays on {self.a.address}", out)
 
-    def test_fails_cordon_if_the_spare_stops_being_ready_during_the_stop(self):
+    def test_makes_cordon_fail_if_the_spare_becomes_unready_while_the_service_stops(self):
         holder = self.nodes[-1]
         holder.signal(signal.SIGTERM)
         holder.wait()
@@ -185,7 +185,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
 
 
 class Goose(run_fixture.RunTest):
-    def test_cordon_fails_on_an_unmovable_command_only_if_another_node_also_has_it(self):
+    def test_cordon_fails_to_move_the_command_only_if_an_ineligible_spare_exists(self):
         goose = self.run_one()
         self.started()
         plain = [self.joined(goose) for _ in range(2)]

@@ -26,7 +26,7 @@ class Death(RunTest):
             self.assertFalse(alive(pid), pathlib.Path(f"/proc/{pid}/stat"))
 
     def goose_meets(self, harm, *options, **variables):
-        """Applies `harm` to a goose that runs CMD, and asserts that CMD and its daemon are dead
+        """Calls `harm` on a goose that runs CMD, and asserts that CMD and its daemon are dead
         once there is a new goose.
         """
         first, *rest = self.cluster_of_three(*options, **variables)
@@ -113,7 +113,7 @@ class Death(RunTest):
         harness.until("the node has stopped", lambda: not processes.exists(node))
         self.assert_says(first, "this node killed all of the workload's processes")
 
-    def test_failover_after_a_keeper_crash_waits_for_the_kill_even_without_a_grace_period(self):
+    def test_workload_dies_before_failover_after_a_keeper_crash_even_with_zero_grace(self):
         self.goose_meets(lambda goose: goose.process.kill(), "--grace", "0ms")
 
     def test_handover_kills_the_workload_even_if_the_keepers_socket_is_full(self):
@@ -167,9 +167,7 @@ class Death(RunTest):
         self.assert_dead(*pids[:2])
 
     def test_workload_dies_when_the_lease_expires(self):
-        """The goose loses contact with all other nodes. CMD must stop before another node starts
-        it.
-        """
+        """A goose that is cut off from the other nodes must stop CMD before they can start it."""
         first, *rest = self.cluster_of_three(DUCK_PROMISE=harness.SHORT_PROMISE)
         command, daemon = self.started()
         for node in rest:

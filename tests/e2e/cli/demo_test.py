@@ -76,7 +76,7 @@ class Demo(unittest.TestCase):
             if str(self.folder) in pathlib.Path(f"/proc/{pid}/cmdline").read_text():
                 os.kill(pid, signal.SIGKILL)
 
-    def test_once_reports_the_failover_time_and_exits(self):
+    def test_once_option_reports_the_failover_time_and_exits(self):
         code, out, err = harness.call("demo", "--once", env=self.env, timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
         gap = re.search(r"failover from node 1 to node (\d) took (\d+) ms\n$", out)
@@ -88,7 +88,7 @@ class Demo(unittest.TestCase):
         self.assertEqual(len(pids), 3, out)
         self.assert_nothing_is_left(pids)
 
-    def test_once_works_with_five_nodes(self):
+    def test_once_option_works_with_five_nodes(self):
         code, out, err = harness.call("demo", "--once", "-n5", env=self.env,
                                       timeout=2 * harness.LIMIT)
         self.assertEqual((code, err), (0, ""), out)
@@ -169,7 +169,7 @@ class Demo(unittest.TestCase):
         before = termios.tcgetattr(theirs)
         demo = self.start("-n", "5", stdin=theirs, stdout=theirs)
         screen = r"\x1b\[H.*?\x1b\[J"
-        rest = r"(?:(?!\x1b\[H).)*"  # stays within one frame
+        rest = r"(?:(?!\x1b\[H).)*"  # Matches within a single screen redraw.
         picture = self.until_printed(
             ours, rf"(?s)\x1b\[H({rest}the goose is node \d, term \d{rest}5 of 5 voters.*?)\x1b\[J")
         # The terminal translates each newline to CR LF.
@@ -187,7 +187,7 @@ class Demo(unittest.TestCase):
         os.close(theirs)
         self.assert_nothing_is_left([])
 
-    def test_respects_no_color(self):
+    def test_respects_the_no_color_environment_variable(self):
         self.env["NO_COLOR"] = "1"
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)

@@ -39,7 +39,7 @@ class DisableTest(ServiceTest):
 
 
 class Disable(DisableTest):
-    def test_stops_the_service_and_shows_why_until_it_is_enabled(self):
+    def test_stops_the_service_and_shows_the_reason_until_it_is_enabled(self):
         runners = self.start_service()
         pids = self.started()
         self.assertIn(f"It was running on {self.b.address}.",
@@ -94,7 +94,7 @@ class Disable(DisableTest):
         self.succeeds(self.a, "wait", "--name", self.name, "--running")
         self.assertNotIn("disabled", self.entry())
 
-    def test_waits_for_a_slow_stop(self):
+    def test_waits_for_a_service_that_is_slow_to_stop(self):
         self.start_service("--stop-timeout", "60s", "--kill-mode", "mixed", cmd=self.stays(
             f"trap 'until [ -e {self.switch} ]; do sleep 0.1; done; exit' TERM"))
         command, _ = self.started()
@@ -179,7 +179,7 @@ class Commands(harness.ClusterTest):
 
     DISABLED = {"since": "2026-12-27T10:00:00.000Z", "stopped": False}
 
-    def test_disable_waits_for_the_delay_although_no_machine_has_the_service(self):
+    def test_disable_waits_for_a_confirmed_stop_even_if_the_service_has_no_holder(self):
         entry = {"name": "db", "goose": None, "runners": 0, "waiting": [],
                  "disabled": self.DISABLED}
         node = fake_node.start(self, lambda method, path, _: (
@@ -189,7 +189,7 @@ class Commands(harness.ClusterTest):
         self.assertEqual(code, harness.TRY_AGAIN, err)
         self.assertIn("is disabled, but might still be running", err)
 
-    def test_wait_does_not_accept_a_running_service_that_is_disabled(self):
+    def test_wait_running_times_out_if_the_service_is_running_but_disabled(self):
         status = fake_node.status_of("db", 1, 1) | {"state": "running"}
         node = fake_node.start(self, lambda *_: status)
         wait = "wait", "--name", "db", "--running", "--timeout", "1s", "--node", node.address

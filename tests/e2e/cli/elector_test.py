@@ -42,7 +42,7 @@ class ElectorTest(RunTest):
         self.assert_says(second, "waiting as a spare for mail, which is on")
         return first, second, pids
 
-    def test_first_start_on_an_empty_store_waits_for_one_lease(self):
+    def test_first_start_on_an_empty_store_waits_for_one_lease_period(self):
         self.store.record = ""
         began = time.monotonic()
         runner = self.run_one(SHORT)
@@ -86,7 +86,7 @@ class ElectorTest(RunTest):
                          ["start", "undone", "start"])
 
     def test_lets_the_lease_expire_if_the_on_duck_hook_fails(self):
-        """An event from `watch` must not make the runner renew the lease of a stopped service."""
+        """A change event from the store must not make the runner renew the abandoned lease."""
         hook = self.hook("! grep -q start $BOOK")
         first, _, (command, _) = self.two(SHORT, ["--on-exit", "handover", "--on-duck", hook])
         kill(command)
@@ -98,7 +98,7 @@ class ElectorTest(RunTest):
             return sum(it.startswith("start ") for it in self.lines()) == 2
         harness.until("the other machine runs the command", has_moved)
 
-    def test_fails_handover_if_the_on_duck_hook_fails(self):
+    def test_handover_fails_if_the_on_duck_hook_fails(self):
         self.two(SHORT, ["--on-duck", self.hook("! grep -q start $BOOK")])
         answer = harness.call("handover", "--elector", self.store.elector, "--name", "mail")
         self.assert_refused(answer, 1, "has not confirmed that it stopped the service",

@@ -81,7 +81,7 @@ class Events(EventsTest):
             self.assertEqual(curl.stdout.readline(), b":\n")
             curl.kill()
 
-    def test_tell_the_example_program_in_the_docs_when_to_stop(self):
+    def test_documented_example_client_stops_working_after_a_handover(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         program = re.search("(?s)```python\n(.*?)```", PAGE.read_text(encoding="utf-8"))[1]
@@ -148,7 +148,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             node.start(DUCK_PROMISE=harness.SHORT_PROMISE)
         self.assertEqual(self.until_event(events, "goose")["goose"]["address"], holder.address)
 
-    def test_have_their_own_limit_of_32_subscribers(self):
+    def test_have_a_limit_of_32_subscribers_separate_from_cluster_events(self):
         node = self.first()
         for _ in range(32):
             self.assertEqual(next(self.events(node, "/names/mail/events"))[0], "state")

@@ -28,25 +28,25 @@ class FailedHook(RunnersTest):
                       second.command("status", "--name", self.name)[1])
         return first, second
 
-    def test_fails_the_handover_of_a_service_but_does_not_undo_it(self):
+    def test_makes_a_service_handover_report_failure_although_the_service_moves(self):
         first, second = self.service_on_first()
         answer = second.command("handover", "--name", self.name)
         self.assert_told(answer, f"hook for {self.name}", first)
         self.assertIn(f"is on {second.address}", answer[1])
         self.started(2)
 
-    def test_fails_the_handover_of_a_warm_service(self):
+    def test_makes_the_handover_of_a_warm_service_report_failure(self):
         self.hook_words = "--on-duck", self.hook("! grep -q promoted $BOOK || exit 3")
         first, second = self.service_on_first("--warm", "--on-goose",
                                               self.hook("echo promoted >>$BOOK"))
         self.until_line("promoted")
         self.assert_told(second.command("handover", "--name", self.name), f"for {self.name}", first)
 
-    def test_fails_a_cordon_that_moves_a_service(self):
+    def test_makes_a_cordon_that_moves_a_service_report_failure(self):
         first, second = self.service_on_first()
         self.assert_told(second.command("cordon", first.address), f"hook for {self.name}", first)
 
-    def test_fails_the_handover_of_the_goose(self):
+    def test_makes_the_handover_of_the_goose_report_failure(self):
         first, *rest = self.cluster_of_three(*self.hook_words)
         self.started()
         self.assert_told(rest[0].command("handover"), "the on-duck hook", first)

@@ -39,7 +39,7 @@ class Founding(harness.ClusterTest):
         self.assertEqual(set(goose.status()["peers"]),
                          {it.address for it in nodes if it is not goose})
 
-    def test_works_with_one_or_five_nodes(self):
+    def test_cluster_can_be_bootstrapped_with_one_or_five_nodes(self):
         for count in (1, 5):
             with self.subTest(nodes=count):
                 self.founded(count)
@@ -51,7 +51,7 @@ class Founding(harness.ClusterTest):
             self.start(first, second)
             self.until_waits(first, "waiting for all 3 nodes to create cluster default",
                              last.address)
-            time.sleep(7)  # By now, their retry backoff has grown to 4 s.
+            time.sleep(7)  # Let the retry backoff of the two waiting nodes grow to 4 s.
             self.assertFalse(any(it.status()["goose"] for it in (first, second)))
             self.start(last)
             harness.until("the last one is there", last.status)
@@ -72,7 +72,7 @@ class Founding(harness.ClusterTest):
         code, out, err = duck.command("remove", duck.address.upper(), "--confirm", "default")
         self.assertEqual(code, 0, out + err)
 
-    def test_works_with_witnesses(self):
+    def test_cluster_can_be_bootstrapped_with_witnesses(self):
         leader, *witnesses = nodes = self.slots(3)
         self.start(leader)
         self.start(*witnesses, DUCK_WITNESS=1)
@@ -127,7 +127,7 @@ class Founding(harness.ClusterTest):
         self.until_voters(nodes, 3)
 
     def test_stopped_nodes_keep_their_identity_after_all_voters_are_replaced(self):
-        """This applies both to an observer and to a node that an operator has removed."""
+        """Covers two stopped nodes: an observer, and a node that an operator has removed."""
         nodes = self.founded()
         self.assertEqual(nodes[0].command("set", "voters", 3)[0], 0)
         duck, removed = self.node(), self.node()

@@ -35,7 +35,7 @@ class History(SecretTest):
         self.assertEqual(len(self.rows(duck, "--since", "24h")[0]), 2)
 
     def test_restarted_node_learns_the_tenures_that_it_missed(self):
-        """The node's web UI shows only its own history, and would otherwise show a false outage."""
+        """The web UI uses only the local history, so a missed tenure would look like an outage."""
         first, *rest = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         first.signal(signal.SIGTERM)
         first.wait()
@@ -108,7 +108,7 @@ class History(SecretTest):
             status, body = self.caller(first.port, certificate).ask("GET", "/history")
             self.assertEqual((status, "kernel update" in body), (200, expected))
 
-    def test_refuses_reasons_with_control_characters(self):
+    def test_handover_refuses_an_empty_overlong_or_unprintable_reason(self):
         node = self.first()
         for words in "", "a\nb", "\x1b[2J", "x" * 201:
             self.assert_refused(node.command("handover", "--because", words), harness.USAGE,

@@ -75,8 +75,8 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         third = self.holder(but=second)
         self.assertNotIn(third.node, (first.node, second.node))
 
-    def test_set_promise_explains_the_limit_and_the_steps(self):
-        """PromiseOfNames in tests/unit/node/ covers the remaining steps."""
+    def test_set_promise_reports_its_limit_and_a_gradual_reduction_while_services_run(self):
+        """PromiseOfNames in tests/unit/node/ covers the rest of the gradual reduction."""
         nodes = self.cluster_for_services()
         self.wait_for("mail", *nodes)
         self.holder()

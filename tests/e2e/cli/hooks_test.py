@@ -15,7 +15,7 @@ from tests.support.run_fixture import RunTest
 
 
 class Hooks(RunTest):
-    def test_work_without_a_command(self):
+    def test_run_on_a_node_that_has_no_command(self):
         hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK'),
                  "--on-duck", self.as_former_goose('echo "down $DUCK_ID" >>$BOOK')]
         first = self.node().start(*hooks)
@@ -70,7 +70,7 @@ class Hooks(RunTest):
         self.assert_says(node, "contains a space, so the shell splits it")
         self.assert_says(node, f'change the command to: exec "{script}" --now')
 
-    def test_on_duck_runs_after_a_hold_and_before_a_handover(self):
+    def test_on_duck_hook_waits_for_a_hold_to_expire_during_a_handover(self):
         """No other node becomes the goose until the hold has expired."""
         first, *_ = self.cluster_of_three("--on-duck",
                                           self.as_former_goose("date +%s.%N >$BOOK.down"))
@@ -84,7 +84,7 @@ class Hooks(RunTest):
         down = float(pathlib.Path(f"{self.book}.down").read_text())
         self.assertGreater(down, asked + held)
 
-    def test_failed_on_duck_hook_makes_the_others_wait_for_the_election_timeout(self):
+    def test_failed_on_duck_hook_delays_failover_until_the_election_timeout(self):
         first, *rest = self.cluster_of_three("--on-duck", self.as_former_goose("false"))
         self.started()
         began = time.monotonic()
@@ -156,7 +156,7 @@ class Hooks(RunTest):
         self.assertEqual(self.until_one_goose([first, *rest]).status()["cause_code"], "unhealthy")
         self.assertFalse(first.status()["healthy"])
 
-    def test_lone_goose_stays_but_is_unhealthy_while_its_health_check_fails(self):
+    def test_lone_goose_reports_a_failing_health_check_but_does_not_step_down(self):
         node = self.run_one("--start-timeout", "1s", "--health", self.hook("[ -e $BOOK.well ]"))
         harness.until("it may not give up",
                       lambda: "no other node can be the goose" in node.words())
@@ -231,7 +231,7 @@ class OnDuck(RunTest):
         self.until_line("up")
         self.assertTrue(node.status()["healthy"])
 
-    def test_failing_everywhere_leaves_no_successor_for_the_last_goose(self):
+    def test_failure_on_all_other_nodes_leaves_the_goose_without_a_successor(self):
         nodes = self.cluster_with(*self.hooks("[ ! -e $BOOK.fail ]"))
         pathlib.Path(f"{self.book}.fail").touch()
 
@@ -283,10 +283,10 @@ class OnDuck(RunTest):
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         with self.stopped(*rest):
             harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
-        self.assertNotIn("on-duck hook failed", first.words())  # It ran once, to completion.
+        self.assertNotIn("on-duck hook failed", first.words())  # The hook was not cut short.
         self.until_one_goose([first, *rest])
 
-    def test_warns_if_it_outlasts_the_lease_of_a_dead_node(self):
+    def test_causes_an_overlap_warning_if_it_outlasts_a_dead_nodes_lease(self):
         first, *_ = self.cluster_with(*self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 4; ' + self.DOWN))
         os.kill(first.pid(), signal.SIGKILL)
         self.assert_says(first, "might have run on two machines at once")
@@ -354,7 +354,7 @@ class Leftovers(RunTest):
             self.started(run + 1)
             self.assertFalse(alive(daemon), f"of run {run}")
 
-    def test_are_killed_by_the_third_run_if_the_second_died_while_it_waited(self):
+    def test_are_killed_by_the_third_run_if_the_second_dies_before_cleaning_up(self):
         node = self.run_one("--contain", "sweep")
         _, daemon = self.started()
         self.addCleanup(kill, daemon)
@@ -374,7 +374,7 @@ class Leftovers(RunTest):
         harness.until("it is the goose", node.is_goose)
         self.assertFalse(alive(daemon))
 
-    def test_are_killed_by_a_node_without_a_command(self):
+    def test_are_killed_even_if_the_node_restarts_without_a_command(self):
         node = self.run_one("--contain", "sweep")
         _, daemon = self.kill_both(node)
         node.start()
@@ -382,7 +382,7 @@ class Leftovers(RunTest):
         self.assertFalse(alive(daemon))
 
     def test_of_another_node_are_not_killed(self):
-        """This holds even if the data directory is a copy of a running node's."""
+        """A node started from a copy of another's data directory must spare its processes."""
         node = self.run_one("--contain", "sweep")
         _, daemon = self.started()
         other = self.node()

@@ -8,7 +8,7 @@ CTRL_C, CTRL_Z = "\x03", "\x1a"
 
 
 class Until(enum.Enum):
-    """What a user can wait for, apart from text."""
+    """Conditions, other than output text, that the simulated user can wait for."""
 
     SHELL = "the shell prompts for the next command"
     NO_ECHO = "the terminal's echo is off"
@@ -19,7 +19,7 @@ class Until(enum.Enum):
 class Idiom:
     """A script, and the way in which a user starts it."""
 
-    script: str  # The file ./job, without its first line.
+    script: str  # The contents of ./job, without the shebang.
     shows: str  # Part of the output under flock, which proves that the idiom itself works.
     line: str = "guard ./job"  # `guard` is either flock or `only`.
     shebang: str = "#!/bin/bash\n"
@@ -29,7 +29,7 @@ class Idiom:
 
 @dataclasses.dataclass(frozen=True)
 class Difference:
-    """What an idiom does under `only`. None: the same as under flock."""
+    """How an idiom behaves differently under `only`. A field is None if it matches flock."""
 
     phrase: str  # The manual explains the difference with these words.
     output: str | None = None  # A regular expression for the entire output.
@@ -144,7 +144,7 @@ IDIOMS = {
     "large input": Idiom("gzip -n | gunzip | wc -l", "99999", "seq 99999 | guard ./job"),
     "here-document": Idiom("", "vacuumed", "guard sh <<END\necho vacuumed\nEND"),
 
-    # A user at the terminal. No answer is a command, because the shell gets any unread input.
+    # Interactive use. Typed answers must not be valid commands: the shell runs any unread input.
     "read": interactive(ASK, "dumping sales", ("database?", "sales\n")),
     "read until Ctrl-D": interactive("echo Notes:; wc -l", "\n2", ("Notes:", "one\ntwo\n\x04")),
     "confirm with one key": interactive(

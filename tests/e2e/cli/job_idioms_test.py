@@ -36,11 +36,11 @@ class Result:
     codes: list[int]  # One for each command line.
     files: dict[str, str]
     modes: dict[str, int]
-    terminal: list | None  # The settings that the next command would find.
+    terminal: list | None  # The terminal settings that the script leaves behind.
 
 
 class Invocation:
-    """One start of an idiom, with its own home directory and its own session."""
+    """One run of an idiom, with its own home directory and its own session."""
 
     def __init__(self, home: pathlib.Path, idiom: Idiom, guard: list[str], runtime: str) -> None:
         self.home, self.work, self.idiom = home, home / "work", idiom
@@ -52,7 +52,7 @@ class Invocation:
             path.write_text(text)
             path.chmod(0o755)
         self.environment = {"HOME": str(home), "PATH": f"{home}:/usr/bin:/bin", "SHELL": "/bin/sh",
-                            "XDG_RUNTIME_DIR": runtime}  # for the socket of a user's node
+                            "XDG_RUNTIME_DIR": runtime}  # Holds a non-root node's socket.
         self.environment |= {k: v for k, v in os.environ.items() if k.endswith("SAN_OPTIONS")}
         self.reader, self.output, self.has_ended = -1, "", False
 
@@ -82,7 +82,7 @@ class Invocation:
                 raise AssertionError(f"timed out waiting for {what!r}: {self.output[-2000:]!r}")
             if select.select([] if self.has_ended else [self.reader], [], [], 0.03)[0]:
                 data = b""
-                with contextlib.suppress(OSError):  # A terminal reports its end as EIO.
+                with contextlib.suppress(OSError):  # A closed terminal reports EIO.
                     data = os.read(self.reader, 1 << 16)
                 self.has_ended = not data
                 self.output += data.decode("latin-1").replace("\r", "")
@@ -123,7 +123,7 @@ class Invocation:
         self.read_until(Until.SHELL, lambda: len(self.numbers_in("codes")) >= count)
 
     def converse(self) -> None:
-        """Types the line and the dialogue, and waits for the shell's last prompt."""
+        """Types the idiom's command line and answers, then waits for the final shell prompt."""
         prompts = 1
         self.until_prompts(prompts)
         os.write(self.reader, f"{self.idiom.line}\n".encode())
@@ -169,7 +169,7 @@ class Idioms(harness.ClusterTest):
     maxDiff = 4000
 
     def invocations(self, node: harness.Node, job: str, name: str) -> list[Invocation]:
-        """The idiom under flock and under `only`."""
+        """Returns two invocations of the idiom: one under flock, and one under `only`."""
         idiom, home = IDIOMS[name], pathlib.Path(self.folder, job).resolve()
         flock = ["flock", "-n", str(home / "flock/lock")]
         only = [harness.PROGRAM, "only", "--job", job, "--every", "1h",
@@ -191,7 +191,7 @@ class Idioms(harness.ClusterTest):
             expected.modes = {it: flock.modes.get(it) for it in difference.files}
         self.assertEqual(vars(only), vars(expected))
 
-    def test_behave_as_under_flock(self) -> None:
+    def test_behave_the_same_under_only_job_as_under_flock(self) -> None:
         node = self.first(XDG_RUNTIME_DIR=self.folder)
         cases = [(name, place) for name, idiom in IDIOMS.items() for place in idiom.places]
         self.assertLessEqual(len(cases), 128, "a cluster has at most 128 jobs")
@@ -204,7 +204,7 @@ class Idioms(harness.ClusterTest):
         self.addCleanup(CANCELLED.set)
         runs = [[pool.submit(it.start, place) for it in pair]
                 for pair, (_, place) in zip(pairs, cases)]
-        # A subtest would swallow the exception with which SIGTERM ends this test.
+        # Wait outside subTest(), which would swallow the exception that SIGTERM raises.
         concurrent.futures.wait([it for pair in runs for it in pair], 6 * harness.LIMIT)
         for (name, place), (under_flock, under_only) in zip(cases, runs):
             with self.subTest(name, place=place):
@@ -218,7 +218,7 @@ class Idioms(harness.ClusterTest):
 
 
 class Manual(unittest.TestCase):
-    def test_lists_every_difference(self) -> None:
+    def test_lists_every_known_difference_from_flock(self) -> None:
         self.assertLessEqual(DIFFERENCES.keys(), IDIOMS.keys())
         section = MANUAL.read_text().partition("# Differences from plain cron\n")[2]
         text = " ".join(section.partition("\n## ")[0].split())

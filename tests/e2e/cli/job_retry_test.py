@@ -27,18 +27,18 @@ class Retries(JobTest):
                 output += part
         return " ".join(output.decode().split())
 
-    def test_now_starts_a_new_run_instead_of_joining_the_last_one(self) -> None:
+    def test_now_option_starts_a_new_run_instead_of_joining_the_last_one(self) -> None:
         self.assertEqual(self.call(self.a, "exit 1")[0], 1)
         self.assertEqual(self.call(self.b, options="--now"), (0, "", ""))
         self.assertEqual([it[:2] for it in self.starts()], [[self.a.port, 1], [self.b.port, 1]])
 
-    def test_now_is_refused_on_a_cordoned_machine(self) -> None:
+    def test_now_option_is_refused_on_a_cordoned_machine(self) -> None:
         self.addCleanup(self.c.command, "uncordon")
         harness.until("c is cordoned", lambda: self.c.command("cordon")[0] == 0)
         self.assert_refused(self.call(self.c, options="--now"), harness.CONFIGURATION, "cordoned")
         self.assertEqual(self.record(), {})
 
-    def test_a_terminal_shows_where_the_run_took_place_and_what_it_waits_for(self) -> None:
+    def test_a_terminal_shows_where_the_job_ran_and_why_it_is_waiting(self) -> None:
         self.assertIn("on this machine (attempt 1)", self.in_terminal(self.a, "exit 3"))
         self.assertRegex(self.in_terminal(self.b),
                          f"began .* ago failed with exit code 3 on {self.a.address}.*--now")
@@ -50,7 +50,7 @@ class Retries(JobTest):
         self.until_voters([first, witness, self.joined(first)], 3)
         self.assertRegex(self.in_terminal(witness), "head start.*on this machine")
 
-    def test_a_period_can_be_in_weeks_and_a_capital_m_gets_a_warning(self) -> None:
+    def test_a_period_accepts_weeks_and_warns_that_a_capital_m_means_minutes(self) -> None:
         self.assertIn("minutes, not months", self.in_terminal(self.a, every="1M"))
         self.assertEqual(self.record()["period_ms"], 60_000)
         self.assertEqual(self.invoke(self.b, "", "2 Weeks", "--now").wait(), 0)
@@ -58,7 +58,7 @@ class Retries(JobTest):
 
 
 class BesideService(JobTest):
-    """Stopping the service is also the quickest way to interrupt an attempt."""
+    """Jobs that run on a service's active machine. Stopping the service interrupts the job."""
 
     def service_on(self, node: harness.Node) -> Runner:
         runner = Runner(self.folder, node.port)
@@ -79,7 +79,7 @@ class BesideService(JobTest):
     def beside(self, node: harness.Node, script: str, **more: object) -> Runner:
         return self.invoke(node, script, options=f"--name {self.name}.db", **more)
 
-    def test_starts_again_where_the_service_comes_up(self) -> None:
+    def test_starts_another_attempt_on_the_machine_that_the_service_moves_to(self) -> None:
         service = self.service_on(self.b)
         script = f"echo $DUCK_NAME; {UNTIL_DONE}"
         spare, active = self.beside(self.a, script), self.beside(self.b, script)
@@ -92,19 +92,19 @@ class BesideService(JobTest):
         self.assertEqual((spare.wait(), spare.words()), (0, f"{self.name}\n"))
         self.assert_ends(active, ELSEWHERE, "interrupted because service")
 
-    def test_fails_like_any_job_while_the_service_keeps_running(self) -> None:
+    def test_failed_job_is_not_retried_while_the_service_keeps_running(self) -> None:
         self.service_on(self.b)
         self.assertEqual(self.beside(self.b, "exit 4").wait(), 4)
         self.assertEqual(self.record()["attempts"], 1)
 
-    def test_starts_again_if_the_service_turns_out_to_have_crashed(self) -> None:
+    def test_starts_another_attempt_if_the_job_failed_because_the_service_crashed(self) -> None:
         service = self.service_on(self.b)
         job = self.beside(self.b, "echo $$ >pid; [ $DUCK_ATTEMPT = 2 ]")
         harness.until("the attempt has failed", lambda: not processes.exists(self.noted_pid()))
         processes.kill(processes.child_named(service.process.pid, "sleep"))
         self.assert_ends(job, 0, "interrupted because service")
 
-    def test_is_missed_if_the_service_runs_nowhere(self) -> None:
+    def test_job_run_is_missed_if_the_service_is_not_running_anywhere(self) -> None:
         self.assert_refused(self.call(self.a, options="--now --name db"), harness.TRY_AGAIN,
                             "service db is not running on this machine")
         self.assert_ends(self.invoke(self.a, "", "10s", "--name db"), harness.TRY_AGAIN,

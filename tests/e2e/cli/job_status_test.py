@@ -48,7 +48,7 @@ class Status(JobTest):
             self.assert_is_not_a_service(self.b)
             self.assert_is_not_a_service(self.c)
 
-    def test_a_node_without_a_vote_recognises_a_job(self) -> None:
+    def test_a_non_voter_does_not_mistake_a_job_for_a_service(self) -> None:
         goose = self.first()
         self.assertEqual(goose.command("set", "voters", "1")[0], 0)
         observer = self.node().start(DUCK_JOIN=goose.address)
@@ -56,7 +56,7 @@ class Status(JobTest):
         self.assertEqual(self.call(goose)[0], 0)
         self.assert_is_not_a_service(observer)
 
-    def test_history_without_a_goose_does_not_call_a_job_down(self) -> None:
+    def test_history_does_not_report_a_job_as_down_when_there_is_no_goose(self) -> None:
         lonely = self.node().start(DUCK_JOIN=f"localhost:{harness.free_port()}")
         harness.until("it responds", lonely.status)
         self.assertIn("no history of a service", lonely.command("history", "--name", self.name)[1])
@@ -71,12 +71,12 @@ class Status(JobTest):
                           [(it["name"], it["state"], it["exit_code"], it["address"])
                            for it in json.loads(out)["jobs"]])
 
-    def test_json_has_an_empty_list_without_jobs(self) -> None:
+    def test_json_has_an_empty_job_list_if_there_are_no_jobs(self) -> None:
         node = self.first()
         for words in [], ["--all"]:
             self.assertEqual(json.loads(node.command("status", *words, "--json")[1])["jobs"], [])
 
-    def test_a_successful_run_clears_the_note_of_a_retired_job(self) -> None:
+    def test_a_successful_run_clears_the_status_note_about_a_failed_job(self) -> None:
         self.assertEqual(self.call(self.b, "exit 3")[0], 3)
         self.assertEqual(len(self.notes()), 1)
         self.assertEqual(self.call(self.b, "true")[0], 0)
@@ -84,7 +84,7 @@ class Status(JobTest):
 
 
 class ElectionTimeout(JobTest):
-    def test_later_goose_warns_if_a_new_timeout_prevents_jobs_from_running(self) -> None:
+    def test_set_promise_warns_about_jobs_it_would_block_even_after_a_failover(self) -> None:
         self.hand_over_to(self.a, self.b)
         self.assertEqual(self.call(self.a)[0], 0)
         self.assertRegex(self.c.command("set", "promise", "6s")[2], f"warning: .* {self.name}\n")
@@ -97,7 +97,7 @@ class ElectionTimeout(JobTest):
         self.assertRegex(err, f"warning: these jobs cannot run .* above 5s: {self.name}\n")
         self.assertEqual(self.c.command("set", "promise", "8s", "--quiet"), (0, "", ""))
 
-    def test_there_is_no_warning_without_jobs(self) -> None:
+    def test_there_is_no_warning_from_set_promise_if_there_are_no_jobs(self) -> None:
         self.assertEqual(self.first().command("set", "promise", "6s")[::2], (0, ""))
 
 

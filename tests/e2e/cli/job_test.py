@@ -17,7 +17,7 @@ UNTIL_DONE = "until [ -e done ]; do sleep 0.05; done"
 
 
 class JobTest(RunnersTest):
-    """The tests share a cluster, because a new one grants no lease for two election timeouts."""
+    """The tests share a cluster, because a new one waits two election timeouts to grant leases."""
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -93,7 +93,7 @@ class JobTest(RunnersTest):
 
 
 class Runs(JobTest):
-    def test_runs_once_and_the_others_print_nothing(self) -> None:
+    def test_runs_on_one_machine_while_the_other_invocations_print_nothing(self) -> None:
         everyone = [self.invoke(it, "echo out; echo err >&2; exit 255") for it in self.machines]
         results = sorted((it.wait(), it.words()) for it in everyone)
         self.assertEqual(results, [(ELSEWHERE, ""), (ELSEWHERE, ""), (255, "out\nerr\n")])
@@ -103,7 +103,7 @@ class Runs(JobTest):
     def test_passes_its_input_to_the_command(self) -> None:
         self.assertEqual(self.call(self.b, "cat", typed="text"), (0, "text", ""))
 
-    def test_a_late_machine_joins_the_run_but_a_second_invocation_runs_again(self) -> None:
+    def test_a_late_machine_joins_the_run_but_a_repeat_invocation_starts_a_new_run(self) -> None:
         results = [self.call(it) for it in (self.a, self.b, self.a, self.b)]
         self.assertEqual([(code, "invoked it twice" in err) for code, _, err in results],
                          [(0, False), (ELSEWHERE, False), (0, True), (0, True)])
@@ -146,7 +146,7 @@ class Runs(JobTest):
 
 
 class Interruptions(JobTest):
-    def test_sigterm_repeats_the_run_whatever_the_exit_code(self) -> None:
+    def test_sigterm_causes_a_retry_even_if_the_command_exits_with_zero(self) -> None:
         first = self.invoke(self.a, f"trap 'exit 0' TERM; touch trapped; {UNTIL_DONE}")
         harness.until("it runs", (self.home / "trapped").exists)
         second = self.waiting(self.b)
@@ -157,7 +157,7 @@ class Interruptions(JobTest):
         self.finish()
         self.assertEqual(second.wait(), 0)
 
-    def test_sigterm_after_the_command_has_exited_keeps_its_result(self) -> None:
+    def test_sigterm_after_the_command_has_exited_does_not_change_its_result(self) -> None:
         self.hand_over_to(self.b, self.a)
         first = self.invoke(self.a, f"echo $$ >pid; {UNTIL_DONE}; exit 7")
         self.until_starts(1)
@@ -166,7 +166,7 @@ class Interruptions(JobTest):
         self.addCleanup(self.until_voters, self.machines, 3)
         try:
             self.finish()
-            # If the keeper learns of both at once, the SIGTERM might have caused the exit.
+            # If the keeper saw the exit and the SIGTERM together, it would blame the signal.
             harness.until("the command is reaped", lambda: not processes.stat(self.noted_pid()))
             first.signal(signal.SIGTERM)
         finally:
@@ -174,7 +174,7 @@ class Interruptions(JobTest):
         self.assertEqual(first.wait(), 7)
         self.assertEqual(self.record()["exit_code"], 7)
 
-    def test_a_failure_during_a_shutdown_repeats_the_run_but_a_success_does_not(self) -> None:
+    def test_a_failure_during_system_shutdown_is_retried_but_a_success_is_not(self) -> None:
         (self.home / "systemctl").write_text("#!/bin/sh\necho stopping; exit 1")
         (self.home / "systemctl").chmod(0o755)
         path = f"{self.home}:{os.environ['PATH']}"
@@ -182,19 +182,19 @@ class Interruptions(JobTest):
         self.assertEqual(self.invoke(self.b, "", PATH=path).wait(), 0)
         self.assertEqual((self.record()["state"], self.record()["attempts"]), ("succeeded", 2))
 
-    def test_killing_every_process_with_job_in_its_arguments_kills_the_children(self) -> None:
+    def test_killing_job_processes_by_command_line_also_kills_the_commands_children(self) -> None:
         first = self.invoke(self.a, "sleep 1000 & echo $! >pid; wait")
         child = self.noted_pid()
         self.addCleanup(self.until_voters, self.machines, 3)
         self.addCleanup(self.a.start)
-        self.a.kill()  # The packaged node cannot see the job's processes either.
+        self.a.kill()  # Rule out cleanup by the node: when packaged, it cannot see job processes.
         first.signal(signal.SIGSTOP)
         for it in processes.children(first.process.pid) + [first.process.pid]:
             if b"--job" in pathlib.Path(f"/proc/{it}/cmdline").read_bytes():
                 os.kill(it, signal.SIGKILL)
         harness.until("the job's child is dead", lambda: not processes.alive(child))
 
-    def test_a_crash_repeats_the_run(self) -> None:
+    def test_a_crashed_attempt_is_retried_on_another_machine(self) -> None:
         first = self.running(self.a)
         second = self.waiting(self.b)
         first.kill()
@@ -221,7 +221,7 @@ class Interruptions(JobTest):
         first.signal(signal.SIGINT)
         self.assertEqual((first.wait(), first.words()), (128 + signal.SIGINT, ""))
 
-    def test_a_handover_and_a_restart_of_the_node_do_not_interrupt(self) -> None:
+    def test_a_handover_or_a_node_restart_does_not_interrupt_a_running_job(self) -> None:
         self.hand_over_to(self.a, self.b)
         first = self.running(self.a)
         second = self.waiting(self.c)
@@ -234,7 +234,7 @@ class Interruptions(JobTest):
         self.assertEqual((first.wait(), first.words(), second.wait()), (0, "", ELSEWHERE))
         self.assertEqual(len(self.starts()), 1)
 
-    def test_a_cordon_waits_for_the_job_and_starts_no_other(self) -> None:
+    def test_a_cordon_waits_for_the_running_job_and_blocks_new_runs(self) -> None:
         first = self.running(self.a)
         second = self.waiting(self.b)
         self.addCleanup(self.a.command, "uncordon")

@@ -100,7 +100,7 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "killing the node because it is not responding: it was stopped")
         self.assert_says(old, "stopped responding and was killed")
 
-    def test_points_out_a_short_election_timeout_when_it_kills_a_goose(self):
+    def test_suggests_a_longer_election_timeout_after_killing_a_frozen_goose(self):
         nodes = self.cluster(3, DUCK_PROMISE="900ms")
         old = self.goose_of(nodes)
         kill_node(old, signal.SIGSTOP)
@@ -210,14 +210,14 @@ class Keeper(harness.ClusterTest):
         kill_node(node)
         self.assertEqual(node.wait(), 128 + signal.SIGKILL)
 
-    def test_notifies_voters_that_connected_from_another_address(self):
+    def test_reports_a_death_to_voters_that_connected_from_another_address(self):
         first = self.first(DUCK_PROMISE="10s")
         nodes = [first] + [self.joined(first, DUCK_LISTEN="127.0.0.1") for _ in range(2)]
         self.until_voters(nodes, 3)
         kill_node(first)
         self.assertEqual(self.cause_of(nodes, first)[0], "proof_of_death")
 
-    def test_duck_grants_no_hold(self):
+    def test_duck_does_not_grant_a_hold(self):
         node = self.first()
         duck = self.joined(node)
         harness.until("it knows the goose", lambda: (duck.status() or {}).get("goose"))
@@ -249,7 +249,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual("\0".join(command_line(node.pid())),
                          "\0".join(["ddg-node", *words])[:room])
 
-    def test_is_optional(self):
+    def test_can_be_disabled_with_duck_no_keeper(self):
         node = self.first(DUCK_NO_KEEPER="yes")
         self.assertFalse(node.status()["guarded"])
         self.assertEqual(node.pid(), node.process.pid)

@@ -9,7 +9,7 @@ from tests.support import harness
 from tests.support.processes import alive
 from tests.support.runner_fixture import RunnersTest
 
-# The main process asks its worker to finish, as Celery does. A second child is never told.
+# On SIGTERM, the main process asks its worker to finish, as Celery does, but ignores an idle child.
 POOL = """
 import os, signal, sys
 def note(text):
@@ -49,7 +49,7 @@ class KillMode(RunnersTest):
         node = self.run_one("--stop-timeout", "2s", cmd=self.line.split())
         self.assertEqual(self.stop(node), "worker was hit")
 
-    def test_mixed_signals_only_the_main_process_and_then_kills_the_rest(self):
+    def test_mixed_mode_sends_sigterm_only_to_the_main_process_and_then_kills_the_rest(self):
         for level in "sweep", "pidns":
             with self.subTest(level):
                 self.need(level)
@@ -59,12 +59,12 @@ class KillMode(RunnersTest):
                 self.assertEqual(self.stop(node), "worker has finished")
                 self.assertFalse(level == "sweep" and alive(idle))
 
-    def test_mixed_applies_to_a_warm_command(self):
+    def test_mixed_mode_also_applies_to_a_warm_command(self):
         runner = self.run_at(self.first().port, "--warm", "--on-goose", "true", "--on-duck", "true",
                              "--kill-mode", "mixed", cmd=self.line.split())
         self.assertEqual(self.stop(runner), "worker has finished")
 
-    def test_mixed_warns_only_if_the_main_process_is_a_shell(self):
+    def test_mixed_mode_warns_only_if_the_main_process_is_a_shell(self):
         node = self.first()
         for text in self.line, f"cd / && exec {self.line}":
             runner = self.run_at(node.port, "--kill-mode", "mixed", cmd=["/bin/sh", "-c", text])
@@ -84,7 +84,7 @@ class KillMode(RunnersTest):
         self.assertEqual((note["code"], note["nodes"]), ("settings", [node.address]))
         self.assertIn("put `exec` before", note["what"])
 
-    def test_shell_warning_from_a_node_is_also_a_note_in_status(self):
+    def test_nodes_warning_about_a_shell_in_mixed_mode_appears_as_a_status_note(self):
         node = self.run_one("--kill-mode", "mixed", cmd=["/bin/sh", "-c", "sleep 1000; true"])
         harness.until("it is the goose", node.is_goose)
         self.assertIn(f"note: {node.address} reports: with", node.command("status", "--all")[1])

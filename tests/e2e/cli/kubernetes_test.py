@@ -132,7 +132,7 @@ class LeaseTest(PodTest):
         harness.until("the watch is closed", lambda: not self.api.watchers)
 
     def test_spare_polls_frequently_while_watches_fail(self):
-        """It reads every 2 s instead of every 10 s, and retries the watch every 5 s."""
+        """The spare reads the Lease every 2 s instead of 10 s, and retries the watch every 5 s."""
         self.start_spare_and_break_its_watch(lease="100s")
 
         def surplus():
@@ -269,7 +269,7 @@ class ServiceTest(PodTest):
         harness.until("the successor stays",
                       lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"])
 
-    def test_exiting_holder_retries_after_a_server_error(self):
+    def test_exiting_holder_retries_removing_its_endpoint_after_a_server_error(self):
         runner = self.start_holder()
         self.api.fails_once = {("PATCH", SLICE)}
         self.stop(runner)
@@ -290,7 +290,7 @@ class ServiceTest(PodTest):
         self.stop(node)
         self.assertIn("cannot remove this pod from EndpointSlice shop/mail", node.words())
 
-    def test_endpoint_names_its_node_and_pod(self):
+    def test_endpoint_names_its_kubernetes_node_and_pod(self):
         self.api.variables |= {"DUCK_KUBERNETES_NODE": "n1.example", "DUCK_KUBERNETES_POD": "a-0"}
         runner = self.pod("--kubernetes-service", "mail:8080")
         self.started()
@@ -382,7 +382,7 @@ class NoShellTest(PodTest):
                                         f"http://localhost:{port}/none", "--", sleep, "1000")
         self.assert_says(runner, "HTTP status 404")
 
-    def test_check_that_cannot_start_names_the_cause(self):
+    def test_check_that_cannot_start_logs_the_missing_program_or_shell(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
         for check, why in (("no-curl -fs localhost", r'cannot find program \"no-curl\"'),
                            ("true | true", "`true | true` needs a shell")):

@@ -54,7 +54,7 @@ class LeftBehindTest(RunnersTest):
                         "without a goose another machine may have the name by then")
 
     def test_service_is_not_released_if_the_node_cannot_kill_the_leftovers(self):
-        program = pathlib.Path("/run/ddg")  # The other user can read it there.
+        program = pathlib.Path("/run/ddg")  # A path that OTHER_USER can read.
         shutil.copy(harness.PROGRAM, program)
         self.addCleanup(program.unlink)
         pathlib.Path(self.folder).chmod(0o777)
@@ -104,16 +104,16 @@ class CommandTest(RunnersTest):
     def test_runs_without_a_shell_and_dies_with_its_keeper(self):
         runner = self.run_file("CMD=sleep '1000'")
         pid = harness.until("it runs", lambda: processes.child_named(runner.process.pid, "sleep"))
-        self.machine.kill()  # so that the node cannot be the one that kills it
+        self.machine.kill()  # Otherwise the node might be the one that kills the command.
         runner.kill()
         self.until_dead(pid)
 
-    def test_has_the_same_syntax_and_exit_codes_as_sh(self):
+    def test_has_the_same_syntax_and_exit_codes_as_a_shell_command(self):
         script = pathlib.Path(self.folder, "script")
         script.write_text('echo "[$0] [$1] [$PWD]"; exit 7\n')
         script.chmod(0o755)
         for command, exit_code, output in (
-                (f"{script} 'a b'", 7, f"[{script}] [a b] [{os.getcwd()}]"),  # no #!
+                (f"{script} 'a b'", 7, f"[{script}] [a b] [{os.getcwd()}]"),  # no shebang
                 ("no-such-program -v", 127, "sh: 1: no-such-program: not found"),
                 ("exit 3", 3, ""),
                 ("A=b; echo \"<$A $DUCK_NAME>\"; exit 4", 4, f"<b {self.name}>")):

@@ -41,8 +41,7 @@ class MainJob(harness.ClusterTest):
         self.assertGreater(after["token"], before["token"])
         self.assertIn(after["cause_code"], ["promise_ran_out", "lost_majority"])
         self.assertTrue(after["cause"])
-        # The old goose restarts with its data but without DUCK_JOIN, and does not depose the new
-        # one.
+        # The old goose restarts from its data, without DUCK_JOIN, and must not depose the new one.
         old.start()
         self.assertIs(self.until_one_goose(nodes), new)
         self.assertEqual(new.status()["term"], after["term"])

@@ -56,7 +56,7 @@ class Members(unittest.TestCase):
         self.assertEqual(code, 0, err)
         self.assertEqual(len(out.splitlines()), 4)
         self.assertIn("might be missing", err)
-        # So `remove` cannot conclude that the node does not exist.
+        # With an incomplete list, `remove` cannot conclude that a node does not exist.
         code, out, err = harness.call("remove", "nowhere.invalid", *command[1:])
         self.assertEqual((code, out), (harness.TRY_AGAIN, ""))
         self.assertIn("might be missing", err)
@@ -75,7 +75,7 @@ class Members(unittest.TestCase):
         self.assertIn("has too many pages or repeats itself", err)
         self.assertLess(len(server.asked), 200)
 
-    def test_are_found_by_an_ipv6_address_without_brackets(self):
+    def test_can_be_selected_by_an_ipv6_address_without_brackets(self):
         there = member(2) | {"address": "[fd00::2]:4001"}
 
         def answer(method, path, said):

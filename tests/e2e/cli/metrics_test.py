@@ -49,12 +49,12 @@ def names_in(text):
 
 
 class Stalls(harness.ClusterTest):
-    def test_cause_a_warning_about_a_short_election_timeout(self):
+    def test_trigger_advice_to_raise_an_election_timeout_that_is_too_short(self):
         node = self.first()
 
         def has_stalled():
             os.kill(node.pid(), signal.SIGSTOP)
-            time.sleep(0.4)  # the stall
+            time.sleep(0.4)  # Simulates a stalled event loop.
             os.kill(node.pid(), signal.SIGCONT)
             seen = figures(node)
             return seen["loop_stall_seconds_count"] - seen["loop_stall_seconds_bucket{le=0.1}"] > 2
@@ -70,14 +70,14 @@ class Stalls(harness.ClusterTest):
 
 
 class Format(harness.ClusterTest):
-    def test_is_openmetrics_on_request(self):
+    def test_is_openmetrics_if_the_accept_header_asks_for_it(self):
         goose, *ducks = self.cluster(3)
         for node in goose, *ducks:
             kind, text = scrape(node)
             self.assertEqual(kind, "application/openmetrics-text; version=1.0.0; charset=utf-8")
             openmetrics.parse(text)
 
-    def test_has_the_same_samples_in_prometheus_text(self):
+    def test_prometheus_text_has_the_same_samples_as_openmetrics(self):
         node = self.first()
         kind, text = scrape(node, "*/*")
         self.assertEqual(kind, "text/plain; version=0.0.4; charset=utf-8")
@@ -90,10 +90,10 @@ class Format(harness.ClusterTest):
 
 
 class Docs(harness.ClusterTest):
-    # Only a node with --vip exports these, and --vip needs root.
+    # Stand-ins for the metrics of a node with --vip, which would need root.
     WITH_VIP = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} gauge\n{PREFIX}{it} 0\n"
                        for it in ("has_vip", "vip_trouble"))
-    # Only a cluster with services exports these. The last two come from a runner with a store.
+    # Stand-ins for the service metrics. The store_* ones come from a runner with an external store.
     WITH_NAMES = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
                          f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
                          for it, kind, end in (("name_is_goose", "gauge", ""),
@@ -161,7 +161,7 @@ class Tables(unittest.TestCase):
 
 
 class Figures(harness.ClusterTest):
-    def test_match_the_values_in_status(self):
+    def test_metrics_match_the_values_in_status(self):
         for node in self.cluster(3):
             harness.until("it has its links", lambda it=node: it.status()["voters_connected"] == 3)
             status, told = node.status(), figures(node)
@@ -188,7 +188,7 @@ class Figures(harness.ClusterTest):
         observer = next(it for it in ducks if it.status()["id"] not in voters)
         self.assertEqual(figures(observer)["is_goose"], 0)
 
-    def test_count_the_death_of_a_goose(self):
+    def test_metrics_count_the_death_of_a_goose(self):
         goose, *ducks = self.cluster(3)
         before = [figures(duck) for duck in ducks]
         os.kill(goose.pid(), signal.SIGKILL)
@@ -204,7 +204,7 @@ class Figures(harness.ClusterTest):
             self.assertGreater(told["record_write_seconds_count"],
                                old["record_write_seconds_count"])
 
-    def test_count_a_lost_lease(self):
+    def test_metrics_count_a_lost_lease(self):
         goose, *ducks = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         harness.until("it has renewed its lease", lambda: goose.status().get("lease_slack_ms"))
         self.assertRegex(goose.command("status")[1], r"lease .* \(lowest in the last hour: .+\)")

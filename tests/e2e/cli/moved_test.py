@@ -37,7 +37,7 @@ class Moved(harness.ClusterTest):
             harness.until(f"{node.address} knows where the voters are", lambda it=node: mine >= {
                    member["address"] for member in it.status()["members"] if member["voter"]})
 
-    def test_cluster_recovers_if_one_known_node_keeps_its_address(self):
+    def test_cluster_recovers_if_only_the_join_target_keeps_its_address(self):
         for count in (3, 5):
             with self.subTest(nodes=count):
                 nodes = self.stopped(count)
@@ -57,7 +57,7 @@ class Moved(harness.ClusterTest):
                 self.assert_same_cluster(nodes, count)
                 self.end_all()
 
-    def test_cluster_recovers_if_all_nodes_know_only_a_witness(self):
+    def test_cluster_recovers_if_the_only_known_new_address_belongs_to_a_witness(self):
         first = self.first()
         nodes = [first, self.joined(first), self.joined(first, DUCK_WITNESS=1)]
         self.until_voters(nodes, 3)
@@ -67,7 +67,7 @@ class Moved(harness.ClusterTest):
             node.start(DUCK_JOIN=nodes[-1].address)
         self.assert_same_cluster(nodes, 3)
 
-    def test_cluster_recovers_if_all_nodes_know_only_an_observer(self):
+    def test_cluster_recovers_if_the_only_known_new_address_belongs_to_an_observer(self):
         nodes = self.stopped(4)
         observer = next(it for it in nodes if it.address not in self.voters)
         self.move(*nodes)
@@ -90,7 +90,7 @@ class Moved(harness.ClusterTest):
         for node in nodes:
             node.start()
         self.assert_same_cluster(nodes, 3)
-        third.kill()  # Now the other two need each other for a quorum.
+        third.kill()  # The two swapped nodes now need each other for a quorum.
         self.until_one_goose([first, second])
 
     def test_new_node_finds_a_moved_sole_voter_through_a_duck(self):

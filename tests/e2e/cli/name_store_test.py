@@ -54,7 +54,7 @@ class NameStoreTest(RunTest):
         self.assertEqual(done[0], code, done)
         self.assertIn(sentence, done[1] + done[2])
 
-    def test_only_the_store_script_gets_the_files_variables(self):
+    def test_only_the_store_script_gets_the_service_files_variables(self):
         tell = 'echo "{} has <$password$STORE>" >>' + str(self.book)
         FILE.write_text(f"{self.lines_of_store}CMD={tell.format('command')}; exec sleep 1000\n"
                         f"DUCK_ON_GOOSE={tell.format('hook')}\n")
@@ -70,7 +70,7 @@ class NameStoreTest(RunTest):
         runner.wait()
         self.check(harness.TRY_AGAIN, "mail is down", "status")  # released by the keeper
 
-    def test_another_script_does_not_get_the_files_variables(self):
+    def test_another_store_script_does_not_get_the_service_files_variables(self):
         FILE.write_text(f"{self.lines_of_store}HOLD=yes\n")
         other = self.write_script("other.sh")
         self.check(harness.NOBODY, "no password", "status", "--elector", other)
@@ -79,7 +79,7 @@ class NameStoreTest(RunTest):
         runner.signal(signal.SIGTERM)  # After SIGKILL, its keeper would retry for a minute.
         runner.wait()
 
-    def test_status_runs_no_script_that_another_user_has_chosen(self):
+    def test_status_does_not_run_a_store_script_that_another_user_could_have_chosen(self):
         # The build directory might be inaccessible to the other user.
         program = shutil.copy(harness.PROGRAM, self.folder)
         as_nobody = {"user": NOBODY, "executable": program}
@@ -101,7 +101,7 @@ class NameStoreTest(RunTest):
         FILE.write_text(f"{self.lines_of_store}UNIT=nginx\n")
         self.check(harness.CONFIGURATION, "requires a local node", "run")
 
-    def test_its_systemd_unit_starts_the_node_only_if_there_is_no_store(self):
+    def test_instance_unit_starts_the_node_only_if_the_service_has_no_store(self):
         unit = UNIT.read_text().replace("\\\n", " ")
         self.assertNotRegex(unit, r"(?m)^(Wants|Requires)=.*duckduckgoose")
         line, = re.findall(r"(?m)^ExecStartPre=-\+(.*)", unit)
@@ -118,7 +118,7 @@ class NameStoreTest(RunTest):
             self.assertEqual(asks_systemd(text), "", text)
         self.assertEqual(asks_systemd("CMD=x", DUCK_ELECTOR=self.elector), "")
 
-    def test_a_huge_file_is_refused_and_its_unit_stays_guarded(self):
+    def test_a_huge_service_file_is_refused_but_its_unit_still_gets_a_guard(self):
         FILE.write_text("UNIT=nginx\n")
         os.truncate(FILE, 2**40)  # The file is sparse.
         # Limit memory, so that reading the whole file cannot exhaust the machine. AddressSanitizer

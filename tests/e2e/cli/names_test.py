@@ -90,7 +90,7 @@ class Names(harness.ClusterTest):
 
     def move(self, node, ip):
         node.be_at(ip)
-        node.knows()  # It cannot resolve the other nodes, so they have to find it.
+        node.knows()  # With an empty hosts file, the moved node must be found by the others.
         node.start()
         for other in self.nodes:
             if other is not node:
@@ -140,7 +140,7 @@ class Names(harness.ClusterTest):
             node.start(DUCK_JOIN=",".join(f"duck{i}.example:4001" for i in range(20)))
         self.until_voters(self.nodes, 3)
         moved.kill()
-        for _ in range(2 * 2 * 20):  # Both have sent A and AAAA queries for each name.
+        for _ in range(2 * 2 * 20):  # Two nodes send A and AAAA queries for 20 names.
             server.recv(512)
         self.move(moved, "127.0.0.23")
 
@@ -189,7 +189,7 @@ class Names(harness.ClusterTest):
             harness.until(f"of {one.name} and {other.name} one has written down where the other is",
                           lambda a=one, b=other: has_written_down(a, b) or has_written_down(b, a))
         for node in self.nodes:
-            node.knows()  # equivalent to a dead name server
+            node.knows()  # An empty hosts file has the same effect as a dead name server.
         for node in self.nodes:
             node.kill()
         for node in self.nodes:

@@ -29,7 +29,7 @@ class OldKernel(RunnersTest):
         self.enterContext(mock.patch.object(harness.Node, "wrapper", self.wrapper))
 
     def run_swept(self, node, *options):
-        """Starts a service without a control group, whose processes are killed one by one."""
+        """Starts a service with sweep containment, which kills its processes one by one."""
         return self.run_at(node.port, "--contain", "sweep", *options)
 
     def test_a_runner_kills_the_service_when_its_keeper_dies(self):
@@ -56,7 +56,7 @@ class OldKernel(RunnersTest):
         self.started(2)
         self.assertFalse(alive(daemon))
 
-    def test_a_job_dies_when_only_is_killed(self):
+    def test_a_job_dies_when_the_only_command_is_killed(self):
         node = self.first()
         only = self.node().start("only", "--node", node.address, "--contain", "sweep", "--",
                                  *self.stays())
@@ -72,7 +72,7 @@ class OldKernel(RunnersTest):
         node.kill()
         self.until_dead(first)
 
-    def test_a_check_is_awaited_and_inherits_no_descriptors(self):
+    def test_a_checks_exit_is_noticed_and_it_does_not_inherit_descriptors(self):
         """The interval is so long that only the check's exit can wake the process that runs it."""
         check = self.hook("sleep 0.1; [ -e /dev/fd/9 ]; echo test $? >>$BOOK")
         self.wrapper = ("sh", "-c", 'exec "$@" 9</dev/null', "sh", *self.wrapper)
@@ -82,7 +82,7 @@ class OldKernel(RunnersTest):
         self.started()
         self.assertEqual(self.until_line("test"), "test 1")
 
-    def test_the_node_and_the_runner_both_warn_but_status_has_one_note(self):
+    def test_the_node_and_the_runner_both_warn_about_missing_syscalls_but_share_one_note(self):
         node = self.first_for_services()
         runner = self.run_swept(node)
         self.started()
@@ -92,8 +92,8 @@ class OldKernel(RunnersTest):
 
 
 class BlockedCalls(OldKernel):
-    """A seccomp filter that predates the calls, as in an old container runtime. It also prevents
-    threads, because libc falls back from clone3 only on ENOSYS."""
+    """An old container runtime's seccomp filter rejects newer system calls with EPERM. That also
+    prevents threads, because libc falls back from clone3 only on ENOSYS."""
 
     error = "EPERM"
 

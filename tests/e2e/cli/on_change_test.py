@@ -57,7 +57,7 @@ class OnChange(RunTest):
             node.wait()
         harness.until("the hooks are dead", lambda: not any(alive(pid) for pid in hanging))
 
-    def test_failure_is_logged(self):
+    def test_hook_failure_is_logged_with_its_exit_code(self):
         node = self.first(DUCK_ON_CHANGE="exit 3")
         harness.until("it says so",
                       lambda: "the on-change hook failed: exit code 3" in node.words())

@@ -30,7 +30,7 @@ class OnlyTest(BookTest):
 
 
 class Only(OnlyTest):
-    def test_does_nothing_on_a_duck(self):
+    def test_does_not_run_the_command_on_a_duck(self):
         nodes = self.cluster(3)
         duck = next(node for node in nodes if not node.is_goose())
         cmd = self.script("echo ran >>$BOOK")
@@ -94,7 +94,7 @@ class Only(OnlyTest):
         self.assertEqual(code, 0, err)
         self.assertEqual(process.wait(harness.LIMIT), 0)
 
-    def test_runs_on_the_goose(self):
+    def test_runs_the_command_on_the_goose_and_returns_its_exit_code(self):
         goose = self.first()
         status = goose.status()
         code, out, err = self.only(goose, cmd=["sh", "-c",
@@ -121,7 +121,7 @@ class Only(OnlyTest):
         goose.kill()
         self.assert_refused(self.only(goose, cmd=["true"]), harness.NOBODY, goose.address)
 
-    def test_leaves_no_daemon_behind(self):
+    def test_kills_background_processes_that_the_command_leaves_behind(self):
         goose = self.first()
         code, _, err = self.only(goose, cmd=self.script(
             "setsid sh -c 'sleep 1000 & echo $! >'$BOOK"))
@@ -130,7 +130,7 @@ class Only(OnlyTest):
         self.assertIn("killed the background processes that sh left behind", err)
         self.assertEqual(self.only(goose, cmd=self.script("true | true & wait")), (0, "", ""))
 
-    def test_rejects_a_status_without_an_election_timeout(self):
+    def test_rejects_a_status_response_that_lacks_the_election_timeout(self):
         status = fake_node.STATUS | {"mode": "goose", "token": 1001, "held_for_ms": 1000,
                                      "goose": {"id": fake_node.STATUS["id"]}}
         status.pop("promise_ms", None)
@@ -153,7 +153,7 @@ class Only(OnlyTest):
         process.wait()
         self.assertEqual(self.book.read_text().splitlines()[1:], ["finished"])
 
-    def test_exits_with_the_signal_if_the_command_ignores_it(self):
+    def test_exit_code_reflects_the_signal_even_if_the_command_ignores_it(self):
         goose = self.first()
         for number in signal.SIGTERM, signal.SIGINT:
             process, command = self.begin(goose, self.script(
@@ -166,7 +166,7 @@ class Only(OnlyTest):
             self.assertNotIn("could not be renewed", words)
             self.book.write_text("")
 
-    def test_exits_with_the_signal_even_if_its_watchdog_kills_the_command(self):
+    def test_exit_code_reflects_sigterm_even_if_the_watchdog_kills_the_command(self):
         process, command = self.begin(self.first(), self.script(
             "trap 'echo term >>$BOOK' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
         process.send_signal(signal.SIGTERM)
@@ -193,14 +193,14 @@ class Only(OnlyTest):
             handover.kill()
         self.assertEqual(self.book.read_text(), "")
 
-    def test_renews_its_hold_beyond_one_lease(self):
+    def test_renews_its_hold_for_a_command_that_outlasts_one_lease(self):
         nodes = self.cluster(3)
         goose = self.goose_of(nodes)
         began = time.monotonic()
         self.assertEqual(self.only(goose, cmd=["sleep", str(harness.PROMISE_S + 2)])[0], 0)
         self.assertGreaterEqual(time.monotonic() - began, harness.PROMISE_S + 2)
 
-    def test_delays_a_handover(self):
+    def test_delays_a_handover_until_the_command_finishes(self):
         nodes = self.cluster(3)
         goose = self.goose_of(nodes)
         process, _ = self.begin(goose, self.script(
@@ -215,7 +215,7 @@ class Only(OnlyTest):
             handover.wait(harness.LIMIT)
         harness.until("another one is the goose", lambda: not goose.is_goose())
 
-    def test_blames_the_handover_and_not_the_lease_when_a_cordon_stops_it(self):
+    def test_reports_a_handover_rather_than_a_lost_lease_if_a_cordon_stops_the_command(self):
         goose = self.goose_of(self.cluster(3))
         process, _ = self.begin(goose, self.script("echo start $$ >>$BOOK; exec sleep 1000"))
         self.assertEqual(goose.command("cordon")[0], 0)
@@ -242,7 +242,7 @@ class Only(OnlyTest):
         pathlib.Path(f"{self.book}.end").touch()
         self.assertEqual(process.wait(harness.LIMIT), 0)
 
-    def test_killing_it_kills_all_processes_of_the_command(self):
+    def test_sigkill_also_kills_all_of_the_commands_processes(self):
         goose = self.first()
         for options in [(), ("--contain", "sweep")]:
             process, daemon = self.begin(goose, self.script(
@@ -253,7 +253,7 @@ class Only(OnlyTest):
             self.book.write_text("")
 
     @unittest.skipIf(os.geteuid(), "only root can run a job as another user")
-    def test_killing_it_kills_a_command_that_has_changed_its_user(self):
+    def test_sigkill_also_kills_a_command_that_has_changed_its_user(self):
         """The kernel clears a process's parent-death signal when the process changes its user."""
         process, job = self.begin(self.first(), self.script(
             'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
@@ -261,7 +261,7 @@ class Only(OnlyTest):
         process.kill()
         harness.until("the job is dead", lambda: not processes.exists(job))
 
-    def test_freezing_it_kills_the_command_before_the_hold_expires(self):
+    def test_command_is_killed_before_the_hold_expires_if_its_wrapper_is_frozen(self):
         first, *rest = self.cluster(3)
         process, command = self.begin(first, self.script(
             "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))

@@ -14,7 +14,7 @@ class Pages(harness.ClusterTest):
         for target in "/hold", "/death", "/handover", "/leave":
             self.assertEqual(harness.code_of(goose, "POST", target, "{}", **json), 403, target)
 
-    def test_dns_rebinding_cannot_read_anything(self):
+    def test_request_with_a_foreign_host_header_is_rejected_to_prevent_dns_rebinding(self):
         goose = self.first()
         for target in "/status", "/status?hold=400":
             self.assertEqual(harness.code_of(goose, "GET", target, Host="elsewhere.example"), 421)

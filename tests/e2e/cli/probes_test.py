@@ -46,7 +46,7 @@ class ProbesTest(RunTest):
         self.store.is_away = False
         until_probe(spare, "/readyz", 200)
 
-    def test_command_that_keeps_failing_is_unhealthy_until_it_runs(self):
+    def test_runner_is_unhealthy_until_its_failing_command_stays_up(self):
         repaired = pathlib.Path(self.folder, "repaired")
         runner = self.runner(cmd=self.script(f"[ -e {repaired} ] && exec sleep 1000; exit 3"))
         until_probe(runner, "/healthz", 503, "its command")
@@ -74,7 +74,7 @@ class ProbesTest(RunTest):
         up.touch()
         until_probe(runner, "/readyz", 200)
 
-    def test_slow_start_is_unready_but_healthy_before_and_after_it_moves(self):
+    def test_slow_starting_runner_is_unready_but_healthy_before_and_after_a_takeover(self):
         for slow in ("--health", "false"), ("--on-goose", "sleep 1000", "--stop-timeout", "1s"):
             with self.subTest(slow[0]):
                 self.store = fake_store.FakeStore(self.folder)
@@ -135,13 +135,13 @@ class NodeProbesTest(RunTest):
             until_probe(it, self.PATH, 200)
         self.assertEqual([probe(broken, it)[0] for it in ("/healthz", "/readyz")], [200, 200])
 
-    def test_command_that_crashes_too_slowly_to_be_moved_makes_its_node_unready(self):
+    def test_command_that_crashes_too_rarely_for_a_failover_makes_its_node_unready(self):
         node = self.run_one(cmd=self.script(
             "echo run >>$BOOK; [ $(wc -l <$BOOK) -gt 2 ] && exec sleep 1000; sleep 11; exit 3"))
         until_probe(node, self.PATH, 503, "keeps crashing", 2 * harness.LIMIT)
         until_probe(node, self.PATH, 200, seconds=3 * harness.LIMIT)
 
-    def test_goose_is_ready_once_its_check_succeeds(self):
+    def test_goose_is_ready_once_its_health_check_passes(self):
         up = pathlib.Path(self.folder, "up")
         node = self.run_one("--health", f"test -e {up}", "--start-timeout", "10m")
         until_probe(node, self.PATH, 503, "its health check")

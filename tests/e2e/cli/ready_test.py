@@ -48,7 +48,7 @@ class Ready(ServiceTest):
         self.assertIn(f"{self.b.address} is not available as a spare: the readiness check "
                       "(DUCK_READY) is failing",
                       self.a.command("status", "--name", self.name)[1])
-        # The holder keeps the service. After the move, its earlier success no longer counts.
+        # An unready holder keeps the service, but is not a spare once it has handed over.
         self.file_of(self.a).unlink()
         self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
         self.started(2)
@@ -65,7 +65,7 @@ class Ready(ServiceTest):
                       lambda: self.goose().status()["since_ms"] > 5000)
         self.assertEqual((self.entry()["waiting"], self.lines()), ([], []))
 
-    def test_a_repaired_machine_is_a_spare_again_without_the_one_minute_wait(self):
+    def test_repaired_machine_becomes_a_spare_again_without_the_one_minute_backoff(self):
         for node in (self.a, self.b):
             self.file_of(node).touch()
             self.run_ready(node, "--health", CHECK)
@@ -75,9 +75,9 @@ class Ready(ServiceTest):
         self.started(2)
         self.until_machines("running", "aside")
         self.file_of(self.a).touch()
-        self.until_machines("running", "waiting")  # This wait times out in less than a minute.
+        self.until_machines("running", "waiting")  # Would time out during a one-minute backoff.
 
-    def test_a_check_that_never_failed_does_not_make_an_unhealthy_machine_a_spare_again(self):
+    def test_passing_readiness_check_alone_does_not_make_an_unhealthy_machine_a_spare(self):
         self.switch.touch()
         self.run_at(self.a.port, "--ready", self.hook("echo ready >>$BOOK"),
                     "--health", f"test -e {self.switch}")
@@ -117,7 +117,7 @@ class Ready(ServiceTest):
         self.file_of(self.a).touch()
         self.started(3)
 
-    def test_a_success_from_before_the_service_ran_here_is_ignored_after_a_handover(self):
+    def test_readiness_result_from_before_the_service_ran_is_discarded_after_a_handover(self):
         self.switch.touch()
         self.run_at(self.a.port, "--ready", f"test -e {self.switch} || sleep 1000",
                     "--health-timeout", "5m")

@@ -74,8 +74,8 @@ class RecordCommandsTest(RunTest):
 
     def test_try_elector_accepts_a_correct_script_and_diagnoses_broken_ones(self):
         compare = SCRIPT.partition("  flock 9\n")[2].partition("\n")[0]
-        # With equal delays, two swaps might write simultaneously, and only one would see its
-        # record.
+        # Use unequal delays. Otherwise two racing swaps might write at the same moment, only one
+        # would appear to succeed, and the missing lock would go unnoticed.
         uneven = 'mkdir "$STORE.turn" && sleep 0.3 || { rmdir "$STORE.turn"; sleep 1; }'
         for code, sentence, old, new in [
                 (0, "passed the test", "", ""),

@@ -11,7 +11,7 @@ from tests.support import harness
 
 class Recover(harness.ClusterTest):
     def cluster(self, count, **variables):
-        """Waits until every node has saved the voters, which the goose does first."""
+        """Starts a cluster, and waits until the ducks too have saved the list of voters."""
         nodes = super().cluster(count, **variables)
         harness.until("all have saved the voters", lambda: all(
             (it.status() or {}).get("voters") == 3 for it in nodes))
@@ -59,7 +59,7 @@ class Recover(harness.ClusterTest):
         harness.until("it is the goose", left.is_goose)
 
     def test_keeps_the_owner_of_the_state_file_when_run_as_root(self):
-        """systemd runs the node as this user, who must be able to read the state file."""
+        """The node runs as the data directory's owner, who must be able to read the state file."""
         if os.geteuid() != 0:
             self.skipTest("needs root")
         left, *_ = self.lost()
@@ -67,7 +67,7 @@ class Recover(harness.ClusterTest):
         self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
         self.assertEqual((left.data / "record").stat().st_uid, 12345)
 
-    def test_works_after_new_nodes_have_joined_the_last_voter(self):
+    def test_succeeds_after_new_nodes_have_joined_the_last_surviving_voter(self):
         """The new nodes reuse the lost voters' addresses, so all three respond as members of one
         cluster. They leave that cluster ten election timeouts after the recovery.
         """
@@ -89,7 +89,7 @@ class Recover(harness.ClusterTest):
         self.until_voters([left, *others], 3)
 
     def test_checks_the_other_voters_again_after_the_confirmation(self):
-        """They might come back and elect a goose while the prompt is waiting."""
+        """The other voters might return and elect a goose while the prompt is waiting."""
         first, *others = self.cluster(3)
         self.until_one_goose([first, *others])
         self.end_all()
@@ -110,7 +110,7 @@ class Recover(harness.ClusterTest):
         self.assertEqual(asked.returncode, 78, err)
         self.assertIn(b"does not need recovery", err)
 
-    def test_is_refused_on_a_second_voter(self):
+    def test_is_refused_if_another_voter_has_already_been_recovered(self):
         """Recovering two voters would cause a split brain."""
         first, second, _ = self.cluster(3)
         self.end_all()
@@ -156,7 +156,7 @@ class Recover(harness.ClusterTest):
         stopped.start()
         self.until_voters(nodes, 3)
 
-    def test_is_refused_if_enough_voters_respond(self):
+    def test_is_refused_if_a_quorum_of_voters_is_available(self):
         nodes = self.cluster(3, DUCK_PROMISE="10s")
         first, second, _ = nodes
         self.end_all()

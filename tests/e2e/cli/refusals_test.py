@@ -160,7 +160,7 @@ class Start(harness.ClusterTest):
         self.assert_ends(node, harness.CONFIGURATION, record)
         self.assert_refused(harness.call("record", "--data", node.data), harness.CONFIGURATION,
                             record)
-        # `reset` recovers from this, and keeps a copy of the corrupt state file.
+        # `reset` makes the node usable again, and keeps a copy of the corrupt state file.
         code, out, err = harness.call("reset", "--data", node.data)
         self.assertEqual(code, 0, err)
         self.assertEqual((node.data / "record.reset-1").read_bytes(), bytes(text))
@@ -179,7 +179,7 @@ class Start(harness.ClusterTest):
         node = self.node()
         node.data.mkdir()
         os.chmod(node.data, stat.S_IRUSR | stat.S_IXUSR)
-        if os.geteuid() == 0:  # With this capability, root can write anywhere.
+        if os.geteuid() == 0:  # Drop CAP_DAC_OVERRIDE, which lets root write anywhere.
             node.wrapper = ("setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override")
         node.start()
         self.assert_ends(node, harness.DISK, node.data)
@@ -232,7 +232,7 @@ class Warnings(harness.ClusterTest):
         node = self.first(DUCK_HOST="$(hostname)")
         self.assert_says(node, 'ignoring DUCK_HOST: "$(hostname)" is an unexpanded placeholder')
 
-    def test_say_which_settings_have_no_effect_without_a_command(self):
+    def test_report_settings_that_have_no_effect_without_a_command(self):
         node = self.node().start("--grace", "100ms", "--contain", "sweep", DUCK_STOP_TIMEOUT="1s")
         harness.until("it is the goose", node.is_goose)
         for source in ("--grace", "--contain", "DUCK_STOP_TIMEOUT"):
@@ -253,7 +253,7 @@ class Clients(harness.ClusterTest):
                 self.assert_refused(harness.call(*words, "--node", address), harness.NOBODY,
                                     address)
 
-    def test_print_nothing_with_quiet(self):
+    def test_quiet_option_suppresses_all_output_except_usage_errors(self):
         self.assertEqual(harness.call("status", "--quiet", "--node",
                                       f"localhost:{harness.free_port()}"),
                          (harness.NOBODY, "", ""))
@@ -308,7 +308,7 @@ class Clients(harness.ClusterTest):
             own = harness.environment(DUCK_PORT=port)
             self.assert_refused(harness.call("wait", "10s", env=own), harness.USAGE, "--timeout")
 
-    def test_find_the_node_by_port(self):
+    def test_find_the_local_node_from_a_port_argument_or_duck_port(self):
         node = self.first()
         self.assertEqual(harness.call("status", node.port)[0], 0)
         code, out, _ = harness.call("status", env=harness.environment(DUCK_PORT=node.port))
@@ -316,7 +316,7 @@ class Clients(harness.ClusterTest):
         self.assertTrue(out.startswith(f"GOOSE  {node.address}  term 1  token "), out)
         self.assertNotIn("\x1b", out, "no colour in a pipe")
 
-    def test_print_json_exactly_as_the_node_sent_it(self):
+    def test_status_json_prints_the_response_as_one_compact_line(self):
         node = self.first()
         code, out, _ = node.command("status", "--json")
         self.assertEqual(code, 0)
@@ -333,7 +333,7 @@ class Clients(harness.ClusterTest):
         none = node.data / "none"
         self.assert_refused(harness.call("record", "--data", none), 1, none)
 
-    def test_reset_of_a_missing_directory_succeeds(self):
+    def test_reset_succeeds_if_the_data_directory_does_not_exist(self):
         code, out, _ = harness.call("reset", "--data", f"{self.folder}/none")
         self.assertEqual(code, 0)
         self.assertIn("nothing to reset", out)

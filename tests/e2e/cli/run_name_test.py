@@ -60,11 +60,11 @@ class RunNameTest(RunnersTest):
         self.assertIsNot(second, runner)
         self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
         self.replace(runner)
-        kill(second.process.pid)  # the keeper
+        kill(second.process.pid)  # Kills only the keeper.
         left, third = self.command(3)
         self.assertIsNot(third, second)
         self.replace(second)
-        third.kill()  # both runner and keeper, so that neither can kill the command
+        third.kill()  # Kills runner and keeper together, so neither can kill the command.
         self.assertIsNot(self.command(4)[1], third)
         self.assertFalse(any(map(alive, left)))
         self.assertEqual(len(set(self.tokens())), 4)

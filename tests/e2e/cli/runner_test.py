@@ -165,8 +165,8 @@ class Death(RunnerTest):
         self.assertEqual(seen[0], [False, False])
 
     @unittest.skipIf(os.geteuid(), "only root can start a process that it may not kill then")
-    def test_every_later_runner_waits_for_a_command_that_it_cannot_kill(self):
-        """This holds even if one of those runners exits before the command does."""
+    def test_later_runners_wait_for_a_leftover_command_that_they_cannot_kill(self):
+        """The third runner must wait too, although the second exits before the command does."""
         node = self.fake_node()
         first = self.runner("--contain", "sweep", cmd=self.script(
             'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
@@ -222,7 +222,7 @@ class Service(RunnerTest):
 
 
 class Hook(RunnerTest):
-    def test_keeper_reports_the_stop_if_on_duck_fails_during_shutdown(self):
+    def test_keeper_releases_the_lease_if_the_on_duck_hook_fails_during_shutdown(self):
         node = self.fake_node()
         runner = self.runner("--on-duck", self.as_former_goose("exit 1"))
         node.give(1001)
@@ -235,7 +235,7 @@ class Hook(RunnerTest):
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
 
     def test_on_duck_runs_when_the_machine_resumes_after_its_lease_expired(self):
-        """By then, every deadline for killing the hook has passed too."""
+        """The hook must run even though all of its kill deadlines passed during the freeze."""
         node = self.fake_node()
         node.lasts_us = 1_000_000
         runner = self.runner("--on-duck", self.as_former_goose("sleep 0.3; echo undo >>$BOOK"))
@@ -263,7 +263,7 @@ class Hook(RunnerTest):
 
 
 class Command(RunnerTest):
-    def test_once_exits_with_the_commands_exit_code(self):
+    def test_runner_with_once_exits_with_the_commands_exit_code(self):
         node = self.fake_node()
         runner = self.runner("--once", cmd=["sh", "-c", "exit 7"])
         node.give(1001)
@@ -335,7 +335,7 @@ class Warm(RunnerTest):
         self.assertNotIn("on-duck hook", runner.words())
 
     def test_command_stops_with_its_runner(self):
-        """It gets SIGTERM, and SIGKILL after --stop-timeout."""
+        """The command gets SIGTERM, and then SIGKILL after --stop-timeout."""
         _, runner, pids = self.ready("--stop-timeout", "3s",
                                      cmd=self.stays("trap 'echo term >>$BOOK' TERM"))
         runner.signal(signal.SIGTERM)

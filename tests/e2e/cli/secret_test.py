@@ -25,7 +25,7 @@ class Command(SecretTest):
         self.assert_refused(harness.call("secret", self.secret), harness.DISK, "already exists")
         self.assertEqual(self.secret.read_text(), before)
 
-    def test_needs_a_file_or_a_role(self):
+    def test_requires_either_a_file_or_a_valid_role(self):
         for words in ((), ("--for", "operator", self.secret), ("--for", "nobody")):
             self.assert_refused(harness.call("secret", *words), harness.USAGE, "operator")
 
@@ -75,7 +75,7 @@ class Node(SecretTest):
                 self.assert_ends(node, harness.CONFIGURATION, "the secret itself", "path")
                 self.assertNotIn(secret[20:], node.words())
 
-    def test_joins_only_with_the_secret(self):
+    def test_cannot_join_without_the_clusters_secret(self):
         first, *_ = nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
         status = self.until_one_goose(nodes).status()
         self.assertTrue(status["secure"])
@@ -118,7 +118,7 @@ class Node(SecretTest):
                                     context=trusting(self.certificate("operator"))) as answer:
             self.assertEqual(answer.url, f"https://{first.address}/goose")
 
-    def test_accepts_changes_from_commands_only_with_the_secret(self):
+    def test_accepts_changes_from_the_cli_only_with_the_secret(self):
         first = self.first(DUCK_SECRET_FILE=self.secret)
         second = self.joined(first, DUCK_SECRET_FILE=self.secret)
         harness.until("both are there", lambda: len(first.status()["members"]) == 2)
@@ -160,7 +160,7 @@ class Rotation(SecretTest):
             file.write_text(old + new)
         for node in nodes:
             harness.until("it trusts both", lambda: "and trusting 1 more" in node.words())
-        early.write_text(new + old)  # If all nodes switched together, "old" would be too brief.
+        early.write_text(new + old)  # Switch one node first, so the "old" state can be observed.
         self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
         self.until_keys(nodes, "current")
@@ -188,7 +188,7 @@ class Rotation(SecretTest):
         codes = [it.get("trouble_code") for it in left_behind.status()["members"]]
         self.assertCountEqual(codes, [None, "other_secret"])
 
-    def test_names_a_secret_that_was_removed_too_early_as_the_cause(self):
+    def test_failover_cause_mentions_a_secret_that_was_removed_too_early(self):
         """Two of the three voters drop the old secret while the goose is still using it."""
         old, new = self.secret.read_text(), self.new_secret("new").read_text()
         files = [pathlib.Path(self.folder, name) for name in "abc"]
@@ -210,7 +210,7 @@ class Rotation(SecretTest):
                    f"rejecting connections from .*{goose.address}.*: their secret has been removed",
                    log()))
 
-    def test_node_stays_secure_if_the_file_is_truncated_or_deleted(self):
+    def test_node_stays_secure_if_the_secret_file_is_truncated_or_deleted(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)
         text = self.secret.read_text()
         for broken, why in (("", "does not contain a secret"), (text[:40], "is truncated")):

@@ -59,7 +59,7 @@ class ServiceChanges(ServiceTest):
         cause, = self.until_told(spare, "running")
         self.assertEqual(cause, f"{self.b.address} stopped responding")
 
-    def test_reports_a_spare_without_a_node_or_a_quorum(self):
+    def test_reports_a_spare_as_unready_if_it_loses_its_node_or_the_quorum(self):
         self.start_both()
         self.run_told(self.c)
         self.until_machines("running", "waiting", "waiting")
@@ -72,7 +72,7 @@ class ServiceChanges(ServiceTest):
             harness.until("it is ready", lambda it=node: self.told(it)[1:2])
             self.assertIn(self.told(node)[1][1], ("ready", "running"))
 
-    def test_reports_no_stop_while_the_on_duck_hook_fails(self):
+    def test_reports_failed_instead_of_stopped_while_the_on_duck_hook_fails(self):
         self.start_both("--on-duck", CHECK)
         self.fault_of(self.a).touch()
         self.a.command("handover", "--name", self.name)
@@ -82,7 +82,7 @@ class ServiceChanges(ServiceTest):
         self.fault_of(self.a).unlink()
         self.until_told(self.a, "running", "failed", "stopped")
 
-    def test_reports_a_failed_health_check_and_the_repair(self):
+    def test_reports_a_failed_health_check_and_the_later_recovery(self):
         self.start_both("--health", CHECK, "--ready", CHECK)
         self.fault_of(self.a).touch()
         causes = self.until_told(self.a, "running", "failed", "stopped", "unready")
@@ -105,7 +105,7 @@ class ServiceChanges(ServiceTest):
         self.c.kill()
         self.assertIn("lease", self.until_told(self.a, "running", "stopped")[1])
 
-    def test_reports_the_stop_of_its_runner(self):
+    def test_reports_the_service_as_stopped_when_its_runner_shuts_down(self):
         runner = self.start_both()
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
@@ -122,14 +122,14 @@ class ServiceChanges(ServiceTest):
         self.assertEqual(runner.wait(), 0)
         self.until_told(self.a, "running")
 
-    def test_nodes_hook_is_not_inherited(self):
+    def test_runner_does_not_inherit_the_nodes_on_change_hook(self):
         runner = self.run_at(self.a.port, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
         self.assertEqual(self.told(self.a), [])
 
-    def test_nodes_hook_is_not_inherited_with_an_external_store(self):
+    def test_runner_with_an_external_store_does_not_inherit_the_nodes_on_change_hook(self):
         store = pathlib.Path(self.folder, "store.sh")
         store.write_text(STORE)
         store.chmod(0o755)

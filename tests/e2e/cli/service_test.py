@@ -88,7 +88,7 @@ class Service(harness.ClusterTest):
         harness.until("it warns", lambda: warning in node.command("status")[1])
 
     def test_existing_single_node_cluster_keeps_running_with_a_warning(self):
-        """Before the unit set DUCK_ALONE=no, an unconfigured node created a cluster."""
+        """Older unit files lacked DUCK_ALONE=no, so an unconfigured node created a cluster."""
         warning = "other machines cannot join this node's single-node cluster"
         node = self.configured(DUCK_ALONE=None)
         harness.until("it is the goose", node.is_goose)
@@ -104,7 +104,7 @@ class Service(harness.ClusterTest):
             if warns:
                 self.assert_says(node, f'event=alone msg="--join is not set, and {warning}')
 
-    def test_needs_no_configuration_after_init(self):
+    def test_starts_without_configuration_after_init(self):
         node = self.node()
         words = "init", "--data", self.state, "--advertise", f"127.0.0.1:{node.port}"
         self.assertEqual(harness.call(*words)[0], 0)
@@ -184,7 +184,7 @@ class Service(harness.ClusterTest):
         harness.until("it is the goose", node.is_goose)
         self.assertTrue(any(self.state.iterdir()))
 
-    def test_restarts_only_if_that_can_help(self):
+    def test_unit_restarts_the_node_except_after_usage_or_configuration_errors(self):
         self.assertEqual(self.unit.says("Restart"), "on-failure")
         useless = {int(code) for code in self.unit.says("RestartPreventExitStatus").split()}
         node = self.started()

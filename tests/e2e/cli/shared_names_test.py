@@ -89,7 +89,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual(only(second), (0, "", ""))
         self.assertEqual(only(third, "-E", "3"), (3, "", ""))
 
-    def test_only_says_that_a_cordon_has_stopped_its_command(self):
+    def test_only_reports_that_the_service_is_stopping_if_a_cordon_ends_its_command(self):
         first, second, _ = self.nodes
         self.wait_for("report", first, second)
         cordon = f"{harness.PROGRAM} cordon --node {first.address} >/dev/null 2>&1; exec sleep 1000"

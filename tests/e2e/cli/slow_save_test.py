@@ -32,7 +32,7 @@ class SlowSave(harness.ClusterTest):
         observer.kill()
         return code, words
 
-    def test_save_that_finishes_within_the_lease_has_no_effect(self):
+    def test_save_that_finishes_within_the_lease_does_not_disturb_the_goose(self):
         before = self.goose.status()
         for milliseconds in (5, 50, 1200):
             code, words = self.save(milliseconds)
@@ -41,7 +41,7 @@ class SlowSave(harness.ClusterTest):
                              (0, before["token"], before["starts"], "goose"),
                              f"{milliseconds} ms: {words}")
 
-    def test_save_that_outlasts_the_lease_ends_the_tenure_but_not_the_node(self):
+    def test_save_that_outlasts_the_lease_causes_an_election_but_not_a_restart(self):
         before = self.goose.status()
         self.save(7_000)  # longer than the lease, but too short for the keeper to kill the node
         harness.until("a newer goose is known", lambda: (

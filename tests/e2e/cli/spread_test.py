@@ -51,7 +51,7 @@ class Spread(unittest.TestCase):
         self.assertEqual(done, (harness.TRY_AGAIN, "", error))
         self.assertEqual(asked, ["/names"])
 
-    def test_reports_where_a_service_is_still_stopping_on_timeout(self):
+    def test_timeout_error_names_the_machine_where_the_service_is_still_stopping(self):
         is_over = threading.Event()
         self.addCleanup(is_over.set)
         (code, _, err), _ = self.spread([name("x", A, B), name("y", A, B)],

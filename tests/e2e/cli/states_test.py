@@ -86,7 +86,7 @@ class States(StatesTest):
         self.until_machines("running", "aside")
         self.assertIn("its command failed repeatedly", self.until_findings("name_unhealthy"))
 
-    def test_different_commands_are_a_note_and_different_service_types_a_finding(self):
+    def test_differing_commands_produce_a_note_but_differing_service_types_a_finding(self):
         self.run_at(self.a.port, cmd=["sleep", "1000"])
         self.until_state("running")
         for options, command, codes, notes in (
@@ -105,7 +105,7 @@ class States(StatesTest):
             runner.wait()
             self.until_machines("running")
 
-    def test_a_new_goose_learns_the_states(self):
+    def test_a_new_goose_learns_the_state_of_each_runner(self):
         self.run_at(self.a.port)
         self.until_state("running")
         self.run_at(self.b.port)
@@ -137,7 +137,7 @@ class Units(StatesTest):
         self.file.write_text(text)
         self.run_folder.mkdir(parents=True, exist_ok=True)
         self.starts += 1
-        self.nodes.append(Runner(self.folder, harness.free_port()))  # The port names its log.
+        self.nodes.append(Runner(self.folder, harness.free_port()))  # The port only names the log.
         return self.nodes[-1].start_as([harness.PROGRAM, "run", "--name", self.name],
                                        **self.variables())
 
@@ -150,17 +150,17 @@ class Units(StatesTest):
                                 **self.variables())))[0], 0)
 
     def delay_of_disabled(self):
-        """Disables the service, whose runner has never started. Returns the delay in ms."""
+        """Disables a service whose runner never started, and returns its takeover delay in ms."""
         self.until_machines("stopped")
         code, _, err = self.a.command("disable", self.name, "--timeout", "6s")
         self.assertEqual(code, harness.TRY_AGAIN, err)
         return self.entry()["delay_ms"]
 
-    def test_disable_takes_the_delay_of_a_stopped_runner_from_its_file(self):
+    def test_disable_reads_a_stopped_runners_takeover_delay_from_the_service_file(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=4m\n")
         self.assertEqual(self.delay_of_disabled(), 240_000)
 
-    def test_disable_assumes_the_longest_delay_if_no_machine_can_tell(self):
+    def test_disable_assumes_the_maximum_takeover_delay_if_the_configured_one_is_invalid(self):
         self.file.write_text(f"HOLD=yes\nDUCK_PORT={self.a.port}\nDUCK_TAKEOVER_DELAY=20\n")
         self.assertEqual(self.delay_of_disabled(), 300_000)
 
@@ -222,7 +222,7 @@ class Units(StatesTest):
     def notes(self):
         return [it["what"] for it in json.loads(self.until_findings("name_alone"))["notes"]]
 
-    def test_a_runner_that_is_not_enabled_is_a_note_until_it_is_enabled(self):
+    def test_a_runner_that_is_not_enabled_in_systemd_produces_a_status_note(self):
         self.link.unlink()
         advice = f"systemctl enable duckduckgoose@{self.name}"
         self.assert_says(self.start_unit("HOLD=yes\n"), advice)
@@ -235,13 +235,13 @@ class Units(StatesTest):
             self.assertEqual(self.notes(), [])
             link.unlink()
 
-    def test_each_ignored_line_of_a_service_file_is_a_note(self):
+    def test_each_ignored_line_of_a_service_file_produces_a_status_note(self):
         self.start_unit("HOLD=yes\nDUCK_HEALTH=false\nDUCK_HEALTH=true\nDUCK_HEALHT=true\n")
         repeated, misspelt = self.notes()
         self.assertRegex(repeated, "line 3 of .*DUCK_HEALTH is set more than once")
         self.assertRegex(misspelt, "line 4 of .*DUCK_HEALHT")
 
-    def test_an_invalid_interval_and_a_missing_health_check_are_notes(self):
+    def test_an_invalid_health_interval_and_a_missing_health_check_produce_status_notes(self):
         self.start_unit("HOLD=yes\nDUCK_READY=true\nDUCK_HEALTH_INTERVAL=5\n")
         self.until_state("running")
         unchecked, invalid = self.notes()
@@ -253,7 +253,7 @@ class Units(StatesTest):
         self.until_state("running")
         spare = self.start_unit("CMD=sleep 1000\n")
         self.until_machines("running", "waiting")
-        spare.kill()  # Without end_unit(), its record still says that it is running.
+        spare.kill()  # Without end_unit(), the runner is still recorded as running.
         self.until_machines("running", "failed")
         code, out, _ = self.c.command("status", "--all", "--json")
         self.assertEqual(code, 1)
@@ -285,7 +285,7 @@ class Units(StatesTest):
         pathlib.Path("/run/duckduckgoose-names", self.name).mkdir(parents=True, exist_ok=True)
         self.test_a_runner_that_is_enabled_but_has_not_started_is_reported()
 
-    def test_a_runner_of_another_cluster_or_of_a_store_is_not_a_finding(self):
+    def test_a_runner_for_another_cluster_or_an_external_store_is_not_reported(self):
         port = harness.free_port()
         for line in f"DUCK_PORT={port}", "DUCK_ELECTOR=script:/nowhere":
             self.end_unit(self.start_unit(f"CDM=sleep 1000\n{line}\n"))
@@ -310,7 +310,7 @@ class IgnoredVariables(StatesTest):
             self.assertIn(it, runner.words())
         return warnings
 
-    def test_are_named_with_the_options_to_use_instead(self):
+    def test_are_listed_in_a_warning_with_the_options_to_use_instead(self):
         warning, = self.warnings_of(self.run_at(
             self.a.port, "--grace", "100ms", DUCK_GRACE="200ms", DUCK_TAKEOVER_DELAY="20s",
             DUCK_KILL_MODE="mixed", DUCK_PRIORITY=7, DUCK_HEALTH="curl -u me:password", DUCK_VIP="",
@@ -320,7 +320,7 @@ class IgnoredVariables(StatesTest):
                          "--kill-mode, --takeover-delay instead$")
         self.assertNotIn("password", warning)
 
-    def test_exclude_those_from_the_nodes_configuration_file(self):
+    def test_exclude_variables_inherited_from_the_nodes_configuration_file(self):
         defaults = pathlib.Path("/etc/default/duckduckgoose")
         self.addCleanup(defaults.unlink)
         defaults.write_text('DUCK_ON_GOOSE="echo \\"a b\\""\nDUCK_PRIORITY=10\n')
@@ -333,12 +333,12 @@ class IgnoredVariables(StatesTest):
         self.assertRegex(
             warning, f"^DUCK_PRIORITY from the environment, .*; set it in {NAMES / self.name} ")
 
-    def test_are_not_reported_if_there_are_none(self):
+    def test_are_not_reported_when_settings_are_passed_as_options(self):
         self.assertEqual(self.warnings_of(self.run_at(self.a.port, "--kill-mode", "mixed")), [])
 
 
 class Disk(harness.ClusterTest):
-    def test_full_disk_is_a_finding(self):
+    def test_full_disk_is_reported_by_status_all(self):
         node = self.node()
         node.data.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", node.data], check=True)

@@ -24,7 +24,7 @@ class Stop(harness.ClusterTest):
                 self.assertEqual(status["voters"], 3, "it stays a member")
                 self.end_all()
 
-    def test_restarting_a_duck_causes_no_election(self):
+    def test_restarting_a_duck_does_not_cause_an_election(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]
@@ -50,7 +50,7 @@ class Stop(harness.ClusterTest):
         node = self.first(DUCK_PROMISE=harness.LONG)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
-        # A sole voter that granted no hold does not wait for the election timeout.
+        # A sole voter that has not granted a hold skips the election timeout on restart.
         node.start()
         harness.until("it is the goose again", node.is_goose)
 
@@ -108,7 +108,7 @@ class Hangup(harness.ClusterTest):
                 self.assertEqual(node.wait(), 0)
 
     def test_is_ignored_without_a_terminal_during_startup(self):
-        """The node is held in startup because it writes a warning to a full pipe."""
+        """The test stalls the node during startup by making it write a warning to a full pipe."""
         node = self.node()
         warnings = pathlib.Path(self.folder, "warnings")
         os.mkfifo(warnings)
@@ -174,7 +174,7 @@ class LeaveOnStop(harness.ClusterTest):
             os.kill(pid, signal.SIGCONT)
         self.until_voters(nodes, 3)
 
-    def test_last_node_keeps_its_cluster(self):
+    def test_last_node_stays_a_member_and_keeps_its_cluster_id(self):
         node = self.first(DUCK_LEAVE_ON_STOP=1)
         cluster = node.status()["cluster_id"]
         node.signal(signal.SIGTERM)
@@ -184,7 +184,7 @@ class LeaveOnStop(harness.ClusterTest):
         harness.until("it is the goose again", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], cluster)
 
-    def test_times_out_without_a_quorum(self):
+    def test_node_exits_without_leaving_if_there_is_no_quorum(self):
         nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         last = self.until_one_goose(nodes)
         for node in nodes:
@@ -211,8 +211,8 @@ def answer_of(connection):
 
 
 class Frozen(harness.ClusterTest):
-    # The requests queue up while the node is frozen. By the time it reads them, another node might
-    # long have been the goose.
+    # Status requests queue up while the goose is frozen. By the time it reads them, another node
+    # might have taken over.
     def test_goose_reports_itself_as_a_duck_as_soon_as_it_resumes(self):
         nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         old = self.until_one_goose(nodes)

@@ -14,7 +14,7 @@ import time
 from tests.support import harness
 from tests.support.secret_fixture import SecretTest
 
-WRONG = 1  # There is a goose, but also at least one finding.
+WRONG = 1  # The exit code if the cluster has a goose, but also at least one finding.
 
 
 class SurveyTest(SecretTest):
@@ -145,7 +145,7 @@ class Survey(SurveyTest):
         self.assertEqual(answer["findings"][0]["nodes"], [other.address])
         self.assertIn("--on-goose", answer["findings"][0]["what"])
 
-    def test_finds_a_removed_node_and_one_in_a_cluster_of_its_own(self):
+    def test_finds_a_removed_node_and_a_node_that_formed_its_own_cluster(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         removed = next(node for node in nodes if node is not goose)
@@ -256,7 +256,7 @@ class WithFakeNode(SurveyTest):
                                         "timers": {"all": 100, "slow": 10}, "names": [],
                                         "ill_names": []})
         self.assertEqual(self.survey(first)[:2], (WRONG, {"busy"}))
-        # The address would otherwise appear in a suggested command that a user might paste.
+        # A malformed address must be rejected, or it could end up in a suggested shell command.
         self.answer(second, 1, address="b:1; rm x")
         self.assertEqual(self.survey(first)[:2], (WRONG, {"unreachable"}))
         self.answer(second, 1)

@@ -56,7 +56,7 @@ class Delay(TakeoverTest):
         self.started(2)
         self.assertIn("clean", self.lines())
 
-    def test_handover_gives_the_service_the_delay_to_stop_but_does_not_wait_it_out(self):
+    def test_handover_allows_a_slow_stop_and_completes_as_soon_as_the_service_stops(self):
         self.two_runners("300s", "--stop-timeout", "1ms", cmd=self.stops_slowly())
         code, out, err = self.a.command("handover", "--name", self.name, "--timeout", "8s")
         self.assertEqual(code, 75, err)
@@ -69,7 +69,7 @@ class Delay(TakeoverTest):
         holder, _ = self.two_runners("8s")
         died = time.monotonic()
         self.b.kill()
-        holder.signal(signal.SIGTERM)  # Its confirmation cannot reach the goose.
+        holder.signal(signal.SIGTERM)  # With its node dead, it cannot confirm the stop.
         self.started(2)
         self.assertGreater(time.monotonic() - died, 8)
 
@@ -113,7 +113,7 @@ class FailingHook(TakeoverTest):
 
 
 class Warm(TakeoverTest):
-    """The delay exceeds every timeout here, so these tests need a confirmed stop to pass."""
+    """The takeover delay exceeds the test timeouts, so only a confirmed stop lets them pass."""
 
     def setUp(self):
         super().setUp()
@@ -153,7 +153,7 @@ class Warm(TakeoverTest):
         kill(self.holder.pid())  # Its keeper confirms the stop.
         self.holder.wait()
         self.until_works(2)
-        self.b.kill()  # After its restart, this node knows nothing about that stop.
+        self.b.kill()  # Restart the node, so that it forgets the confirmed stop.
         self.b.start()
         self.restart("false")
         self.run_at(self.a.port, "--takeover-delay", "300s", *self.options("true"))

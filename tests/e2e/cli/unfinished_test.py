@@ -41,7 +41,7 @@ class Handover(unittest.TestCase):
                 self.assertEqual((code, json.loads(out)),
                                  (0, {"in_force": True, "detail": f"{text}."}))
 
-    def test_fails_if_the_same_machine_or_the_wrong_one_takes_over(self):
+    def test_fails_if_the_old_holder_or_an_unrequested_node_takes_over(self):
         code, _, err = self.hand_over("db", (7, 1), (8, 1))
         self.assertEqual(code, 1)
         self.assertIn("no other machine took over, so db is on localhost:1 again", err)
@@ -72,13 +72,13 @@ class Unfinished(unittest.TestCase):
         self.assertEqual((code, out), (harness.TRY_AGAIN, ""), err)
         return err
 
-    def test_handover_reports_where_the_service_or_the_goose_still_is(self):
+    def test_timed_out_handover_reports_which_machine_must_still_stop_the_workload(self):
         err = self.change("handover", "--name", "db")
         self.assertIn("db is on localhost:1 and must stop there before it can move", err)
         self.assertIn(f"`duckduckgoose status --name db --node {self.node.address}`", err)
         self.assertIn("The goose, localhost:1, must stop its workload", self.change("handover"))
 
-    def test_other_commands_say_how_to_check_the_outcome(self):
+    def test_timed_out_set_cordon_remove_and_leave_say_how_to_check_the_outcome(self):
         for words, look in ((["set", "promise", "2s"], "status --json"), (["cordon"], "status"),
                             (["remove", "0" * 15 + "2", "--confirm", "default"], "members"),
                             (["leave", "--confirm", "default"], "members")):
@@ -87,7 +87,7 @@ class Unfinished(unittest.TestCase):
                 self.assertIn("has not answered the request yet", err)
                 self.assertIn(f"`duckduckgoose {look} --node {self.node.address}`", err)
 
-    def test_unresponsive_node_is_reported_as_such(self):
+    def test_timeout_error_says_that_the_node_did_not_respond(self):
         self.assertIn("did not send a complete response",
                       self.change("set", "promise", "2s", answers=False))
 

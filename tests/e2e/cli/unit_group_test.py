@@ -20,7 +20,7 @@ ONESHOT = {"LoadState": "loaded", "Type": "oneshot", "ExecStop": "{ path=down }"
 
 
 class WithGroup(unit_test.WithScript):
-    """The units are stack.service, which is a oneshot unit, and then web.service."""
+    """A service with two units: the oneshot unit stack.service, followed by web.service."""
 
     def setUp(self) -> None:
         super().setUp()
@@ -78,14 +78,14 @@ class Follow(WithGroup):
         self.assertEqual(follow.wait(), 0)
         self.assertFalse(STARTED.exists())
 
-    def test_stops_the_others_when_one_unit_fails(self) -> None:
+    def test_stops_the_other_units_when_one_unit_fails(self) -> None:
         self.units_are("active", "failed")
         follow = self.start("follow")
         self.until_job(STOP_ONESHOT)
         self.units_are("inactive", "failed")
         self.assert_ends(follow, harness.TRY_AGAIN, "web.service failed with result signal")
 
-    def test_stops_the_others_when_systemd_refuses_a_start(self) -> None:
+    def test_stops_the_other_units_when_systemd_refuses_to_start_one(self) -> None:
         self.units_are("active", "inactive")
         self.on("start", '[ "$3" != web.service ] || exit 1')
         follow = self.start("follow")
@@ -115,7 +115,7 @@ class Follow(WithGroup):
         self.goes_on(follow)
         return follow
 
-    def test_waits_for_processes_that_outlive_the_stop(self) -> None:
+    def test_waits_for_processes_that_remain_after_a_unit_has_stopped(self) -> None:
         self.stack_has_processes(True)
         follow = self.stopping()
         self.units_are("inactive", "inactive")
@@ -124,7 +124,7 @@ class Follow(WithGroup):
         self.stack_has_processes(False)
         self.assertEqual(follow.wait(), 0)
 
-    def test_waits_for_the_main_process_for_half_the_delay(self) -> None:
+    def test_waits_for_the_main_process_to_exit_for_up_to_half_the_takeover_delay(self) -> None:
         self.delay_is(1000)
         for kind in "simple", "exec", "idle":
             for main, active_for in (0, 0), (1, 501):
@@ -135,11 +135,11 @@ class Follow(WithGroup):
                 self.units_are("active", "inactive", Type=kind, MainPID=main,
                                ActiveEnterTimestampMonotonic=now - active_for * 10**6)
                 self.until_job(STOP_ONESHOT)
-                # A killed command could leave a systemctl behind that writes to the next log.
+                # Exit cleanly: a kill could orphan a systemctl that pollutes the next call log.
                 self.units_are("inactive", "inactive")
                 follow.wait()
 
-    def test_lets_leftovers_delay_the_next_stop_by_a_third_of_the_takeover_delay(self) -> None:
+    def test_leftover_processes_postpone_stopping_the_next_unit_for_a_limited_time(self) -> None:
         self.stack_has_processes(True)
         for delay, holds_up in (1000, True), (1, False):
             self.delay_is(delay)
@@ -158,7 +158,7 @@ class Follow(WithGroup):
                 follow.kill()
         self.until_job(STOP.format("web"))
 
-    def test_waits_for_a_reload_to_finish(self) -> None:
+    def test_waits_for_a_reload_to_finish_before_stopping_the_unit(self) -> None:
         self.stopping("reloading")
         self.assertNotIn(STOP_ONESHOT, self.jobs())
 
@@ -172,7 +172,7 @@ class End(WithGroup):
     def stack_is(self, state: str, file: str = "stack", **more: object) -> None:
         self.unit_is(state, file, **ONESHOT | more)
 
-    def test_kills_the_others_and_stops_a_oneshot_unit_after_its_start(self) -> None:
+    def test_kills_regular_units_but_stops_a_oneshot_unit_only_once_it_has_started(self) -> None:
         self.stack_is("activating", SubState="start")
         end = self.start("end")
         self.goes_on(end)
@@ -190,7 +190,7 @@ class End(WithGroup):
         self.stack_is("failed")
         self.assertEqual(self.start("end").wait(), 0)
 
-    def test_after_a_killed_runner_stops_a_oneshot_unit_whose_state_is_unknown(self) -> None:
+    def test_after_the_runner_is_killed_a_oneshot_unit_in_an_unknown_state_is_stopped(self) -> None:
         (RUN / "group").write_text(f"oneshot:{self.stack}")
         (RUN / "unit.json").write_text('{"invocation":"1","enabled":true,"exit_status":""}')
         self.on("show", "exit 1")
@@ -208,7 +208,7 @@ class End(WithGroup):
         (self.stack / "cgroup.kill").write_text("")
 
     def test_kills_leftover_processes_only_after_the_stop_timeout(self) -> None:
-        (NAMES / "web").write_text("DUCK_TAKEOVER_DELAY=5m")  # an older runner records no times
+        (NAMES / "web").write_text("DUCK_TAKEOVER_DELAY=5m")  # The fallback if `times` is missing.
         self.stack_has_processes(True)
         self.stack_is("inactive")
         end = self.start("end")
@@ -229,7 +229,7 @@ class End(WithGroup):
         self.until_stack_is_killed(end)
         self.assertFalse((RUN / "failed-stop").exists())
 
-    def test_fails_until_a_unit_that_lost_its_stop_command_has_it_again(self) -> None:
+    def test_fails_until_a_masked_or_missing_oneshot_unit_is_restored(self) -> None:
         for more, fix in (
                 ({"LoadState": "masked"}, "`systemctl unmask stack.service`"),
                 ({"LoadState": "masked", "UnitFileState": "masked-runtime"}, "unmask --runtime"),
@@ -242,7 +242,7 @@ class End(WithGroup):
             self.stack_is("inactive")
             self.assertEqual(self.start("end").wait(), 0)
 
-    def test_fails_if_a_unit_without_the_recorder_was_stopped_during_a_start(self) -> None:
+    def test_fails_if_a_oneshot_unit_stops_mid_start_and_its_cleanup_is_unconfirmed(self) -> None:
         doubt = STARTED.with_suffix(".starting")
         for state in "activating", "reloading":
             self.stack_is(state, SubState="start")
@@ -290,7 +290,7 @@ class Option(unit_test.WithScript):
         self.assert_says(self.runner(), "waiting for the local node")
         self.assertEqual(guarded(self.runtime), {})
 
-    def test_refuses_an_unsuitable_unit_and_leaves_no_guard_behind(self) -> None:
+    def test_refuses_an_unsuitable_unit_and_does_not_leave_a_guard_behind(self) -> None:
         other = LOADED["DropInPaths"].replace("-web.conf", "-db.conf")
         oneshot = {"Type": "oneshot", "RemainAfterExit": "yes", "ExecStop": "{ path=down }"}
         for words, more, code, why in (

@@ -63,16 +63,16 @@ class ShortRun(UnitRunnerTest):
             "sh", os.path.realpath(harness.PROGRAM), *unit_test.GUARD]))
         return self.runner(self.goose.port, lines)
 
-    def test_is_a_success_with_on_exit_stop(self) -> None:
+    def test_is_a_success_if_on_exit_is_set_to_stop(self) -> None:
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), 0)
 
-    def test_is_a_failure_if_another_condition_follows_the_guard(self) -> None:
+    def test_is_a_failure_if_another_exec_condition_follows_the_guard(self) -> None:
         self.unit_is("inactive", ExecCondition=LOADED["ExecCondition"] + "\nExecCondition=false")
         self.assertEqual(self.start_permitted("DUCK_ON_EXIT=stop").wait(), harness.TRY_AGAIN)
 
 
 class FailedStop(UnitRunnerTest):
-    def test_is_not_hidden_by_a_hook_that_succeeds(self) -> None:
+    def test_is_not_masked_by_a_successful_on_duck_hook(self) -> None:
         hook = self.home / "hook"
         runner = self.runs(self.goose, f"{DELAY}DUCK_ON_DUCK=echo ran >>{hook}", **ONESHOT)
         self.until_state("running")
@@ -81,7 +81,7 @@ class FailedStop(UnitRunnerTest):
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
         self.assertEqual(hook.read_text(), "ran\n", "only at the start of the runner")
 
-    def test_is_assumed_if_a_start_fails_before_the_runner_sees_it(self) -> None:
+    def test_is_assumed_if_a_oneshot_unit_fails_before_the_runner_sees_it_start(self) -> None:
         self.unit_is("inactive", **ONESHOT)
         self.unit_is("inactive", "queued", Job=17, **ONESHOT)
         self.on("start", "cp queued unit")
@@ -113,12 +113,12 @@ class FailedStop(UnitRunnerTest):
 
 
 class LostGuard(UnitRunnerTest):
-    def test_is_refused_at_startup(self) -> None:
+    def test_makes_the_runner_refuse_to_start(self) -> None:
         self.unit_is("inactive", ExecCondition="")
         self.assert_ends(self.runner(self.goose.port), harness.CONFIGURATION,
                          "overrides the ExecCondition=")
 
-    def test_is_a_finding_that_leaves_the_service_running(self) -> None:
+    def test_is_reported_by_status_all_but_does_not_stop_the_service(self) -> None:
         self.runs(self.goose)
         self.until_state("running")
         self.unit_is("active", ExecCondition="")
@@ -155,7 +155,7 @@ class WorkingDirectory(UnitRunnerTest):
 
 
 class WithoutPidsController(unit_test.WithScript):
-    def test_does_not_freeze_a_group_in_which_a_new_systemd_would_hang(self) -> None:
+    def test_does_not_freeze_the_cgroup_if_systemd_executor_is_installed(self) -> None:
         (self.group / "pids.max").unlink()
         if not os.path.isdir("/usr/lib/systemd"):
             self.skipTest("needs the directory /usr/lib/systemd")
@@ -199,7 +199,7 @@ class SafetyNet(UnitRunnerTest):
         self.until_job("stop --no-block web.service")
         self.goose.command("enable", "web")
         self.until_state("running")
-        # The safety net's thread writes the notes too, so each note proves another poll.
+        # The thread that stops stray units also updates the notes, so a new note proves a poll.
         for copy in "first", "second":
             (self.home / "calls").write_text("")
             self.unit_is("active", DropInPaths=WITH_COPY["DropInPaths"].replace("web.bak", copy))
@@ -208,7 +208,7 @@ class SafetyNet(UnitRunnerTest):
 
 
 class SecondRunner(UnitRunnerTest):
-    def test_leaves_the_files_of_the_first_runner_alone(self) -> None:
+    def test_does_not_modify_the_first_runners_runtime_files(self) -> None:
         self.runs(self.goose, DELAY, **ONESHOT)
         self.until_state("running")
         (RUN / "failed-stop").write_text("web.service failed")
@@ -227,7 +227,7 @@ class SecondServiceFile(UnitRunnerTest):
     def other_runner_is(self, state: str) -> None:
         self.on("show", f'case $2 in *@web.bak*) echo ActiveState={state}; exit;; esac')
 
-    def test_without_a_runner_is_a_note_and_does_not_block_a_start(self) -> None:
+    def test_without_a_runner_produces_a_status_note_but_does_not_block_the_unit(self) -> None:
         self.other_runner_is("inactive")
         runner = self.runs(self.goose, **WITH_COPY)
         self.assertEqual(ask_guard(self.home, "web.service", "web.bak"), 0)
@@ -243,7 +243,7 @@ class SecondServiceFile(UnitRunnerTest):
             self.other_runner_is(state)
             self.assert_ends(self.runner(self.goose.port), harness.CONFIGURATION, "web and web.bak")
 
-    def test_that_is_enabled_later_is_a_finding(self) -> None:
+    def test_that_is_enabled_later_is_reported_by_status_all(self) -> None:
         self.other_runner_is("inactive")
         self.runs(self.goose, **WITH_COPY)
         link = pathlib.Path("/etc/systemd/system/multi-user.target.wants",
@@ -259,7 +259,7 @@ class SecondServiceFile(UnitRunnerTest):
         self.unit_is("active", DropInPaths="/a/zz-duckduckgoose-web.bak.conf")
         self.until_surveyed("findings", "restart duckduckgoose@web")
 
-    def test_with_a_runner_on_another_machine_is_a_finding(self) -> None:
+    def test_with_a_runner_on_another_machine_is_reported_by_status_all(self) -> None:
         self.other_runner_is("inactive")
         self.runs(self.goose, **WITH_COPY)
         other = Runner(self.folder, self.goose.port)
@@ -267,7 +267,7 @@ class SecondServiceFile(UnitRunnerTest):
         other.start_for("web.bak", "--", "sleep", "infinity")
         self.until_surveyed("findings", "the same systemd unit for service web while")
 
-    def test_that_is_active_elsewhere_is_an_error_in_the_log(self) -> None:
+    def test_that_is_active_elsewhere_makes_the_runner_log_a_conflict(self) -> None:
         other = self.enterContext(socket.socket(socket.AF_UNIX))
         other.settimeout(harness.LIMIT)
         harness.until("the node listens", lambda: other.connect_ex(
@@ -297,7 +297,7 @@ class SecondServiceFile(UnitRunnerTest):
         runner = self.runner(self.goose.port)
 
         def has_logged() -> bool:
-            """Renews the other lease too, because the runner can take longer than that to start."""
+            """Also renews the fake runner's lease, which could expire while the real one starts."""
             ask({"is": "runs", "token": grant["token"], "cluster_id": grant["cluster_id"],
                  "left_us": grant["lasts_us"]})
             return "level=error event=name_twice" in runner.words()

@@ -14,7 +14,7 @@ import subprocess
 from tests.support import harness, sandbox, scratch
 from tests.support.runner_fixture import Runner
 
-# Each line of `calls` begins with the state of the group at the time of the call.
+# A fake systemctl. It logs each call to `calls`, prefixed with cgroup.freeze and pids.max.
 SYSTEMCTL = """#!/bin/sh
 cd "${0%/*}"
 read -r frozen <group/cgroup.freeze
@@ -111,7 +111,7 @@ class WithScript(harness.ClusterTest):
 
 
 class Follow(WithScript):
-    def test_thaws_the_group_before_it_starts_the_unit(self) -> None:
+    def test_thaws_the_cgroup_before_starting_the_unit(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         (self.group / "pids.max").write_text("0")
         self.start("follow").wait()
@@ -154,7 +154,7 @@ class Follow(WithScript):
         self.assert_ends(self.start("follow"), harness.TRY_AGAIN,
                          "web.service failed with result core-dump")
 
-    def test_stops_a_start_that_has_lost_its_processes(self) -> None:
+    def test_stops_an_activating_unit_that_has_no_processes_left(self) -> None:
         self.unit_is("activating")
         self.start("follow")
         self.until_job("stop --no-block web.service")
@@ -165,7 +165,7 @@ class Follow(WithScript):
         self.assert_ends(follow, harness.TRY_AGAIN, "` failed: Unit web.socket is masked.")
         self.assertNotIn("is not responding", follow.words())
 
-    def test_exits_without_a_response_from_systemd_only_if_the_group_is_empty(self) -> None:
+    def test_exits_while_systemd_is_unresponsive_only_if_the_cgroup_is_empty(self) -> None:
         self.group_has(7)
         self.on("show", "echo - - show >>calls; exit 1")
         follow = self.start("follow")
@@ -176,12 +176,12 @@ class Follow(WithScript):
 
 
 class End(WithScript):
-    def test_is_the_only_subcommand_that_kills(self) -> None:
+    def test_is_not_triggered_by_an_unknown_subcommand(self) -> None:
         self.group_has(7)
         self.assertEqual(self.start("status").wait(), harness.USAGE)
         self.assertFalse(self.is_frozen() or self.is_killed())
 
-    def test_waits_for_the_processes_and_for_systemd(self) -> None:
+    def test_waits_until_the_cgroup_is_empty_and_systemd_has_no_pending_job(self) -> None:
         self.group_has(7)
         end = self.start("end")
         self.goes_on(end)
@@ -194,19 +194,19 @@ class End(WithScript):
         self.assertEqual(end.wait(), 0)
         self.assertEqual(self.jobs(), [])
 
-    def test_kills_and_fails_if_systemd_does_not_respond(self) -> None:
+    def test_kills_the_cgroup_and_fails_if_systemd_does_not_respond(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7)
         self.on("show", "exit 1")
         self.assert_ends(self.start("end"), harness.TRY_AGAIN, "systemd is not responding")
         self.assertTrue(self.is_killed())
 
-    def test_stops_a_start_that_has_lost_its_processes(self) -> None:
+    def test_stops_an_activating_unit_that_has_no_processes_left(self) -> None:
         self.unit_is("activating")
         self.start("end")
         self.until_job("stop --no-block web.service")
 
-    def test_does_not_thaw_processes_that_might_belong_to_a_start(self) -> None:
+    def test_does_not_thaw_the_cgroup_while_the_unit_might_be_starting(self) -> None:
         (self.group / "cgroup.freeze").write_text("1")
         self.group_has(7, 8)
         self.unit_is("deactivating", **CLEANS_UP)
@@ -231,7 +231,7 @@ class End(WithScript):
         harness.until("it thaws the group", lambda: not self.is_frozen())
         return end
 
-    def test_lets_the_unit_clean_up(self) -> None:
+    def test_lets_the_unit_run_exec_stop_post_by_thawing_the_cgroup(self) -> None:
         end = self.cleans_up()
         self.assertEqual(harness.call(*GUARD), (1, "", ""), "no start may begin meanwhile")
         self.group_has()
@@ -242,7 +242,7 @@ class End(WithScript):
         self.assertEqual(self.jobs(), [])
         self.assertFalse((RUN / "started").exists())
 
-    def test_freezes_again_if_the_unit_starts(self) -> None:
+    def test_freezes_the_cgroup_again_if_the_unit_starts_during_cleanup(self) -> None:
         self.cleans_up()
         self.unit_is("activating", SubState="start")
         harness.until("it kills", lambda: self.is_frozen() and self.is_killed())
@@ -271,7 +271,7 @@ class End(WithScript):
         self.assertEqual(self.start("end").wait(), 0)
         self.assertEqual(self.jobs(), [START_AGAIN])
 
-    def test_requests_a_start_only_if_cleanup_is_due_and_the_guard_will_refuse_it(self) -> None:
+    def test_requests_a_start_only_to_rerun_exec_stop_post_on_a_guarded_unit(self) -> None:
         for has_started, more, jobs in (
                 (True, {"ExecStopPost": "{ code=(null) }"}, [START_AGAIN]),
                 (False, {"ExecStopPost": "{ code=killed }"}, []),
@@ -302,7 +302,7 @@ class Generator(WithScript):
             "RefuseManualStop=no", "StopWhenUnneeded=no", "[Service]", "Restart=no",
             "RestartForceExitStatus=", f"ExecCondition=+{program} {' '.join(GUARD)}"])
 
-    def test_does_not_let_a_backup_copy_order_the_units(self) -> None:
+    def test_does_not_take_the_unit_order_from_a_backup_service_file(self) -> None:
         (NAMES / "web").write_text("UNIT=db app")
         (NAMES / "web.bak").write_text("UNIT=app db")
         self.assertEqual(self.generate().wait(), 0)
@@ -312,7 +312,7 @@ class Generator(WithScript):
         self.assertEqual([it for it in ordered if ordered[it]],
                          ["app.service.d/zz-duckduckgoose-web.conf"])
 
-    def test_fails_and_leaves_no_partial_file_if_a_write_fails(self) -> None:
+    def test_fails_and_removes_the_partial_drop_in_if_a_write_fails(self) -> None:
         for name in "web", "db":
             (NAMES / name).write_text(f"UNIT={name}")
         full = self.home / "generator/web.service.d/zz-duckduckgoose-web.conf"
@@ -324,7 +324,7 @@ class Generator(WithScript):
 
 
 class WithRunner(WithScript):
-    """Most tests share one node, because a new node grants no lease for two election timeouts."""
+    """Most tests share one node, because a new one waits two election timeouts to grant leases."""
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -399,11 +399,11 @@ class Runs(WithRunner):
         self.assertTrue(self.is_frozen())
         self.assertEqual((self.home / "undone").read_text(), "undone\n" * 2)
 
-    def test_refuses_a_start_without_the_lease(self) -> None:
+    def test_refuses_a_unit_start_without_the_lease(self) -> None:
         self.assert_says(self.runner(harness.free_port()), "waiting for the local node")
         self.assert_refused(harness.call(*GUARD), 1, "only on the active machine for service web")
 
-    def test_refuses_a_start_while_the_service_is_being_handed_over(self) -> None:
+    def test_refuses_a_unit_start_while_the_service_is_being_handed_over(self) -> None:
         first, second = self.goose, self.joined(self.goose)
         self.runs(first)
         other = Runner(self.folder, second.port)
@@ -414,7 +414,7 @@ class Runs(WithRunner):
                "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
         self.assertFalse(self.may_start())
 
-    def test_finds_the_node_of_a_second_cluster(self) -> None:
+    def test_finds_the_socket_of_a_second_clusters_node(self) -> None:
         subprocess.run(["mount", "-t", "tmpfs", "none", "/var/lib"], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", "/var/lib"], check=True)
         port = harness.free_port()
@@ -440,7 +440,7 @@ class Runs(WithRunner):
         harness.until("the keeper kills the unit", lambda: self.is_frozen() and self.is_killed())
         self.assertFalse(self.may_start())
 
-    def test_gives_the_unit_its_own_stop_timeout(self) -> None:
+    def test_gives_the_unit_its_systemd_stop_timeout_by_default(self) -> None:
         runner = self.runs(self.goose)
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
@@ -457,7 +457,7 @@ class Runs(WithRunner):
         self.unit_is("inactive")
         runner.wait()
 
-    def test_asks_the_node_if_the_runner_has_no_socket(self) -> None:
+    def test_exec_condition_asks_the_node_if_the_runner_has_no_socket(self) -> None:
         node = self.goose
         runner = Runner(self.folder, node.port)
         self.nodes.append(runner)
@@ -465,19 +465,19 @@ class Runs(WithRunner):
         harness.until("the node says yes", lambda: harness.call(
                *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
 
-    def test_has_a_note_only_while_its_cause_persists(self) -> None:
+    def test_has_a_status_note_about_an_enabled_unit_until_it_is_disabled(self) -> None:
         node = self.goose
         runner = self.runs(node, UnitFileState="enabled")
         advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")
         self.assert_says(runner, advice)
         harness.until("status has the note", lambda: advice in node.command(*survey)[1])
         self.unit_is("active", UnitFileState="disabled")
-        pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # as a reload does
+        pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # Mimics a daemon-reload.
         harness.until("the note goes", lambda: advice not in node.command(*survey)[1])
         self.unit_is("active", MainPID=os.getpid())
         self.assert_says(runner, "outside the unit's control group")
 
-    def test_refuses_a_unit_that_it_cannot_guard(self) -> None:
+    def test_refuses_an_unguarded_unit_or_unsupported_settings(self) -> None:
         unguarded = ("web.service could start on machines where service web is not active, "
                      "because its generated drop-in is missing")
         for lines, more, why in (("", {"DropInPaths": ""}, unguarded),

@@ -13,8 +13,8 @@ class Contained(harness.Node):
 
 class UnknownUser(secret_fixture.SecretTest):
     @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
-    def test_cannot_run_a_service_if_there_is_a_secret(self):
-        """The service has no file, so the file's owner is not known either."""
+    def test_cannot_run_a_service_if_the_node_has_a_shared_secret(self):
+        """There is no service file, so the node cannot authorise the user as its owner either."""
         node = self.node(Contained).start(DUCK_SECRET_FILE=self.secret)
         harness.until("it listens", lambda: "event=goose" in node.words() or not node.runs())
         if not node.runs():

@@ -12,7 +12,7 @@ import termios
 from tests.support import harness
 
 ROOM = 4096  # The minimum capacity of a pipe.
-NEARLY_FULL = ROOM - 600  # Leaves too little room for the next lines.
+NEARLY_FULL = ROOM - 600  # Above this many bytes, the next log lines do not fit in the pipe.
 
 
 class Unread(harness.Node):

@@ -56,7 +56,7 @@ class Validate(unit_test.WithScript):
                 of_runner = harness.call("run", "--name", "web")[2]
                 self.assertIn(of_runner.removeprefix("duckduckgoose: "), err)
 
-    def test_warnings_do_not_fail(self) -> None:
+    def test_warnings_do_not_fail_validation(self) -> None:
         code, err = self.check("HOLD=yes\nDUCK_READY=true\nDUCK_HEALHT=x\nDUCK_HEALTH_RETRIES=0")
         self.assertEqual((code, err.count("warning: "), err.count(str(self.file))), (0, 3, 3), err)
 
@@ -81,7 +81,7 @@ class Validate(unit_test.WithScript):
                 runner.process.terminate()
                 runner.wait()
 
-    def test_refuses_a_unit_of_another_service_that_has_a_runner(self) -> None:
+    def test_refuses_a_unit_that_another_running_service_already_manages(self) -> None:
         (NAMES / "shop").write_text("UNIT=web")
         self.addCleanup((NAMES / "shop").unlink)
         for state, expected in ("active", INVALID), ("inactive", 0):
@@ -90,7 +90,7 @@ class Validate(unit_test.WithScript):
             self.assertEqual((code, "web and shop" in err), (expected, expected != 0), err)
         self.assertEqual(self.check("UNIT=web", "--name", "shop"), (0, ""))
 
-    def test_tells_a_units_own_ordering_apart_from_the_generated_drop_in(self) -> None:
+    def test_the_unit_order_check_ignores_the_generated_drop_in(self) -> None:
         own, ours = self.home / "web.service", self.home / "zz-duckduckgoose-web.conf"
         ours.write_text("[Unit]\nAfter=db.service\n")
         self.unit_is("active", "both", After="db.service", FragmentPath=own, DropInPaths=ours)
@@ -102,7 +102,7 @@ class Validate(unit_test.WithScript):
             code, err = self.check("UNIT=web db", "--name", "web")
             self.assertEqual((code, "wrong order" in err), (expected, expected != 0), err)
 
-    def test_names_carriage_returns_as_the_cause(self) -> None:
+    def test_names_carriage_returns_as_the_cause_of_a_syntax_error(self) -> None:
         for text in "# mail\rCMD=true\r", "CMD=true\rDUCK_PRIORITY=1\r\n":
             code, err = self.check(text)
             self.assertEqual((code, "(CR)" in err), (INVALID, True), err)
@@ -117,7 +117,7 @@ class Validate(unit_test.WithScript):
             self.assertEqual((code, out, err.count("error: ")), (INVALID, "", 1), err)
         self.assertEqual(self.check("HOLD=yes", "--strict"), (0, ""))
 
-    def test_recognises_the_node_file_by_any_path_or_as_a_copy(self) -> None:
+    def test_recognises_the_nodes_config_by_any_path_or_with_the_node_file_option(self) -> None:
         DEFAULTS.write_text("DUCK_ALONE=yes")
         link = self.home / "link"
         link.symlink_to(DEFAULTS)
