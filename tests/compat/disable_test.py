@@ -1,4 +1,4 @@
-"""`disable` in a cluster with nodes that speak only protocol version 1.
+"""Tests `disable` in a cluster with nodes that speak only protocol version 1.
 
     disable_test.py PROGRAM NEXT_RELEASE
 """
@@ -17,7 +17,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         older.kill()
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
-    def test_an_older_voter_that_missed_a_disable_adds_no_fault_tolerance(self):
+    def test_an_older_voter_that_missed_a_disable_does_not_add_fault_tolerance(self):
         first, second, late = self.cluster_of(NOW, NOW, NOW, promise=harness.PROMISE)
         self.run_at(first.port)
         self.started()
@@ -41,7 +41,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
                       lambda: len(self.ask(first, "/names")["names"][0]["machines"]) == 2)
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
-    def test_an_older_node_neither_joins_nor_gets_the_list_while_a_service_is_disabled(self):
+    def test_an_older_node_cannot_join_or_get_config_updates_while_a_service_is_disabled(self):
         first, observer = self.first_for_services(), self.machine(PREVIOUS)
         self.run_at(first.port)
         self.started()

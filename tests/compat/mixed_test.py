@@ -43,7 +43,7 @@ class Mixed(ReleasesTest):
 
     @staticmethod
     def until_told(wanted):
-        """Waits until each of these gossip events has been logged over ENOUGH more times."""
+        """Waits until each (node, peer, verb) in `wanted` is logged more than ENOUGH new times."""
         lines = [(by, f"{of.address} {what} gossip") for by, of, what in wanted]
         before = [by.words().count(line) for by, line in lines]
 

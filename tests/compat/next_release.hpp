@@ -14,7 +14,8 @@
 ///   NEXT_GOSSIP=all     sends version 3 frames even to nodes that do not support them
 ///   NEXT_FORMAT=3       the format of the state file that it writes (default: 2)
 ///
-/// The tests read the log to see how the nodes handled gossip.
+/// The simulated release adds a frame type, "gossip". The tests read the log to see how the nodes
+/// handled it.
 namespace duckduckgoose::next {
 
 inline constexpr std::string_view version = "next";
@@ -28,7 +29,7 @@ inline constexpr std::string_view version = "next";
 /// Handles the frame and returns true if it is gossip.
 [[nodiscard]] bool is_gossip(const wire::Hello& theirs, const wire::Frame& frame);
 
-/// Lines in the state file that older releases do not recognise.
+/// Extra lines for the state file, which the current release does not recognise.
 inline constexpr std::string_view fields_of_record =
     "next.field 7 \"words\"\nnext.list id=1 address=\"localhost:1\"\n";
 [[nodiscard]] int record_format();

@@ -17,7 +17,7 @@ CHANGES = {
         (8, "json::write_one_of<Frame>(frame_types, it)",
          "next::with_unknown_fields(json::write_one_of<Frame>(frame_types, it))"),
     ],
-    # Make the node send and receive gossip.
+    # Make the node send and receive a new frame type, "gossip".
     "node/peers/frame_link.cpp": [
         (1, "  if (const auto* unknown = std::get_if<wire::UnknownFrame>(&*frame)) {",
          "  if (auto it = next::gossip_after(*peer_hello_, *frame)) link_.send(std::move(*it));\n"

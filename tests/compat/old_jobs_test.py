@@ -1,4 +1,4 @@
-"""Jobs in a cluster with nodes of a release that does not support them.
+"""Tests jobs in a cluster with nodes of a release that does not support them.
 
 usage: old_jobs_test.py PROGRAM
 """

@@ -30,7 +30,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         return [self.run_at(node.port, cmd=self.stays(NO_OTHER)) for node in nodes]
 
     def until_alone(self, times):
-        """Waits for the command's start number `times`, and returns its PIDs.
+        """Waits until the command has started `times` times, and returns its latest PIDs.
 
         Fails if an earlier instance was still alive then, or if the token has not increased.
         """
@@ -95,7 +95,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                                   "--node", old.address)
         self.assertEqual(code, 0, out)
 
-    def test_rollback_to_a_release_without_services_keeps_ids_and_history(self):
+    def test_rollback_to_a_release_without_services_keeps_node_ids_and_history(self):
         nodes = self.cluster_of(EARLIER, EARLIER, EARLIER)
         ids = [node.status()["id"] for node in nodes]
         old = nodes[0].status()["version"]
@@ -118,7 +118,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                          [it["token"] for it in before])
         self.assertEqual([node.status()["id"] for node in nodes], ids)
         for node in nodes:
-            # The first phrase is from the released binary, the second from the current one.
+            # The released binary logs "cannot be read", and the current one "cannot read".
             self.assertNotRegex(node.words(), "cannot be read|cannot read")
         self.assertEqual(len(self.tokens_told()), 3)
 

@@ -16,7 +16,7 @@ class Rolling(ReleasesTest):
         self.assertNotIn(b"next.field 7", (nodes[0].data / "record").read_bytes())
         self.assertEqual(len(self.tokens_told()), 3)
 
-    def test_cluster_can_advance_two_releases_through_the_intermediate_one(self):
+    def test_cluster_can_be_upgraded_by_two_releases_one_release_at_a_time(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         self.ask_all_the_time(nodes)
         self.replace_all(nodes, NEXT, "next")

@@ -22,7 +22,7 @@ def says(sentence, node):
 
 
 class Strange(ReleasesTest):
-    def test_incompatible_voter_is_rejected_and_rejoins_with_an_intermediate_release(self):
+    def test_incompatible_voter_is_rejected_until_it_runs_a_compatible_release(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         goose = self.until_one_goose(nodes)
         voter, other = [it for it in nodes if it is not goose]
@@ -44,7 +44,7 @@ class Strange(ReleasesTest):
         self.until_voters(nodes, 3)
         self.assertEqual(self.tokens_told(), [token], "nobody was deposed")
 
-    def test_the_last_node_of_the_old_release_is_told_to_upgrade(self):
+    def test_last_node_on_an_incompatible_old_release_reports_that_it_needs_an_upgrade(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
         goose = self.until_one_goose(nodes)
         self.ask_all_the_time(nodes)
@@ -79,7 +79,7 @@ class Strange(ReleasesTest):
         fresh = self.machine(AFTER_NEXT).start(DUCK_JOIN=f"{first.address},{silent.address}")
         status = harness.until("it says why", lambda: says(OLDER, fresh))
         self.assertEqual(status["role"], "waiting")
-        silent.start()  # It bootstraps a cluster that speaks the new node's protocol.
+        silent.start()  # This node bootstraps a cluster that is compatible with `fresh`.
         harness.until("it has joined", lambda: (s := fresh.status()) and s["goose"])
 
 
