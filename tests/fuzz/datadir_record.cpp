@@ -9,8 +9,8 @@
 using namespace duckduckgoose;
 
 /// Parses arbitrary text as a state file, once unchanged and once with valid checksums added. In
-/// the second case, the lines before the first empty line form the hot part. Any record that parses
-/// must survive a round trip.
+/// the second case, the lines before the first empty line form the state file's first checksummed
+/// section. Any record that parses must survive a round trip.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const std::size_t head = std::min(text.size(), text.find("\n\n") + 1);

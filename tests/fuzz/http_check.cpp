@@ -13,7 +13,7 @@ namespace {
 
 using namespace duckduckgoose;
 
-/// No URL can inject a line into the request, or reveal an IPv6 zone to the server.
+/// Checks that no URL can inject a line into the request, or reveal an IPv6 zone to the server.
 void read_as_url(std::string_view text) {
   const auto url = wire::parse_check_url(text);
   if (!url) return ensure(!url.error().reason.empty());
@@ -34,8 +34,8 @@ std::optional<unsigned> status_in_pieces(std::string_view bytes, std::size_t pie
 
 }  // namespace
 
-/// Parses arbitrary bytes as the URL of a built-in check, and as its response. The result must not
-/// depend on how the network fragments the response.
+/// Parses arbitrary bytes as the URL of a built-in HTTP check, and as the server's response. The
+/// result must not depend on how the network fragments the response.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text{reinterpret_cast<const char*>(data), size};
   read_as_url(text);
