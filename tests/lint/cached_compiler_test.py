@@ -21,7 +21,7 @@ class Clones(unittest.TestCase):
         self.environment = others | {"CCACHE_DIR": str(self.folder / "cache")}
 
     def clone(self, name):
-        """Creates a clone with one source, which a generated file includes by absolute path."""
+        """Creates a clone whose one source file is included by absolute path in a unity build."""
         root = self.folder / name
         build = root / "build" / "dev"
         (root / "src").mkdir(parents=True)
@@ -88,7 +88,7 @@ class Clones(unittest.TestCase):
             self.assertIn(bytes(root / "src"), self.compile(root)[0])
         self.assertEqual(self.hits(), 0)
 
-    def test_compile_in_directories_with_awkward_names(self):
+    def test_compile_in_directories_with_spaces_or_other_unusual_names(self):
         for name in "src", "a clone", "a#b", "build/dev":
             self.assertIn(b"file", self.compile(self.clone(name))[0], name)
 

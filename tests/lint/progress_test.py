@@ -34,11 +34,11 @@ class Progress(unittest.TestCase):
     def after_compiling(self, *names):
         return self.percentages(*(f"[1/3] Building CXX object {it}.cxx.o" for it in names))
 
-    def test_larger_unit_advances_the_progress_further(self):
+    def test_larger_translation_unit_adds_more_to_the_percentage(self):
         self.assertEqual(self.after_compiling("small", "medium", "large"), [10, 40])
         self.assertEqual(self.after_compiling("large", "medium", "small"), [60, 90])
 
-    def test_up_to_date_unit_is_not_counted(self):
+    def test_up_to_date_translation_unit_is_not_counted(self):
         subprocess.run(["ninja", "--quiet", "large.cxx.o"], cwd=self.build, check=True)
         self.assertEqual(self.after_compiling("small", "medium"), [25])
 

@@ -32,10 +32,10 @@ class Python(unittest.TestCase):
     def test_type_error_is_reported(self):
         self.assertFalse(is_clean({"examples/it.py": TYPED + "\n\ndouble(\"2\")\n"}))
 
-    def test_script_without_a_suffix_is_checked(self):
+    def test_script_without_a_py_extension_is_linted(self):
         self.assertFalse(is_clean({"scripts/it": "#!/usr/bin/env python3\n" + UNUSED}))
 
-    def test_tests_are_checked_with_flake8(self):
+    def test_flake8_also_checks_files_in_the_tests_directory(self):
         self.assertFalse(is_clean({"tests/it.py": UNUSED}))
 
     def test_files_on_the_unchecked_list_are_skipped(self):

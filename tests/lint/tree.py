@@ -11,7 +11,7 @@ import pathlib
 import re
 import sys
 
-# Includes are relative to these directories. The simulator is not shipped to users.
+# Include paths are relative to these directories. The simulator is not shipped to users.
 HOMES = ["src", "simulator"]
 # A directory can include only from directories of a lower rank. This table is the only definition
 # of the layers.
@@ -96,7 +96,7 @@ class Tree:
     def __init__(self, root):
         self.root = pathlib.Path(root)
         self.lines = {}
-        # In a worktree .git is a file.
+        # In a git worktree, .git is a file rather than a directory, so it must be skipped here.
         paths = [p for p in self.root.iterdir() if p.is_file() and p.name != ".git"]
         for folder in FOLDERS:
             paths += [p for p in (self.root / folder).rglob("*") if p.is_file()]
@@ -284,7 +284,7 @@ def lines_are_short(tree):
 
 @rule
 def the_core_is_small(tree):
-    """Counts only the lines that need to be understood: no comments, includes or lone brackets."""
+    """Limits the size of src/raft, not counting comments, includes or lone brackets."""
     core = [p for p, _ in tree.cpp("src") if folder_of(p) == "raft" and p.stem != "text"]
     total = sum(bool(re.search(r"\w", code)) and not code.startswith("#")
                 for path in core for _, code in code_lines(tree.lines[path]))

@@ -110,7 +110,7 @@ class Rules(unittest.TestCase):
             with self.subTest(text=text[:60]):
                 self.assertEqual(broken_rules({path: text}), set())
 
-    def test_core_size_limit_excludes_comments_and_text_formatting(self):
+    def test_raft_size_limit_does_not_count_comments_or_text_formatting_code(self):
         lines = "int line;\n" * 400
         files = {f"src/raft/{name}.cpp": lines for name in "abcd"}
         lists = "add_library(ddg_raft STATIC vote.cpp a.cpp b.cpp c.cpp d.cpp text.cpp)\n"

@@ -28,18 +28,18 @@ class Compare(unittest.TestCase):
         row = Comparison("idle", "%", 0, [1.0], [0.0])
         self.assertEqual(row.cells(), ["idle", "1 %", "0 %", "", "1 %", "0 %", ""])
 
-    def test_quantiles_do_not_depend_on_the_order(self):
+    def test_computes_quantiles_of_unsorted_samples(self):
         self.assertEqual(quantile([4, 1, 3, 2, 5], 0.25), 2)
         self.assertEqual(quantiles([*range(20, -1, -1)]), (10, 18, 20))
         self.assertEqual(quantiles([7]), (7, 7, 7))
 
-    def test_accepts_a_path_and_rejects_an_unknown_commit(self):
+    def test_against_option_accepts_a_path_and_rejects_an_unknown_commit(self):
         with tempfile.NamedTemporaryFile() as program:
             self.assertEqual(program_of(program.name), pathlib.Path(program.name).resolve())
         with self.assertRaisesRegex(NoProgram, "no-such is neither a program nor a commit"):
             program_of("no-such")
 
-    def test_builds_a_commit_once_and_leaves_no_worktree(self):
+    def test_builds_a_commit_only_once_and_removes_the_worktree(self):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             build = root / "scripts" / "build"

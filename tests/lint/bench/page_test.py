@@ -96,7 +96,7 @@ class Page(unittest.TestCase):
 
 
 class Picture(unittest.TestCase):
-    def test_shows_every_system_and_time_for_each_fault(self):
+    def test_shows_the_failover_time_of_each_system_for_each_fault(self):
         found = picture.figures(TABLE)
         texts = [*xml.etree.ElementTree.fromstring(picture.drawn(found)).itertext()]
         for fault, ours, theirs in (
@@ -111,7 +111,7 @@ class Picture(unittest.TestCase):
 
 
 class Table(unittest.TestCase):
-    def test_marks_a_missed_target(self):
+    def test_marks_a_result_that_misses_its_target(self):
         for aim, value, missed in (
                 ("<= 4 ms", 4.0, False), ("<= 4 ms", 4.1, True), (">= 90,000", 89_999, True),
                 (">= 90,000", 90_000, False), ("> 0 ms", 0, True), ("", 9, False)):

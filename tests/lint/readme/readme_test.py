@@ -45,16 +45,16 @@ class Readme(unittest.TestCase):
         self.assertEqual([it.machines for it in blocks], [[], ["a", "b", "c"], ["b"]])
         self.assertEqual((blocks[2].how, blocks[2].seconds), ("until printed", 9))
 
-    def test_fails_if_there_is_no_block_to_run(self):
+    def test_check_fails_if_there_is_no_code_block_to_run(self):
         self.assert_broken("# Title\n", "no block")
         self.assert_broken(fenced("<!-- not run: never -->", "true"), "no block")
 
-    def test_fails_if_a_command_fails(self):
+    def test_check_fails_if_a_command_exits_with_an_error(self):
         self.assert_broken(fenced("<!-- run -->", "false; true"), "failed with status 1")
         self.assert_broken(fenced("<!-- run -->", "exit 3"), "failed with status 3")
         self.assert_broken(fenced("<!-- run -->", "echo seen; false"), "seen\n")
 
-    def test_fails_if_a_command_times_out(self):
+    def test_check_fails_if_a_command_times_out(self):
         began = time.monotonic()
         self.assert_broken(fenced("<!-- run, within 1s -->", "sleep 60"), "took longer than 1 s")
         self.assertLess(time.monotonic() - began, 10)
