@@ -107,12 +107,12 @@ class AnsibleTest(machines.MachinesTest):
         return output
 
     def invocations(self, units="duckduckgoose*"):
-        """For each machine, a text that changes whenever one of the units is restarted."""
+        """Maps each machine to the invocation IDs of its units, which change on every restart."""
         return dict(zip(self.machines, self.on_each(
             f"systemctl show --property=InvocationID '{units}' | sort")))
 
     def restarted(self, unit, before):
-        """The machines that have restarted the unit since invocations(), in that order."""
+        """Returns the machines that restarted the unit since `before`, in order of restart."""
         changed = [name for name, it in self.invocations(unit).items() if it != before[name]]
         return sorted(changed, key=lambda it: int(self.machines[it].run(
             f"systemctl show --value --property=ExecMainStartTimestampMonotonic {unit}")))

@@ -60,7 +60,7 @@ class RoleTest(ansible_hosts.AnsibleTest):
 class NewCluster(RoleTest):
     def test_is_set_up_by_the_first_play_and_unchanged_by_the_second(self):
         self.refuses_bad_input()
-        self.machines["b"].run("systemctl start nginx")  # It must stop before a starts it.
+        self.machines["b"].run("systemctl start nginx")  # It must stop on b before it starts on a.
         self.variables["duckduckgoose_jobs"]["stamp"] = {
             "schedule": "* * * * *", "every": "1 minute", "service": "mail", "user": "admin",
             "command": "echo \"$USER's\" $(date +%H:\\%M) >>/tmp/stamps"}
@@ -97,7 +97,7 @@ class NewCluster(RoleTest):
 
 
 class ChangedService(RoleTest):
-    def test_moves_once_and_never_runs_twice(self):
+    def test_moves_only_once_and_never_runs_on_two_machines(self):
         self.play()
         starts, before = self.starts(), self.invocations(MAIL)
         active = starts["mailer"][-1][0]
@@ -138,7 +138,7 @@ class ChangedService(RoleTest):
 
 
 class SecondAttempt(RoleTest):
-    def test_completes_a_failed_bootstrap_and_then_adds_an_enabled_unit(self):
+    def test_play_completes_a_failed_bootstrap_and_can_then_add_an_enabled_unit(self):
         self.variables["duckduckgoose_settings"] |= {"DUCK_LISTEN": "127.0.0.1"}
         self.play_fails("gave up", *QUICKLY)
         del self.variables["duckduckgoose_settings"]["DUCK_LISTEN"]
@@ -155,14 +155,15 @@ class SecondAttempt(RoleTest):
 class Upgrade(RoleTest):
     """Starts from release 0.1.0, which has been set up by hand."""
 
-    def test_restarts_the_goose_last_and_interrupts_nothing(self):
+    def test_restarts_the_goose_last_and_does_not_interrupt_services(self):
         self.set_up_by_hand()
         self.upgrade_nodes()
         version = self.machines["a"].run(f"dpkg-query --show {NODE}").split()[1]
         members = json.loads(self.machines["a"].run(f"{NODE} members --json"))["members"]
         self.assertEqual({it["version"] for it in members}, {version})
 
-        # Now only the package changes, and an interrupted play has already installed it on a.
+        # Upgrade again with unchanged settings. Imitate an interrupted play that has already
+        # installed the new package on machine a.
         self.machines["a"].run(
             f"dpkg-deb --raw-extract {NODE}_*.deb /tmp/next; "
             "sed --in-place '/^Version:/s/$/.1/' /tmp/next/DEBIAN/control; "
@@ -192,7 +193,7 @@ class Upgrade(RoleTest):
                     f">/etc/{NODE}/names.d/{name}; systemctl enable --now {NODE}@{name}")
 
     def upgrade_nodes(self):
-        # The first host of the inventory would otherwise be the first to restart.
+        # Make the inventory's first host the goose, to check that the role still restarts it last.
         if self.goose() != "a":
             harness.until("a is the goose", lambda: self.machines["a"].call(
                 f"{NODE} handover --to a")[0] == 0)
@@ -203,7 +204,7 @@ class Upgrade(RoleTest):
 
 
 class Faults(RoleTest):
-    def test_failed_play_does_no_harm_and_the_next_play_repairs_the_cluster(self):
+    def test_failed_play_stops_early_and_the_next_play_repairs_the_cluster(self):
         self.hosts["b"] = {"duckduckgoose_address": machines.IPS["b"],
                            "duckduckgoose_host_settings": {"DUCK_LISTEN": machines.IPS["b"]}}
         self.play()
@@ -242,7 +243,7 @@ class Faults(RoleTest):
         self.assert_healthy()
 
     def replaced_machine_joins_the_cluster(self):
-        """Replaces a, because that is the host that would generate the secret for a new cluster."""
+        """Replaces machine a, because it is the one that generates a new cluster's secret."""
         identity = f"cat {SECRET}; {NODE} status --json | jq .cluster_id"
         before = self.on_each(identity)
         self.reinstall("a")

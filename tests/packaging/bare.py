@@ -31,7 +31,7 @@ NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
 BLOCK = re.compile(r"<!-- not run: tests/packaging/bare\.py [^\n]*-->\n```sh\n(.*?)```", re.DOTALL)
 # There is nobody to answer apt's prompt.
 TYPED = {"apt install": "apt install --yes"}
-CLONE = "/srv/a clone"  # The same on both machines, because compiled files embed their path.
+CLONE = "/srv/a clone"  # Identical on both machines, because object files embed this path.
 # Makes $1 the root directory and runs the remaining arguments in it. This shell stays PID 1, so
 # that it reaps orphaned processes.
 ENTER = """

@@ -23,7 +23,7 @@ class Failover(machines.MachinesTest):
         self.a, self.b, _ = self.machines.values()
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
-        # The harder case: the partition also forces an election.
+        # Make machine a the goose, so that partitioning it also forces an election.
         harness.until("a is the goose", lambda: self.a.call(
             "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)
 
@@ -86,7 +86,7 @@ class Failover(machines.MachinesTest):
         self.until_only_on("a")
         self.a.call(reboot)  # The shutdown might kill the shell, so ignore its exit code.
         self.a.process.wait(harness.LIMIT)
-        # With --keep-unit, systemd-nspawn leaves the next boot to its caller.
+        # With --keep-unit, systemd-nspawn exits on a reboot, so the test boots the machine again.
         self.a.cut_power()
         self.a.start()
         self.a.until_up()

@@ -113,7 +113,7 @@ class Groups(machines.MachinesTest):
         self.a.until_printed(
             ["...stack.service has no long-running process...set DUCK_TAKEOVER_DELAY ..."],
             "journalctl --unit=duckduckgoose@shop --output=cat")
-        # A failure from before the unit belonged to the service must not block the service.
+        # A unit that failed before it was added to the service must not block the service.
         (self.shared / "fail-stack-start").touch()
         self.c.run("! systemctl start stack")
         (self.shared / "fail-stack-start").unlink()
@@ -160,7 +160,7 @@ class Groups(machines.MachinesTest):
         return self.until_running()
 
     def finish_a_start_before_a_move(self, holder: machines.Machine) -> machines.Machine:
-        """First the runner's command waits for the start. After the runner dies, its hook does."""
+        """A move waits for a unit that is still starting, even if the runner is killed."""
         (self.shared / "hold-stack-start").touch()
         holder.run("duckduckgoose handover --name shop")
         line = harness.until("the oneshot unit starts", lambda: next(

@@ -39,7 +39,7 @@ class Hardening(unittest.TestCase):
 
     def check_program(self, path):
         self.check(path)
-        # This string comes only from an assertion in std::optional.
+        # The binary contains this string only if the assertions in std::optional are enabled.
         self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(), "no _GLIBCXX_ASSERTIONS")
 
     def test_packaged_binary_is_hardened_and_loads_only_libc_and_openssl(self):

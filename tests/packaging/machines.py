@@ -103,7 +103,7 @@ class Machine:
             preexec_fn=self.enter_groups)
 
     def enter_groups(self):
-        """Each systemd instance needs its own control groups."""
+        """Moves this process into new control groups, because each systemd needs its own."""
         for it in self.groups:
             it.mkdir()
             (it / "cgroup.procs").write_text(str(os.getpid()))
@@ -240,7 +240,7 @@ class MachinesTest(harness.ClusterTest):
 
 
 class Machines(MachinesTest):
-    def test_documented_setup_runs_a_command_recovers_and_uninstalls(self):
+    def test_documented_steps_run_a_command_recover_from_quorum_loss_and_uninstall(self):
         self.follow(pages.section("install.md", "Set up three machines"))
         for record in self.on_each("duckduckgoose record"):
             self.assertIn("cluster.name", record, "it finds the node of the service")
@@ -265,7 +265,7 @@ class Machines(MachinesTest):
 
         self.lose_the_majority()
 
-        # Imitate the many images that do not allow packages to start services.
+        # Forbid packages to start services, as many OS images do.
         self.on_each("printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; "
                      "chmod +x /usr/sbin/policy-rc.d")
         self.follow(pages.section("install.md", "Uninstall"))
@@ -294,8 +294,8 @@ class Machines(MachinesTest):
 SERVICE = """#!/bin/bash
 exec -a "service-${0##*/}" sleep infinity
 """
-# The warm standby command from docs/services.md. A GET returns the last instruction that it
-# received.
+# The warm standby command from docs/services.md. A GET returns the path of the last POST (/pause or
+# /resume) and the PID.
 RENDERER = """#!/usr/bin/python3
 import http.server, os
 class Orders(http.server.BaseHTTPRequestHandler):
@@ -344,7 +344,7 @@ class NamesTest(MachinesTest):
     service = SERVICE  # The script that each service runs.
     page = "services.md"
     install_heading = "Set up three machines"
-    last_heading = "Run a second cluster"  # The test stops here if `page` has this heading.
+    last_heading = "Run a second cluster"  # The setup follows `page` up to this heading.
     promise = None  # The election timeout, set before any service starts. None keeps the default.
 
     def setUp(self):
@@ -405,8 +405,8 @@ class Services(NamesTest):
         machine, process = before["mailer"]
         self.assertEqual(machine.run(f"stat --format=%U /proc/{process}"), "worker\n")
 
-        # A copy of an older release's unit does not create the socket directory. In that case, only
-        # a runner that runs as root can find the node.
+        # Imitate a unit file copied from an older release, which does not create the socket
+        # directory. Only a runner that runs as root can then find the node.
         old = next(it for it in self.machines.values() if it is not machine)
         old.run("printf '[Service]\\nRuntimeDirectory=\\n' "
                 ">/etc/systemd/system/duckduckgoose.service.d/old.conf; "

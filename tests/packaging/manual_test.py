@@ -43,7 +43,7 @@ class ManualPages(unittest.TestCase):
                 for name in re.findall(r"--[a-z-]+\b|DUCK_[A-Z_]+\b", text):
                     self.assertIn(name, self.pages[file_name(command)])
 
-    def test_groups_become_subsections(self):
+    def test_groups_of_commands_and_options_become_subsections(self):
         page = self.pages[file_name(())]
         self.assertEqual(re.findall(r"(?m)^\.SH (.*)", page),
                          ["NAME", "SYNOPSIS", "DESCRIPTION", "COMMANDS", "OPTIONS", "EXAMPLES",

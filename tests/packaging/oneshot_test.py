@@ -44,7 +44,7 @@ ExecStop=/sbin/start-stop-daemon --stop --oknodo --pidfile /run/%N.pid
 """
 ONESHOT_SECTION = "Oneshot and RemainAfterExit units"
 DAEMON = "[Service]\nExecStart=/usr/local/bin/work %N daemon\n"
-# Responds as slowly as systemd does when several reloads are queued, while the hold file exists.
+# While its hold file exists, this systemctl is as slow as systemd with several reloads queued.
 SLOW_SYSTEMCTL = """#!/bin/sh
 if [ "$1" = show ] && [ -e /shared/hold-busy-show ]; then sleep 4; fi
 exec /bin/systemctl "$@"
@@ -118,7 +118,7 @@ class Case:
         return json.loads(self.a.call(f"duckduckgoose status --name {self.name} --json")[1])
 
     def begin_move(self) -> None:
-        """Retries the handover: it is refused until b is a spare, and might time out."""
+        """Retries a handover to b, which is refused until b is a spare and might time out."""
         def has_begun() -> bool:
             self.a.call(f"duckduckgoose handover --name {self.name} --to b --timeout 1s")
             status = self.status()
@@ -126,7 +126,7 @@ class Case:
         harness.until(f"{self.name} leaves a", has_begun)
 
     def busy(self) -> None:
-        """The runner waits for a slow systemd, even to check that a copy of its file is unused."""
+        """The runner tolerates a slow systemd, even while checking a backup of its service file."""
         self.switch("hold", "show", True)
         self.test.c.run("install slow-systemctl /usr/local/bin/systemctl; "
                         "printf 'UNIT=busy\\nDUCK_TAKEOVER_DELAY=10s' | "
@@ -155,7 +155,7 @@ class Case:
         self.test.assertEqual(self.a.call("pgrep --full 'work [s]tubborn daemon'"), (1, ""))
 
     def simple(self) -> None:
-        """The runner waits only 15 s for ExecStart=, so that must not begin before b is ready."""
+        """Delays ExecStart= until b is a spare, because the runner waits only 15 s for it."""
         self.switch("hold", "setup-begin", True)
         self.switch("hold", "begin", True)
         self.start("DUCK_TAKEOVER_DELAY=30s")
@@ -225,7 +225,7 @@ class Case:
         self.test.assertIn(warning, self.a.run("duckduckgoose validate --name dashed"))
 
     def vm(self) -> None:
-        """The manual's example of an ExecStop= that waits."""
+        """Runs the example from docs/systemd.md, whose ExecStop= waits for a VM to shut down."""
         self.switch("hold", "end", True)
         self.start("DUCK_TAKEOVER_DELAY=60s")
         self.until_lines(MOVED[:1])

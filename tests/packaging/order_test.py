@@ -58,10 +58,10 @@ foreach(name library_tests net_tests real_node_tests os_tests trust_tests)
 endforeach()
 """,
 }
-# Nine steps (bootstrap, earlier-package, clang-tidy, chaos, three kinds of nodes, stores and
-# leftovers), three builds, and the tests of the dev, release and tsan presets.
+# The total consists of nine steps (bootstrap, earlier-package, clang-tidy, chaos, three kinds of
+# nodes, stores and leftovers), three builds, and the tests of the dev, release and tsan presets.
 ALL_PASSED = f"{9 + 3 + (4 + 3 + 2)} passed, 0 failed"
-# Two steps (bootstrap and leftovers), one build, and two tests including the unit test.
+# The total consists of two steps (bootstrap and leftovers), one build and two tests.
 QUICK_PASSED = f"{2 + 1 + 2} passed, 0 failed"
 SKIPPING = """
 add_test(NAME some COMMAND echo "SKIPPED Clients.test_go: needs Go")
@@ -160,7 +160,7 @@ class Clone(unittest.TestCase):
         self.run_it("cmake", "--install", "plain", "--prefix", "there")
         self.assertEqual(self.run_it("there/bin/duckduckgoose", "hi"), "duckduckgoose 0.1.0 hi")
 
-    def test_other_distribution_builds_or_lists_the_missing_packages(self):
+    def test_scripts_on_other_distributions_build_or_list_the_missing_packages(self):
         (self.root / "os-release").write_text("ID=fedora\nVERSION_ID=43\n")
         elsewhere = "env", "DDG_OS_RELEASE=./os-release", "CXX=c++ -pipe"
         self.assertEqual(self.run_it(*elsewhere, "scripts/test"), QUICK_PASSED)
@@ -184,7 +184,7 @@ class Clone(unittest.TestCase):
         done = self.call("scripts/test", "--strict")
         self.assertEqual((done.returncode, done.stdout), (1, "6 passed, 2 failed, 1 skipped\n"))
 
-    def test_counts_missing_tests_as_one_failure(self):
+    def test_running_a_build_that_has_no_tests_counts_as_one_failure(self):
         self.run_demo()
         done = self.call("bash", "-c", "source scripts/lib.sh && source scripts/steps.sh && "
                                        "tests release && conclude", "test")

@@ -70,7 +70,8 @@ class Proxy(machines.MachinesTest):
         holder.run("systemctl stop haproxy")
         self.until_only_on(spare)
 
-        # The first machine must become a spare as soon as its HAProxy is back, not a minute later.
+        # The previous holder must become a spare as soon as its HAProxy is back, not a minute
+        # later.
         holder.run("systemctl start haproxy")
         self.assertEqual(self.until_well(), (spare, holder))
         spare.run("systemctl stop haproxy")

@@ -26,8 +26,8 @@ class Answer(http.server.BaseHTTPRequestHandler):
             self.rfile.read()
 http.server.ThreadingHTTPServer(("", 8080), Answer).serve_forever()
 """
-# Succeeds if a handover closes a response that is still in progress. Exit code 28 is curl's
-# timeout.
+# This script succeeds if a handover aborts a response that is still in progress. curl exits with 28
+# if it times out instead.
 HAND_OVER_OPEN = f"""
 coproc curl --silent --no-buffer --max-time {harness.LIMIT - 10} localhost:8000/open
 pid=$COPROC_PID  # bash forgets it as soon as curl has ended

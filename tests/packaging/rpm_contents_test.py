@@ -28,7 +28,7 @@ def query(form):
 
 
 def entry(path):
-    """The mode of a file, followed by its digest or by the target of the link."""
+    """Returns a file's mode, followed by its digest or, for a symlink, its target."""
     if path.is_symlink():
         return f"{path.lstat().st_mode:o} {path.readlink()}"
     return f"{path.stat().st_mode:o} {hashlib.sha256(path.read_bytes()).hexdigest()}"

@@ -29,7 +29,8 @@ Provides: /bin/sh
 """
 PROCESSES = "ps -e -o comm= | sed -En '/duck|ddg|mailer|nginx|renderer/p'"
 NEEDRESTART = "/etc/needrestart/conf.d/duckduckgoose.conf"
-# Imitates a systemd that ignores credentials. Before version 240, it sets no STATE_DIRECTORY.
+# Imitates an old systemd that ignores LoadCredential=. Versions before 240 do not set
+# STATE_DIRECTORY either.
 OLD_SYSTEMD = """
 sed -e /Credential=/d -e '/^ExecStart=/i UnsetEnvironment=%s' \\
   /usr/lib/systemd/system/duckduckgoose.service >/etc/systemd/system/duckduckgoose.service
@@ -43,13 +44,13 @@ rm /usr/local/bin/systemctl /etc/systemd/system/duckduckgoose.service
 
 class Rpm(upgrade_test.Upgrade):
     package_files = "*.rpm"
-    programs = "firewalld", "netbase", "rpm"  # firewalld needs the /etc/protocols of netbase.
+    programs = "firewalld", "netbase", "rpm"  # netbase provides /etc/protocols for firewalld.
     install_heading = machines.NamesTest.install_heading
     last_heading = machines.NamesTest.last_heading
     version_command = "rpm --query --queryformat '%{VERSION}' duckduckgoose 2>/dev/null"
 
     def type(self, blocks):
-        """Replaces the step that installs the Debian package."""
+        """Runs the documented steps, but installs the RPM instead of the Debian package."""
         for block in blocks:
             if block.text.startswith("apt install"):
                 self.install_for_the_first_time()
@@ -84,7 +85,7 @@ class Rpm(upgrade_test.Upgrade):
         duck = next(it for it in self.machines.values()
                     if it.call("duckduckgoose status --quiet")[0] != 0)
         duck.run("systemctl restart duckduckgoose && duckduckgoose wait")
-        if self.install_command == INSTALL.text:  # Only the current binary knows about the RPM.
+        if self.install_command == INSTALL.text:  # Old binaries give no RPM-specific advice.
             duck.until_printed(["... runs version ..."], "duckduckgoose status --all")
             self.assertNotIn("apt install", duck.call("duckduckgoose status --all")[1])
         duck.until_printed(["... 3 of 3 voters, ..."], "duckduckgoose status")

@@ -53,13 +53,13 @@ class Static(harness.ClusterTest):
     def node(self, kind=Bare):
         return super().node(kind)
 
-    def test_elects_and_replaces_a_goose(self):
+    def test_elects_a_goose_and_fails_over_when_it_is_killed(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         os.kill(goose.pid(), signal.SIGKILL)
         self.until_one_goose([it for it in nodes if it is not goose])
 
-    def test_resolves_names_by_dns_and_hosts_file_regardless_of_nsswitch(self):
+    def test_resolves_host_names_via_dns_and_etc_hosts_regardless_of_nsswitch(self):
         node = self.first(DUCK_ALLOWED_HOSTS="n1.example")
         server = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         server.bind(("127.0.0.1", 53))  # libc's default name server if there is no resolv.conf.

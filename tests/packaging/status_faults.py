@@ -23,7 +23,7 @@ DROP_INS = "/etc/systemd/system/nginx.service.d"
 RESTART = "systemctl restart duckduckgoose@web"
 BREAK_NGINX = "echo 'listn 80;' >/etc/nginx/conf.d/x.conf"
 MEND_NGINX = "rm /etc/nginx/conf.d/x.conf"
-LASTS_S = 8  # A fault lasts longer than `status --all` is allowed to take to notice it.
+LASTS_S = 8  # Longer than the time that `status --all` is given to detect a fault.
 
 
 class Faults:
@@ -85,7 +85,7 @@ class Faults:
         yield None
 
     def main_process_killed_after_a_typo(self):
-        """nginx must stop even though the typo prevents a new runner from starting to stop it."""
+        """nginx must stop, even though a typo prevents the killed runner from restarting."""
         holder = self._holder()
         holder.call(f"echo DUCK_GRACE=3 >>{WEB}; kill -KILL $(systemctl show --value -p MainPID "
                     "duckduckgoose@web) $(pgrep --full '^ddg-runner run --name web')")

@@ -119,7 +119,7 @@ class Rounds(machines.MachinesTest):
             self.operator.ask(it).is_green for it in self.machines.values())
 
     def until_well(self):
-        """Waits until all is healthy and green. Returns the seconds taken, or None on timeout."""
+        """Waits for healthy services and a green status. Returns the seconds taken, or None."""
         begun = time.monotonic()
         try:
             harness.until("all is green", self.is_well, REPAIR_S)

@@ -8,7 +8,7 @@ from tests.packaging import takeover_services, unit_faults
 from tests.support import harness, namespaces
 
 PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
-# These faults leave every program time to shut down cleanly, so none must be killed.
+# These faults give every program time to shut down cleanly, so a killed program fails the test.
 GENTLE = {"cut_with_the_goose", "cut_without_the_goose", "short_cuts", "all_cut",
           "cut_then_new_goose", "cut_then_goose_cut", "cut_then_handover", "handover_then_cut",
           "next_machine_cut", "handover", "cordon", "reboot", "slow_restart_of_the_node",

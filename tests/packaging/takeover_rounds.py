@@ -28,7 +28,8 @@ OPTIONS = round_options.parse(PARSER)
 from tests.packaging import machines, takeover_faults, takeover_services, unit_faults  # noqa: E402
 from tests.support import faults, harness, pages  # noqa: E402
 
-# The hook gets a quarter of the delay, which leaves the database 2.5 s more than it needs.
+# The takeover delay. The --on-duck hook gets a quarter of it, which leaves the database 2.5 s more
+# than it needs to stop.
 DELAY_S = 10
 SERVICES = [it for it in takeover_services.SERVICES if it.name in OPTIONS.services.split(",")]
 Result = collections.namedtuple("Result", "overlaps killed seconds")

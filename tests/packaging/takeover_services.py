@@ -4,8 +4,8 @@ import collections
 
 from tests.packaging import unit_faults
 
-# The first argument is how many seconds the program takes to stop. The process is named after its
-# file.
+# A stand-in server. Its first argument is how many seconds it takes to stop, and its process name
+# is the name of the file that it is installed as.
 SERVER = """#!/usr/bin/python3
 import os, signal, socket, sys, time
 def note(event):

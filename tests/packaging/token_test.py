@@ -16,7 +16,7 @@ import subprocess
 from tests.support import harness, pages, postgres
 
 OLD, NEW = 1, 2  # Fencing tokens.
-MANY = 20  # Enough writers for the old goose that one is always in a transaction.
+MANY = 20  # With this many writers, the old goose always has a transaction open.
 WRITE = "INSERT INTO bill VALUES (1)"
 BUSY = f"BEGIN;\n{WRITE};\n\\sleep 200 ms\nCOMMIT;\n"
 LONG_ANSWER = "COPY (SELECT repeat('x', 1000) FROM generate_series(1, 100000)) TO STDOUT"
@@ -161,8 +161,8 @@ class Token(Database):
         self.assertEqual(self.old.run("BEGIN", WRITE), "")
         self.assertEqual(Client(self, OLD).run("SET lock_timeout = 1", "BEGIN", WRITE), "")
 
-    def test_concurrent_writers_consume_no_multixact_members(self):
-        """Shared row locks consume them, and the server needs a vacuum after some 4 billion."""
+    def test_concurrent_writers_do_not_consume_multixact_members(self):
+        """Shared row locks use up multixact members, and about 4 billion force a vacuum."""
         def members():
             return self.admin.run("CHECKPOINT", "SELECT next_multi_offset FROM "
                                   "pg_control_checkpoint()")
@@ -187,7 +187,7 @@ class Token(Database):
         self.assertIn('type bigint: ""', shared.run(WRITE))
         self.assert_refused(shared.run("BEGIN", f"SET LOCAL duck.token = {OLD}", WRITE))
 
-    def test_an_old_snapshot_does_not_hide_the_new_goose(self):
+    def test_old_goose_is_fenced_even_if_its_snapshot_predates_the_new_token(self):
         for level in "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE":
             with self.subTest(level):
                 old, new = (Client(self, token) for token in (OLD, NEW))
@@ -218,7 +218,7 @@ class Token(Database):
             self.assertEqual(Client(self, token + 1).run(write), "")
             self.assert_refused(Client(self, token).run(write), token)
 
-    def test_new_instance_waits_only_for_the_old_one_of_its_own_service(self):
+    def test_new_instance_of_a_service_waits_only_for_writers_of_the_same_service(self):
         self.apply(for_service(), for_service("report", "archive"))
         old, new = Client(self, MAIL), Client(self, MAIL + 1)
         self.assertEqual(old.run("BEGIN", SEND), "")
@@ -229,7 +229,7 @@ class Token(Database):
         self.assertEqual(new.answer(), "")
         self.assert_refused(old.run(SEND), MAIL)
 
-    def test_writers_to_a_shared_table_must_select_one_of_its_sequences(self):
+    def test_writers_to_a_table_shared_by_services_must_select_a_token_sequence(self):
         self.apply(for_service("report", "archive"),
                    for_service().replace("('mail_token');", "('mail_token', 'goose_token');"))
         for token, name in (MAIL, "mail"), (OLD, "goose"):
@@ -244,7 +244,7 @@ class Token(Database):
 
 
 class Upgrade(Database):
-    """Starts with the single-sequence trigger, through which the service `mail` has written."""
+    """Starts with the old single-sequence trigger, after one write by the service `mail`."""
 
     def setUp(self):
         super().setUp()
@@ -279,7 +279,7 @@ class Upgrade(Database):
         self.assertEqual(Client(self, REPORT).run(FILE), "")
         self.assertEqual(self.new.run(SEND), "")
 
-    def test_locked_out_writers_can_write_again_with_their_current_tokens(self):
+    def test_writers_locked_out_by_the_old_trigger_can_write_after_the_upgrade(self):
         self.assertEqual(Client(self, REPORT).run(FILE), "")
         self.admin.run(first_step())
         self.apply(for_service(), for_service("report", "archive"),

@@ -1,4 +1,4 @@
-"""The Debian packages need nothing newer than the libraries that Ubuntu 22.04 was released with.
+"""Checks that the Debian packages need no libraries newer than those of the original Ubuntu 22.04.
 
 usage: ubuntu_test.py FOLDER-OF-THE-PACKAGES, which were built on Debian 12 for any architecture
 """
@@ -24,7 +24,7 @@ def is_at_most(version, limit):
 
 
 class Ubuntu2204(unittest.TestCase):
-    def test_has_every_dependency(self):
+    def test_satisfies_every_dependency_of_the_packages(self):
         for name in BINARIES:
             package, = PACKAGES.rglob(f"{name}_*.deb")
             for it in output_of("dpkg-deb", "--field", package, "Depends").split(","):
@@ -33,14 +33,14 @@ class Ubuntu2204(unittest.TestCase):
                     self.assertIn(needed, PACKAGE_VERSIONS)
                     self.assertTrue(is_at_most(version, PACKAGE_VERSIONS[needed]))
 
-    def test_has_every_symbol_version(self):
+    def test_provides_every_symbol_version_that_the_binaries_need(self):
         for name, path in BINARIES.items():
             package, = PACKAGES.rglob(f"{name}_*.deb")
             folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
             subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
             binary, = folder.glob(path)
             text = output_of("readelf", "--wide", "--dyn-syms", "--version-info", binary)
-            # This is the list that the loader checks. It can have entries that no symbol uses.
+            # The loader checks this list of required versions, even entries that no symbol uses.
             needed = re.findall(r"Name: (\S+) +Flags", text)
             self.assertTrue(needed)
             for it in needed:

@@ -34,7 +34,7 @@ DAEMONS = [
     Daemon("openvpn", "openvpn-server@test", {"openvpn"}, 1194),
     Daemon("mariadb", "mariadb", {"mariadbd"}, 3306, "DUCK_TAKEOVER_DELAY=10s"),
     Daemon("haproxy", "haproxy", {"haproxy"}, 8404)]
-# These units only group their instances, so the runner must refuse them.
+# These umbrella units only group other units, so the runner must refuse them.
 UMBRELLAS = ("postfix", "openvpn") if IS_DEBIAN_12 else ("openvpn",)
 # dnsmasq needs another port because BIND uses 53, and a container might have no tun device for
 # OpenVPN.
@@ -111,8 +111,7 @@ class Daemons(machines.MachinesTest):
                       is_running, PATIENCE_S)
 
     def check_observer(self):
-        """Checks that the observer detects an overlap, which nothing prevents without a service
-        file.
+        """Starts an unmanaged daemon on all machines, to check that the observer detects overlaps.
         """
         self.on_each("systemctl start mosquitto")
         harness.until("the observer sees the planted overlap",
@@ -147,7 +146,7 @@ class Daemons(machines.MachinesTest):
         return self.outcome(daemon, self.b)
 
     def outcome(self, daemon, machine):
-        """How the daemon stopped on the machine that it has left."""
+        """Describes how the daemon stopped on its previous machine."""
         self.assertNotIn(machine.name, self.watch.machines_of(daemon, self.watch.scan()), daemon)
         journal = machine.run(f"journalctl --boot _PID=1 UNIT={daemon.unit}.service -o cat")
         last_run = journal.rpartition(f"Started {daemon.unit}.service")[2]

@@ -117,9 +117,9 @@ class Faults:
         os.kill(victim.first_process(), signal.SIGCONT)
 
     def systemd_hangs_in_a_start(self, victim, service):
-        """Suspends systemd after the start is allowed, until the service has moved."""
+        """Suspends systemd in the middle of starting the unit, until the service has moved."""
         def is_asking():
-            """The check before the start takes only a few milliseconds, so this might miss it."""
+            """Restarts the unit and looks for its start check, which is brief and easy to miss."""
             victim.call(f"systemctl --no-block restart {service.unit}")
             end = time.monotonic() + 2
             while time.monotonic() < end:

@@ -1,4 +1,4 @@
-"""Does every systemd unit either fail over safely or get refused?
+"""Checks that every kind of systemd unit either fails over safely or is refused.
 
 usage: unit_matrix.py DIRECTORY-OF-THE-PACKAGE [--rows NAME,...] [--batch N] [--list]
 
@@ -10,7 +10,7 @@ two ways. The units' own processes detect overlaps (see unit_matrix_work.py). A 
   group, which docs/systemd.md lists as a limit;
 - it does not run again after a stop that succeeded;
 - a failed stop does not block the service until `systemctl reset-failed`, or is not reported;
-- an Upholds= on it is not reported. After the partition, the test follows the advice.
+- another unit's Upholds= on it is not reported. The test removes that line after the partition.
 
 The output has the journals of the failed rows, and then one line for each of them.
 """
@@ -39,7 +39,7 @@ OPTIONS = round_options.parse(PARSER)
 from tests.packaging import machines, takeover_faults  # noqa: E402
 from tests.support import harness, pages  # noqa: E402
 
-PATIENCE_S = 60  # A service resumes up to 30 s after its block is lifted.
+PATIENCE_S = 60  # A service can take up to 30 s to resume after `systemctl reset-failed`.
 SURVEY_INTERVAL_S = 1
 
 
@@ -63,7 +63,7 @@ class Observer:
             return [pid for it in roles if (pid := work.holder(file, machine.name, it))]
 
     def has_started(self, machine, since):
-        """True if a daemon has started since that event and the last failure, and is running."""
+        """True if a running daemon started after both event number `since` and the last failure."""
         events = self.events()[since:]
         last = [it for it in events if it.endswith("failure") or it == f"{machine.name} daemon"]
         return last[-1:] == [f"{machine.name} daemon"] and self.processes(machine, ["daemon"])
@@ -84,7 +84,7 @@ class Survey:
         self.machine, self.lock, self.taken, self.findings = machine, threading.Lock(), 0, []
 
     def about(self, text, since):
-        """The findings that contain the text, from a survey that began after that time."""
+        """Returns the findings that contain `text`, if `status --all` was run after `since`."""
         with self.lock:
             if time.monotonic() > self.taken + SURVEY_INTERVAL_S:
                 self.taken = time.monotonic()
@@ -204,7 +204,7 @@ class Trial:
         old, new = self.home, self.c if self.home is self.b else self.b
 
         def has_begun():
-            """The request is refused until the next machine is waiting."""
+            """Requests the handover, which is refused until the target machine is a spare."""
             old.call(f"duckduckgoose handover --name {self.name} --to {new.name} --timeout 1s")
             status = json.loads(old.call(f"duckduckgoose status --name {self.name} --json")[1])
             return status["mode"] != "goose" or status.get("state") == "stopping"
@@ -225,7 +225,7 @@ class Trial:
         self.until_restarted()
 
     def journal(self):
-        """The entries of all machines about this row, in chronological order."""
+        """Returns this row's journal entries from all machines, in chronological order."""
         command = f"journalctl --quiet -o short-precise -u {self.name} -u {self.runner} -n 80"
         return "\n".join(sorted((line for it in self.machines
                                  for line in it.run(command).splitlines()),
@@ -233,7 +233,7 @@ class Trial:
 
 
 class Batch(machines.MachinesTest):
-    """Runs some of the rows on machines of its own."""
+    """Runs one batch of rows on a fresh set of machines."""
 
     def __init__(self, rows):
         super().__init__()
@@ -260,7 +260,7 @@ class Batch(machines.MachinesTest):
                      "cp -r names.d /etc/duckduckgoose; systemctl daemon-reload")
 
     def check_observer(self):
-        """The observer must see a planted overlap, and none in an orderly move."""
+        """Checks that the observer reports a deliberate overlap, but not an orderly move."""
         observer = Observer(self.shared / "matrix", "planted")
         a, b, c = self.machines.values()
         start = "systemd-run -p Type=notify work planted start foreground 0 none"
@@ -284,11 +284,11 @@ class Batch(machines.MachinesTest):
         self.check_observer()
         self.survey = Survey(self.machines["c"])
         self.trials = [Trial(self, it) for it in self.rows]
-        self.play(Trial.start)  # Its daemon-reloads must not use up the JobTimeoutSec= of a start.
+        self.play(Trial.start)  # Run separately, or daemon-reloads could use up a JobTimeoutSec=.
         self.play(Trial.manual_start)
         with takeover_faults.cut_off(self.machines["a"]):
             self.play(Trial.partition)
-        self.play(Trial.rejoin)  # Its daemon-reload must not hit the stop of another row.
+        self.play(Trial.rejoin)  # Run separately, so no daemon-reload disturbs a unit's stop.
         self.play(Trial.handover, Trial.kill_runner, Trial.kill_runner_and_keeper)
         failed = [it for it in self.trials if it.failure]
         for trial in failed:

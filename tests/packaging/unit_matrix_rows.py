@@ -54,7 +54,7 @@ SERVICE_LINES = {
     "start pre": directive("ExecStartPre", "true", f"{WORK} fail_once"),
     "start post": directive("ExecStartPost", "true", f"{WORK} fail_once daemon"),
     "stop post": directive("ExecStopPost", "true", "false")}
-# Other units, which the test starts on every machine. {0} is the unit under test.
+# Units that depend on the unit under test, {0}. The test starts them on every machine.
 NEIGHBOURS = {
     "dependent": "[Unit]\nRequires={0}\nAfter={0}\n[Service]\nRemainAfterExit=yes\n"
                  "ExecStop=sleep 1\n",
@@ -71,28 +71,30 @@ DEFAULTS = {factor: values[0] for factor, values in FACTORS.items()}
 
 ONESHOT = "type", "Type=oneshot"
 INSIDE, OUTSIDE = ("remains", "inside"), ("remains", "outside")
-# Pairs that would hide the other settings of their row, because the unit would never run.
+# Pairs of settings that no row can have, because its other settings would then go untested.
 EXCLUDED = {frozenset(it) for it in (
     # systemd rejects these.
     (ONESHOT, ("exit type", "ExitType=cgroup")), (ONESHOT, ("restart", "Restart=always")),
     (ONESHOT, ("forced restart", SERVICE_LINES["forced restart"][1])),
-    # systemd 252 fails to start these even without a runner. It stops the first at random when an
-    # earlier command leaves the control group empty, and can wait indefinitely for the PID file.
+    # systemd 252 fails to start these even without a runner. With the first pair, it sometimes
+    # stops the unit when an earlier command leaves the control group empty. With the second, it can
+    # wait indefinitely for the PID file.
     (("type", "Type=forking"), ("exit type", "ExitType=cgroup")), (ONESHOT, ("main pid", PID_FILE)),
     # The runner rejects these: see REFUSED.
     (ONESHOT, ("remains", "")), (ONESHOT, ("stop", "none")), (ONESHOT, ("delay", "")),
     *itertools.product((INSIDE, OUTSIDE), (("stop", "none"), ("delay", ""))),
-    # Nothing can tell when these have stopped, or which process is their main process.
+    # With these pairs, it is impossible to tell when the unit has stopped, or which process is its
+    # main process.
     (OUTSIDE, ("stop", "asynchronous")), (OUTSIDE, ("main pid", PID_FILE)),
     *((("stop", "fails by timeout"), ("stop timeout", it))
       for it in SERVICE_LINES["stop timeout"] if it != SHORT),
-    # Only the first of these commands would fail.
+    # A row can use `fail_once` only once, because a second use would never fail.
     *itertools.combinations(
         [(it, SERVICE_LINES[it][2]) for it in ("condition", "start pre", "start post")], 2))}
 
 COMPOSE = {"type": "Type=oneshot", "remains": "outside", "stop": "synchronous", "delay": "yes"}
 INIT_SCRIPT = COMPOSE | {"type": "Type=forking", "remains": "inside"}
-# Units that once ran twice or nowhere, each with as few settings as possible.
+# Regression cases: minimal units that used to run on two machines or on none.
 KNOWN = {
     "success-status": {"success": "SuccessExitStatus=0 1"},
     "success-stop": COMPOSE | {"success": "SuccessExitStatus=0 1", "stop": "fails"},
@@ -151,7 +153,8 @@ class Row:
     def __init__(self, name, settings, refusal=None):
         self.name, self.settings, self.refusal = name, DEFAULTS | settings, refusal
         self.remains = self.settings["remains"]
-        # The stop of any other unit is confirmed by its empty control group.
+        # A failed ExecStop= matters only with RemainAfterExit=yes. For other units, an empty
+        # control group confirms the stop.
         self.stop_fails = bool(self.remains) and self.settings["stop"].startswith("fails")
         self.start_fails = any("fail_once" in it for it in self.settings.values())
 

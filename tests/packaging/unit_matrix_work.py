@@ -22,7 +22,7 @@ ROLES = "daemon", "leftover"
 FLOCK = struct.Struct("hhqqi4x")  # struct flock of fcntl(2)
 SIGNALS = {signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGABRT, signal.SIGUSR1}
 SLOW_S = 2
-START_FAILURE = 3  # No SuccessExitStatus= of the matrix lists this exit code.
+START_FAILURE = 3  # No unit in the matrix lists this exit code in SuccessExitStatus=.
 
 
 def byte_of(machine, role):
@@ -30,7 +30,7 @@ def byte_of(machine, role):
 
 
 def holder(file, machine, role):
-    """The PID of a process that has this lock (0 if it is in another namespace), or None."""
+    """Returns the PID that holds the role's lock (0 if in another namespace), or None."""
     query = FLOCK.pack(fcntl.F_WRLCK, os.SEEK_SET, byte_of(machine, role), 1, 0)
     kind, *_, pid = FLOCK.unpack(fcntl.fcntl(file, fcntl.F_GETLK, query))
     return None if kind == fcntl.F_UNLCK else pid

@@ -10,7 +10,7 @@ The test provides what the recipes assume: an application and an image.
 from tests.packaging import machines
 from tests.support import harness, namespaces, pages
 
-# Exits immediately if Redis is not running. Responds with its host name.
+# A web application that responds with its host name, and exits at startup if Redis is not running.
 SHOP = """#!/usr/bin/python3
 import http.server, socket
 redis = socket.create_connection(("127.0.0.1", 6379))

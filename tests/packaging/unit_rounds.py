@@ -27,12 +27,12 @@ SERVICES = [
             "system.slice/system-postgresql.slice/postgresql@15-main.service", "postgres")]
 UNITS = " ".join(it.unit for it in SERVICES)
 RUNNERS = " ".join(f"duckduckgoose@{it.name}" for it in SERVICES)
-LEFT_S = 10  # The check is retried for this long, because a service might be moving or starting.
+LEFT_S = 10  # How long a spare's unit can take to stop, because a service might still be moving.
 PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
 
 
 class Rounds(machines.MachinesTest):
-    programs = "nginx", "postgresql"  # They stay enabled, so each boot tries to start them.
+    programs = "nginx", "postgresql"  # Their units stay enabled, so each boot tries to start them.
 
     def setUp(self):
         super().setUp()

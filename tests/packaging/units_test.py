@@ -8,8 +8,8 @@ from tests.support import harness, namespaces, pages
 
 SLEEP = "ExecStart=/bin/sleep infinity"
 ENABLED = "[Install]\nWantedBy=multi-user.target"
-# Another unit stands in for a container. Both the client and the container's process ignore
-# SIGTERM.
+# Imitates a unit that runs a container: systemd-run is the container client, and a transient unit
+# is the container. Both ignore SIGTERM.
 CONTAINER = """[Service]
 ExecStart=env --ignore-signal=TERM systemd-run --wait --collect --unit=container \\
   env --ignore-signal=TERM sleep infinity
@@ -47,7 +47,7 @@ class Units(machines.MachinesTest):
             return code == 0 and (part in output) == is_there
         harness.until(f"status succeeds, and has {'a' if is_there else 'no'} note: {part}", is_so)
 
-    def test_units_with_extra_resources_run_on_one_machine(self) -> None:
+    def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:
         for step in (self.notes_come_and_go, self.starts_without_a_network_in_a_second_cluster,
                      self.tells_of_a_masked_socket, self.ends_its_container_after_a_cut):
             with self.subTest(step.__name__):
@@ -103,7 +103,7 @@ class Units(machines.MachinesTest):
         self.a.run("systemctl stop duckduckgoose@asked")
 
     def ends_its_container_after_a_cut(self) -> None:
-        """The keeper has to kill the client in the first case, ExecStopPost= in the second."""
+        """The keeper must kill the client in one variant, and ExecStopPost= in the other."""
         self.write("boxed.service", CONTAINER % 0)
         self.share("boxed")
         for text in CONTAINER % 0, CONTAINER % 1 + "KillSignal=SIGKILL":

@@ -48,8 +48,8 @@ SETTINGS = """
 find /etc/default /etc/duckduckgoose /etc/systemd -type f -exec sha256sum {} +
 for unit in %s; do duckduckgoose record --json --data /var/lib/$unit; done
 """
-# Each program reads the clock before it checks that it is still active, so no heartbeat has a
-# timestamp later than the end of its turn.
+# WARM and LINKED read the clock before checking that they are still active, so a heartbeat's
+# timestamp always falls before the program lost the service.
 WARM = f"""#!/bin/bash
 exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
 while now=$EPOCHREALTIME; do
@@ -159,7 +159,7 @@ class Upgrade(machines.NamesTest):
 
     service = SERVICE
     commit = None
-    # The headings that the documentation had at those commits.
+    # The headings that the documentation used before the first numbered release.
     install_heading = "Three machines"
     last_heading = "A second cluster"
     # Maps each node's unit to the command that its goose runs, and to the option that selects the
@@ -334,7 +334,7 @@ class WithEachKindOfService(Upgrade):
                                 "--elector script:/usr/local/bin/store")
 
     def restart_runners(self):
-        """First checks that the other version's runners work with the installed binary and node."""
+        """Before the restart, checks that the runners work with a node of a different version."""
         self.move_each()
         super().restart_runners()
         self.on_each("apt install --yes --allow-downgrades ./library/*.deb")
@@ -371,7 +371,7 @@ class WithTakeoverDelay(Upgrade):
         return self.machines[machine]
 
     def move(self, text):
-        """Runs this on the active machine, and waits until the group is running on another one."""
+        """Runs `text` on the active machine, and waits until the group runs on another one."""
         old = self.holder()
         old.run(text)
         harness.until("the group moves", lambda: self.holder() is not old)
@@ -396,7 +396,7 @@ class WithTakeoverDelay(Upgrade):
         ready.until_printed(["group ... running ... 3"], "duckduckgoose status")
 
     def check_delay(self):
-        """Without its node the machine cannot confirm the stop, so the next one has to wait."""
+        """With its node down, a machine cannot confirm the stop, so the takeover delay applies."""
         old = self.holder()
         self.move("systemctl stop duckduckgoose")
         self.assertGreater(self.beats.away("cache"), DELAY_S - 2)  # `shop` stops before `cache`.
@@ -404,7 +404,7 @@ class WithTakeoverDelay(Upgrade):
         old.until_printed(["group ... running ... 3"], "duckduckgoose status")
 
     def restart_runners(self):
-        """First checks that the other version's runners work with the installed binary and node."""
+        """Before the restart, checks that the runners work with a node of a different version."""
         self.check_readiness_and_confirmed_stop()
         self.check_delay()
         for machine in self.machines.values():
@@ -424,7 +424,7 @@ class WithTakeoverDelay(Upgrade):
 
 
 class FromRelease:
-    """Starts from a numbered release, whose documentation has the current headings."""
+    """Mixin for upgrades from a numbered release, whose docs have the current headings."""
 
     install_heading = machines.NamesTest.install_heading
     last_heading = machines.NamesTest.last_heading
