@@ -18,7 +18,7 @@ CASES = ("test_joins_a_cluster_with_a_secret_by_a_certificate", "test_votes",
 class Released(unittest.TestCase):
     @unittest.skipIf(int(duck_test.websockets.__version__.split(".")[0]) >= 14,
                      "the released examples need the API that websockets had before version 14")
-    def test_each_released_example_joins_votes_and_leads(self):
+    def test_example_node_of_each_release_can_join_vote_and_become_the_goose(self):
         for sample in sorted((ROOT / "tests/released").glob("*/examples")):
             folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
             for it in sample.glob("*.py"):

@@ -7,7 +7,7 @@ WORDS = {"mode", "role", "cause_code", "type", "key", "containment", "code", "st
          "Content-Type", "in_force", "confirmed"}
 KINDS = {"id": "[0-9a-f]{16}", "time": r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z",
          "address": r"(localhost|[0-9.]+|\[[0-9a-f:]+\]):\d+", "number": r"\d+"}
-# A node without a goose keeps cycling through these roles, so they are treated as one.
+# A node that sees no goose keeps cycling through these roles, so they are treated as one.
 SEARCHING = {"follower", "pre_candidate", "candidate"}
 
 

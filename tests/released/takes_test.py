@@ -27,7 +27,7 @@ def sample(release, name):
 
 
 def without_causes(events):
-    """Masks the cause codes, because the ones that a node sees depend on timing."""
+    """Masks the events' cause codes, because they depend on timing."""
     return [event | {"cause_code": "any"} if "cause_code" in event else event for event in events]
 
 

@@ -24,7 +24,8 @@ PROMISE = "2s"  # A handover to a new node waits one election timeout. No reques
 METHODS = ("GET", "HEAD", "OPTIONS", "POST", "DELETE")
 HEADERS = ("Allow", "Cache-Control", "Content-Type", "Location", "Retry-After")
 
-# Each use with the exit code or HTTP status that make.py waits for before it saves the result.
+# Pairs of an expected exit code or HTTP status and an invocation. make.py retries each invocation
+# until it gets that code, and then saves the result.
 USES = [
     # Requests to the goose, to a duck, and to a node that is not in a cluster.
     (200, "GET n1/status"),
@@ -112,7 +113,7 @@ USES = [
     (2, "leave --node <n3>"),
     (200, "GET n1/metrics"),
     (200, "GET n1/metrics '' 'Accept: application/openmetrics-text'"),
-    # With a shared secret.
+    # Requests and commands for a node that has a shared secret.
     (200, "GET safe/status"),
     (0, "status --json --node <safe> --secret-file <secret>"),
     (403, "POST safe/handover '{}'"),
@@ -121,7 +122,7 @@ USES = [
     (78, "secret --for operator --secret-file <folder>/nothing"),
     (0, "secret --for operator --secret-file <secret>"),
     (0, "secret --for node --secret-file <secret>"),
-    # Data directories.
+    # Commands and errors that involve data directories.
     (0, "init --port 0 --cluster mail --promise 500ms --data <folder>/new"),
     (0, "record --json --data <folder>/new"),
     (0, "reset --data <folder>/new"),
@@ -178,7 +179,7 @@ USES = [
 
 
 def parsed(text):
-    """Extracts the machine-readable content of some output. Returns {} if it is only for people."""
+    """Extracts the machine-readable content of some output. Returns {} if there is none."""
     with contextlib.suppress(ValueError):
         return {"answer": [json.loads(line) for line in text.splitlines()]}
     if text.startswith("# HELP"):
@@ -241,7 +242,7 @@ class Scene(harness.ClusterTest):
         self.events = Events(nodes["n2"])
 
     def answer(self, use):
-        """Performs a use. Returns a dict with its `code` and its machine-readable output."""
+        """Runs one entry of USES. Returns a dict with its `code` and machine-readable output."""
         words = [re.sub("<([a-z0-9.]+)>", lambda it: str(self.names[it[1]]), word)
                  for word in shlex.split(use)]
         if words[0] == "stop":
@@ -269,8 +270,8 @@ class Scene(harness.ClusterTest):
             answer = connection.getresponse()
             text = answer.read().decode()
         if (method, path, answer.status) == ("POST", "members", 200):
-            # Events report only what has changed since the previous one. If the node left again
-            # immediately, there would be no event.
+            # Wait for the event, because events report only changes since the previous one. If the
+            # new node left again immediately, there would be no event.
             harness.until("n2 tells of the new node", lambda: "members" in self.events.seen)
         shown = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
         return {"code": answer.status, "headers": shown} | parsed(text)
