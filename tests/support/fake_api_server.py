@@ -57,7 +57,7 @@ class FakeApiServer(http.server.ThreadingHTTPServer):
         self.forbidden = set()  # (method, path) pairs that get status 403.
         self.fails_once = set()  # (method, path) pairs whose next request gets status 500.
         self.is_away = False  # If true, connections are closed without a response.
-        self.hangs_up = False  # If true, the connection is closed unannounced after each PATCH.
+        self.hangs_up = False  # If true, the server closes the connection after each PATCH.
         self.silent_ports = set()  # Requests from these client ports get no response.
         self.silent_paths = set()  # Requests for these paths get no response.
         self.failing_ports = {}  # The error status for all requests from each of these ports.

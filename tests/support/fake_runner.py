@@ -37,7 +37,7 @@ def connect_to(node):
 
 
 class Book:
-    """Records each turn of each service, and detects overlaps and stale tokens."""
+    """Records each start of a service on a runner, and detects overlaps and stale tokens."""
 
     def __init__(self):
         self.lock = threading.Lock()
@@ -181,7 +181,7 @@ class FakeRunner(threading.Thread):
 
 
 class FakeRunnersTest(harness.ClusterTest):
-    """A test whose runners share one Book. It fails if a service was ever active twice."""
+    """A test with fake runners. It fails if a service was ever active on two at once."""
 
     def setUp(self):
         super().setUp()

@@ -1,6 +1,6 @@
 """The node's end of the local socket (docs/protocol.md, section 12), for testing a runner.
 
-The test scripts its behaviour, so it can produce situations that are rare with a real node.
+A test controls this fake node, and so can produce situations that are rare with a real node.
 """
 
 import contextlib

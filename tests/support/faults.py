@@ -47,7 +47,7 @@ class Faults:
         self.waited_s = 0  # How long the last _wait() took.
 
     def _wait(self, promises):
-        """Sleeps for up to `promises` election timeouts, to randomise the moment of the fault."""
+        """Sleeps for up to `promises` election timeouts, to randomise the timing of the fault."""
         self.waited_s = self._chance.random() * promises * self._promise_s
         time.sleep(self.waited_s)
 

@@ -37,12 +37,13 @@ PROGRAM = path_argument(1)
 # shorter than the election timeout LONG, so a test that uses LONG cannot pass merely because the
 # election timeout has expired.
 LIMIT, LONG = 50, "60s"
-# The two election timeouts of the tests. PROMISE is the default, and is long enough that no lease
-# is lost on a busy machine. SHORT_PROMISE is only for a test that waits for something to expire.
+# The election timeouts that most tests use. PROMISE is the default, and is long enough that no
+# lease is lost on a busy machine. SHORT_PROMISE is only for a test that waits for something to
+# expire.
 PROMISE_S, SHORT_PROMISE_S = 4, 2
 PROMISE, SHORT_PROMISE = f"{PROMISE_S}s", f"{SHORT_PROMISE_S}s"
-# The range is below the kernel's ephemeral ports, some of which are always in use when tests run in
-# parallel. It is above 10080, which Chromium refuses to connect to.
+# Test ports are below the kernel's ephemeral ports, some of which are always in use when tests run
+# in parallel. They are above port 10080, because Chromium refuses to connect to that port.
 PORTS = range(10081, 30000)
 RANDOM = random.SystemRandom()
 RESERVED = []  # The sockets that reserve the ports returned by free_port().
@@ -82,7 +83,7 @@ def until(what, check, seconds=LIMIT):
         waited = time.monotonic() - began
         if waited > seconds:
             raise AssertionError(f"not in {seconds} s: {what}")
-        # Many checks start a process, so polling would otherwise keep the machine busy.
+        # Back off, because many checks start a process and would keep the machine busy.
         time.sleep(min(max(PAUSE, waited / 10), 5 * PAUSE))
 
 
@@ -218,12 +219,14 @@ class ClusterTest(unittest.TestCase):
                 os.unlink(f"/run/duckduckgoose/{node.port}.sock")
 
     def run(self, result=None):
-        # If a process outlives this test, scripts/test uses the variable to name the test.
+        # If a process outlives this test, scripts/test reads DDG_TEST to report which test leaked
+        # it.
         os.environ["DDG_TEST"] = self.id().replace("__main__", pathlib.Path(sys.argv[0]).stem)
         failures, errors = len(result.failures), len(result.errors)
         super().run(result)
         if problems := result.failures[failures:] + result.errors[errors:]:
-            # Print the failure first, because a truncated output might be cut off within the logs.
+            # Print the failure before the logs, so that it is visible even if the output is
+            # truncated.
             print(*(trace for _, trace in problems), self.logs_text, sep="\n", file=sys.stderr)
 
     def tearDown(self):
@@ -246,14 +249,14 @@ class ClusterTest(unittest.TestCase):
         return self.node().start(DUCK_JOIN=to.address, **variables)
 
     def cluster(self, count, **variables):
-        """Starts `count` nodes and waits for the voters. Returns the nodes, goose first."""
+        """Starts `count` nodes and waits for them to form a cluster. Returns all, goose first."""
         return self.cluster_around(self.first(**variables), count, **variables)
 
     def first_for_services(self):
         """Like first(), but the node grants services sooner.
 
-        A new goose grants none for twice the election timeout that it was elected with. The node
-        therefore starts with the program's short default, and gets PROMISE immediately afterwards.
+        Before it grants services, a new goose waits twice the election timeout that it was elected
+        with. The node therefore starts with the short default timeout, and is then set to PROMISE.
         """
         node = self.first(DUCK_PROMISE="")
         until("the election timeout is set",
@@ -362,9 +365,9 @@ def parser(docstring):
 
 
 def fail_if_left_behind(mark):
-    """Exits with an error if a process with this mark stays alive, after naming and killing it.
+    """Reports and kills leaked processes that carry `mark`, and fails if there were any.
 
-    The check at the end of scripts/test misses a `sleep 1000` if the other tests take that long.
+    scripts/test also checks for leaks, but only at the end, when a `sleep 1000` might have exited.
     """
     with contextlib.suppress(AssertionError):
         until("all processes have exited", lambda: not any(processes.marked(mark)))

@@ -42,6 +42,6 @@ def options_in(text):
 
 
 def commands_of(program):
-    """The names of all commands, taken from shell completion so that the help can be checked."""
+    """Returns all command names from the shell completion, which is independent of the help."""
     script = output_of(program, "completion", "fish")
     return re.findall(r"__fish_use_subcommand -a ([a-z-]+)", script)

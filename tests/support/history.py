@@ -26,7 +26,7 @@ class Answer:
 
 
 def tokens_go_back(claims):
-    """Tokens never decrease: a goose queried after another responded cannot have a lower token."""
+    """Finds responses from a goose whose token is lower than that of an earlier response."""
     by_sent = sorted(claims, key=lambda it: it.sent)
     by_heard = sorted(claims, key=lambda it: it.heard)
     newest, ended = None, 0
@@ -41,7 +41,7 @@ def tokens_go_back(claims):
 
 
 def one_token_for_two(claims):
-    """Each token belongs to one tenure, and so to one node."""
+    """Finds tokens that two nodes have claimed. A token must belong to only one node."""
     owners = {}
     for claim in claims:
         owner = owners.setdefault(claim.token, claim)

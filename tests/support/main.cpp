@@ -31,7 +31,7 @@ int main(int argc, char** argv) {
   tests.listeners().Append(new SkipReporter);  // GoogleTest owns its listeners.
   const int exit_code = RUN_ALL_TESTS();
   if (exit_code != 0 || tests.successful_test_count() > 0) return exit_code;
-  // A program with few tests leaves some of its shards empty.
+  // If a test program has fewer tests than shards, some shards have nothing to run.
   if (tests.test_to_run_count() == 0 && std::getenv("GTEST_TOTAL_SHARDS") != nullptr) {
     std::cout << "\nEMPTY SHARD\n";
     return nothing_has_run;

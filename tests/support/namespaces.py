@@ -27,8 +27,9 @@ def enter(count=3):
         skips.need_namespaces()
         os.environ[INSIDE] = "yes"
         os.execvp("unshare", ["unshare", "--net", "--mount", *sys.orig_argv])
-    # The last two directories hold the runners' sockets and state. They must be private, because a
-    # node in another test might use the same port and would grant services to our runners.
+    # The /run/duckduckgoose* directories hold the runners' sockets and state. They must be private,
+    # because a node in another test might use the same port and would grant services to our
+    # runners.
     for folder in "/run/netns", "/run/duckduckgoose", "/run/duckduckgoose-names":
         os.makedirs(folder, exist_ok=True)
         do(f"mount -t tmpfs none {folder}")

@@ -59,8 +59,8 @@ def ends(lines):
 
 
 def beside_a_newer_one(tokens):
-    """The last line of a token must come before the first line of each newer token."""
-    newer = None  # The earliest line of all tokens after this one.
+    """Finds overlaps: all lines logged under a token must precede those under newer tokens."""
+    newer = None  # The earliest line logged under any newer token.
     for lines in reversed(tokens):
         first, last = lines[0], lines[-1]
         if newer is not None and last.at >= newer.at:
@@ -73,7 +73,7 @@ def beside_a_newer_one(tokens):
 
 
 def one_token_for_two(tokens):
-    """Each token belongs to one tenure, and so to one node."""
+    """Finds tokens that two nodes have used. A token must belong to only one node."""
     for lines in tokens:
         other = next((it for it in lines if it.owner != lines[0].owner), None)
         if other is not None:

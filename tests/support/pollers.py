@@ -47,7 +47,7 @@ class Poller(threading.Thread):
 
 
 class Pollers:
-    """Runs one Poller per node until end() is called, which returns all responses."""
+    """Runs one Poller per node. end() stops them and returns all responses."""
 
     def __init__(self, nodes, hold_ms_max, seed=1):
         self.all = [Poller(node, hold_ms_max, seed + i) for i, node in enumerate(nodes)]

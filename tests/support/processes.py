@@ -98,7 +98,7 @@ def everyone():
 
 
 def marked(mark):
-    """The processes with `mark` in their arguments or environment, except this one."""
+    """Yields all other processes that have `mark` in their arguments or environment."""
     for pid in everyone():
         about = words_of(f"/proc/{pid}/cmdline") + words_of(f"/proc/{pid}/environ")
         if pid != os.getpid() and any(mark in word for word in about):
@@ -106,7 +106,7 @@ def marked(mark):
 
 
 def inside(kind, space):
-    """The processes in the same namespace as the file `space`, for example /run/netns/duck1."""
+    """Yields the processes in the namespace that `space` refers to, such as /run/netns/duck1."""
     number = os.stat(space).st_ino
     for pid in everyone():
         with contextlib.suppress(OSError):
@@ -156,8 +156,9 @@ def is_busy(pid):
 
 
 def core_times_s(pid):
-    """Maps each thread to the time that it has run on a core, and the time that it has waited for
-    one. A wait that is still in progress is not included.
+    """Maps each thread to its CPU time and its time spent waiting for a CPU, in seconds.
+
+    A wait that is still in progress is not included.
     """
     times = {}
     for thread in threads(pid):

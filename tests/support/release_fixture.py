@@ -1,4 +1,4 @@
-"""Fixtures for clusters of real nodes that run different releases, polled continuously.
+"""Fixtures that start real nodes of different releases in one cluster, and poll them.
 
 The test's second argument is the binary of the other release. If that is the simulated future
 release, environment variables select its behaviour (see next_release.hpp).
@@ -15,7 +15,7 @@ OTHER_PROGRAM = harness.path_argument(2)
 
 NOW = None
 NEXT = {"NEXT_PROTOCOL": "2-3"}
-RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends gossip even to nodes that do not support it.
+RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends its new frame type even to older nodes.
 AFTER_NEXT = {"NEXT_PROTOCOL": "3-4"}
 PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the previous release's protocol version.
 EARLIER = {}  # OTHER_PROGRAM is a real earlier release.
@@ -114,8 +114,7 @@ class ReleasesTest(harness.ClusterTest):
             self.assertEqual(code, 0, out + err)
 
     def kill_it_alone(self, node):
-        """Kills only the node. Its keeper must report the death to the other voters, of any
-        release.
+        """Kills only the node. Its keeper must notify the other voters, whatever release they run.
         """
         os.kill(node.pid(), signal.SIGKILL)
         node.wait()

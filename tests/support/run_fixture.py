@@ -49,7 +49,7 @@ class RunTest(BookTest):
         return f"BOOK={self.book}; {text}"
 
     def as_former_goose(self, text):
-        """Returns an --on-duck hook that runs `text` only after being the goose, not at startup."""
+        """Returns an --on-duck hook that runs `text` when the goose steps down, not at startup."""
         return self.hook(f'[ -z "$DUCK_TOKEN" ] || {{ {text}; }}')
 
     def stays(self, more=""):

@@ -1,7 +1,7 @@
-"""Temporary directories that fail the test if a log in them reports an unlisted state transition.
+"""Temporary directories that fail the test if a log in them reports an illegal state transition.
 
-The release binary only logs such a transition (src/base/state_machine.hpp). Mutant w47 checks that
-the pattern below still matches its message.
+The release binary only logs a transition that its state machine does not list
+(src/base/state_machine.hpp). Mutant w47 checks that the pattern below still matches its message.
 """
 
 import contextlib
@@ -14,8 +14,8 @@ UNLISTED = re.compile(rb"\w+ changed from \S+ to \S+ unexpectedly")
 
 
 def check_output(output, source):
-    """Fails if these bytes report an unlisted transition."""
-    # The substring search is much faster, and some logs have many megabytes.
+    """Fails if `output` reports an illegal state transition."""
+    # Try a substring search before the much slower regex, because some logs are many megabytes.
     if b" unexpectedly" in output and (found := UNLISTED.search(output)):
         raise AssertionError(f"unlisted state transition in {source}: {found[0].decode()}")
 

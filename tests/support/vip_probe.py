@@ -67,7 +67,7 @@ class Answers:
     """Records which machines reply for each address, and when that changes."""
 
     def __init__(self, devices: Sequence[str], addresses: Iterable[str]) -> None:
-        """Probes through these interfaces, from the source address that ends in 254."""
+        """Probes through `devices`. The source is the probed address, changed to end in 254."""
         self.questions = []
         for device in devices:
             link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))

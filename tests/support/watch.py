@@ -9,12 +9,12 @@ import time
 from . import history
 
 PAUSE_S = 0.002  # The interval between two polling rounds.
-HOLD_MS = 40     # The longest hold that it requests.
+HOLD_MS = 40     # The longest hold that a request asks for.
 HOLDS = 0.03     # The fraction of requests with a hold. A hold delays a keeper's death report.
 
 
 class Watch(threading.Thread):
-    """Polls the nodes in `living()` in rounds. Records the geese's responses and the gaps between.
+    """Polls the nodes in `living()` in rounds. Records goose responses and gaps without a goose.
 
     If a round finds no goose, the gap lasts from the last response from a goose before that round
     to the first one after it. A client cannot measure it more precisely.
