@@ -24,13 +24,13 @@ class Packaged(unittest.TestCase):
             self.assertEqual(member.mode, 0o755, name)
             self.assertEqual(files.extractfile(member).read(), (SCRIPTS / name).read_bytes())
 
-    def test_package_has_the_scripts(self):
+    def test_debian_package_contains_the_example_scripts_as_executables(self):
         package, = PACKAGES.glob("*.deb")
         contents = subprocess.check_output(["dpkg-deb", "--fsys-tarfile", package])
         with tarfile.open(fileobj=io.BytesIO(contents)) as files:
             self.check(files, "./usr/share/duckduckgoose")
 
-    def test_archive_has_the_scripts(self):
+    def test_archive_contains_the_example_scripts_as_executables(self):
         archive, = PACKAGES.glob("duckduckgoose-*-linux-*.tar.gz")
         with tarfile.open(archive) as files:
             self.check(files, archive.name.removesuffix(".tar.gz"))

@@ -80,7 +80,7 @@ class S3Script(unittest.TestCase):
             self.assertEqual((done.returncode, self.bucket.object), (0, b"bare %d" % refusal))
 
     def test_does_not_retry_with_an_unquoted_etag_after_losing_a_race(self):
-        """This store ignores a condition that it does not understand."""
+        """The mock store ignores an unquoted ETag, so a retry would overwrite the winner."""
         def another_machine_is_earlier(condition):
             self.bucket.object = b"other"
             return 412 if condition.startswith('"') else 200
@@ -88,12 +88,12 @@ class S3Script(unittest.TestCase):
         self.assertEqual(self.call("swap", "old", "new").returncode, 0)
         self.assertEqual(self.bucket.object, b"other")
 
-    def test_never_writes_without_a_condition(self):
+    def test_refuses_to_overwrite_an_object_that_has_no_etag(self):
         self.bucket.has_etag = False
         self.assertIn("has no ETag", self.call("swap", "old", "new").stderr)
         self.assertEqual(self.bucket.object, b"old")
 
-    def test_reports_the_cause_of_an_error(self):
+    def test_read_errors_name_the_http_status_or_the_missing_variable(self):
         for self.bucket.error in (403, "SignatureDoesNotMatch"), (404, "NoSuchBucket"):
             done = self.call("read")
             self.assertEqual((done.returncode, done.stdout), (1, ""))
@@ -104,7 +104,7 @@ class S3Script(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (0, ""))
         self.assertIn("S3_REGION", self.call("read", S3_REGION="").stderr)
 
-    def test_times_out_before_it_would_be_killed(self):
+    def test_reports_a_timeout_if_the_store_does_not_respond(self):
         self.bucket.shutdown()
         self.assertIn("timed out", self.call("read", DUCK_TIMEOUT_MS="300").stderr)
 

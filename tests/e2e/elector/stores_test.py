@@ -37,7 +37,7 @@ class Store:
     script = ""
 
     def call(self, *words, **variables):
-        """Runs the script like duckduckgoose: killed after DUCK_TIMEOUT_MS, with exit code -9."""
+        """Runs the script, and kills it after DUCK_TIMEOUT_MS as duckduckgoose would."""
         env = os.environ | self.environment | {"DUCK_NAME": "mail", "DUCK_TIMEOUT_MS": "40000"}
         env |= variables
         limit = str(int(env["DUCK_TIMEOUT_MS"]) / 1000)
@@ -67,7 +67,7 @@ class Store:
         self.call("swap", "", held_record("b", 2))
         self.assertEqual(self.read(), held_record("a", 1))
 
-    def test_replaces_any_text_but_only_on_an_exact_match(self):
+    def test_swap_requires_an_exact_match_even_with_special_characters(self):
         for number, odd in enumerate(ODD):
             with self.subTest(odd):
                 self.write(odd)
@@ -77,7 +77,7 @@ class Store:
                 self.call("swap", odd, held_record("a", number))
                 self.assertEqual(self.read(), held_record("a", number))
 
-    def test_lets_one_of_two_writers_win(self):
+    def test_only_one_of_two_concurrent_swaps_succeeds(self):
         old = ""
         for number in range(ROUNDS):
             new = [held_record(holder, number) for holder in "ab"]
@@ -129,7 +129,7 @@ class Etcd(Store, Server):
         subprocess.run(["etcdctl", "put", "--", "/duckduckgoose/mail", text], check=True,
                        env=os.environ | self.environment, stdout=subprocess.DEVNULL)
 
-    def test_waits_for_a_slow_response(self):
+    def test_read_waits_longer_than_the_default_etcdctl_timeout(self):
         """By default, etcdctl times out after 5 s, even if --lease is long."""
         self.write("x")
         self.server.send_signal(signal.SIGSTOP)
@@ -142,7 +142,7 @@ class Etcd(Store, Server):
         self.call("swap", "", held_record("a", 1))
         self.assertEqual(self.read(), held_record("a", 1))
 
-    def test_reports_changes(self):
+    def test_watch_prints_a_line_when_the_record_changes(self):
         watch = subprocess.Popen([SCRIPTS / self.script, "watch"], stdout=subprocess.PIPE,
                                  env=os.environ | self.environment | {"DUCK_NAME": "mail"})
         self.addCleanup(watch.stdout.close)
@@ -205,8 +205,8 @@ class Postgresql(Store, postgres.ServerTest):
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_leaves_only_one_write_waiting_while_the_standby_is_down(self):
-        """Unless the script overrides them, these settings acknowledge the write too early or
-        cancel it.
+        """Unless the script overrides the server settings below, PostgreSQL acknowledges the write
+        before it is replicated, or cancels it.
         """
         self.write(held_record("a", 1))
         self.copy_for_standby()
@@ -215,7 +215,7 @@ class Postgresql(Store, postgres.ServerTest):
             self.sql(f"ALTER SYSTEM SET {setting}")
         self.sql("SELECT pg_reload_conf()")
         harness.until("it has reloaded", lambda: self.sql("SHOW synchronous_commit") == "local")
-        time.sleep(1)  # The checkpointer enables the wait, and no query shows when it has reloaded.
+        time.sleep(1)  # Synchronous replication starts once the checkpointer has reloaded too.
         for number in range(2, 7):
             done = self.call("swap", held_record("a", 1), held_record("a", number),
                              DUCK_TIMEOUT_MS="3000")
@@ -226,7 +226,7 @@ class Postgresql(Store, postgres.ServerTest):
         self.start_standby()
         harness.until("the write arrives", lambda: self.read() == held_record("a", 2))
 
-    def test_leaves_no_reader_behind_while_the_table_is_locked(self):
+    def test_read_of_a_locked_table_fails_without_leaking_a_session(self):
         self.start_as_user("psql", "-c", "BEGIN; LOCK duckduckgoose; SELECT pg_sleep(100)")
         harness.until("it is locked", lambda: self.sessions("wait_event = 'PgSleep'"))
         self.assert_fails(self.call("read", DUCK_TIMEOUT_MS="6000"), "locked")
@@ -239,7 +239,7 @@ class Postgresql(Store, postgres.ServerTest):
             servers = {"PGHOST": "127.0.0.1,localhost,127.0.0.1", "PGPORT": ports}
             self.call("swap", "", held_record("a", 1), DUCK_TIMEOUT_MS="6000", **servers)
             self.assertEqual(self.read(), held_record("a", 1))
-            # This is the timeout for --lease 20s. By itself, libpq would wait 2 s to connect.
+            # --lease 20s gives a 2 s timeout, which libpq alone would use up on the first server.
             done = self.call("read", DUCK_TIMEOUT_MS="2000", **servers)
             self.assertEqual(done.stdout, held_record("a", 1) + "\n", done)
 

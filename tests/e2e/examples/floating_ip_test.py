@@ -24,7 +24,7 @@ ROUTE = """cd "$API" && echo "$HERE" >>requests && [ ! -e down ] || exit
 
 
 class FloatingIp(RunnersTest):
-    """The service is active on a and has two spares, so a missing spare cannot cause a finding."""
+    """The service runs on machine a. It has two spares, so `status --all` starts out clean."""
 
     def setUp(self):
         super().setUp()
@@ -67,7 +67,7 @@ class FloatingIp(RunnersTest):
         harness.until(f"the address is routed to {here}", lambda: self.read("route") == [here])
 
     def until_more(self, name, count):
-        """Waits for this many more lookups or requests, and returns the machines that sent them."""
+        """Waits for `count` more lookups or requests, and returns the machines that sent them."""
         seen = len(self.read(name))
         harness.until(f"{count} more {name}", lambda: len(self.read(name)) >= seen + count)
         return set(self.read(name)[seen:])
@@ -85,7 +85,7 @@ class FloatingIp(RunnersTest):
         self.assertEqual(code, 0, out + err)
         return self.until_active(node)
 
-    def test_takes_the_id_from_a_command_or_an_argument(self):
+    def test_takes_the_machine_id_from_a_command_or_an_argument(self):
         (self.api / "anonymous").touch()
         self.hand_over(self.b)
         self.until_findings("name_nowhere")
@@ -96,10 +96,10 @@ class FloatingIp(RunnersTest):
         self.hand_over(self.c)
         self.until_routed("c")
 
-    def test_slow_switch_is_reported_and_does_not_move_the_service(self):
+    def test_slow_route_change_is_reported_and_does_not_move_the_service(self):
         (self.api / "slow").touch()
         token = self.hand_over(self.b)
-        # The second request follows CALL_TIMEOUT, which is longer than a hook's time limit here.
+        # The script retries after CALL_TIMEOUT, which here exceeds the time limit for hooks.
         harness.until("b repeats its request", lambda: self.read("requests").count("b") >= 2)
         self.until_findings("name_nowhere")
         self.switch_to("b")
@@ -111,7 +111,7 @@ class FloatingIp(RunnersTest):
         self.hand_over(self.b)
         self.until_findings("name_nowhere")
         self.hand_over(self.a)
-        self.until_findings()  # The report from b must not outlive b's script.
+        self.until_findings()  # The finding about b must clear when b's script stops.
         (self.api / "slow").unlink()
         self.assertEqual(self.until_more("lookups", 3), {"a"})
         self.assertEqual(self.read("requests").count("a"), 1, "the route was already right")
@@ -146,7 +146,7 @@ class Usage(unittest.TestCase):
                 self.assertIn(f'invalid {name} "{value}"',
                               self.error_of("a", "false", "false", **{name: value}))
 
-    def test_accepts_the_units_of_sleep(self):
+    def test_accepts_durations_with_the_same_suffixes_as_sleep(self):
         self.assertIn("invalid REPORT_AFTER", self.error_of(
             "a", "false", "false", POLL_INTERVAL=".5s", CALL_TIMEOUT="1m", REPORT_AFTER="never"))
 

@@ -34,8 +34,8 @@ class Examples(machines.MachinesTest):
                         f"systemctl enable --now duckduckgoose@{name}\n"
                         f"duckduckgoose wait --name {name} --running")
 
-    def test_mail_is_delivered(self):
-        self.on_each("systemctl stop exim4")  # A queue run would hide a delivery that was killed.
+    def test_mail_hook_delivers_a_message_when_a_service_starts_or_stops(self):
+        self.on_each("systemctl stop exim4")  # A retry by Exim would hide a killed delivery.
         hook = re.search(r"(?m)^DUCK_ON_CHANGE=.*\| mail.*", MONITORING)[0]
         self.start("web", f"HOLD=yes\n{hook}")
         inbox = "grep -h ^Subject: /var/mail/*"
@@ -44,7 +44,7 @@ class Examples(machines.MachinesTest):
         self.a.until_printed(["Subject: web is stopped on a"], inbox)
         self.b.until_printed(["Subject: web is running on b"], inbox)
 
-    def test_another_user_changes_the_route_and_reports_an_outage(self):
+    def test_floating_ip_script_works_and_reports_an_outage_as_a_non_root_user(self):
         api = self.shared / "api"
         api.mkdir()
         (api / "route").touch()
@@ -63,7 +63,8 @@ class Examples(machines.MachinesTest):
         harness.until("the outage is reported",
                       lambda: "mail-route" in self.a.call("duckduckgoose status --all")[1])
 
-        # This user must be able to report under that name, but not to hold it or any other name.
+        # The user `worker` can report problems as mail-route, but must not be able to run a
+        # command under that or any other service name.
         run = "runuser -u worker -- env XDG_RUNTIME_DIR=/tmp/worker timeout 3 duckduckgoose run"
         spare = self.c if target == "a" else self.a
         spare.call(f"{run} --name mail-route --contain sweep -- touch /tmp/ran")

@@ -52,7 +52,7 @@ TEST(LeaseName, accepts_only_valid_kubernetes_names) {
   }
 }
 
-TEST_F(Lease, has_no_record_when_it_is_new) {
+TEST_F(Lease, read_of_a_new_lease_returns_only_its_version) {
   EXPECT_THAT(*read(recorded("new")), testing::MatchesRegex("version=[0-9]+"));
   EXPECT_THAT(server_.request(),
               testing::StartsWith(
@@ -63,7 +63,7 @@ TEST_F(Lease, read_returns_the_record_and_its_version) {
   EXPECT_THAT(*read(recorded("held")), testing::MatchesRegex(record + ",version=[0-9]+"));
 }
 
-TEST_F(Lease, held_by_another_elector_reports_that_holder_and_the_longer_wait) {
+TEST_F(Lease, read_reports_a_holder_set_by_another_elector_and_the_longer_ttl) {
   const std::string taken = recorded("taken");
   const std::string shown = "holder=old-elector_3b9a,token=1798030987246611,wait_ms=";
   EXPECT_THAT(*read(taken), HasSubstr(shown + "60000"));
@@ -73,7 +73,7 @@ TEST_F(Lease, held_by_another_elector_reports_that_holder_and_the_longer_wait) {
   EXPECT_THAT(*read(alone), HasSubstr("holder=old-elector_3b9a,token=0,wait_ms=15000"));
 }
 
-TEST_F(Lease, is_refused_if_kubernetes_chooses_the_holder) {
+TEST_F(Lease, read_fails_if_the_lease_has_a_coordinated_election_strategy) {
   const auto answer =
       read(R"(HTTP/1.0 200 OK)"
            "\r\n\r\n"
@@ -95,7 +95,7 @@ TEST_F(Lease, swap_is_one_patch_conditional_on_the_resource_version) {
                        R"("acquireTime":"2026-12-23T13:03:07.246000Z",now"}})");
 }
 
-TEST_F(Lease, looks_free_to_other_electors_only_if_it_is) {
+TEST_F(Lease, swap_clears_the_holder_identity_only_if_no_wait_remains) {
   ASSERT_TRUE(swap(recorded("held"), "holder=,token=0,wait_ms=0,nonce=1"));
   EXPECT_THAT(written(), HasSubstr(R"("holderIdentity":"","leaseDurationSeconds":1,)"));
   ASSERT_TRUE(swap(recorded("held"), "holder=,token=0,wait_ms=5001,nonce=1"));

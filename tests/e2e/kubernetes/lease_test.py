@@ -51,7 +51,7 @@ class Lease(unittest.TestCase):
         self.apply()
         self.assertEqual(self.read(), held)
 
-    def test_lets_one_of_two_writers_win(self):
+    def test_only_one_of_two_concurrent_swaps_succeeds(self):
         old = self.read()
         for number in range(ROUNDS):
             new = [held_record(holder, number) for holder in "ab"]
@@ -72,7 +72,7 @@ class Lease(unittest.TestCase):
                        '{"spec": {"holderIdentity": "old_1", "leaseDurationSeconds": 15}}')
         self.assertRegex(self.read(), "^holder=old_1,token=1,wait_ms=60000,")
 
-    def test_reports_changes(self):
+    def test_reports_each_change_to_the_lease_while_watching(self):
         with subprocess.Popen([harness.PROGRAM, "store", "kubernetes:default/mail", "watch"],
                               stdout=subprocess.PIPE, text=True) as watch:
             self.assertEqual(watch.stdout.readline(), "changed\n")

@@ -150,7 +150,7 @@ TEST(Election, rejects_invalid_names_and_options) {
   EXPECT_THROW(Election{"a b"}, std::system_error);
 }
 
-TEST(Election, explains_that_no_node_is_listening) {
+TEST(Election, why_reports_that_no_node_is_listening_on_the_socket) {
   ddg_options options{};
   options.where = "/nowhere.sock";
   Election mail{"mail", options};
@@ -158,7 +158,7 @@ TEST(Election, explains_that_no_node_is_listening) {
   EXPECT_FALSE(mail.wait_for(1ms));
 }
 
-TEST(Election, suggests_waiting_again_before_the_node_has_responded) {
+TEST(Election, why_suggests_waiting_again_if_the_node_has_not_responded_yet) {
   FakeNode node{1000};
   Election mail{"mail", node.options()};
   EXPECT_TRUE(mail.why().contains("wait again with a non-zero timeout")) << mail.why();
@@ -185,7 +185,7 @@ TEST(Election, explains_why_a_name_or_option_is_invalid) {
   EXPECT_TRUE(error_of("mail", options).contains("priority"));
 }
 
-// A runner that keeps a program as a warm standby uses the same protocol as a node.
+// The fake node can stand in for a `run --warm` runner, because both use the same protocol.
 TEST(Election, reads_the_name_and_socket_from_the_runners_environment) {
   FakeNode node{1000};
   ddg_options options = node.options();
@@ -204,7 +204,7 @@ TEST(Election, reads_the_name_and_socket_from_the_runners_environment) {
   unsetenv("DUCK_NAME");
 }
 
-TEST(Election, returns_each_turn_only_once) {
+TEST(Election, wait_does_not_return_a_second_turn_while_one_is_in_progress) {
   Election mail{"mail", in_memory()};
   const auto turn = mail.wait_for(limit);
   ASSERT_TRUE(turn);
@@ -257,7 +257,7 @@ TEST(Election, destructor_does_not_end_a_turn_in_progress) {
 }
 
 TEST(Election, wait_in_a_forked_child_times_out_and_explains_why) {
-  Election mail{"mail", in_memory()};  // its turn is ready, but belongs to the parent
+  Election mail{"mail", in_memory()};  // a turn is available, but only to the parent
   const pid_t child = fork();
   if (child == 0) {
     const auto begin = std::chrono::steady_clock::now();
@@ -284,7 +284,7 @@ struct LongTurn : testing::Test {
   std::optional<Turn> turn = mail.wait_for(limit);
 };
 
-TEST_F(LongTurn, expires_by_the_hardware_clock_if_chrony_slows_the_other_clocks) {
+TEST_F(LongTurn, expires_on_time_even_if_chrony_slows_the_system_clock) {
   EXPECT_LE(timer_left(), 9'901 * 92 / 100) << "the kill would come late";
   clocks_pass(9'000, 9'000 * 92 / 100, 0);
   EXPECT_TRUE(turn->goes_on());
@@ -292,7 +292,7 @@ TEST_F(LongTurn, expires_by_the_hardware_clock_if_chrony_slows_the_other_clocks)
   EXPECT_FALSE(turn->goes_on());
 }
 
-TEST_F(LongTurn, continues_if_chrony_speeds_up_the_other_clocks) {
+TEST_F(LongTurn, does_not_expire_early_if_chrony_speeds_up_the_system_clock) {
   clocks_pass(9'500, 9'500 * 108 / 100, 0);
   EXPECT_TRUE(turn->goes_on());
 }

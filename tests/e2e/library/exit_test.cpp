@@ -69,7 +69,7 @@ struct Pool {
   std::exit(0);
 }
 
-TEST(Exit, keeps_the_turn_of_a_running_thread_and_wakes_waiting_threads) {
+TEST(Exit, wakes_waiting_threads_without_ending_another_threads_turn) {
   EXPECT_EXIT(exit_in_a_turn(), testing::ExitedWithCode(0), "^kept, joined$");
 }
 

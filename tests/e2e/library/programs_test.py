@@ -68,7 +68,7 @@ class Capitals(WorkersTest):
         runner.signal(signal.SIGTERM)
         runner.wait()
 
-    def test_name_in_the_wrong_case_gets_a_suggestion(self):
+    def test_cli_suggests_the_right_name_if_only_the_case_differs(self):
         node = self.first_for_services()
         for name in "sendMail", "report":
             self.start(node, name).until_line("begin")

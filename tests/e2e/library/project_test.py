@@ -69,7 +69,7 @@ class Project(unittest.TestCase):
         run("cmake", "--build", build, "--target", "install")
         return prefix
 
-    def test_finds_the_installed_library(self):
+    def test_cmake_and_pkg_config_find_the_installed_library(self):
         for shared in "ON", "OFF":
             prefix = self.install(shared)
             self.check("find_package(duckduckgoose 0.1 REQUIRED)", f"-DCMAKE_PREFIX_PATH={prefix}")

@@ -49,30 +49,30 @@ class MemoryTest(unittest.TestCase):
 
 
 class NameStays(MemoryTest):
-    def test_if_the_program_keeps_no_reference(self):
+    def test_service_stays_held_if_the_program_drops_its_reference_to_the_turn(self):
         self.join().wait()
         self.assertFalse(self.is_free())
 
-    def test_if_the_turn_was_taken_with_next(self):
+    def test_service_stays_held_if_the_turn_was_taken_with_next(self):
         turn = next(iter(self.join()))
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
-    def test_if_the_turn_was_yielded_by_a_generator(self):
+    def test_service_stays_held_if_the_turn_was_yielded_by_a_generator(self):
         turn = next(it for it in self.join())
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
-    def test_only_until_a_generator_leaves_its_loop(self):
+    def test_service_stays_held_only_until_a_generator_breaks_out_of_its_loop(self):
         def work(mail):
             for turn in mail:
                 break
             yield turn
         self.assertFalse(next(work(self.join())).goes_on())
 
-    def test_if_the_turn_was_taken_by_unpacking(self):
+    def test_service_stays_held_if_the_turn_was_taken_by_unpacking(self):
         turn, = itertools.islice(self.join(), 1)
         self.assertEqual((self.is_free(), turn.goes_on()), (False, True))
 
-    def test_if_an_old_turn_is_stopped_again(self):
+    def test_service_stays_held_if_an_earlier_turn_is_stopped_again(self):
         mail = self.join()
         with mail.wait() as old:
             pass
@@ -82,7 +82,7 @@ class NameStays(MemoryTest):
         del mail, old, turn
         self.assertFalse(self.is_free())
 
-    def test_while_exit_handlers_and_the_last_destructors_run(self):
+    def test_service_stays_held_while_exit_handlers_and_final_destructors_run(self):
         self.assertEqual(self.output_of("""
             import atexit, ctypes, os, duckduckgoose
             class Last:
@@ -100,7 +100,7 @@ class NameStays(MemoryTest):
 
 
 class NameGoes(MemoryTest):
-    def test_when_break_or_an_exception_leaves_the_for_loop(self):
+    def test_turn_ends_when_break_or_an_exception_leaves_the_for_loop(self):
         mail = self.join()
         for _, turn in enumerate(mail):
             break
@@ -110,17 +110,17 @@ class NameGoes(MemoryTest):
                 raise KeyError
         self.assertFalse(turn.goes_on())
 
-    def test_when_break_leaves_a_for_loop_with_a_long_body(self):
+    def test_turn_ends_when_break_leaves_a_for_loop_with_a_long_body(self):
         """Python compiles a jump over such a long body into two instructions."""
         variables = {"mail": self.join()}
         exec("for turn in mail:\n" + " x = 1\n" * 300 + " break", variables)
         self.assertFalse(variables["turn"].goes_on())
 
-    def test_when_the_next_iteration_begins(self):
+    def test_turn_ends_when_the_next_iteration_begins(self):
         first, second = itertools.islice(self.join(), 2)
         self.assertEqual((first.goes_on(), second.goes_on()), (False, True))
 
-    def test_when_the_election_is_closed_during_a_turn(self):
+    def test_turn_ends_when_the_election_is_closed(self):
         mail = self.join()
         for turn in mail:
             mail.close()
@@ -129,11 +129,11 @@ class NameGoes(MemoryTest):
         mail.wake()
         self.assertRaises(ValueError, mail.wait)
 
-    def test_when_an_election_without_a_turn_is_garbage_collected(self):
+    def test_idle_election_releases_the_service_when_it_is_garbage_collected(self):
         self.join()
         self.assertTrue(self.is_free())
 
-    def test_without_leaking_a_file_descriptor_on_close(self):
+    def test_using_and_closing_an_election_does_not_leak_a_file_descriptor(self):
         gc.collect()
         before = os.listdir("/proc/self/fd")
         with self.join() as mail, mail.wait(), self.join() as other:
@@ -191,7 +191,7 @@ class Waits(MemoryTest):
             """), "join again after fork\\(\\)$")
 
     @unittest.skipUnless(importlib.util.find_spec("eventlet"), "there is no eventlet")
-    def test_let_other_green_threads_run(self):
+    def test_wait_does_not_block_other_eventlet_green_threads(self):
         self.assertEqual(self.output_of("""
             import duckduckgoose, eventlet
             eventlet.monkey_patch()
@@ -215,7 +215,7 @@ class Refusal(unittest.TestCase):
         self.node = FakeSocketNode(pathlib.Path(folder.name, "node.sock"), token=7)
         self.addCleanup(self.node.close)
 
-    def test_is_logged_once_and_the_loop_keeps_waiting(self):
+    def test_refusal_by_the_node_is_logged_once_and_wait_retries(self):
         accepting = self.node.hello
         self.node.hello = accepting | {"refused": "user 1000 is not allowed"}
         hear = self.node.hear
@@ -231,7 +231,7 @@ class Refusal(unittest.TestCase):
         warning, = log.output
         self.assertRegex(warning, "^WARNING:.* mail: user 1000 is not allowed; retrying$")
 
-    def test_is_not_logged_while_the_program_is_only_a_spare(self):
+    def test_waiting_as_a_spare_does_not_log_a_warning(self):
         self.node.token = None
         with self.assertNoLogs("duckduckgoose"), duckduckgoose.join("mail", self.node.path) as mail:
             end = time.monotonic() + LIMIT
@@ -242,7 +242,7 @@ class Refusal(unittest.TestCase):
 
 
 class Errors(unittest.TestCase):
-    def test_explain_why_a_name_or_option_is_invalid(self):
+    def test_join_explains_why_a_name_or_option_is_invalid(self):
         for rule, name, options in (("1 to 64 letters", "jobs/mail", {}),
                                     ("1 to 64 letters", "mail\0two", {}),
                                     ("without a host", "mail", {"where": "a:4001"}),

@@ -43,7 +43,7 @@ struct OfLibrary final : Holder {
   bool must_end() override { return until() && rules_good_until(its.get()) == 0; }
 };
 
-TEST(Library, passes_the_shared_lease_holder_cases) {
+TEST(Library, follows_the_same_lease_rules_as_the_runner) {
   for (const Case& it : cases) {
     OfLibrary holder;
     play(it, holder);
@@ -61,12 +61,12 @@ struct LibraryAlone : testing::Test {
   std::unique_ptr<rules, decltype(&rules_free)> its{rules_for("mail", 300 * ms), rules_free};
   std::array<char, 4096> line{};
 
-  /// Whether the last request reported this state.
+  /// Whether the library's last request reported the state `is`.
   bool said(const std::string& is) { return std::string{line.data()}.contains("\"" + is + "\""); }
   void request(std::int64_t now) { rules_ask(its.get(), now, line.data()); }
 };
 
-TEST_F(LibraryAlone, gets_a_quarter_of_the_promise_to_stop_if_the_lease_is_not_renewed) {
+TEST_F(LibraryAlone, ends_a_turn_a_quarter_of_the_promise_before_its_lease_expires) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 0);
   EXPECT_EQ(rules_good_until(its.get()), (1979 - 250) * ms);
@@ -77,7 +77,7 @@ TEST_F(LibraryAlone, gets_a_quarter_of_the_promise_to_stop_if_the_lease_is_not_r
   EXPECT_STREQ(rules_why(its.get()), "the lease was not renewed");
 }
 
-TEST_F(LibraryAlone, gets_its_configured_stop_time_on_a_handover) {
+TEST_F(LibraryAlone, gives_the_program_its_configured_stop_time_on_a_handover) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 0);
   request(100 * ms);

@@ -40,7 +40,7 @@ class Turns(WorkersTest):
         code, out, err = self.machines[0].command("handover", "--name", "mail")
         self.assertEqual(code, 0, out + err)
 
-    def test_end_when_an_operator_hands_the_service_over(self):
+    def test_turn_ends_when_an_operator_hands_the_service_over(self):
         first, second = self.two()
         self.move()
         self.assertGreater(token_of(second), token_of(first))
@@ -58,7 +58,7 @@ class Turns(WorkersTest):
         self.assertEqual(first.wait(), -signal.SIGKILL)
         self.assertGreater(token_of(second), token_of(first))
 
-    def test_continue_when_the_node_restarts_or_crashes(self):
+    def test_turn_survives_a_restart_or_crash_of_the_local_node(self):
         first, second = self.two()
         node, times = self.machines[1], 0
         for number in (signal.SIGTERM, signal.SIGKILL):
@@ -70,7 +70,7 @@ class Turns(WorkersTest):
         self.assertEqual(len(first.lines("begin")), 1)
         self.assertEqual(first.lines("end") + second.lines("begin"), [])
 
-    def test_end_before_the_lease_expires_if_the_node_stays_down(self):
+    def test_turn_ends_before_the_lease_expires_if_the_node_stays_down(self):
         first, second = self.two()
         self.machines[1].kill()
         self.assertEqual(first.until_line("end"), "end True the lease was not renewed")
@@ -83,19 +83,19 @@ class Turns(WorkersTest):
         self.assertEqual(first.wait(), -signal.SIGKILL)
         second.until_line("begin")
 
-    def test_end_immediately_when_a_program_with_the_alone_option_dies(self):
+    def test_turn_ends_immediately_when_a_program_with_the_alone_option_dies(self):
         first, second = self.two("alone")
         first.kill()
         second.until_line("begin")
         self.assert_says(self.machines[1], "mail is no longer on this machine: it has stopped")
 
-    def test_end_by_lease_expiry_when_a_program_that_might_have_children_dies(self):
+    def test_failover_waits_for_lease_expiry_if_the_dead_program_might_have_children(self):
         first, second = self.two()
         first.kill()
         second.until_line("begin")
         self.assert_says(self.machines[1], "mail is no longer on this machine: its runner did")
 
-    def test_are_not_inherited_by_a_forked_child(self):
+    def test_forked_child_does_not_inherit_the_turn(self):
         first, _ = self.two("forks")
         self.assertEqual(first.until_line("child"), "child False 0.0 None")
 
@@ -119,7 +119,7 @@ class Turns(WorkersTest):
         self.assertTrue(alive(first.process.pid))
 
     @unittest.skipIf(os.geteuid() or not shutil.which("unshare"), "needs root and namespaces")
-    def test_program_is_killed_even_as_pid_1_of_a_container(self):
+    def test_program_that_exceeds_its_stop_time_is_killed_even_as_pid_1(self):
         wrapper = ("unshare", "--pid", "--fork", "--kill-child")
         if subprocess.run([*wrapper, "true"], check=False).returncode:
             self.skipTest("there are no PID namespaces here")
@@ -128,7 +128,7 @@ class Turns(WorkersTest):
         self.assertEqual(first.wait(), 128 + signal.SIGKILL)
         second.until_line("begin")
 
-    def test_spares_are_told_where_the_service_is_running(self):
+    def test_spare_can_query_where_the_service_is_running(self):
         first = self.start(self.machines[1])
         first.until_line("begin")
         place = self.machines[1].address

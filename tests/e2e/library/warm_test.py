@@ -58,7 +58,7 @@ class Warm(RunnersTest):
         runner = next(it for it in self.runners if it.port == port)
         return max(self.tokens()), runner, processes.child_named(runner.process.pid, "worker")
 
-    def test_handover_keeps_the_program_running(self):
+    def test_handover_does_not_restart_the_previously_active_program(self):
         token, first, worker = self.turn()
         for _ in range(2):
             self.assertEqual(self.machines[0].command("handover", "--name", "mail")[0], 0)

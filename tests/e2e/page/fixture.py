@@ -19,8 +19,8 @@ class PageTest(harness.ClusterTest):
 
     def setUp(self):
         super().setUp()
-        # The last test's page is still looking for its nodes. Its redirect might abort this
-        # navigation, which open() would treat as a failure.
+        # The previous test's page is still trying to reconnect. If it redirects, it might abort
+        # this navigation, and open() would treat that as a failure.
         self.browser.call("Page.navigate", url="about:blank")
         self.browser.errors()
         self.browser.events.clear()

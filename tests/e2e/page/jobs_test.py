@@ -54,13 +54,13 @@ class Jobs(PageTest):
         self.assertEqual(self.texts("#jobs .bad"),
                          ["failed on a:1 (exit code 3)", "missed", "interrupted on a:1"])
 
-    def test_the_section_is_hidden_if_there_are_none(self):
+    def test_the_jobs_section_is_hidden_if_there_are_no_jobs(self):
         node = self.show(EVERY_STATE)
         self.until_shown("Jobs")
         node.jobs = {"jobs": []}
         self.until_shown("is the goose", without=["Jobs"])
 
-    def test_a_list_that_cannot_be_refreshed_is_marked(self):
+    def test_a_failed_refresh_shows_the_last_known_state_of_each_job(self):
         node = self.show([job("index", "running")])
         self.until_shown("running on a:1", without=["last known"])
         node.jobs = None

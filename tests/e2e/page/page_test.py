@@ -30,7 +30,7 @@ class Page(PageTest):
         # While there is no goose, the node responds with 503 to requests that it would forward.
         self.assertEqual([it for it in self.browser.errors() if "status of 503" not in it], [])
 
-    def test_says_what_a_new_cluster_waits_for(self):
+    def test_says_which_nodes_a_new_cluster_is_waiting_for(self):
         node, second, third = (self.node() for _ in range(3))
         join = ",".join(it.address for it in (node, second, third))
         node.start(DUCK_EXPECT=3, DUCK_JOIN=join)

@@ -17,7 +17,7 @@ def service(name, **changes):
 
 
 def at(time):
-    """A time in the hour before the `now` of the fake node."""
+    """Converts MM:SS to a timestamp in the hour before the fake node's current time."""
     return f"2026-01-01T03:{time}.000Z"
 
 
@@ -30,7 +30,7 @@ def disabled(name, stopped=True, **changes):
 
 class ServicesTest(PageTest):
     def show(self, *services, past=(), periods=()):
-        """Opens the page of b, in a cluster whose goose is a."""
+        """Opens the web UI on node b, in a cluster whose goose is node a."""
         node = self.fake_node(**B, goose=A, voters=3, voters_connected=3, tolerates=1, members=[
             it | {"voter": True, "connected": True} for it in (A, B, C)])
         node.names = {"names": services}
@@ -48,7 +48,7 @@ class ServicesTest(PageTest):
 
 
 class Services(ServicesTest):
-    def test_are_the_headline_only_if_there_are_any(self):
+    def test_are_summarised_in_the_headline_only_if_the_cluster_has_any(self):
         node = self.show(service("web", vips=["10.0.0.7"]), service("mail"), service("db"))
         self.until_look("good", "All 3 services are running", "a is the goose. It was elected at",
                         "web 10.0.0.7 running on a for 2 h spares: b and c")
@@ -121,7 +121,7 @@ class Services(ServicesTest):
         node.say(members=[a | {"voter": False}, b, c | {"connected": False}])
         self.until_shown("spares: b unreachable: c")
 
-    def test_are_shown_as_unknown_without_a_fresh_list(self):
+    def test_are_shown_as_unknown_if_the_service_list_cannot_be_refreshed(self):
         node = self.show(service("web"))
         self.until_shown("web is running on a")
         names, node.names = node.names, None
@@ -147,7 +147,7 @@ class Services(ServicesTest):
                          "web was failing on a for 42 s")
         self.assertEqual(self.run_in_page("document.querySelectorAll('#lanes .gap').length"), 3)
 
-    def test_fit_a_list_of_256_on_the_screen_with_the_worst_first(self):
+    def test_fit_the_screen_width_and_show_a_failing_one_among_256(self):
         names = [f"{i}-".ljust(64, "x") for i in range(255)]
         self.show(*map(service, names), service("web", state="failing"))
         self.until_shown("web failing on a", without=[names[-1]])
@@ -157,7 +157,7 @@ class Services(ServicesTest):
             self.browser.look_like(width, 800)
             self.assertLessEqual(self.run_in_page("document.scrollingElement.scrollWidth"), width)
 
-    def test_fit_on_a_phone_at_any_time_of_day(self):
+    def test_fit_their_timeline_on_a_phone_screen_at_any_time_of_day(self):
         """The labels of the time axis move with the clock, and the date at midnight is wider."""
         self.browser.look_like(320, 800)
         self.show(service("web"))
@@ -176,7 +176,7 @@ class Disabled(ServicesTest):
              "cause_code": "free"}
     RED = "#services :is(.gap, .bad, .warn), #findings :is(.bad, .warn), #changes .bad"
 
-    def test_is_not_a_fault_once_it_has_stopped(self):
+    def test_disabled_service_is_not_flagged_once_it_has_stopped(self):
         self.show(service("web"), service("mail"),
                   disabled("db", machines=[B | {"state": "failed", "why": "it crashed"}]),
                   past=[{"name": "db", "tenures": [self.FIRST]}])
@@ -188,11 +188,11 @@ class Disabled(ServicesTest):
         self.until_look("good", "2 services are disabled", "db and web were disabled")
         self.assertEqual(self.browser.errors(), [])
 
-    def test_does_not_hide_the_fault_of_another_service(self):
+    def test_disabled_service_does_not_hide_the_failure_of_another_service(self):
         self.show(disabled("db"), service("web", state="failing"))
         self.until_look("bad", "web is failing")
 
-    def test_is_a_fault_until_its_stop_is_confirmed(self):
+    def test_disabled_service_is_flagged_until_its_stop_is_confirmed(self):
         held = {"goose": A, "token": 7, "cause": None}
         for changes, look, words in (
             (held | {"state": "stopping"}, "warn", "still stopping on a"),
@@ -205,7 +205,7 @@ class Disabled(ServicesTest):
                 self.show(service("web"), disabled("db", stopped=False, **changes))
                 self.until_look(look, f"db is disabled, but {words}", "duckduckgoose enable db")
 
-    def test_period_is_not_downtime_but_the_time_around_it_is(self):
+    def test_timeline_counts_only_time_outside_the_disabled_period_as_downtime(self):
         last = {"goose": A, "token": 7, "from": at("40:01"), "gap_ms": 600000,
                 "cause": "an operator enabled it", "cause_code": "enabled"}
         for periods, gaps in (
@@ -224,7 +224,7 @@ class Disabled(ServicesTest):
 
 
 class RealService(ServicesTest, ServiceTest):
-    def test_is_enabled_by_the_command_on_the_page(self):
+    def test_enable_command_shown_on_the_page_restarts_a_disabled_service(self):
         for it in self.b, self.c:
             self.run_at(it.port)
         self.until_state("running")
