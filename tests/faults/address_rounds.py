@@ -5,7 +5,7 @@ usage: address_rounds.py PROGRAM [--rounds N] [--seed N] [--busy N] [--late SECO
 
 Three hosts share an IPv4 and an IPv6 virtual IP. Each round injects a fault, usually on the host
 that has them. --busy starts N processes that spin on the CPU. With --earlier, one or two hosts run
-that binary. The output ends with a table. The exit code is 1 if two hosts responded at the same
+an older build. The output ends with a table. The exit code is 1 if two hosts responded at the same
 time, or if no host responded for longer than the promise plus --late.
 """
 
@@ -89,7 +89,8 @@ class VipCluster(Cluster):
         holder = harness.until("a host answers", self.holder, faults.PATIENCE_S)
         victim = holder if chance.random() < 0.9 else chance.choice(self.hosts)
         if fault == "both_killed_at_once" and victim.number not in self.earlier:
-            # Right after a flush, this fault is a known limit: see docs/safety.md.
+            # Killing node and keeper right after a firewall flush is a known limitation; see
+            # docs/safety.md.
             harness.until("the goose has its firewall rules",
                           lambda: not victim.is_goose() or has_rules(victim), faults.PATIENCE_S)
         getattr(self.faults, fault)(victim)

@@ -72,7 +72,7 @@ class Addresses(AddressTest):
             it for it in self.nodes if it is not other_than
             and self.watch.now() == {frozenset([it.number])} and it.is_goose()), None))
 
-    def test_handover_leaves_no_client_hanging(self):
+    def test_handover_does_not_leave_a_busy_client_hanging(self):
         """When the virtual IP moves, connected clients must see their connections close."""
         for host in self.nodes:
             self.serve(host)
@@ -91,7 +91,8 @@ class Addresses(AddressTest):
                    for it, count in zip(clients, before, strict=True)))
             self.assertEqual([it.trouble for it in clients], [None] * len(clients))
         lost.append(first_packets_lost())
-        # On a busy machine, an election can take longer than the old goose delays its resets.
+        # Allow a few retransmissions: on a busy machine, the old goose might reset its connections
+        # before the election has finished.
         slow = [first for first, then in zip(lost, lost[1:], strict=False) if then > first]
         self.assertLess(len(slow), 4, f"clients dialled before the next goose was there: {lost}")
 
@@ -169,7 +170,7 @@ class OtherPrograms(hosts.HostsTest):
         self.hand_over_to(duck, goose)
         return duck, goose
 
-    def test_keep_their_address_when_a_node_starts(self):
+    def test_keep_their_address_because_a_node_with_the_same_vip_refuses_to_start(self):
         host = self.nodes[0]
         self.set_address(host)
         host.start(DUCK_VIP="10.0.0.100@net0")

@@ -74,7 +74,7 @@ class FleetHost(hosts.SecureHost):
         mine = sorted(map(int, pids.stdout.split()), reverse=True)
         processes.kill_at_once(mine)
         self.process.wait()
-        # The address would linger until its lifetime expired, but a power cut removes it.
+        # A real power cut removes the virtual IP, which here would linger until it expired.
         subprocess.run(f"ip -n {self.link} address del {ADDRESS}/32 dev net0".split(),
                        stderr=subprocess.DEVNULL, check=False)
 
@@ -213,7 +213,7 @@ class Events:
         return [it for it in self._machines if not it.is_in_use]
 
     def _one(self):
-        """Reserves a free host, usually one of a to e."""
+        """Reserves a free host, usually one of the five main hosts (a to e)."""
         five = [it for it in self._five if not it.is_in_use]
         few = five if five and self._chance.random() < 0.9 else self._free()
         return self._using([self._chance.choice(few)])

@@ -19,7 +19,7 @@ import unittest
 from tests.support import harness
 
 PROCESSES_PER_CORE = 10
-SETTLE_S = 120  # The time allowed for all nodes to respond again after the load.
+SETTLE_S = 120  # The time allowed for all nodes to respond again once the load has stopped.
 
 
 def stress(folder, seconds, memory):

@@ -28,10 +28,10 @@ import time
 from tests.support import faults, harness, scratch, watch
 
 PROMISE_S = 0.4
-UNPROVEN_S = 1.5 * PROMISE_S  # The time until the client sees a goose after a death without proof.
-REPLACE_AFTER_S = 1     # The shortest possible: dead nodes never come back.
+UNPROVEN_S = 1.5 * PROMISE_S  # The failover time if there is no proof of death.
+REPLACE_AFTER_S = 1     # The minimum, because dead nodes never come back.
 SHRINK_AFTER_S = 2
-CALM_S = 2.5            # After this time a new node has replaced a dead voter.
+CALM_S = 2.5            # Long enough for a new node to replace a dead voter.
 SIZES = (3, 7)
 LIFE_S = (6, 24)        # The range of a node's lifetime.
 RESIZE_S = (5, 12)      # The time between changes of the target size.
@@ -46,11 +46,11 @@ HUNG = "stopped responding and was killed"  # The keeper logs this if the machin
 class Member:
     node: faults.Kept
     ends_at: float
-    asked_at: float | None = None  # When it was told to leave.
+    asked_at: float | None = None  # When the node was sent SIGTERM.
 
 
 class Group:
-    """Maintains the target number of nodes, and stops those that have reached their lifetime."""
+    """Maintains the target number of nodes, and stops each one at the end of its lifetime."""
 
     def __init__(self, folder, seed):
         self.folder, self.random = folder, random.Random(seed)
@@ -155,7 +155,7 @@ class Group:
 
 
 def is_too_little(client, percent):
-    """Whether there was no goose for too long. A short run is allowed one death without proof."""
+    """Whether there was no goose for too long. A short run is allowed one slow failover."""
     missing_s = (1 - client.share()) * client.watched_s()
     return missing_s > max((1 - percent / 100) * client.watched_s(), UNPROVEN_S)
 

@@ -8,7 +8,7 @@ from tests.support import faults, harness, namespaces
 class Host(faults.Kept):
     """A node or a runner in the network namespace of host `number`.
 
-    Every start uses `arguments` and `variables`. What is passed to start() applies only once.
+    Every start uses `arguments` and `variables`. Anything passed to start() applies only once.
     """
 
     def __init__(self, folder, number, name="node", arguments=(), port=namespaces.PORT):

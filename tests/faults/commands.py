@@ -20,7 +20,7 @@ class Commands:
         self.offset = 0
         self.kept = []   # The lines read so far, reduced by overlap.ends().
         self.newest = 0  # The highest token that any command has started with.
-        self.word = ""   # The behaviour of that command.
+        self.word = ""   # The behaviour of the command with the highest token.
         self.starts = self.beats = 0
         self.told = set()
 
@@ -80,7 +80,7 @@ class Commands:
         return None
 
     def pids(self):
-        """The PIDs that have the highest token, starting with the command itself."""
+        """The PIDs of the processes with the highest token, with the main process first."""
         self.read()
         mine = [pid for pid, token in self.living().items() if token == self.newest]
         return sorted(mine, key=lambda pid: (processes.started(pid), pid))

@@ -81,7 +81,7 @@ class Flood(harness.ClusterTest):
         return harness.until("a goose answers", lambda: next(
             (it for it in (node.status() for node in nodes) if it and it["mode"] == "goose"), None))
 
-    def test_goose_keeps_its_lease(self):
+    def test_goose_keeps_its_lease_during_a_connection_flood(self):
         secret = self.with_secret()
         nodes = self.cluster(3, **secret)
         token = self.goose_of(nodes).status()["token"]
@@ -104,7 +104,7 @@ class Flood(harness.ClusterTest):
         nodes += [self.joined(nodes[1]), self.joined(nodes[2])]
         self.until_voters(nodes, 5)
 
-    def test_keeper_still_delivers_proof_of_death(self):
+    def test_keeper_delivers_proof_of_death_during_a_connection_flood(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         goose = self.goose_of(nodes)
         self.attack_in_all_ways(nodes)

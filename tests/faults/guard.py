@@ -78,13 +78,13 @@ class Guard(AddressTest):
         for it in SHARED:
             harness.until("another program may have it", lambda ip=it: connects(ip))
 
-    def test_works_with_300_interfaces(self):
+    def test_vip_of_a_frozen_node_is_blocked_on_a_host_with_300_interfaces(self):
         subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
             f"link add v{i} group 7 type veth peer name w{i}\n" for i in range(150)))
         self.addCleanup(namespaces.do, "ip -n duck1 link del group 7")
         self.assert_closes(self.holder(), [(SHARED[0], "net0")])
 
-    def test_blocks_a_port_that_is_forwarded_to_a_container(self):
+    def test_blocks_a_vip_even_if_it_is_forwarded_to_a_container(self):
         nft(f"""table ip docker {{ chain in {{ type nat hook prerouting priority -100
                 ip daddr {SHARED[0]} dnat to 10.0.0.1; }}; }}""")
         self.assert_closes(self.holder(), [(SHARED[0], "net0")])
@@ -133,8 +133,8 @@ class Guard(AddressTest):
             dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {harness.LIMIT})"
             self.assertEqual(start_in(duck, dial).wait(), 0)
 
-    def test_blocks_nothing_on_a_duck(self):
-        """The duck might use proxy ARP, or have the address on another link."""
+    def test_blocks_no_traffic_on_a_duck(self):
+        """The duck might use proxy ARP, or have the same address on another interface."""
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
         rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
@@ -149,7 +149,7 @@ class Guard(AddressTest):
         host = self.first_alone(DUCK_VIP=f"{SHARED[1]}@net0")
         self.assertFalse(host.status()["frees_vip"])
 
-    def test_restored_rules_from_another_promise_do_not_keep_the_vip_open(self):
+    def test_restored_rules_with_an_old_timeout_do_not_prevent_blocking_the_vip(self):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
         self.assertEqual(host.command("set", "promise", "8s")[0], 0)
@@ -164,7 +164,7 @@ class Guard(AddressTest):
                "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
-    def test_rules_in_a_saved_firewall_load_at_boot_and_are_replaced(self):
+    def test_saved_rules_can_be_loaded_at_boot_and_the_node_replaces_them(self):
         host = self.holder()
         saved = text_of(f"{NFT} list ruleset")
         self.assertNotIn('"net0"', saved)

@@ -34,7 +34,7 @@ class History(unittest.TestCase):
         self.assert_true(goose("a", 0, 3, 8), goose("b", 1, 2, 7))
         self.assert_true(goose("a", 0, 3, 7), goose("b", 1, 2, 8))
 
-    def test_compares_a_token_with_the_highest_earlier_one(self):
+    def test_rejects_a_token_below_the_highest_earlier_token(self):
         self.assert_wrong("goes back", goose("a", 0, 1, 9), goose("b", 0, 2, 8),
                           goose("c", 3, 4, 8))
 
@@ -54,7 +54,7 @@ class History(unittest.TestCase):
         self.assert_true(goose("a", 0, 0.1, 7, held=5), goose("a", 2, 3, 7),
                          goose("b", 5.1, 6, 8))
 
-    def test_accepts_a_claim_that_is_partly_outside_a_hold(self):
+    def test_accepts_another_goose_whose_request_only_partly_overlaps_a_hold(self):
         self.assert_true(goose("a", 0, 0.1, 7, held=5), goose("b", 2, 5.1, 8))
         self.assert_true(goose("a", 1, 2, 7, held=5), goose("b", 0.5, 1.9, 6))
 
@@ -64,7 +64,7 @@ class History(unittest.TestCase):
     def test_rejects_a_hold_granted_by_a_duck(self):
         self.assert_wrong("a duck holds", duck("a", 0, 1, 7, held=1))
 
-    def test_checks_every_hold_of_a_node(self):
+    def test_rejects_another_goose_during_a_long_hold_between_two_short_ones(self):
         self.assert_wrong("inside a hold", goose("a", 0, 0.1, 7, held=1),
                           goose("a", 0.2, 0.3, 7, held=9), goose("a", 0.4, 0.5, 7, held=1),
                           goose("b", 3, 4, 8))

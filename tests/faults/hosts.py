@@ -80,7 +80,7 @@ class Hosts(HostsTest):
         self.assertEqual({it.status()["cluster_id"] for it in hosts}, {cluster})
 
     def test_form_one_cluster_with_ip_nonlocal_bind(self):
-        """Former keepalived users often have this sysctl enabled."""
+        """Former keepalived users often have net.ipv4.ip_nonlocal_bind enabled."""
         for host in self.nodes:
             switch = f"nsenter --net=/run/netns/{host.link} sysctl -qw net.ipv4.ip_nonlocal_bind="
             namespaces.do(f"{switch}1")
@@ -89,7 +89,7 @@ class Hosts(HostsTest):
         self.until_voters(self.nodes, 3)
 
     def test_form_one_cluster_if_each_host_resolves_its_own_name_to_loopback(self):
-        """The Debian installer writes /etc/hosts like this."""
+        """The Debian installer maps the machine's own name to 127.0.1.1 in /etc/hosts."""
         for host in self.nodes:
             host.hosts.write_text("127.0.0.1 localhost\n" + "".join(
                 f"{'127.0.1.1' if it is host else it.ip} {it.link}\n" for it in self.nodes))
@@ -112,7 +112,7 @@ class Hosts(HostsTest):
         self.until_voters(self.nodes, 3)
 
     def test_limit_the_tcp_segment_size_to_fit_through_tunnels(self):
-        """Some tunnels silently drop larger packets."""
+        """Some tunnels silently drop packets of more than 1280 bytes."""
         host, fits = self.nodes[0], 1280
         with socket.create_server(("10.0.0.254", 0)) as listener:
             listener.settimeout(harness.LIMIT)
@@ -124,24 +124,24 @@ class Hosts(HostsTest):
 
 
 class Joining(HostsTest):
-    def test_with_only_join_set_advertises_a_reachable_address(self):
+    def test_node_with_only_duck_join_set_advertises_a_reachable_address(self):
         first = self.first_alone()
         for host in self.nodes[1:]:
             host.start(DUCK_JOIN=first.address)
         self.until_voters(self.nodes, 3)
         self.assertEqual(self.addresses(), {it.address for it in self.nodes})
-        for host in self.nodes[1:]:  # It finds its cluster without DUCK_JOIN.
+        for host in self.nodes[1:]:  # A restarted node finds its cluster without DUCK_JOIN.
             host.kill()
             host.start()
             self.until_voters(self.nodes, 3)
         self.assertEqual(self.addresses(), {it.address for it in self.nodes})
 
-    def test_without_a_secret_is_refused(self):
+    def test_node_without_a_secret_refuses_to_join_a_remote_host(self):
         host = self.nodes[1].start(DUCK_JOIN=self.nodes[0].address, DUCK_SECRET_FILE="")
         self.assert_ends(host, harness.CONFIGURATION, self.nodes[0].address,
                          "duckduckgoose secret ")
 
-    def test_with_a_loopback_address_is_refused(self):
+    def test_node_with_a_loopback_address_is_refused(self):
         first, second, third = self.nodes
         self.first_alone()
         second.start(DUCK_JOIN=first.address, DUCK_LISTEN="localhost")

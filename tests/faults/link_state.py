@@ -1,4 +1,4 @@
-"""How services move when the link of their virtual IP is down on one machine.
+"""Tests how services move when their virtual IP's interface is down on one machine.
 
 usage: link_state.py PROGRAM; needs root
 """
@@ -53,7 +53,7 @@ class LinkState(harness.ClusterTest):
         harness.until(f"both services {what}",
                       lambda: sum(map(holds, self.services().values())) == len(SERVICES))
 
-    def test_planned_moves_avoid_a_dead_link(self) -> None:
+    def test_planned_moves_avoid_a_machine_whose_vip_interface_is_down(self) -> None:
         tokens = [it["token"] for it in self.services().values()]
         self.assert_refused(self.c.command("handover", "--name", "web"), 1,
                             "virtual IP is down on every spare")
@@ -66,7 +66,7 @@ class LinkState(harness.ClusterTest):
         self.until_all("leave the cordoned machine",
                        lambda it: (it.get("goose") or {}).get("address") == self.b.address)
 
-    def test_dead_link_causes_runner_warnings_and_a_finding_for_the_active_machine(self) -> None:
+    def test_link_down_on_the_active_machine_is_reported_in_logs_and_status(self) -> None:
         self.set_link(self.a, "down")
         harness.until("a finding says so", lambda: any(
             it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]

@@ -83,7 +83,7 @@ class Locks:
             harness.until("a newer command", lambda: self.commands.pids() and
                           self.commands.newest > before, 3 * TTL_S)
         except AssertionError:
-            self.commands.kill_up_to(before)  # It legitimately would run indefinitely.
+            self.commands.kill_up_to(before)  # The old command still holds the lock.
         for process in (*self.clients, *self.members):
             if process.runs():
                 process.send(signal.SIGCONT)

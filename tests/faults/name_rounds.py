@@ -88,7 +88,7 @@ class Hosts:
         return self._cluster.is_whole() and all(it.commands.pids() for it in self._services)
 
     def _runner(self) -> Host:
-        """Picks a runner, usually an active one."""
+        """Picks a runner, usually one that is running its command."""
         service = self._chance.choice(self._services)
         has_it = service.holder() if self._chance.random() < 0.8 else None
         return has_it or self._chance.choice(service.runners)

@@ -1,7 +1,7 @@
 """A NAT router and a slow uplink between the pair (hosts 1 and 2) and the witness (host 3).
 
-Host 4 is the router, so call namespaces.enter(4) first. It drops every packet from outside that
-belongs to no connection in its table, so a forgotten connection stays half-open.
+Host 4 is the router, so call namespaces.enter(4) first. It drops incoming packets that match no
+conntrack entry, so a connection whose entry is lost stays half-open.
 """
 
 import collections
@@ -81,9 +81,9 @@ class Nat:
         subprocess.run([*ROUTER, "sh", "-c", f"echo {value} >/proc/sys/net/{key}"], check=True)
 
     def forget(self, is_strict: bool) -> None:
-        """Empties the table, as the kernel does whenever the public address is removed.
+        """Flushes the conntrack table by removing and restoring the public address.
 
-        A strict router then drops the packets of old connections. Any other gives them a new port.
+        A strict router then drops the packets of old connections. A loose one assigns a new port.
         """
         self._set("netfilter/nf_conntrack_tcp_loose", int(not is_strict))
         do(f"ip -n duck4 address flush dev {self.device}")

@@ -3,7 +3,7 @@
 usage: nat_rounds.py PROGRAM WORKER --behind witness|pair [--rounds N] [--seed N]
        [--promise-ms N] [--delay-ms N] [--away-s N]; needs root
 
-The nodes start in a random order. The first rounds play each fault once, and the others play them
+The nodes start in a random order. The first rounds inject each fault once, and the rest pick them
 at random. With --away-s, the last round cuts off the witness for that long. The test fails if the
 service overlaps, if a fault of the witness or the router interrupts it, or if `status --all` is
 wrong on any machine.
@@ -28,17 +28,17 @@ from tests.faults.cluster import Host, restart_exited
 from tests.faults.service_address_rounds import ServiceCluster
 from tests.support import faults, harness, namespaces, processes, scratch
 
-# The faults that must not interrupt the service, and then all faults.
+# The HARMLESS faults must not interrupt the service.
 HARMLESS = ("table_lost", "witness_killed", "address_changed", "uplink_down", "witness_reinstalled")
 ALL_FAULTS = (*HARMLESS, "pair_separated", "power_cut", "partition", "table_lost_and_power_cut",
               "cold_start")
-# A busy test machine causes these findings, and so does the delay.
+# These findings are ignored, because a busy test machine or the uplink's delay can cause them.
 SLOWNESS = {"busy", "slow_disk", "slow_answers", "short_lease"}
 WITH_NAMES = 'mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"'
 
 
 def hosts_file(behind: str, number: int) -> str:
-    """The host's /etc/hosts. A public witness cannot even reach itself by its name."""
+    """The host's /etc/hosts. A witness on the public side cannot resolve its own name."""
     known = {"localhost": "127.0.0.1", "a": "10.0.0.1", "b": "10.0.0.2"}
     if behind == "pair" and number != 3:
         known["c"] = nat.WITNESS_IP
@@ -59,7 +59,7 @@ class NatCluster(ServiceCluster):
         secret = pathlib.Path(self.folder, "secret")
         assert harness.call("secret", secret)[0] == 0
         del self.runners[2]
-        for it in self.runners:  # One of the virtual IPs is in this network.
+        for it in self.runners:  # The IPv6 virtual IP is in fd00::/64.
             namespaces.do(f"ip -n {it.link} address add fd00::{it.number}/64 dev net0 nodad")
         for host in self.hosts:
             names = pathlib.Path(self.folder, f"hosts-{host.number}")

@@ -85,8 +85,8 @@ class Neighbours(AddressTest):
         self.assertIn("fd09::5", rules)
         # An operator might save the rules and load them again.
         subprocess.run(f"{nft} --check --file -".split(), input=rules, text=True, check=True)
-        # The route must expire, because only the kernel can remove it if node and keeper are
-        # killed.
+        # The route needs an expiry time, so that the kernel removes it even if the node and its
+        # keeper are killed.
         self.assertRegex(text_of("ip -n duck1 -6 route show dev side"), r"fd09::/64 .*expires \d")
         host.signal(signal.SIGTERM)
         self.assertEqual(host.wait(), 0)

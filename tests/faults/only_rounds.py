@@ -84,11 +84,11 @@ class Failovers:
         return harness.until("the job runs on the goose", self.goose, faults.PATIENCE_S)
 
     def play(self, number, fault):
-        """Injects one fault. Returns whether it caused a failover, which not every fault does, and
-        the number of contradictions.
+        """Injects one fault. Returns whether it caused a failover (not every fault does), and the
+        number of contradictions found.
         """
         old, token = self.await_goose(), self.commands.newest
-        time.sleep(self.chance.random() * 2 * PERIOD_S)  # Varies where in a job the fault hits.
+        time.sleep(self.chance.random() * 2 * PERIOD_S)  # Hits the job at a random point.
         getattr(self.faults, fault)(old)
         self.await_goose()
         wrong = self.commands.contradictions()

@@ -1,4 +1,4 @@
-"""Measures how soon there is a goose after a switch has silently dropped all packets for a while.
+"""Measures how quickly a goose is elected after a switch stops silently dropping all packets.
 
 usage: outages.py PROGRAM [--promises MS,...] [--seconds N,...] [--cut WHO,...] [--rounds N]
                   [--late SECONDS]; needs root
@@ -50,7 +50,7 @@ class OutageCluster(Cluster):
         super().__init__(folder, promise_ms)
         self.patience_s = 60 + 3 * promise_ms / 1000
         for host in self.hosts:
-            host.address = f"10.0.{host.number}.2:{host.port}"  # Query it over the second link.
+            host.address = f"10.0.{host.number}.2:{host.port}"  # Use the second link.
 
     def until_whole(self):
         harness.until("three voters, linked, that know a goose", self.is_whole, self.patience_s)

@@ -41,11 +41,11 @@ class Overlap(unittest.TestCase):
     def test_rejects_a_heartbeat_at_the_instant_a_newer_command_starts(self):
         self.assert_wrong("overlap", 7, start(7, 1), beat(7, 3), start(8, 3, "b"))
 
-    def test_checks_every_process_of_the_older_command(self):
+    def test_rejects_a_late_heartbeat_from_any_process_of_the_older_command(self):
         self.assert_wrong("overlap", 7, start(7, 1), beat(7, 2), start(8, 3, "b"),
                           beat(7, 4, pid=5), beat(8, 5, "b"))
 
-    def test_compares_with_every_newer_token_not_just_the_next(self):
+    def test_detects_an_overlap_with_any_newer_token_not_just_the_next(self):
         self.assert_wrong("overlap", 7, start(7, 1), start(9, 3, "c"), beat(7, 4),
                           start(8, 5, "b"), beat(9, 2, "c"))
 
@@ -65,7 +65,7 @@ class Overlap(unittest.TestCase):
         lines = [start(7, 1_000_000), start(8, 2_000_000, "b"), beat(7, 5_000_000)]
         self.assertIn("3.0 ms", check(lines)[0].what)
 
-    def test_reduced_log_gives_the_same_result_as_the_full_log(self):
+    def test_compacted_log_gives_the_same_result_as_the_full_log(self):
         for seed in range(500):
             chance = random.Random(seed)
             times = chance.sample(range(100), 12)

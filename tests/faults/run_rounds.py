@@ -5,8 +5,8 @@ usage: run_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--contain LEVEL] [-
 
 Each round kills, freezes or hands over a node while the goose runs a command.
 
-PROGRAM is duckduckgoose, or etcdctl for comparison. With etcdctl, three clients compete for one
-lock, and the faults hit them. The output ends with a table. The exit code is 1 if a documented
+PROGRAM is duckduckgoose, or etcdctl for comparison. With etcdctl, the faults hit three clients that
+compete for one lock. The output ends with a table. The exit code is 1 if a documented
 guarantee was violated.
 """
 

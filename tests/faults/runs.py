@@ -10,7 +10,7 @@ KERNEL_KILLS = ("pidns", "pid1")
 # Processes with these behaviours cannot be identified by their environment, or exit before it can
 # be read.
 EVASIVE = ("executes_bare", "combined", "wanders")
-AN_INSTANT_S = 0.05  # Between two kills this close together, the second victim might never run.
+AN_INSTANT_S = 0.05  # The second victim might have no time to react to a kill this recent.
 REFUSALS = ("cannot use --contain", "unshare: unshare failed")
 FIRST_PROCESS = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 
@@ -70,7 +70,7 @@ class Runs:
         """Whether docs/safety.md guarantees that the command is killed in time after this fault."""
         waited = self.faults.waited_s
         if fault == "both_stopped":
-            return self.containment == "pidns"  # A frozen keeper cannot kill, but it dies in time.
+            return self.containment == "pidns"  # The frozen keeper itself is killed in time.
         if self.containment in KERNEL_KILLS:
             return True
         if fault == "both_killed_at_once":
@@ -78,7 +78,7 @@ class Runs:
         if fault.endswith(("_then_keeper", "_then_node")) and waited <= AN_INSTANT_S:
             return False
         if fault.startswith("keeper_killed") and self.containment == "sweep":
-            return word not in EVASIVE  # The node finds these processes by their environment.
+            return word not in EVASIVE  # The node identifies processes by their environment.
         return True
 
     def play(self, fault, chance):

@@ -5,7 +5,7 @@ usage: service_address_rounds.py PROGRAM WORKER [--rounds N] [--seed N] [--earli
 
 Three hosts each have a node and a runner. In each round the active machine fails, and in half of
 the rounds it is also the goose. Most faults come within seconds of another event (PRELUDES). With
---earlier, some nodes and runners use that binary. The output is a table of downtimes. The exit code
+--earlier, some nodes and runners run an older build. The output lists the downtimes. The exit code
 is 1 if two commands overlapped, if two hosts answered the same packet, or if no host took over.
 """
 
@@ -39,7 +39,7 @@ class ServiceCluster(Cluster):
         super().__init__(folder, PROMISE_MS)
         self.folder, self.chance = folder, chance
         self.commands = commands.Commands(folder, options.worker)
-        self.commands.be("ignores_term")  # It runs until the last moment of its lease.
+        self.commands.be("ignores_term")  # The command then runs until its lease expires.
         self.runners = three_hosts(folder, PROMISE_MS, "runner", [
             "run", "--name", NAME, "--vip", ",".join(f"{it}@net0" for it in ADDRESSES),
             "--stop-timeout", "200ms", "--", *self.commands.words])
@@ -51,7 +51,7 @@ class ServiceCluster(Cluster):
         self.watch = vip_probe.Watch(ADDRESSES)
 
     def active(self) -> Host | None:
-        """The host that answers at the virtual IPs, unless there are several or none."""
+        """The host that responds on the virtual IPs, or None if several or none do."""
         return next((it for it in self.hosts if self.watch.now() == {frozenset([it.number])}), None)
 
     def goose(self) -> Host | None:

@@ -49,7 +49,7 @@ class StoreAddresses(AddressTest):
         self.assert_says(host, "begun")
         self.until_reached(ADDRESS)
         away = self.store.parent.rename(self.store.parent.with_name("away"))
-        self.assert_says(host, "told to end")  # It is killed 3.7 s later.
+        self.assert_says(host, "told to end")  # The command is killed 3.7 s later.
         socket.create_connection((ADDRESS, PORT), 2).close()
         harness.until("the address is gone", lambda: not self.has_address())
         away.rename(self.store.parent)

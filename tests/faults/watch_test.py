@@ -32,7 +32,7 @@ class Gaps(unittest.TestCase):
     def test_time_before_the_first_goose_is_not_a_gap(self):
         self.assertEqual(Told({}, {}, {0: 3.0}, {0: 4.0}).share(), 1)
 
-    def test_gap_runs_from_the_last_response_before_it_to_the_first_after_it(self):
+    def test_gap_is_measured_between_the_nearest_responses_from_a_goose(self):
         self.assertEqual(Told({0: 1.0, 2: 1.5}, {}, {1: 3.0, 2: 3.5}).gaps, [(1.5, 3.0)])
 
     def test_gap_that_is_still_open_at_the_end_is_counted(self):
@@ -46,7 +46,7 @@ class Gaps(unittest.TestCase):
         watch.end()
         self.assertEqual(watch.share(), 0)
 
-    def test_two_geese_are_a_contradiction(self):
+    def test_old_goose_responding_after_its_successor_is_a_contradiction(self):
         watch = Told()
         watch.answers += [history.Answer("a", 0, 1, True, 7), history.Answer("b", 2, 3, True, 8),
                           history.Answer("a", 4, 5, True, 7)]
