@@ -42,7 +42,7 @@ std::vector<DemoNode> cluster(int count) {
   return nodes;
 }
 
-TEST(Names, replace_relay_addresses_in_messages) {
+TEST(Names, relay_addresses_in_messages_are_replaced_with_node_names) {
   const auto nodes = cluster(2);
   EXPECT_EQ(with_node_names("127.0.0.1:5001 beat 127.0.0.1:5002.", nodes), "node 1 beat node 2.");
   EXPECT_EQ(with_node_names("127.0.0.1:50019", nodes), "127.0.0.1:50019");
@@ -76,7 +76,7 @@ TEST(NodeLines, show_the_state_of_each_node_and_which_peers_it_reaches) {
                           "  4  localhost:40004  -      -     ...-     -    dead"));
 }
 
-// This is the smallest terminal that the demo supports.
+// The smallest terminal that the demo supports is 80 by 24.
 TEST(Picture, fits_into_80_by_24_with_all_nodes_and_many_events) {
   auto nodes = cluster(DemoCluster::nodes_max);
   make_goose(nodes[0], Term{2});
@@ -97,7 +97,7 @@ TEST(Picture, shows_the_newest_events) {
   EXPECT_EQ(lines[lines.size() - 3], "event 49");
 }
 
-TEST(ChangeNarrator, reports_each_change_once_and_measures_the_gap) {
+TEST(ChangeNarrator, reports_each_change_once_and_measures_the_time_without_a_goose) {
   auto nodes = cluster(3);
   ChangeNarrator narrator;
   EXPECT_THAT(narrator.narrate(nodes, 0ms), IsEmpty());

@@ -23,7 +23,7 @@ wire::RunnerStatus unit_runner(std::string name, names::ServiceState state, std:
           .units = std::move(units)};
 }
 
-// The service db has been renamed to pg on a, but not yet on c.
+// The service db has been renamed to pg on machine a, but not yet on machine c.
 TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
   using enum names::ServiceState;
   ProbeResults results = test::three_nodes();

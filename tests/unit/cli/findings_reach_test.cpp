@@ -25,7 +25,7 @@ std::vector<std::string> told(const ProbeResults& results) {
   return texts;
 }
 
-/// The results of a query from machine a, to which c did not respond.
+/// The results of `status --all` on machine a when node c fails to respond.
 ProbeResults asked_on_a(QueryError silence, const std::string& error) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].dial_address = "localhost:4001";
@@ -33,7 +33,7 @@ ProbeResults asked_on_a(QueryError silence, const std::string& error) {
   return results;
 }
 
-TEST(Reach, runner_on_another_port_is_reported_because_its_service_might_run_twice) {
+TEST(Reach, runner_of_the_same_service_outside_the_cluster_is_reported) {
   ProbeResults results = test::three_nodes();
   results.services = {{.name = "web", .goose = wire::GooseStatus{.id = b}, .runners = 2}};
   results.nodes[0].diagnostics.names = results.nodes[1].diagnostics.names = {"web"};
@@ -45,7 +45,7 @@ TEST(Reach, runner_on_another_port_is_reported_because_its_service_might_run_twi
   EXPECT_THAT(told(results), testing::Contains(finding));
 }
 
-TEST(Reach, node_reachable_only_over_existing_connections_suggests_a_network_check) {
+TEST(Reach, network_check_is_suggested_if_only_existing_connections_to_a_node_work) {
   for (const auto& [silence, error] :
        {std::pair{QueryError::silent, "is not responding"},
         std::pair{QueryError::refused, "refused the connection: nobody listens there"}}) {
@@ -97,7 +97,7 @@ TEST(Relay, prefers_the_local_node_and_falls_back_to_any_connected_node) {
   EXPECT_EQ(relay_of_c(), "none");
 }
 
-TEST(Relay, does_not_hide_a_node_that_hangs_or_has_another_secret) {
+TEST(Relay, is_not_used_for_a_node_that_hangs_or_has_a_different_secret) {
   for (const QueryError silence : {QueryError::stuck, QueryError::secret_mismatch}) {
     const ProbeResults results = asked_on_a(silence, "failed");
     for (const ProbedNode& it : results.nodes) EXPECT_FALSE(choose_relay(it, results));
@@ -149,7 +149,7 @@ TEST(Findings, advise_a_reset_for_a_node_that_another_rejects_as_an_old_copy) {
                                             "reset; systemctl start duckduckgoose")));
 }
 
-TEST(Findings, suggest_no_command_that_would_start_a_node_without_its_data) {
+TEST(Findings, do_not_suggest_starting_a_node_without_its_data_directory) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].address = "localhost:4003";
   test::silence(results.nodes[2], QueryError::refused, "refused the connection");
@@ -230,8 +230,8 @@ TEST(Reach, cordon_that_leaves_a_service_down_or_without_a_spare_is_reported) {
   EXPECT_THAT(told(results), IsEmpty());
 }
 
-// Two builds of one release differ only in the build time after the plus sign, which older binaries
-// do not report.
+// The versions of two builds of one release differ only in the build time after the plus sign.
+// Older binaries do not report a build time.
 TEST(Version, is_older_if_its_build_time_is_earlier_or_missing) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) it.status->version = "0.1.0+20261223.145539";

@@ -195,7 +195,7 @@ INSTANTIATE_TEST_SUITE_P(Findings, OneTrouble, testing::ValuesIn(troubles),
 TEST(Findings, are_empty_for_a_healthy_cluster) {
   ProbeResults results = test::three_nodes();
   EXPECT_THAT(texts_in(results), IsEmpty());
-  results.nodes[0].status->lease_slack_ms = 0;  // a used to be the goose
+  results.nodes[0].status->lease_slack_ms = 0;  // node a used to be the goose
   results.nodes[2].status->members[2].cordoned = true;
   EXPECT_THAT(texts_in(results), IsEmpty()) << "a can still follow the goose";
   results.nodes[2].status->job.reset();  // older versions do not report this field
@@ -250,7 +250,7 @@ TEST(Findings, distinguish_a_dead_machine_from_a_network_partition) {
 
 // With only two machines, there is no telling which one lost its network, or whether the other one
 // is down.
-TEST(Findings, do_not_blame_this_machine_if_there_is_only_one_other) {
+TEST(Findings, do_not_blame_the_local_network_in_a_two_node_cluster) {
   ProbeResults results = test::three_nodes();
   results.nodes.pop_back();
   results.nodes[0].dial_address = "localhost:4001";
@@ -320,7 +320,7 @@ TEST(Findings, report_slow_disks_machines_and_networks) {
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
 
-TEST(Findings, compare_each_clock_with_the_majority) {
+TEST(Findings, report_a_clock_that_differs_from_the_majority) {
   ProbeResults results = test::three_nodes();
   results.nodes[0].clock_offset = 60s;  // the local clock is 60 s behind
   results.nodes[1].clock_offset = 61s;
@@ -423,7 +423,7 @@ TEST(Findings, do_not_suggest_a_longer_promise_after_a_lost_lease) {
 
 // Each machine runs a node for each of two clusters. The name of the second node's systemd unit is
 // unknown.
-TEST(Findings, suggest_no_command_for_the_systemd_unit_of_another_cluster) {
+TEST(Findings, do_not_suggest_systemctl_for_a_node_on_another_port) {
   ProbeResults results = test::three_nodes();
   ProbedNode& second = results.nodes[2];
   second.address = second.status->address = "c:4002";

@@ -35,7 +35,7 @@ NodeHistory seen_by(NodeId node, std::vector<wire::PastTenure> tenures) {
   return {node, {.cluster_id = ClusterId{1}, .tenures = std::move(tenures)}};
 }
 
-/// Returns `tenure` with an observed end, `length` after its start.
+/// Returns a copy of `tenure` that was observed to end after `length`.
 wire::PastTenure ended(wire::PastTenure tenure, milliseconds length) {
   tenure.lasted_ms = static_cast<std::uint64_t>(length / milliseconds{1});
   tenure.until = tenure.from + length;
@@ -84,7 +84,7 @@ TEST(Merged, converts_all_times_to_the_local_clock) {
 }
 
 // n2 was the goose and was partitioned. It learns of its successor only when the partition heals.
-TEST(Merged, prefers_an_observed_gap_to_an_estimated_one) {
+TEST(Merged, prefers_observed_downtime_to_estimated_downtime) {
   auto as_cut_off_saw_it = tenure(n1, 2, midnight + hours{1});
   as_cut_off_saw_it.lasted_ms = 1;
   as_cut_off_saw_it.gap_ms = 300;
@@ -93,7 +93,7 @@ TEST(Merged, prefers_an_observed_gap_to_an_estimated_one) {
   as_witness_saw_it.lasted_ms = 5000;
   as_witness_saw_it.gap_ms = 1200;
   auto of_goose = as_witness_saw_it;
-  of_goose.gap_ms = 19000;  // it had just started
+  of_goose.gap_ms = 19000;  // the node had just started
   of_goose.mark_estimate("gap_ms");
   const NodeHistory cut_off = seen_by(n2, {as_cut_off_saw_it});
   const NodeHistory goose = seen_by(n1, {of_goose});
@@ -121,7 +121,7 @@ TEST(Merged, uses_the_longest_duration_that_any_node_observed) {
   EXPECT_TRUE(alone.back().is_estimate("lasted_ms"));
 }
 
-TEST(Merged, ends_the_tenure_of_a_killed_goose_before_the_next_one) {
+TEST(Merged, estimates_the_end_of_a_tenure_from_the_start_of_the_next) {
   const auto early = tenure(n1, 1, midnight);
   const auto late = tenure(n2, 2, midnight + hours{3});
   const auto all = merge_tenures({seen_by(n1, {late, early})}, late.token);
@@ -129,7 +129,7 @@ TEST(Merged, ends_the_tenure_of_a_killed_goose_before_the_next_one) {
   EXPECT_TRUE(all[1].is_estimate("until"));
 }
 
-TEST(Merged, estimates_the_gap_while_all_nodes_were_down) {
+TEST(Merged, estimates_the_downtime_if_all_nodes_were_down) {
   auto early = tenure(n1, 1, midnight);
   early.until = midnight + hours{1};
   auto late = tenure(n2, 2, midnight + hours{3});
@@ -149,7 +149,7 @@ TEST(Merged, ignores_an_end_of_tenure_seen_only_by_a_partitioned_node) {
       << "now there is no goose";
 }
 
-TEST(HistoryText, matches_the_table_in_the_docs) {
+TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
   setenv("TZ", "UTC", 1);  // NOLINT(concurrency-mt-unsafe): there is one thread
   tzset();
   auto old = tenure(n1, 1, midnight - hours{3});

@@ -32,7 +32,7 @@ wire::ServiceStatus on(const wire::WaitingNode& machine, std::string name,
       .state = names::ServiceState::running};
 }
 
-/// A service whose machine the goose has not heard from for 800 ms.
+/// A service on a machine that has not responded to the goose for 800 ms.
 wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
   wire::ServiceStatus it = on(machine, std::move(name), {b, c});
   it.goose->heard_ms = 800;
@@ -42,7 +42,7 @@ wire::ServiceStatus silent(const wire::WaitingNode& machine, std::string name) {
   return it;
 }
 
-TEST(NamesText, matches_the_table_in_the_docs) {
+TEST(NamesText, shows_one_row_per_service_with_its_machine_and_state) {
   EXPECT_THAT(service_table_lines({on(c, "mail", {a, b}), silent(a, "report")}, plain),
               ElementsAre("  SERVICE  ON      STATE    TOKEN             FOR     RUNNERS  TROUBLE",
                           "  mail     c:4001  running  1795478400127002  3 h     3",
@@ -138,7 +138,7 @@ TEST(Cordon, lists_services_that_stay_because_they_have_no_spare) {
 }
 
 // All services start on the machine that was set up first.
-TEST(Spread, moves_services_until_the_counts_differ_by_at_most_one) {
+TEST(Spread, moves_services_until_they_are_evenly_distributed) {
   std::vector<wire::ServiceStatus> names;
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) names.push_back(on(a, name, {b, c}));
   ForbiddenMoves barred;

@@ -63,7 +63,7 @@ TEST(Parse, accepts_commands_in_upper_case) {
   EXPECT_EQ(parsed({"STATUS"})->command.name, "status");
 }
 
-TEST(Parse, accepts_common_ways_of_writing_a_setting) {
+TEST(Parse, set_accepts_a_space_equals_sign_or_colon_before_the_value) {
   using Words = std::vector<std::string>;
   for (const Words& typed :
        {Words{"promise", "2 s"}, Words{"promise", "2", "s"}, Words{"promise=2 s"},
@@ -129,7 +129,7 @@ std::string answer_to(const std::vector<std::string>& words) {
   return call ? "" : call.error().message;
 }
 
-TEST(ForeignWords, commands_from_other_tools_get_a_hint_to_the_equivalent) {
+TEST(ForeignWords, commands_from_other_tools_produce_a_hint_with_our_equivalent) {
   const std::map<std::string, std::vector<std::vector<std::string>>> meant{
       {"handover --name",
        {{"move", "mail", "b"},
@@ -170,7 +170,7 @@ TEST(Hints, never_suggest_a_destructive_command) {
 }
 
 // Chat clients, wikis and word processors turn two hyphens into a long dash.
-TEST(LongDash, gets_a_hint_for_every_option_of_every_command) {
+TEST(LongDash, in_any_option_produces_a_hint_to_use_two_hyphens) {
   for (const Command& command : all_commands()) {
     for (const Opt opt : command.options) {
       const std::string flag{spec_of(opt).flag};
@@ -192,7 +192,7 @@ TEST(LongDash, gets_a_hint_for_every_option_of_every_command) {
   EXPECT_EQ(text->values.find(Opt::because)->text, "\u2014 a new disk");
 }
 
-TEST(CurlyQuotes, get_a_hint_if_they_fail_to_group_an_argument) {
+TEST(CurlyQuotes, around_several_arguments_produce_a_hint_to_use_straight_quotes) {
   EXPECT_THAT(answer_to({"handover", "--because", "\u201ca", "new", "disk\u201d"}),
               HasSubstr("use \""));
   EXPECT_THAT(answer_to({"handover", "--because=\u2018a", "disk\u2019"}), HasSubstr("use '"));
@@ -284,7 +284,7 @@ INSTANTIATE_TEST_SUITE_P(Commands, EveryCommand, testing::ValuesIn(pointers()),
 
 TEST(Completion, exists_only_for_known_shells) { EXPECT_FALSE(completion_script("csh")); }
 
-TEST(Closest, is_empty_if_no_word_is_similar) {
+TEST(Closest, returns_a_similar_word_or_an_empty_string) {
   EXPECT_EQ(config::closest_match("handovre", {"handover", "help"}), "handover");
   EXPECT_EQ(config::closest_match("watch", {"wait", "version"}), "");
   EXPECT_EQ(config::closest_match("", {"", "demo"}), "");

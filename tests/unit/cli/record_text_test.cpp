@@ -29,7 +29,7 @@ TEST(RecordText, says_where_a_service_is_running_and_why) {
   }
 }
 
-TEST(RecordText, says_that_there_is_no_record) {
+TEST(RecordText, reports_a_missing_or_invalid_lease_record) {
   EXPECT_EQ(record_text("mail", {}),
             "the store has no lease record for mail; the first `duckduckgoose run --elector` will "
             "create one");

@@ -73,7 +73,7 @@ TEST_F(RelayTest, forwards_data_in_both_directions_and_propagates_a_close) {
   EXPECT_EQ(hear(node), "(end)");
 }
 
-/// The value of TCP_NODELAY on the socket of this process at the other end of `socket`.
+/// The value of TCP_NODELAY at the other end of `socket`, which must also belong to this process.
 int no_delay_at_peer_of(const Descriptor& socket) {
   constexpr int descriptors_max = 1024;
   for (int fd = 0; fd < descriptors_max; ++fd) {
@@ -87,7 +87,7 @@ int no_delay_at_peer_of(const Descriptor& socket) {
 }
 
 // Nagle's algorithm would make the demo's failover ten times as slow as that of real nodes.
-TEST_F(RelayTest, sends_small_messages_immediately_in_both_directions) {
+TEST_F(RelayTest, disables_nagles_algorithm_in_both_directions) {
   const Descriptor dialler = begin_connect(relay_port);
   say(dialler, "quack");
   const Descriptor node = accepted(listener);
@@ -119,8 +119,8 @@ TEST_F(RelayTest, delays_data_while_the_connecting_node_is_cut_off) {
   EXPECT_EQ(hear(dialler), "honk");
 }
 
-TEST_F(RelayTest, forwards_other_clients_while_a_node_is_cut_off) {
-  relay.set_pid(2, 1);  // another process, so this one is not a node
+TEST_F(RelayTest, forwards_data_from_other_clients_while_a_node_is_cut_off) {
+  relay.set_pid(2, 1);  // node 2 is now another process, so the test is an ordinary client
   relay.set_cut_off(2, true);
   const Descriptor dialler = begin_connect(relay_port);
   say(dialler, "quack");

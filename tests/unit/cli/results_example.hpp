@@ -48,7 +48,7 @@ inline ProbedNode answer(NodeId id, const std::string& address) {
           .clock_offset = Duration{0}};
 }
 
-/// b is the goose, and a was queried first.
+/// A healthy cluster in which node b is the goose and node a was queried first.
 inline ProbeResults three_nodes() {
   return {.nodes = {answer(a, "a:4001"), answer(b, "b:4001"), answer(c, "c:4001")}, .seed = a};
 }

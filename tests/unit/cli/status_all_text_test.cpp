@@ -46,7 +46,7 @@ TEST(StatusAllText, begins_with_the_goose_and_why_it_was_elected) {
   EXPECT_EQ(lines[8], "  b:4001  goose  b:4001     0.2.0");
 }
 
-// Only the connection between a and the goose b is down, and this machine cannot query b.
+// Node a has lost its connection to the goose, b, and the CLI cannot query b either.
 TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum) {
   ProbeResults results = test::three_nodes();
   test::silence(results.nodes[1], QueryError::silent, "does not answer");
@@ -106,7 +106,7 @@ TEST(StatusAllText, has_at_most_ten_lines_about_findings) {
   }
 }
 
-TEST(StatusAllText, never_hides_just_one_finding_or_note) {
+TEST(StatusAllText, never_truncates_a_list_to_omit_a_single_finding_or_note) {
   ProbeResults results = test::three_nodes();
   std::vector<wire::Finding> findings;
   for (int i = 0; i < 8; ++i) {
@@ -127,7 +127,7 @@ TEST(StatusAllText, fits_in_80_columns) {
   EXPECT_THAT(findings_among(lines), Contains(testing::EndsWith(" ...")));
 }
 
-TEST(StatusAllText, lists_only_the_notable_nodes_of_a_large_cluster) {
+TEST(StatusAllText, truncates_a_large_cluster_but_keeps_the_goose_and_failed_nodes) {
   ProbeResults results = test::three_nodes();
   for (std::uint64_t i = 1; i <= 200; ++i) {
     results.nodes.push_back(test::answer(NodeId{i}, "n" + std::to_string(i) + ":4001"));
@@ -151,7 +151,7 @@ TEST(StatusAllText, strips_control_characters_from_node_responses) {
   EXPECT_THAT(lines_for(results), Each(Not(testing::ContainsRegex("[\n\r\x1b]"))));
 }
 
-TEST(StatusAllText, begins_with_no_goose_or_no_answer_and_sets_the_exit_code) {
+TEST(StatusAllText, headline_and_exit_code_distinguish_no_goose_from_no_response) {
   ProbeResults results = test::three_nodes();
   for (ProbedNode& it : results.nodes) {
     it.status->goose.reset();

@@ -56,7 +56,7 @@ wire::Status example() {
   return status;
 }
 
-TEST(StatusText, matches_the_table_in_the_docs) {
+TEST(StatusText, shows_a_summary_line_the_election_cause_and_one_row_per_member) {
   EXPECT_THAT(
       status_lines(example(), plain),
       ElementsAre(
@@ -69,7 +69,7 @@ TEST(StatusText, matches_the_table_in_the_docs) {
           "  localhost:4003  c1b2c3d4  duck   yes    9 ms   0.1.0"));
 }
 
-TEST(StatusText, shortens_only_the_cause_of_a_handover) {
+TEST(StatusText, does_not_shorten_the_election_cause_after_a_failover) {
   wire::Status status = example();
   status.cause = "no contact with the goose b:4001 for 1 s: it cannot connect to localhost:4001";
   status.cause_code = "promise_ran_out";
@@ -113,7 +113,7 @@ TEST(StatusText, shows_when_a_disconnected_member_was_last_heard_from) {
   EXPECT_THAT(lines[5], HasSubstr("never"));
 }
 
-TEST(StatusText, shows_keys_while_a_member_lacks_the_current_one) {
+TEST(StatusText, shows_the_key_column_only_if_a_member_lacks_the_current_secret) {
   wire::Status status = example();
   for (wire::MemberStatus& it : status.members) it.key = wire::KeyStatus::current;
   EXPECT_EQ(status_lines(status, plain)[2],
@@ -205,7 +205,7 @@ TEST(StatusText, of_a_joining_node_is_a_single_line) {
               ElementsAre("DUCK   localhost:4001  no goose  joining   cluster default"));
 }
 
-TEST(StatusText, has_the_same_text_in_colour) {
+TEST(StatusText, is_identical_with_and_without_colour_apart_from_escape_codes) {
   std::string coloured;
   for (const std::string& line : status_lines(example(), Colorizer{true})) coloured += line + "\n";
   EXPECT_THAT(coloured, HasSubstr("\x1b["));

@@ -16,7 +16,7 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
-TEST(ConfigurationFile, sets_a_variable_however_the_value_is_quoted) {
+TEST(ConfigurationFile, assignment_is_recognised_however_the_value_is_quoted) {
   for (const char* text :
        {"DUCK_HEALTH=test -e /up", "# a\n DUCK_HEALTH = 'test -e /up'\r\nDUCK_PORT=1\n",
         "export DUCK_HEALTH=\"test -e /up\"", "DUCK_HEALTH=test \\\n  -e /up\n",
@@ -29,7 +29,7 @@ TEST(ConfigurationFile, sets_a_variable_however_the_value_is_quoted) {
   }
 }
 
-TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
+TEST(IgnoredSettings, are_reported_for_lines_that_systemd_cannot_parse) {
   EXPECT_THAT(why_ignored("# like this:\nexport DUCK_JOIN=a:4001\n"),
               AllOf(HasSubstr("line 2 of /etc/default/duckduckgoose"),
                     HasSubstr("\"export DUCK_JOIN=\""), Not(HasSubstr("a:4001"))));
@@ -54,7 +54,7 @@ TEST(IgnoredSettings, are_found_in_lines_that_systemd_ignores) {
               HasSubstr("UTF-16"));
 }
 
-TEST(IgnoredSettings, are_found_if_they_lack_the_duck_prefix) {
+TEST(IgnoredSettings, are_reported_if_they_lack_the_duck_prefix) {
   EXPECT_EQ(
       why_ignored("DUCK_EXPECT=3\nVIP=10.0.0.7@eth0\n"),
       "line 2 of /etc/default/duckduckgoose has no effect without the DUCK_ prefix; use DUCK_VIP=");
@@ -72,7 +72,7 @@ TEST(IgnoredSettings, are_not_reported_for_lines_that_systemd_accepts) {
             "");
 }
 
-TEST(IgnoredSettings, are_mentioned_in_the_error_of_a_node_that_needs_a_cluster) {
+TEST(IgnoredSettings, are_mentioned_when_a_node_refuses_to_start_without_duck_join) {
   const auto needs = [](Environment::Variables variables) {
     variables.emplace("DUCK_DATA", "d");
     const auto settings = node_settings(Values{{}, Environment{std::move(variables)}});
@@ -91,7 +91,7 @@ TEST(IgnoredSettings, are_mentioned_in_the_error_of_a_node_that_needs_a_cluster)
   EXPECT_THAT(needs({{"DUCK_ALONE", "yes"}, {"DUCK_JION", "a:1"}}),
               AllOf(HasSubstr("did you mean DUCK_JOIN?"), HasSubstr("remove the ignored line")));
   EXPECT_EQ(needs({{"DUCK_ALONE", "yes"}, {"DUCK_PROMSE", "2s"}}), "nothing");
-  // Kubernetes sets these for a Service named duck.
+  // Kubernetes sets DUCK_PORT and DUCK_SERVICE_HOST if there is a Service named duck.
   EXPECT_THAT(needs({{"DUCK_ALONE", "no"},
                      {"DUCK_PORT", "tcp://10.0.0.1:80"},
                      {"DUCK_SERVICE_HOST", "10.0.0.1"}}),

@@ -103,7 +103,7 @@ TEST(ServiceFile, warns_about_a_setting_that_is_set_twice) {
   EXPECT_EQ(file->settings.at("DUCK_VIP"), "10.0.0.8@eth0");
 }
 
-// Users copy these lines from a unit file.
+// Users might copy directives such as User= from a unit file.
 TEST(ServiceFile, warns_about_systemd_unit_directives) {
   const auto file = parse("CMD=x\nUser=worker\n");
   ASSERT_TRUE(file);
@@ -116,7 +116,7 @@ TEST(ServiceFile, warns_about_systemd_unit_directives) {
             std::string::npos);
 }
 
-TEST(ServiceFile, runs_without_a_command_only_with_hold_yes) {
+TEST(ServiceFile, requires_either_a_command_or_hold_yes_but_not_both) {
   EXPECT_EQ(command_in("HOLD=yes"), "");
   EXPECT_EQ(command_in("HOLD=maybe"),
             "refused: line 1 of names.d/mail: invalid HOLD \"maybe\": expected yes or no");
@@ -169,14 +169,14 @@ TEST(ServiceFile, rejects_an_invalid_unit_but_still_lists_the_valid_ones) {
   }
 }
 
-TEST(ServiceFile, has_at_most_32_units) {
+TEST(ServiceFile, rejects_more_than_32_units) {
   std::string text = "UNIT=";
   for (int i = 0; i < 32; ++i) text += " app@" + std::to_string(i);
   EXPECT_TRUE(parse(text));
   EXPECT_FALSE(parse(text + " db"));
 }
 
-// The runner refuses to start, and systemd must not then start the unit on every machine.
+// Although the runner rejects such a file, systemd must not start the unit on every machine.
 TEST(ServiceFile, lists_its_unit_even_if_another_line_is_invalid) {
   for (const std::string_view text : {"UNIT=nginx\nHOLD=yes", "UNIT=nginx\nCMD=x",
                                       "UNIT=nginx\nHOLD=maybe", "oops\nUNIT=nginx"}) {
@@ -185,7 +185,7 @@ TEST(ServiceFile, lists_its_unit_even_if_another_line_is_invalid) {
   }
 }
 
-TEST(ServiceFile, passes_other_variables_to_the_script_of_an_external_store) {
+TEST(ServiceFile, passes_variables_without_the_duck_prefix_to_the_store_script) {
   const auto file = parse(
       "PGHOST = db # the primary\nCMD=x\nhttps_proxy=a\nHTTPS_PROXY=b\nDUCK_GRACE=1s\n"
       "export PGPASSWORD='a # b'\nDUCK_ELECTOR=script:/pg.sh\n");
@@ -223,7 +223,7 @@ TEST(ServiceFile, must_be_an_existing_regular_file) {
   }
 }
 
-TEST(NameOfService, is_validated_with_a_suggestion_or_the_naming_rule) {
+TEST(NameOfService, invalid_name_is_rejected_with_a_suggestion_or_the_naming_rule) {
   for (const char* const fine : {"mail", "mail-2", "a.b_c", "7"}) EXPECT_TRUE(check_name(fine));
   for (const char* const typed :
        {"Mail", "mail@host", "mail.service", "duckduckgoose@mail", "duckduckgoose@mail.service"}) {

@@ -16,7 +16,7 @@ std::string flaw_on_small_machine(std::string_view command, bool is_check = true
   return validate_command(command, is_check, machine);
 }
 
-TEST(ShellWarnings, accept_what_a_shell_can_run) {
+TEST(ShellWarnings, are_not_issued_for_valid_shell_commands) {
   for (const char* command : {"",
                               ":",
                               "true",
@@ -55,13 +55,13 @@ TEST(ShellWarnings, report_a_missing_program) {
   }
 }
 
-TEST(ShellWarnings, find_an_unclosed_quote) {
+TEST(ShellWarnings, report_an_unclosed_quote) {
   for (const char* command : {"/bin/app \"a", "/bin/app it's", "/bin/app `a", "/bin/app \"a\\\""}) {
     EXPECT_THAT(flaw_on_small_machine(command), ::testing::HasSubstr("not closed")) << command;
   }
 }
 
-TEST(ShellWarnings, recognise_a_mistyped_url_only_in_a_check) {
+TEST(ShellWarnings, report_a_mistyped_url_only_in_a_health_or_readiness_check) {
   for (const char* url : {"localhost:8080/healthz?a=1&b=2", "htp://localhost/", "http:/localhost/",
                           "http//localhost", "tcp:localhost:80", ":8080/up", "[::1]:80",
                           "localhost/healthz", "10.0.0.1/healthz", "postgres://user:secret@db"}) {

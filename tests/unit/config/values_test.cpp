@@ -96,8 +96,8 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{Opt::join, "<host>:4001", "placeholder"},
         Bad{Opt::cluster, "\"mail\"", "remove the quotes"}));
 
-// Otherwise all nodes would report the same failure domain, and one machine could get most of the
-// votes.
+// If the placeholder were used literally, all nodes would report the same failure domain, and one
+// machine could get most of the votes.
 TEST(Host, is_ignored_if_it_is_an_unexpanded_placeholder) {
   for (const char* typed : {"$(hostname)", "$HOSTNAME", "${HOSTNAME}", "`hostname`", "%H",
                             "rack-%H", "{{ inventory_hostname }}", "<host>", "<%= @hostname %>"}) {
@@ -111,8 +111,8 @@ TEST(Host, is_ignored_if_it_is_an_unexpanded_placeholder) {
   }
 }
 
-// A node that created such a directory would start over as a new node once the path was corrected.
-TEST(DataDirectory, is_rejected_if_the_path_is_obviously_a_mistake) {
+// A node that used a mistyped path would lose its identity once the path was corrected.
+TEST(DataDirectory, is_rejected_if_it_has_a_placeholder_quotes_or_a_comment) {
   const auto reason = [](const char* path) {
     return values({}, {{"DUCK_DATA", path}}).data_directory().error().message;
   };
@@ -177,7 +177,7 @@ TEST(Values, accept_the_usual_boolean_words_in_variables) {
   EXPECT_THAT(refused.error().message, HasSubstr("DUCK_WITNESS: invalid value \"maybe\""));
 }
 
-// $STATE_DIRECTORY, else $XDG_STATE_HOME/duckduckgoose/PORT, else ~/.local/state/...
+// The order is $STATE_DIRECTORY, $XDG_STATE_HOME/duckduckgoose/PORT, and then ~/.local/state/...
 TEST(DataDirectory, defaults_to_the_systemd_or_xdg_state_directory) {
   const Environment::Variables all{{"STATE_DIRECTORY", "/var/lib/duckduckgoose:/var/lib/other"},
                                    {"XDG_STATE_HOME", "/state"},
@@ -316,9 +316,9 @@ TEST(Environment, reports_unknown_settings_and_suggests_similar_ones) {
   EXPECT_EQ(small[0].suggestion, "DUCK_JOIN");
 }
 
-// Kubernetes sets the first two kinds for a Service named duck. A node sets the others for its
-// commands.
-TEST(Environment, does_not_warn_about_variables_of_other_programs) {
+// Kubernetes sets DUCK_SERVICE_* and DUCK_PORT_* for a Service named duck. A node sets the other
+// variables below for its commands.
+TEST(Environment, does_not_warn_about_variables_set_by_kubernetes_or_by_a_node) {
   const Environment environment{{{"DUCK_SERVICE_HOST", "10.0.0.1"},
                                  {"DUCK_PORT_80_TCP", "tcp://10.0.0.1:80"},
                                  {"DUCK_TOKEN", "1"},

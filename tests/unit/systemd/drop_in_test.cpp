@@ -28,7 +28,7 @@ UnitProperties unit_with(UnitProperties settings) {
   return settings;
 }
 
-TEST(Recorder, confirms_a_stop_only_from_real_exit_codes) {
+TEST(Recorder, confirms_a_stop_only_if_every_stop_command_is_known_to_have_succeeded) {
   struct Row {
     std::string step, commands, success;
     bool is_proven;
@@ -57,7 +57,7 @@ TEST(Recorder, confirms_a_stop_only_from_real_exit_codes) {
   }
 }
 
-TEST(Guard, refuses_with_an_exit_status_that_is_not_in_success_exit_status) {
+TEST(Guard, blocks_a_start_with_an_exit_status_that_the_unit_does_not_treat_as_success) {
   const auto listing = [](const std::string& list) {
     return unit_with({{"SuccessExitStatus", list}});
   };
@@ -71,7 +71,7 @@ TEST(Guard, refuses_with_an_exit_status_that_is_not_in_success_exit_status) {
   EXPECT_TRUE(why_guard_is_inactive(listing(all + " 255")).contains("its SuccessExitStatus="));
 }
 
-TEST(DropIn, commands_are_not_confused_with_similar_commands_of_the_unit) {
+TEST(DropIn, commands_are_not_confused_with_the_units_own_similar_commands) {
   EXPECT_TRUE(has_guard(unit_with({})));
   for (const char* const words : {"/opt/app/unit-guard", "check --name web unit-guard"}) {
     EXPECT_FALSE(has_guard(unit_with({{"ExecCondition", command(words)}}))) << words;

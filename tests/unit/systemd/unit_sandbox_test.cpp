@@ -13,7 +13,7 @@ std::string obstacle_in(const UnitProperties& unit) {
   return why_sandbox_blocks_guard(unit, "/usr/bin/duckduckgoose");
 }
 
-TEST(UnitSandbox, is_accepted_if_our_commands_can_work_in_it) {
+TEST(UnitSandbox, is_accepted_if_the_drop_in_commands_can_run_inside_it) {
   const std::vector<UnitProperties> units{
       {{"TemporaryFileSystem", "/var:ro /running /run/app"}, {"BindPaths", "/srv:/opt:rbind"}},
       {{"RootDirectory", "/jail"}, {"RootDirectoryStartOnly", "yes"}, {"Type", "oneshot"}},
@@ -28,7 +28,7 @@ TEST(UnitSandbox, is_accepted_if_our_commands_can_work_in_it) {
   }
 }
 
-TEST(UnitSandbox, is_refused_with_the_setting_and_the_fix) {
+TEST(UnitSandbox, that_hides_a_required_path_is_rejected_with_the_directive_and_a_fix) {
   const std::vector<std::pair<UnitProperties, std::string>> rows{
       {{{"RootDirectory", "/jail"}}, "RootDirectory= hides /usr; add RootDirectoryStartOnly=yes"},
       {{{"RootImage", "/app.raw"}}, "RootImage= hides /usr; add RootDirectoryStartOnly=yes"},
@@ -47,7 +47,7 @@ TEST(UnitSandbox, is_refused_with_the_setting_and_the_fix) {
   }
 }
 
-TEST(UnitSandbox, gets_only_a_note_if_the_guard_can_still_ask_the_node) {
+TEST(UnitSandbox, that_hides_run_causes_only_a_warning_if_the_node_is_reachable) {
   const UnitProperties unit{{"TemporaryFileSystem", "/run:ro"}};
   EXPECT_EQ(obstacle_in(unit), "");
   EXPECT_TRUE(sandbox_warning(unit).contains("add BindPaths=/run/duckduckgoose-names"));

@@ -58,7 +58,7 @@ void expect_steps(const StopPlan& plan, const std::vector<Row>& rows) {
   }
 }
 
-TEST(UnitStop, of_a_oneshot_unit_waits_for_its_start_and_its_reload) {
+TEST(UnitStop, waits_for_a_oneshot_unit_to_finish_starting_or_reloading) {
   expect_steps(oneshot,
                {{19, busy(checking)},
                 {40, busy(starting)},
@@ -67,7 +67,7 @@ TEST(UnitStop, of_a_oneshot_unit_waits_for_its_start_and_its_reload) {
                 {40, {{.phase = active, .start_elapsed = 5s}}, UnitJob::stop_unless_starting}});
 }
 
-TEST(UnitStop, of_a_oneshot_unit_depends_on_the_record_and_not_on_the_result) {
+TEST(UnitStop, is_confirmed_for_a_oneshot_unit_only_if_its_recorded_state_is_stopped) {
   for (const UnitPhase phase : {inactive, failed}) {
     for (const Record record : {Record::stopped, Record::started, Record::in_doubt}) {
       const Verdict verdict = record == Record::stopped ? Verdict::confirmed : Verdict::unconfirmed;
@@ -77,12 +77,12 @@ TEST(UnitStop, of_a_oneshot_unit_depends_on_the_record_and_not_on_the_result) {
   }
 }
 
-TEST(UnitStop, is_not_judged_by_a_record_that_has_just_changed) {
+TEST(UnitStop, stays_undecided_if_the_recorded_oneshot_state_has_just_changed) {
   expect_steps(oneshot,
                {{0, {{.prior_oneshot_state = Record::stopped, .oneshot_state = Record::started}}}});
 }
 
-TEST(UnitStop, kills_leftovers_in_time_in_every_phase) {
+TEST(UnitStop, kills_leftover_processes_at_the_deadline_for_each_stop_phase) {
   expect_steps(oneshot, {{19, busy(terminating)},
                          {19, busy(inactive)},
                          {19, busy(cleaning_up)},
@@ -94,7 +94,7 @@ TEST(UnitStop, kills_leftovers_in_time_in_every_phase) {
                          {30, UnitReport{}, {}, {}, Verdict::confirmed}});
 }
 
-TEST(UnitStop, kills_leftovers_while_systemd_keeps_trying_to_start_the_unit) {
+TEST(UnitStop, kills_leftover_processes_even_while_a_start_job_is_queued) {
   const auto queued = [](UnitPhase phase) {
     return UnitReport{.phase = phase, .has_job = true, .has_processes = true};
   };
@@ -105,7 +105,7 @@ TEST(UnitStop, kills_leftovers_while_systemd_keeps_trying_to_start_the_unit) {
                          {20, queued(starting)}});
 }
 
-TEST(UnitStop, stops_waiting_for_dependent_units) {
+TEST(UnitStop, stops_waiting_for_dependent_units_after_a_deadline) {
   const UnitReport held_up{.phase = active, .has_job = true};
   expect_steps(oneshot, {{0, busy(active), UnitJob::stop_unless_starting},
                          {9, held_up},
@@ -114,7 +114,7 @@ TEST(UnitStop, stops_waiting_for_dependent_units) {
                          {10, busy(active), UnitJob::stop_now}});
 }
 
-TEST(UnitStop, with_a_time_limit_requests_the_stop_before_giving_up) {
+TEST(UnitStop, still_requests_a_stop_job_when_it_times_out_unconfirmed) {
   StopPlan plan = oneshot;
   plan.give_up_at = at(30);
   const Row gives_up{30, {}, UnitJob::stop_unless_starting, {}, Verdict::unconfirmed};
@@ -130,7 +130,7 @@ TEST(UnitStop, is_requested_again_if_a_start_replaces_its_job) {
                     {0, busy(active), UnitJob::stop}});
 }
 
-TEST(UnitStop, by_killing_thaws_the_group_only_for_the_cleanup) {
+TEST(UnitStop, forced_stop_thaws_the_cgroup_only_to_run_exec_stop_post) {
   const UnitReport cleanup{.phase = cleaning_up, .has_processes = true, .has_only_cleanup = true};
   expect_steps(killing, {{0, busy(starting), {}, CgroupAction::freeze_and_kill},
                          {0, {{.has_job = true}}, {}, CgroupAction::freeze},
@@ -141,7 +141,7 @@ TEST(UnitStop, by_killing_thaws_the_group_only_for_the_cleanup) {
                          {0, {}, {}, CgroupAction::freeze_and_kill, Verdict::unconfirmed}});
 }
 
-TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_if_the_unit_is_guarded) {
+TEST(UnitStop, reruns_a_killed_exec_stop_post_once_and_only_if_the_unit_has_a_start_guard) {
   UnitReport killed{.phase = failed, .cleanup_was_killed = true};
   const Row confirms{.report = killed, .verdict = Verdict::confirmed};
   expect_steps(killing, {{0, killed, UnitJob::refused_start, CgroupAction::thaw}, confirms});
@@ -150,7 +150,7 @@ TEST(UnitStop, repeats_a_killed_cleanup_once_and_only_if_the_unit_is_guarded) {
   expect_steps(killing, {{.report = killed, .verdict = Verdict::confirmed}});
 }
 
-TEST(UnitStop, by_killing_stops_a_start_that_has_lost_its_processes) {
+TEST(UnitStop, forced_stop_cancels_a_start_that_is_stuck_without_processes) {
   std::vector<Row> rows(UnitStop::stuck_reports_max,
                         {0, {{.phase = starting}}, {}, CgroupAction::freeze});
   rows.back().job = UnitJob::stop;
@@ -191,7 +191,7 @@ bool is_safe(const StopPlan& plan, const UnitStop& stop, const StopEffects& effe
   return (!runs_command || spares_command) && (effects.job == UnitJob::none || unit->is(active));
 }
 
-TEST(UnitStop, is_safe_after_any_two_reports_and_uses_every_transition) {
+TEST(UnitStop, every_pair_of_reports_keeps_the_invariants_and_all_transitions_are_reached) {
   const auto reports = all_reports();
   std::set<Transition> seen;
   for (const StopPlan& plan : {StopPlan{}, oneshot, killing}) {
@@ -217,7 +217,7 @@ TEST(UnitStop, is_safe_after_any_two_reports_and_uses_every_transition) {
   EXPECT_EQ(seen.size(), listed);
 }
 
-TEST(OneshotState, follows_what_systemd_reports) {
+TEST(OneshotState, is_updated_from_the_unit_phase_that_systemd_reports) {
   struct Change {
     UnitReport report;
     Record from, to;
@@ -239,14 +239,14 @@ TEST(OneshotState, follows_what_systemd_reports) {
   }
 }
 
-TEST(OneshotState, is_not_undone_by_an_older_report) {
+TEST(OneshotState, is_not_overwritten_by_a_stale_report_from_systemd) {
   EXPECT_EQ(next_oneshot_state({.phase = active, .prior_oneshot_state = Record::started}),
             Record::stopped);
   EXPECT_EQ(next_oneshot_state({.phase = inactive, .oneshot_state = Record::started}),
             Record::started);
 }
 
-TEST(OneshotState, keeps_its_failure_unless_the_unit_is_blocked_anyway) {
+TEST(OneshotState, failed_unit_is_reset_only_if_it_has_no_stop_command) {
   EXPECT_FALSE(must_reset_failure(with_record({.phase = failed}, Record::started)));
   EXPECT_TRUE(must_reset_failure(
       with_record({.phase = failed, .has_stop_command = false}, Record::started)));
@@ -286,7 +286,7 @@ class Group : public testing::Test {
   UnitGroup group{std::vector{StopPlan{.method = Method::graceful_oneshot}, StopPlan{}}};
 };
 
-TEST_F(Group, stops_in_reverse_order) {
+TEST_F(Group, stops_units_in_reverse_start_order) {
   start();
   EXPECT_EQ(job_in(group.leave(at(10))), Job(UnitJob::stop, 1));
   EXPECT_EQ(step(busy(active), busy(terminating), 20), no_job);
@@ -306,13 +306,13 @@ TEST_F(Group, tolerates_a_unit_restart_but_stops_when_a_unit_fails) {
   EXPECT_TRUE(group.has_ended());
 }
 
-TEST_F(Group, stops_when_a_start_has_had_no_process_for_a_second) {
+TEST_F(Group, stops_if_a_unit_is_stuck_starting_without_a_process) {
   start();
   EXPECT_EQ(step(busy(active), {.phase = starting}), no_job);
   EXPECT_EQ(step(busy(active), {.phase = starting}, 2), Job(UnitJob::stop, 1));
 }
 
-TEST_F(Group, kills_processes_that_block_a_restart_but_leaves_handovers_to_the_keeper) {
+TEST_F(Group, kills_processes_after_the_stop_timeout_except_during_a_handover) {
   group = UnitGroup{std::vector{StopPlan{}}, at(8) - at(0)};
   const auto kill_at = [this](int time, UnitPhase phase) {
     const auto kills = group.step(at(time), std::vector{busy(phase)}).kills;

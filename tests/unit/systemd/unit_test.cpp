@@ -58,7 +58,7 @@ TEST(Unit, stop_timeout_is_parsed_and_capped_at_four_minutes) {
   EXPECT_EQ(parse_stop_timeout("infinity"), 4min);
 }
 
-TEST(Unit, without_a_process_is_rejected_with_an_alternative) {
+TEST(Unit, without_a_main_process_is_rejected_with_a_suggested_alternative) {
   const std::string refusal =
       refusal_of({{"Id", "postgresql.service"},
                   {"Type", "oneshot"},
@@ -116,13 +116,13 @@ std::string group_of(std::string_view slice, const std::string& unit, int system
 }
 
 // Slices nest according to their names; see systemd.slice(5).
-TEST(Unit, has_its_control_group_below_its_slices) {
+TEST(Unit, cgroup_path_is_nested_under_its_slices) {
   EXPECT_EQ(group_of("-.slice", "web.service"), "web.service");
   EXPECT_EQ(group_of("system.slice", "web.service"), "system.slice/web.service");
   EXPECT_EQ(group_of("a-b-c.slice", "web.service"), "a.slice/a-b.slice/a-b-c.slice/web.service");
 }
 
-TEST(Unit, has_an_escaped_control_group_if_its_name_is_reserved) {
+TEST(Unit, cgroup_path_is_escaped_if_the_unit_name_is_reserved) {
   EXPECT_EQ(group_of("cpu-heavy.slice", "memory.service"),
             "_cpu.slice/cpu-heavy.slice/_memory.service");
   EXPECT_EQ(group_of("-.slice", "io.web.service", 253), "io.web.service");
@@ -155,7 +155,7 @@ struct FakeSystemd {
     return dependency_warnings(web, ask).value();
   }
 
-  /// The only note, up to the end of its first sentence.
+  /// The dependency warning for `web` without its explanation, or "" if there is none.
   std::string note(const UnitProperties& web) {
     const auto all = notes(web);
     EXPECT_LE(all.size(), 1U);
@@ -165,7 +165,7 @@ struct FakeSystemd {
   }
 };
 
-TEST(UnitNotes, say_how_to_disable_the_unit) {
+TEST(UnitNotes, say_how_to_disable_a_unit_that_is_enabled) {
   FakeSystemd it;
   EXPECT_EQ(it.note({{"UnitFileState", "disabled"}}), "");
   EXPECT_EQ(it.note({{"UnitFileState", "enabled"}}),
@@ -177,7 +177,7 @@ TEST(UnitNotes, say_how_to_disable_the_unit) {
                   .contains("for vpn.service by a symlink in /run/systemd"));
 }
 
-TEST(UnitNotes, list_the_units_that_start_it_at_boot) {
+TEST(UnitNotes, list_other_units_that_start_the_managed_unit_at_boot) {
   FakeSystemd it;
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"WantedBy", "idle.service"}}), "");
   EXPECT_EQ(it.note({{"UnitFileState", "static"}, {"RequiredBy", "cron.service idle.service"}}),
@@ -186,7 +186,7 @@ TEST(UnitNotes, list_the_units_that_start_it_at_boot) {
                   .contains("disable --now"));
 }
 
-TEST(UnitNotes, list_the_units_that_it_pulls_in_transitively) {
+TEST(UnitNotes, list_the_transitive_dependencies_of_the_managed_unit) {
   FakeSystemd it;
   it.units["stack.target"] = {{"Wants", "redis.service"}};
   it.units["redis.service"] = {{"Requires", R"("srv-a\\x2db.mount" web.service)"}};
@@ -240,7 +240,7 @@ TEST(UnitNotes, report_a_changed_type_slice_or_control_group) {
                   .ends_with("restart the service's runner"));
 }
 
-TEST(UnitNotes, warn_that_a_oneshot_unit_cannot_ignore_a_failed_stop) {
+TEST(UnitNotes, warn_if_a_oneshot_unit_ignores_errors_from_exec_stop) {
   UnitProperties unit{{"Id", "web.service"},
                       {"ExecStop", "{ path=down ; argv[]=down ; ignore_errors=yes }"}};
   EXPECT_TRUE(setting_warnings(unit).empty());
