@@ -48,7 +48,7 @@ TEST(PreCandidate, campaigns_once_a_majority_would_vote_for_it) {
   EXPECT_FALSE(sent<VoteRequest>(it.effects).front().pre);
 }
 
-TEST(PreCandidate, counts_only_replies_to_its_latest_request) {
+TEST(PreCandidate, counts_only_replies_to_its_latest_pre_vote_request) {
   Asking it;
   const auto round = std::get<PreCandidate>(it.raft.role()).round;
   const VoteReply stale{true, Term{2}, Round{round.value - 1}, Ballot::granted};
@@ -98,7 +98,7 @@ TEST(Candidate, becomes_leader_with_a_majority_of_votes) {
 }
 
 // Rule 7: a new leader writes its own term into the configuration and saves it. It can announce its
-// leadership before that save, because its lease depends only on the votes.
+// leadership before the save completes, because its lease depends only on the votes.
 TEST(Candidate, writes_its_term_into_the_configuration_with_its_second_heartbeat) {
   Campaigning it;
   Effects effects = answer_vote(it.raft, it.now, n2);
@@ -113,7 +113,7 @@ TEST(Candidate, writes_its_term_into_the_configuration_with_its_second_heartbeat
 
 // A configuration with term 0 means that the cluster has never had a goose, and nodes are allowed
 // to leave such a cluster. A new leader therefore replaces it immediately.
-TEST(Candidate, writes_its_term_into_the_configuration_immediately_as_the_first_leader) {
+TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_it_is_the_first_leader) {
   Configuration founded = voters({n1, n2, n3});
   founded.stamp.term = Term{};
   Raft raft = node({.config = founded});
@@ -124,7 +124,7 @@ TEST(Candidate, writes_its_term_into_the_configuration_immediately_as_the_first_
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{raft.record().term, 2}));
 }
 
-// With two voters, n2 might leave after the first heartbeat. n1 can drop it only if n2 has
+// With two voters, n2 might leave after the first heartbeat. n1 can then drop n2 only if n2 has
 // acknowledged a configuration from n1's term.
 TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_the_voter_count_is_even) {
   Raft raft = node({.config = voters({n1, n2})});
@@ -183,7 +183,7 @@ TEST(Candidate, does_not_become_leader_on_expired_promises) {
 }
 
 // Rule 8: a candidate that has lost releases its voters.
-TEST(Candidate, releases_its_voters_after_losing) {
+TEST(Candidate, releases_its_voters_after_losing_the_election) {
   Campaigning it;
   static_cast<void>(answer_vote(it.raft, it.now, n2, Ballot::vote_is_given));
   EXPECT_TRUE(is<Candidate>(it.raft));
@@ -214,7 +214,7 @@ TEST(PreCandidate, becomes_a_follower_when_it_stands_aside) {
   EXPECT_TRUE(is<Follower>(it.raft));
 }
 
-TEST(Candidate, gives_up_when_no_voter_replies) {
+TEST(Candidate, abandons_the_election_if_no_voter_replies) {
   Campaigning it;
   const Effects effects = it.raft.step(it.effects.wake_at.value(), Tick{});
   EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
@@ -232,8 +232,8 @@ TEST(Candidate, cannot_win_an_election_that_it_has_abandoned) {
   EXPECT_FALSE(it.raft.leader());
 }
 
-// If a save takes 20 ms, each vote takes 40 ms, so no election could be won within half of a 50 ms
-// promise.
+// On slow disks, a short promise might never allow an election: if a save takes 20 ms, a vote takes
+// 40 ms, which is more than half of a 50 ms promise.
 TEST(Candidate, requests_a_longer_promise_after_votes_arrived_too_late) {
   Campaigning it;
   const auto give_up_in_vain = [&](Duration vote_takes) {
@@ -274,7 +274,7 @@ TEST(Candidate, refuses_its_vote_to_other_candidates_of_its_term) {
 }
 
 // Thesis 3.4: a node votes once per term, even if the election is lost.
-TEST(Candidate, keeps_its_own_vote_after_losing) {
+TEST(Candidate, keeps_its_vote_for_itself_after_losing_the_election) {
   Campaigning it;
   static_cast<void>(answer_vote(it.raft, it.now, n2, Ballot::vote_is_given));
   static_cast<void>(answer_vote(it.raft, it.now, n3, Ballot::vote_is_given));
@@ -293,7 +293,7 @@ TEST(Candidate, ignores_the_vote_of_a_new_node_at_a_voters_address) {
 
 // The votes were cast under the configuration of the campaign, so a newer configuration ends the
 // campaign.
-TEST(Candidate, gives_up_when_it_receives_a_newer_configuration) {
+TEST(Candidate, abandons_the_election_when_it_receives_a_newer_configuration) {
   Campaigning it;
   const Sender newer{.id = n2, .term = Term{2}, .config = voters({n1, n2, n3, n4}, {Term{1}, 5})};
   const Effects effects = it.raft.step(it.now, Received{message(newer, HeartbeatReply{}, true)});

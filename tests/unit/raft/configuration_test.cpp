@@ -74,8 +74,8 @@ TEST(Change, is_refused_until_the_new_leaders_term_is_committed_to_the_configura
 }
 
 // n2 has acknowledged the earlier term's configuration, and the new one differs only in its term
-// and version. n2 can take over without acknowledging that one too.
-TEST(Change, of_only_the_term_does_not_delay_a_handover) {
+// and version, so n2 can take over without acknowledging the new one.
+TEST(Change, that_only_updates_the_term_does_not_delay_a_handover) {
   Raft raft = node();
   Instant now = wait_until_it_asks(raft, at(0ms));
   static_cast<void>(answer_vote(raft, now, n2));
@@ -87,7 +87,7 @@ TEST(Change, of_only_the_term_does_not_delay_a_handover) {
   EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
 }
 
-TEST(Change, is_refused_while_another_is_in_flight) {
+TEST(Change, is_refused_while_another_change_is_in_flight) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}}));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 3s}), Outcome::change_in_flight);
@@ -101,7 +101,7 @@ TEST(Change, is_refused_if_it_would_cost_the_leader_its_lease) {
   EXPECT_TRUE(alone.leader());
 }
 
-TEST(Change, counts_a_new_voters_acknowledgements_from_when_it_was_an_observer) {
+TEST(Change, that_adds_a_voter_counts_its_earlier_acknowledgements_towards_the_lease) {
   auto [alone, now] = leader({.config = voters({n1})});
   static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
   now = alone.leader()->heartbeat_at;
@@ -115,7 +115,7 @@ TEST(Change, counts_a_new_voters_acknowledgements_from_when_it_was_an_observer) 
 
 // n1 grants a 9 s hold and then lowers the promise to 1 s. n2 can join only once its promise covers
 // the rest of the hold. Otherwise a later majority could elect another leader during the hold.
-TEST(Change, of_voters_waits_for_a_hold_granted_under_a_longer_promise) {
+TEST(Change, of_voters_is_refused_during_a_hold_granted_under_a_longer_promise) {
   Configuration config = voters({n1});
   config.promise = 10s;
   auto [alone, now] = leader({.config = config});
@@ -153,7 +153,7 @@ Elected leader_inside_a_longer_hold() {
 
 // n1 is deposed and re-elected during its own hold. The votes of its new term promise only 1 s, but
 // the hold is still in effect.
-TEST(Change, of_voters_waits_for_a_hold_from_an_earlier_tenure) {
+TEST(Change, of_voters_is_refused_during_a_hold_from_an_earlier_tenure) {
   auto [raft, now] = leader_inside_a_longer_hold();
   const Instant held = raft.held_until();
   const Sender stuck{.id = n4, .term = Term{5}, .config = raft.record().config};
@@ -198,7 +198,7 @@ TEST(Change, that_changes_nothing_succeeds_immediately) {
 
 // Service tokens are derived from the version, so a leader might need a new version without any
 // other change.
-TEST(Change, can_increment_only_the_version) {
+TEST(Change, can_increment_the_version_without_changing_anything_else) {
   auto [raft, now] = settled_leader();
   const Configuration before = raft.record().config;
   const Effects effects = raft.step(now, ChangeRequest{RenewVersion{}, Ticket{3}});
@@ -234,7 +234,7 @@ TEST(Change, adds_one_voter_at_a_time) {
   EXPECT_EQ(raft.record().config.members.size(), 4U);
 }
 
-// A removed id never votes again.
+// The removal is recorded so that the node's id can never become a voter again.
 TEST(Change, records_the_removed_node_and_who_removed_it) {
   auto [raft, now] = settled_leader();
   const Effects effects =
@@ -244,7 +244,7 @@ TEST(Change, records_the_removed_node_and_who_removed_it) {
   EXPECT_EQ(ask(raft, now, AddVoter{member(n3)}), Outcome::unknown_node);
 }
 
-TEST(Change, that_bars_an_observer_stops_its_heartbeats_and_notifies_it) {
+TEST(Change, that_bars_an_observer_notifies_the_observer_and_stops_sending_it_heartbeats) {
   auto [raft, now] = leader_with_observer();
   const Effects effects = raft.step(now, ChangeRequest{BarNode{n4}, Ticket{1}});
   EXPECT_EQ(effects.persist.value().config.removed_by(n4), RemovedBy::operator_);
@@ -281,7 +281,7 @@ TEST(Undo, is_refused_once_the_change_has_taken_effect) {
 }
 
 // Rule 5: a round that was sent under the old promise extends the lease by the old promise.
-TEST(Settings, apply_to_later_heartbeats_only) {
+TEST(Settings, do_not_change_the_promise_of_heartbeats_that_were_already_sent) {
   auto [raft, now] = settled_leader();
   const Instant beat = raft.leader()->heartbeat_at;
   const Effects old_round = raft.step(beat, Tick{});
@@ -301,7 +301,7 @@ TEST(Configuration, is_installed_from_any_node_if_it_is_newer) {
   EXPECT_TRUE(observer.is_voter());
 }
 
-TEST(Leader, keeps_its_configuration_unless_it_is_deposed) {
+TEST(Leader, ignores_a_newer_configuration_from_a_follower_in_the_same_term) {
   auto [raft, now] = settled_leader();
   const Sender other{.id = n2, .term = Term{2}, .config = voters({n2, n3}, {Term{2}, 99})};
   static_cast<void>(
@@ -348,7 +348,7 @@ TEST(Node, removed_by_an_operator_stays_removed_even_if_the_cluster_forgets_it) 
   EXPECT_EQ(raft.record().config.removed_by(n1), RemovedBy::operator_);
 }
 
-TEST(Enrolled, gives_a_fresh_node_its_cluster_and_term_however_high_the_term_is) {
+TEST(Enrolled, node_adopts_the_cluster_id_and_term_however_high_the_term_is) {
   Record fresh;
   fresh.node = {n4, 1, true};
   Raft raft{count_start(fresh), {.nonce = {4}, .seed = 4}, at(0ms)};
@@ -370,8 +370,8 @@ TEST(Enrolled, node_becomes_leader_immediately_as_the_only_voter) {
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::founded);
 }
 
-// For example, after an operator has recovered the cluster.
-TEST(Node, reports_the_cause_given_at_startup_when_it_becomes_leader) {
+// A node is given a cause at startup if, for example, an operator has just recovered the cluster.
+TEST(Node, announces_its_leadership_with_the_cause_that_it_was_given_at_startup) {
   const Cause cause{.code = CauseCode::founded, .previous = n1};
   Raft raft{count_start(record_of({.config = voters({n1})})),
             {.nonce = {4}, .seed = 4, .cause = cause},
@@ -381,14 +381,14 @@ TEST(Node, reports_the_cause_given_at_startup_when_it_becomes_leader) {
 }
 
 // A voter that has been down since the bootstrap returns to a cluster that has had many leaders.
-TEST(Node, does_not_report_a_bootstrap_as_the_cause_if_there_were_earlier_leaders) {
+TEST(Node, does_not_attribute_its_election_to_a_bootstrap_if_there_were_earlier_leaders) {
   Raft raft{count_start(record_of({.config = voters({n1}, {Term{7}, 2})})),
             {.nonce = {4}, .seed = 4, .cause = {.code = CauseCode::founded}},
             at(0ms)};
   EXPECT_EQ(raft.step(at(1ms), Tick{}).announce.value().cause.code, CauseCode::promise_ran_out);
 }
 
-TEST(Observers, get_heartbeats_only_up_to_a_limit_of_eight) {
+TEST(Observers, beyond_the_first_eight_get_notices_instead_of_heartbeats) {
   auto [raft, now] = settled_leader();
   for (std::uint64_t i = 10; i < 30; ++i) {
     const Effects linked = raft.step(now, LinkUp{life(NodeId{i}), 10, "localhost:1", true});

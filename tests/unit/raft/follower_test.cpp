@@ -15,7 +15,7 @@ TEST(Follower, acknowledges_a_heartbeat_and_follows_its_sender) {
 }
 
 // Rule 4: promise_max, the longest promise, is on disk before the acknowledgement is sent.
-TEST(Follower, saves_a_longer_promise_with_the_acknowledgement) {
+TEST(Follower, persists_a_longer_promise_before_acknowledging) {
   Raft follower = node();
   const Effects first = follower.step(at(1ms), heartbeat({.id = n2}, Round{1}, 1s));
   EXPECT_EQ(first.persist.value().promise_max, 1s);
@@ -27,7 +27,7 @@ TEST(Follower, saves_a_longer_promise_with_the_acknowledgement) {
 }
 
 // Rule 4: a later message never shortens a promise.
-TEST(Follower, keeps_the_longer_promise) {
+TEST(Follower, does_not_let_a_later_heartbeat_shorten_its_promise) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), heartbeat({.id = n2}, Round{1}, 3s)));
   static_cast<void>(follower.step(at(100ms), heartbeat({.id = n2}, Round{2}, 1s)));
@@ -37,8 +37,8 @@ TEST(Follower, keeps_the_longer_promise) {
   EXPECT_EQ(ballot_in(outside), Ballot::granted);
 }
 
-// Rule 6: promise_max is lowered, on disk too, once no longer promise remains in effect.
-TEST(Follower, lowers_promise_max_once_the_new_promise_outlasts_the_longer_one) {
+// Rule 6: the saved promise_max is lowered only when it still covers every outstanding promise.
+TEST(Follower, lowers_promise_max_only_once_a_new_short_promise_covers_the_old_long_one) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), heartbeat({.id = n2}, Round{1}, 3s)));
   const Effects inside = follower.step(at(1900ms), heartbeat({.id = n2}, Round{2}, 1s));
@@ -69,7 +69,7 @@ TEST(Follower, adopts_the_term_and_configuration_of_a_new_leader) {
 
 // Rule 1: a sender can raise the term if its message carries a newer configuration that lists the
 // sender.
-TEST(Follower, follows_a_leader_that_only_a_newer_configuration_lists) {
+TEST(Follower, follows_an_unknown_leader_that_sends_a_newer_configuration_listing_itself) {
   Raft follower = node();
   const Sender stranger{.id = n4, .term = Term{3}, .config = voters({n1, n2, n4}, {Term{3}, 5})};
   const Effects effects =
@@ -85,7 +85,7 @@ TEST(Follower, ignores_a_leader_outside_its_configuration) {
   EXPECT_EQ(follower.record().term, Term{1});
 }
 
-// Rule 7.
+// Rule 7: configurations are ordered by term first, so a higher version alone is not newer.
 TEST(Follower, never_installs_an_older_configuration) {
   Raft follower = node({.config = voters(three, {Term{2}, 3}), .term = Term{2}});
   const Sender older{.id = n2, .term = Term{2}, .config = voters({n2, n4, n5}, {Term{1}, 9})};
@@ -103,7 +103,7 @@ TEST(Follower, raises_its_term_to_that_of_the_configuration_it_installs) {
   EXPECT_EQ(effects.persist.value().voted_for, std::nullopt);
 }
 
-// Rule 4.
+// Rule 4: acknowledging a heartbeat is a promise not to help elect another leader for a while.
 TEST(Follower, does_not_campaign_before_its_promise_expires) {
   Raft follower = node();
   const Effects effects = follower.step(at(1ms), heartbeat({.id = n2}));
@@ -123,9 +123,9 @@ TEST(Follower, campaigns_soon_after_its_promise_expires_if_the_leader_has_discon
   EXPECT_LE(cut.wake_at.value(), at(1051ms));
 }
 
-// This node gets no heartbeats, so it cannot tell whether the leader or only the connection has
+// This observer gets no heartbeats, so it cannot tell whether the leader or only the connection has
 // failed.
-TEST(Follower, as_an_observer_keeps_its_leader_after_a_disconnect) {
+TEST(Follower, that_is_an_observer_does_not_forget_the_leader_when_the_connection_drops) {
   Raft observer = node({.self = n4});
   static_cast<void>(observer.step(at(0ms), LinkUp{life(n2), 10, "localhost:4002", true}));
   Message notice = message({.id = n2, .to = n4}, Notice{life(n2), {}}, true);
@@ -162,7 +162,7 @@ std::vector<NodeId> told_configuration(const Effects& effects, const Configurati
 }
 
 // Rule 9: a node that is not in its newest configuration never campaigns.
-TEST(Follower, as_an_observer_never_campaigns) {
+TEST(Follower, that_is_an_observer_never_campaigns) {
   Raft observer = node({.self = n4});
   const Effects late = observer.step(at(1h), Tick{});
   EXPECT_EQ(told_configuration(late, voters(three)), three);
@@ -172,7 +172,7 @@ TEST(Follower, as_an_observer_never_campaigns) {
 
 // Thousands of observers might lose their leader at once, just when the voters have to elect the
 // next one.
-TEST(Follower, as_an_observer_waits_before_contacting_the_voters_after_losing_its_leader) {
+TEST(Follower, that_is_an_observer_delays_contacting_the_voters_after_losing_its_leader) {
   Raft observer = node({.self = n4});
   static_cast<void>(observer.step(at(1ms), heartbeat({.id = n2, .to = n4})));
   const Effects effects = observer.step(at(10s), Tick{});
@@ -201,7 +201,7 @@ TEST(Follower, votes_but_does_not_campaign_while_it_stands_aside) {
   EXPECT_EQ(ballot_in(vote), Ballot::granted);
 }
 
-TEST(Follower, campaigns_again_after_standing_aside) {
+TEST(Follower, campaigns_again_once_its_stand_aside_period_ends) {
   Raft follower = node();
   static_cast<void>(follower.step(at(1ms), StandAside{at(10s)}));
   std::optional<Instant> wake = follower.step(at(2ms), Tick{}).wake_at;
@@ -226,7 +226,7 @@ TEST(Follower, campaigns_immediately_if_it_stops_standing_aside_early) {
   EXPECT_FALSE(sent<VoteRequest>(follower.step(*ended.wake_at, Tick{})).empty());
 }
 
-TEST(Candidate, gives_up_when_it_stands_aside) {
+TEST(Candidate, abandons_its_campaign_when_it_stands_aside) {
   Raft follower = node();
   std::optional<Instant> wake = follower.step(at(2ms), Tick{}).wake_at;
   while (std::holds_alternative<Follower>(follower.role())) {
@@ -236,7 +236,7 @@ TEST(Candidate, gives_up_when_it_stands_aside) {
   EXPECT_TRUE(std::holds_alternative<Follower>(follower.role()));
 }
 
-TEST(Follower, as_a_witness_sends_its_configuration_instead_of_campaigning) {
+TEST(Follower, that_is_a_witness_sends_its_configuration_instead_of_campaigning) {
   Configuration config = voters({n2, n3});
   config.add(member(n1, false));
   Raft witness = node({.config = config});
@@ -248,7 +248,7 @@ TEST(Follower, as_a_witness_sends_its_configuration_instead_of_campaigning) {
 }
 
 // An observer's acknowledgement is a promise too, although nobody requests its vote.
-TEST(Follower, as_an_observer_acknowledges_heartbeats) {
+TEST(Follower, that_is_an_observer_acknowledges_heartbeats) {
   Raft observer = node({.self = n4});
   const Effects effects = observer.step(at(1ms), heartbeat({.id = n2, .to = n4}));
   EXPECT_EQ(reply_in<HeartbeatReply>(effects).value().refused, std::nullopt);
@@ -256,7 +256,7 @@ TEST(Follower, as_an_observer_acknowledges_heartbeats) {
 }
 
 // Observers that get no heartbeats rely on notices, and make no promises.
-TEST(Follower, as_an_observer_learns_the_leader_from_a_notice) {
+TEST(Follower, that_is_an_observer_learns_who_the_leader_is_from_a_notice) {
   Raft observer = node({.self = n4});
   const Sender goose{.id = n2, .to = NodeId{}};
   const Effects effects = observer.step(at(1ms), Received{message(goose, Notice{life(n2), {}})});

@@ -7,7 +7,7 @@ namespace duckduckgoose::test {
 namespace {
 
 // The tenure is withdrawn in the same step that sends the Release, so perform() withdraws it first.
-TEST(Handover, withdraws_and_releases_in_one_step) {
+TEST(Handover, withdraws_the_tenure_and_releases_the_voters_in_one_step) {
   auto [raft, now] = settled_leader();
   const auto tenure = raft.leadership().own_tenure;
   const Effects effects = raft.step(now + 1ms, DrainRequest{.successor = n3, .ticket = Ticket{4}});
@@ -19,7 +19,7 @@ TEST(Handover, withdraws_and_releases_in_one_step) {
   EXPECT_FALSE(raft.leader());
 }
 
-TEST(Handover, chooses_the_voter_that_responded_most_recently) {
+TEST(Handover, chooses_the_voter_that_responded_most_recently_as_successor) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   static_cast<void>(acknowledge(raft, now + 101ms, n3, round_in(round)));
@@ -27,7 +27,7 @@ TEST(Handover, chooses_the_voter_that_responded_most_recently) {
   EXPECT_EQ(sent<Release>(effects).front().successor, n3);
 }
 
-TEST(Handover, frees_the_old_leader_to_vote) {
+TEST(Handover, frees_the_old_leader_to_vote_for_another_node) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Sender next{.id = n2, .term = Term{3}, .config = raft.record().config};
@@ -35,7 +35,7 @@ TEST(Handover, frees_the_old_leader_to_vote) {
 }
 
 // A leader that has handed over never leads again in that term.
-TEST(Handover, lets_the_others_campaign_first) {
+TEST(Handover, makes_the_old_leader_wait_a_promise_period_before_campaigning_again) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Instant asks = wait_until_it_asks(raft, now + 1ms);
@@ -62,7 +62,7 @@ TEST(Handover, waits_for_the_workload_to_stop) {
 
 // n2 has just failed to run the leader's workload. If n1 handed over to n2, there would be no
 // leader until n3 noticed.
-TEST(Handover, skips_a_voter_that_stands_aside) {
+TEST(Handover, does_not_choose_a_successor_that_stands_aside) {
   auto [raft, now] = settled_leader();
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   const Instant then = now + 150ms;
@@ -91,7 +91,8 @@ TEST(Handover, is_refused_if_all_other_voters_stand_aside) {
       << "now they can lead";
 }
 
-// If the on-duck hook fails, no Release is sent until the lease that was current then has expired.
+// If the on-duck hook fails, the Release is delayed until the lease, as it stood at the time of the
+// failure, has expired.
 TEST(Handover, waits_for_the_lease_to_expire_if_the_workload_failed_to_stop) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
@@ -203,7 +204,7 @@ TEST(Handover, to_a_voter_with_an_outdated_configuration_is_refused) {
   EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n2})), Outcome::voters_silent);
 }
 
-TEST(Handover, is_refused_while_another_is_in_progress) {
+TEST(Handover, is_refused_while_another_handover_is_in_progress) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   static_cast<void>(raft.step(now, DrainRequest{}));
@@ -215,7 +216,7 @@ TEST(Handover, is_refused_by_a_follower) {
   EXPECT_EQ(outcome_in(follower.step(at(1ms), DrainRequest{})), Outcome::not_leader);
 }
 
-TEST(Handover, that_outlasts_the_lease_is_reported_as_lost) {
+TEST(Handover, fails_with_leadership_lost_if_the_lease_expires_first) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   static_cast<void>(raft.step(now, DrainRequest{.ticket = Ticket{4}}));
@@ -235,7 +236,7 @@ TEST(Leader, releases_its_voters_when_its_lease_expires) {
 }
 
 // The command can outlive the lease if no process was able to kill it in time.
-TEST(Leader, sends_no_release_after_its_lease_expires_until_its_command_is_dead) {
+TEST(Leader, with_an_expired_lease_does_not_release_its_voters_until_its_command_is_dead) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, WorkBegan{}));
   const Instant end = raft.lease_end().value();

@@ -22,14 +22,14 @@ TEST(Message, from_another_cluster_is_refused) {
   EXPECT_EQ(raft.record().promise_max, 0s);
 }
 
-TEST(Message, to_another_node_is_refused) {
+TEST(Message, addressed_to_another_node_is_refused) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .to = n3})), Refusal::other_node);
   EXPECT_EQ(refused(raft, beat({.id = n2, .to = NodeId{}})), Refusal::other_node)
       << "only a notice may name no receiver";
 }
 
-TEST(Message, to_a_fresh_node_is_refused) {
+TEST(Message, to_a_node_that_has_not_joined_a_cluster_is_refused) {
   Record fresh;
   fresh.node = {n1, 1, true};
   Raft raft{count_start(fresh), {}, at(0ms)};
@@ -52,8 +52,9 @@ TEST(Message, from_an_old_copy_of_the_data_directory_is_refused) {
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 30})), Refusal::old_copy);
 }
 
-// The process with the old copy keeps running and saving, but it has still forgotten votes.
-TEST(Message, from_an_old_copy_is_refused_however_often_the_copy_saves) {
+// A process that started from an old copy of n2's data can catch up on the save count, but the
+// votes that it has forgotten stay forgotten.
+TEST(Message, from_an_old_copy_of_the_data_directory_is_refused_even_after_more_saves) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
@@ -64,15 +65,15 @@ TEST(Message, from_an_old_copy_is_refused_however_often_the_copy_saves) {
       << "the start that was met before the copy is still heard";
 }
 
-TEST(Message, that_is_delayed_is_accepted_with_a_lower_save_count) {
+TEST(Message, that_arrives_out_of_order_is_accepted_despite_its_lower_save_count) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .saves = 29})), std::nullopt);
 }
 
-// n2 has reported 30 saves, and then a delayed message reports 29. A copy with 30 saves must still
-// count as old.
-TEST(Message, that_is_delayed_does_not_hide_an_old_copy) {
+// n2 has reported 30 saves, and then a delayed message reports 29. A copy of n2's data with 30
+// saves must still be detected as old.
+TEST(Message, that_arrives_out_of_order_does_not_hide_an_old_copy_of_the_data_directory) {
   Raft raft = node();
   for (const std::uint64_t saves : {30U, 29U}) {
     EXPECT_EQ(refused(raft, beat({.id = n2, .saves = saves})), std::nullopt);
@@ -110,7 +111,7 @@ TEST(Message, refusal_is_reported_to_the_sender_and_traced_on_both_sides) {
   EXPECT_TRUE(there.send.empty());
 }
 
-TEST(Link, from_an_old_copy_is_refused) {
+TEST(Link, from_a_node_with_an_old_copy_of_its_data_directory_is_refused) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now, LinkUp{life(n4, 3), 30, "localhost:4004", true}));
   static_cast<void>(raft.step(now, LinkDown{n2}));
@@ -128,9 +129,9 @@ TEST(Record, stores_the_incarnations_of_the_voters_that_the_node_has_seen) {
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 2, .saves = 33})), Refusal::old_copy);
 }
 
-// Otherwise, after a power cut on all machines, the copy would pass for the real n2 as soon as its
-// save count was higher.
-TEST(Record, remembers_an_old_copy_across_a_restart) {
+// Otherwise, after a power cut on all machines, a process with an old copy of n2's data would pass
+// for the real n2 as soon as its save count was higher.
+TEST(Record, remembers_across_a_restart_that_a_peer_used_an_old_copy_of_its_data) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 30})), std::nullopt);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
@@ -140,7 +141,7 @@ TEST(Record, remembers_an_old_copy_across_a_restart) {
   EXPECT_EQ(refused(again, beat({.id = n2, .starts = 5, .saves = 31})), Refusal::old_copy);
 }
 
-TEST(Step, increments_the_save_count_and_includes_it_in_messages) {
+TEST(Step, that_saves_increments_the_save_count_and_includes_it_in_messages) {
   Raft raft = node();
   const Effects effects = raft.step(at(1ms), heartbeat({.id = n2}));
   EXPECT_EQ(effects.persist.value().saves, 12U);

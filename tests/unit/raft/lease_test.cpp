@@ -29,13 +29,13 @@ TEST(Lease, lasts_as_long_as_the_promises_of_a_majority) {
   EXPECT_EQ(lease.expires_at(five, n1), at(1089ms));
 }
 
-TEST(Lease, needs_the_other_voter_if_there_are_two) {
+TEST(Lease, needs_both_voters_in_a_two_voter_cluster) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   lease.on_acknowledged(n1, Round{1});
   EXPECT_EQ(lease.expires_at(voters({n1, n2}), n1), Instant{});
 }
 
-TEST(Lease, of_a_single_voter_runs_from_its_last_round) {
+TEST(Lease, of_a_single_voter_needs_only_its_own_acknowledgement) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   lease.on_acknowledged(n1, Round{1});
   EXPECT_EQ(lease.expires_at(voters({n1}), n1), at(989ms));
@@ -78,9 +78,9 @@ TEST(Lease, keeps_a_bounded_number_of_rounds) {
   EXPECT_TRUE(lease.on_acknowledged(n2, Round{2}));
 }
 
-// Rule 5: votes are the first acknowledgements. The lease starts at a time taken before they were
-// requested.
-TEST(Leader, has_a_lease_from_its_votes) {
+// Rule 5: votes are the first acknowledgements. The lease is measured from just before the votes
+// were requested.
+TEST(Leader, gets_its_first_lease_from_the_votes_that_elected_it) {
   auto [raft, now] = leader();
   EXPECT_EQ(raft.lease_end(), now + minus_clock_drift(1s));
 }
@@ -95,7 +95,7 @@ TEST(Leader, renews_its_lease_from_the_send_time_of_the_acknowledged_round) {
 }
 
 // A late reply to an old round only proves that the voter was alive when that round was sent.
-TEST(Leader, dates_its_last_contact_with_a_voter_by_the_send_time_of_the_round) {
+TEST(Leader, uses_the_send_time_of_the_acknowledged_round_as_a_voters_last_contact) {
   auto [raft, now] = settled_leader();
   const Instant sent_at = raft.leader()->heartbeat_at;
   const Effects round = raft.step(sent_at, Tick{});
@@ -140,7 +140,7 @@ TEST(Leader, needs_a_new_term_to_lead_again_after_its_lease_expires) {
 
 // Rule 4: a leader promises itself not to vote for another node until its lease expires. That
 // promise still applies after it is deposed.
-TEST(Leader, votes_for_no_other_node_during_its_lease_even_if_deposed) {
+TEST(Leader, does_not_vote_for_another_node_during_its_lease_even_if_deposed) {
   auto [raft, now] = settled_leader();
   const Instant end = raft.lease_end().value();
   const Sender higher{.id = n2, .term = Term{9}, .config = raft.record().config};
@@ -225,7 +225,8 @@ TEST(Leader, does_not_reuse_round_ids_after_a_restart) {
   static_cast<void>(asks);
 }
 
-// Until the longer promise takes effect, the lease still depends on rounds with the shorter one.
+// Until the longer promise takes effect, the lease still depends on heartbeats that carried the
+// shorter promise.
 TEST(Leader, keeps_its_heartbeat_interval_until_a_longer_promise_takes_effect) {
   auto [raft, now] = settled_leader();
   Effects effects = raft.step(now + 1ms, ChangeRequest{ChangeSettings{.promise = 60s}, Ticket{1}});
@@ -236,7 +237,8 @@ TEST(Leader, keeps_its_heartbeat_interval_until_a_longer_promise_takes_effect) {
   EXPECT_EQ(raft.leader()->heartbeat_at, now + 201ms + 6s);
 }
 
-// Thesis 6.4.
+// Thesis 6.4: an earlier round does not prove that the node was still the leader at the time of the
+// request.
 TEST(Leader, confirms_a_read_only_with_a_round_sent_after_the_request) {
   auto [raft, now] = settled_leader();
   const Effects before = raft.step(raft.leader()->heartbeat_at, Tick{});

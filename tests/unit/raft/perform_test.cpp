@@ -34,7 +34,7 @@ TEST(Perform, withdraws_then_persists_then_sends_then_announces) {
   EXPECT_EQ(diary.written, "withdraw persist send announce ");
 }
 
-TEST(Perform, sends_and_announces_nothing_if_the_save_fails) {
+TEST(Perform, does_not_send_or_announce_anything_if_the_save_fails) {
   Diary diary{.written = {}, .disk_works = false};
   EXPECT_EQ(perform(everything(), diary).error(), "EIO");
   EXPECT_EQ(diary.written, "withdraw persist ");

@@ -97,7 +97,7 @@ TEST(Voter, in_observer_only_mode_acknowledges_heartbeats_until_it_is_demoted) {
 
 // A restarted voter must not campaign until its earlier promises have expired. If the leader handed
 // over to it, another node would become the leader.
-TEST(Voter, reports_after_a_restart_that_it_cannot_lead_yet) {
+TEST(Voter, reports_after_a_restart_that_it_cannot_lead_until_its_old_promises_expire) {
   Raft raft = node({.promised = 400ms});
   const auto aside = [&](Duration since) {
     return reply_in<HeartbeatReply>(raft.step(at(since), heartbeat({.id = n2}))).value().aside;

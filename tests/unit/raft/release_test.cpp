@@ -36,7 +36,7 @@ TEST(Release, lets_the_named_successor_request_pre_votes_immediately) {
 }
 
 // Thesis 3.10: a successor can skip the pre-vote.
-TEST(Release, lets_the_first_in_line_skip_the_pre_vote_if_it_is_connected_to_a_majority) {
+TEST(Release, lets_the_successor_skip_the_pre_vote_if_it_is_connected_to_a_majority) {
   for (const ReleaseReason reason : {ReleaseReason::dead, ReleaseReason::handover}) {
     Following it;
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
@@ -65,7 +65,7 @@ TEST(Release, does_not_count_the_dead_leader_towards_the_majority_for_skipping_t
 }
 
 // n2 has lost an election or its lease, so it is unknown whether n1 could get a majority.
-TEST(Release, after_a_lost_election_or_lease_does_not_skip_the_pre_vote) {
+TEST(Release, after_a_lost_election_or_lease_does_not_let_a_voter_skip_the_pre_vote) {
   for (const ReleaseReason reason : {ReleaseReason::lost_election, ReleaseReason::lease_ran_low}) {
     Following it;
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
@@ -77,7 +77,7 @@ TEST(Release, after_a_lost_election_or_lease_does_not_skip_the_pre_vote) {
 
 // n1 is still following n2 when it learns that n2 is no longer a voter. n2's death must then not
 // raise n1's term.
-TEST(Release, of_a_leader_outside_the_configuration_does_not_skip_the_pre_vote) {
+TEST(Release, of_a_leader_outside_the_configuration_does_not_let_a_voter_skip_the_pre_vote) {
   Following it;
   static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
   const Sender other{.id = n3, .config = voters({n1, n3}, {Term{1}, 2})};
@@ -97,8 +97,8 @@ TEST(Release, attached_to_a_vote_request_does_not_start_a_campaign) {
   EXPECT_FALSE(effects.persist);
 }
 
-// All voters learn of a death at the same moment, so they campaign in a fixed order to avoid a
-// split vote.
+// All voters learn of the leader's death at the same moment, so they campaign in a fixed order to
+// avoid a split vote.
 TEST(Release, lets_connected_voters_with_lower_ids_campaign_first) {
   for (const bool is_named : {false, true}) {
     Raft raft = node({.self = n3});
@@ -117,7 +117,7 @@ TEST(Release, lets_connected_voters_with_lower_ids_campaign_first) {
 
 // A leader that sends a Release has cleaned up, for example by removing its virtual IP. If the
 // promises merely expire, there is no such guarantee.
-TEST(Release, counts_for_the_next_leader_only_if_no_term_came_in_between) {
+TEST(Release, proves_a_clean_leader_change_only_if_no_other_term_came_in_between) {
   for (const Term between : {Term{1}, Term{2}}) {
     Following it;
     static_cast<void>(it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2})));
@@ -135,7 +135,7 @@ TEST(Release, counts_for_the_next_leader_only_if_no_term_came_in_between) {
 
 // n2 was elected because the promises to n3 had expired, and releases its lease immediately. It is
 // still unknown whether n3 has cleaned up.
-TEST(Release, does_not_cover_earlier_leaders) {
+TEST(Release, does_not_prove_that_earlier_leaders_have_cleaned_up) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), heartbeat({.id = n3, .term = Term{3}})));
   static_cast<void>(it.raft.step(at(1100ms), heartbeat({.id = n2, .term = Term{4}})));
@@ -143,14 +143,14 @@ TEST(Release, does_not_cover_earlier_leaders) {
   EXPECT_EQ(it.raft.unclean_change_at(), at(1100ms));
 }
 
-TEST(Release, is_not_needed_by_the_very_first_leader) {
+TEST(Release, is_not_needed_for_the_first_election_to_count_as_a_clean_leader_change) {
   const Elected first = leader({.config = voters(three, {}), .term = {}});
   EXPECT_EQ(first.raft.unclean_change_at(), Instant{});
   const Elected second = leader();
   EXPECT_EQ(second.raft.unclean_change_at(), second.now) << "somebody has led in term 1";
 }
 
-TEST(Release, of_a_dead_incarnation_covers_every_term) {
+TEST(Release, of_a_dead_incarnation_ends_promises_regardless_of_their_term) {
   Following it;
   const Effects effects =
       it.raft.step(at(10ms), released(of(n2, Term{0}, ReleaseReason::dead), {.id = n3}));
@@ -238,7 +238,7 @@ TEST(Release, applies_to_the_incarnation_it_names_and_not_to_its_sender) {
 
 // n2 has restarted, and messages from its new incarnation can arrive before the Release of the old
 // one.
-TEST(Release, of_an_earlier_incarnation_applies_even_after_a_newer_one_was_seen) {
+TEST(Release, of_an_earlier_incarnation_applies_even_after_a_newer_incarnation_was_seen) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), request_pre_vote({.id = n2, .starts = 2, .saves = 20})));
   const Release next_life{life(n2, 2), Term{2}, ReleaseReason::lost_election, std::nullopt};

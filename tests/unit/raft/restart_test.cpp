@@ -13,7 +13,7 @@ TEST(Restart, increments_the_start_and_save_counts) {
   EXPECT_EQ(after.saves, before.saves + 1);
 }
 
-TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_it_expires) {
+TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_the_promise_expires) {
   Raft voter = node({.promised = 3s});
   EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_vote({.id = n2, .term = Term{2}}))),
             Ballot::restarted);
@@ -23,7 +23,7 @@ TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_it_expires) {
             Ballot::granted);
 }
 
-TEST(Restart, during_a_promise_blocks_campaigning_until_it_expires) {
+TEST(Restart, during_a_promise_blocks_campaigning_until_the_promise_expires) {
   Raft voter = node({.promised = 3s});
   EXPECT_GE(wait_until_it_asks(voter, at(0ms)), at(3s));
 }
@@ -56,13 +56,13 @@ TEST(SingleVoter, leads_immediately_after_a_restart_unless_its_lease_was_relied_
   EXPECT_GE(wait_until_it_asks(relied_on, now), now + 1s);
 }
 
-TEST(SingleVoter, that_started_a_command_also_waits_after_a_restart) {
+TEST(SingleVoter, persists_its_promise_when_its_workload_starts) {
   auto [raft, now] = leader({.config = voters({n1})});
   EXPECT_EQ(raft.step(now, WorkBegan{}).persist.value().promise_max, 1s);
 }
 
-// After the promise is lowered, the lease can still depend on rounds with the longer promise, and
-// binds the node for that long.
+// After the promise is lowered, the lease can still depend on rounds with the longer promise, so
+// the node stays bound for the longer period.
 TEST(SingleVoter, saves_a_promise_that_covers_its_hold_after_lowering_the_promise) {
   auto [raft, now] = leader({.config = voters({n1})});
   const Effects held = raft.step(now, Hold{900ms});

@@ -11,8 +11,8 @@
 #include "raft/raft.hpp"
 #include "raft/text.hpp"
 
-/// Helpers for the tests of the core: the nodes n1, n2, ... of one cluster, their messages, and
-/// times.
+/// Helpers for testing the Raft core. They build the nodes n1, n2, ... of one cluster, their
+/// messages, and timestamps.
 namespace duckduckgoose::test {
 
 using namespace std::chrono_literals;
@@ -74,7 +74,7 @@ inline Raft node(const Past& past = {}) {
               at(0ms)};
 }
 
-/// The sender of a message, and what it knows.
+/// The sender of a message, with its term, configuration and counters.
 struct Sender {
   NodeId id = n2;
   Term term{1};

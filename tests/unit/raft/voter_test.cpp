@@ -36,7 +36,7 @@ TEST(Voter, grants_a_repeated_request_from_the_same_candidate) {
 }
 
 // Thesis 3.8: the term and the vote are saved together, in the step that sends the reply.
-TEST(Voter, saves_term_and_vote_together_with_the_reply) {
+TEST(Voter, persists_its_term_and_vote_before_replying) {
   Raft voter = node();
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{5}}));
   EXPECT_EQ(effects.persist.value().term, Term{5});
@@ -53,15 +53,15 @@ TEST(Voter, saves_a_vote_that_does_not_change_its_term) {
   EXPECT_EQ(effects.persist.value().voted_for, n2);
 }
 
-// Thesis 3.3.
-TEST(Voter, refuses_a_stale_term_and_replies_with_its_own) {
+// Thesis 3.3: the reply tells the candidate about the newer term.
+TEST(Voter, refuses_a_request_with_a_stale_term_and_replies_with_its_own_term) {
   Raft voter = node({.term = Term{7}});
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{6}}));
   EXPECT_EQ(ballot_in(effects), Ballot::term_is_old);
   EXPECT_EQ(effects.send.front().term, Term{7});
 }
 
-// Rule 7; OPODIS 2021.
+// Rule 7 (OPODIS 2021): a candidate's configuration must be at least as new as the voter's.
 TEST(Voter, refuses_a_candidate_with_an_older_configuration_and_sends_its_own) {
   Raft voter = node({.config = voters(three, {Term{1}, 4})});
   const Effects effects = voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}}));
@@ -89,7 +89,7 @@ TEST(Voter, ignores_a_higher_term_during_a_promise_to_another_node) {
 }
 
 // The promise takes precedence even if there is another reason to refuse the request.
-TEST(Voter, ignores_a_higher_term_with_an_old_configuration_during_a_promise) {
+TEST(Voter, ignores_a_higher_term_during_a_promise_even_if_the_senders_configuration_is_old) {
   Raft voter = node({.config = voters(three, {Term{1}, 4})});
   static_cast<void>(
       voter.step(at(1ms), heartbeat({.id = n2, .config = voters(three, {Term{1}, 4})})));
@@ -183,7 +183,7 @@ TEST(Voter, grants_a_pre_vote_to_its_own_leader) {
 }
 
 // Granting a vote is a promise to the candidate (rule 5: a vote is the first acknowledgement).
-TEST(Voter, is_bound_to_the_candidate_that_it_voted_for) {
+TEST(Voter, refuses_other_candidates_for_a_promise_period_after_voting) {
   Raft voter = node();
   static_cast<void>(voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}})));
   const Effects other = voter.step(at(1004ms), request_vote({.id = n3, .term = Term{3}}));
@@ -202,7 +202,7 @@ TEST(Voter, refuses_a_term_that_is_far_too_high) {
   EXPECT_EQ(ballot_in(near), Ballot::granted);
 }
 
-// A configuration that is attached to a message also has a term.
+// The limit on term jumps also applies to the term of a configuration attached to a message.
 TEST(Voter, refuses_a_configuration_whose_term_is_far_too_high) {
   Raft voter = node();
   const auto refusal_of = [&](Term term) {
