@@ -74,8 +74,8 @@ TEST(AddressBook, dials_other_known_addresses_while_its_configuration_might_be_o
       // n5 might have become a voter and the goose in the meantime.
       {"there is no goose all the same", {.linked = {n1, n2}, .is_leaderless = true}, hints},
       {"a voter is missing", {.linked = {n1}}, hints},
-      // n4 was partitioned until all the voters had left. Its saved addresses lead to their
-      // successors.
+      // n4 was partitioned until all the voters had left. The addresses that n4 has saved lead to
+      // the new voters.
       {"no voter is linked", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
       {"this node may be in a wrong cluster",
        {.linked = {n1, n2}, .must_dial_join = true},
@@ -95,7 +95,7 @@ TEST(AddressBook, dials_only_the_voters_while_all_are_connected) {
               ElementsAre(DialTarget{"a:4001", n1}, DialTarget{"b:4001", n2}));
 }
 
-TEST(AddressBook, dials_a_displaced_voters_address_without_expecting_that_voter) {
+TEST(AddressBook, accepts_any_node_when_it_dials_the_address_of_a_displaced_voter) {
   AddressBook known = known_to_n4();
   known.on_verified(n5, "a:4001", {});
   EXPECT_THAT(addresses_in(known.dial_targets({})),
@@ -122,7 +122,7 @@ TEST(AddressBook, forgets_introductions_when_it_gets_a_newer_configuration) {
               ElementsAre("old:4001", "10.0.0.9:4001"));
 }
 
-TEST(AddressBook, keeps_only_the_latest_introductions) {
+TEST(AddressBook, evicts_the_oldest_introduction_when_its_limit_is_reached) {
   AddressBook known = known_to_n4();
   for (std::size_t i = 0; i <= AddressBook::addresses_max; ++i) {
     known.on_introduction("10.0.1." + std::to_string(i) + ":1");
@@ -192,7 +192,7 @@ TEST(AddressBook, clears_the_displaced_mark_when_the_voter_returns) {
   EXPECT_EQ(known.address_of(n2), "b:4001");
 }
 
-TEST(AddressBook, does_not_mark_a_reachable_voter_as_displaced_by_a_node_with_its_address) {
+TEST(AddressBook, does_not_mark_a_reachable_voter_as_displaced_if_another_node_claims_its_address) {
   AddressBook known = known_to_n4();
   known.on_verified(n5, "a:4001", {n1});
   EXPECT_THAT(known.displaced(), IsEmpty());

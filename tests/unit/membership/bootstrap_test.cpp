@@ -85,8 +85,8 @@ TEST(Start, resumes_the_saved_cluster_unless_the_settings_conflict) {
   });
 }
 
-// Each of three hosts was first tried out on its own. If each resumed its own cluster, there would
-// be three geese.
+// Suppose that an operator first tried out a standalone node on each of three hosts. If each
+// resumed its own cluster, there would be three geese.
 TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_cluster) {
   Record alone = fresh_record();
   const EnrolEvent founded = bootstrap_alone(alone, "pond", "localhost:4001");
@@ -141,8 +141,8 @@ TEST(Start, creates_a_single_node_cluster_on_loopback_or_with_init) {
   });
 }
 
-// Three hosts have lost their settings. If each node created its own cluster, there would be three
-// geese.
+// Suppose that three hosts have lost their settings. If each node created its own cluster, there
+// would be three geese.
 TEST(Start, does_not_create_a_cluster_implicitly_if_the_settings_forbid_it) {
   const StartSettings told{.needs_cluster = "write it"};
   const auto with = [&told](auto change) {

@@ -84,7 +84,7 @@ TEST(Join, uses_the_newest_configuration_among_the_responses) {
 }
 
 // The node joins even if the cluster has lost its quorum.
-TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
+TEST(Join, joins_a_cluster_without_a_goose_and_reports_that_there_is_none) {
   TargetResponse answer = member("a:1", 1);
   answer.knows_leader = false;
   EXPECT_EQ(choice_of({answer}),
@@ -92,7 +92,7 @@ TEST(Join, joins_a_cluster_without_a_goose_and_says_so) {
             "requires a majority of the 2 voters");
 }
 
-// This is the exception to joining a cluster that has no goose.
+// A node normally joins a cluster that has no goose, but not one that has never elected any.
 TEST(Join, skips_a_cluster_that_has_never_had_a_leader_unless_it_lists_this_node) {
   TargetResponse never_led = member("a:1", 1, {Term{0}, 1});
   EXPECT_EQ(
@@ -108,8 +108,8 @@ const std::string how_to_found =
     "; to create a cluster, start all N nodes with --expect N (DUCK_EXPECT) and a --join that "
     "lists each of them separately, or run `duckduckgoose init` without --join on one of them";
 
-// Only observers are left in that cluster, and they will also start over under new ids. If they
-// joined each other, they would wait for a goose indefinitely.
+// A cluster that has lost all its voters has only observers left, and they will also start over
+// under new ids. If such nodes joined each other, they would wait for a goose indefinitely.
 TEST(Join, skips_a_cluster_whose_voters_are_all_gone) {
   const TargetResponse observer = member("c:1", 3);
   EXPECT_EQ(choice_of({fresh("a:1", 11), fresh("b:1", 12), observer}),
@@ -166,7 +166,8 @@ TEST(Join, refuses_a_cluster_with_another_name) {
             "again: is waiting to join cluster pond: b:1 (refused); a:1 is in cluster lake");
 }
 
-// Clusters are never merged, so only an operator can decide which of the two is meant.
+// Clusters are never merged, so only an operator can decide which of two clusters with the same
+// name the node should join.
 TEST(Join, joins_neither_of_two_clusters_with_the_same_name) {
   EXPECT_THAT(choice_of({member("a:1", 1), in_cluster(member("b:1", 2), "pond", ClusterId{98})}),
               testing::AllOf(HasSubstr("again: "), HasSubstr("a:1"), HasSubstr("b:1"),
@@ -175,7 +176,7 @@ TEST(Join, joins_neither_of_two_clusters_with_the_same_name) {
 
 // A delayed response and a lost disk can result in two bootstrapped clusters that both list this
 // node. Neither has a quorum without it.
-TEST(Join, picks_the_newest_of_several_clusters_that_list_it_and_never_had_a_leader) {
+TEST(Join, picks_the_newest_of_several_clusters_that_list_this_node_and_never_had_a_leader) {
   const auto founded = [](const std::string& target, std::uint64_t cluster, std::uint64_t base) {
     TargetResponse answer = in_cluster(member(target, 1, {Term{0}, 1}), "pond", ClusterId{cluster});
     answer.config.token_base = base;
@@ -214,7 +215,7 @@ Discovery founding(std::optional<std::string> advertise = {}) {
 const std::vector<PollResult> all_three{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};
 
 // The second round begins only after the first one is complete.
-TEST(Founding, needs_two_rounds_with_identical_responses) {
+TEST(Founding, needs_two_polling_rounds_with_identical_responses) {
   Discovery search = founding();
   EXPECT_EQ(word_of(decide(search, all_three)),
             "again: has found all 3 nodes of cluster pond and is checking them once more before "
@@ -228,7 +229,7 @@ TEST(Founding, needs_two_rounds_with_identical_responses) {
   EXPECT_EQ(enrolled.config, bootstrap_together(trio, founders).config);
 }
 
-TEST(Founding, starts_over_if_the_second_round_differs) {
+TEST(Founding, starts_over_if_the_responses_differ_in_the_second_polling_round) {
   const std::vector<std::vector<PollResult>> others{
       {founder("a:1", 1), founder("b:1", 3), founder("g:1", 7)},
       {founder("a:1", 1), TargetFailure{"b:1", "refused"}, founder("g:1", 7)}};
@@ -240,7 +241,7 @@ TEST(Founding, starts_over_if_the_second_round_differs) {
   }
 }
 
-TEST(Founding, says_which_nodes_are_missing_and_why) {
+TEST(Founding, reports_which_nodes_are_missing_and_why) {
   BootstrapConfig others_told = trio;
   others_told.slots[1] = "h:1";
   BootstrapConfig slower = trio;
@@ -277,8 +278,9 @@ TEST(Founding, joins_an_existing_cluster_instead_of_creating_one) {
             "joining cluster pond through b:1");
 }
 
-// This node's own address might be new, so it might not know yet which slot is its own.
-TEST(Founding, delays_joining_while_an_unreachable_slot_might_be_its_own) {
+// This node's own address might be new, so the node might not know yet which --join address (slot)
+// is its own.
+TEST(Founding, delays_joining_while_an_unreachable_join_address_might_be_its_own) {
   const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
                                        TargetFailure{"g:1", "no such name"}};
   Discovery search = founding();
@@ -292,8 +294,8 @@ TEST(Founding, delays_joining_while_an_unreachable_slot_might_be_its_own) {
             "joining cluster pond through b:1");
 }
 
-// The machine at that slot might be permanently down.
-TEST(Founding, joins_without_knowing_its_slot_after_a_limited_number_of_rounds) {
+// An unreachable --join address might belong to a machine that is permanently down.
+TEST(Founding, joins_after_a_limited_number_of_rounds_even_if_its_own_address_is_unknown) {
   const std::vector<PollResult> silent{founder("a:1", 1), member("b:1", 2),
                                        TargetFailure{"g:1", "no answer"}};
   Discovery search = founding();
@@ -306,7 +308,8 @@ TEST(Founding, joins_without_knowing_its_slot_after_a_limited_number_of_rounds) 
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through b:1");
 }
 
-// A member of the old cluster has just dialled the node that used to be at this address.
+// The new target is a member of an existing cluster, which has just dialled this node's address in
+// search of the node that used to be there.
 TEST(Founding, waits_for_a_new_target_to_be_polled) {
   Discovery search = founding();
   static_cast<void>(decide(search, all_three));
@@ -316,7 +319,7 @@ TEST(Founding, waits_for_a_new_target_to_be_polled) {
   EXPECT_THAT(word_of(search.decide()), testing::StartsWith("again: has found all 3"));
 }
 
-TEST(Founding, requires_a_slot_that_points_to_this_node) {
+TEST(Founding, requires_a_join_address_that_points_to_this_node) {
   const std::vector<PollResult> without{founder("a:1", 1), founder("b:1", 2), founder("g:1", 3)};
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
@@ -328,7 +331,7 @@ TEST(Founding, requires_a_slot_that_points_to_this_node) {
   EXPECT_FALSE(search.own_slot());
 }
 
-TEST(Founding, learns_its_slot_from_its_own_response_or_from_advertise) {
+TEST(Founding, learns_its_own_join_address_by_polling_itself_or_from_the_advertise_option) {
   Discovery answered = founding();
   static_cast<void>(decide(answered, all_three));
   EXPECT_EQ(answered.own_slot(), "g:1");
@@ -343,26 +346,26 @@ TEST(Founding, learns_its_slot_from_its_own_response_or_from_advertise) {
 const std::vector<PollResult> a_is_silent{TargetFailure{"a:1", "no response"}, founder("b:1", 2),
                                           founder("g:1", 7)};
 
-TEST(Inbound, welcome_stands_in_for_a_silent_target) {
+TEST(Inbound, welcome_is_used_in_place_of_a_missing_poll_response) {
   Discovery search = founding();
   EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
   EXPECT_EQ(word_of(decide(search, a_is_silent)), "joining cluster pond through a:1");
 }
 
-TEST(Inbound, welcome_does_not_override_a_response) {
+TEST(Inbound, welcome_does_not_override_a_poll_response) {
   Discovery search = founding();
   EXPECT_TRUE(search.on_inbound(member("a:1", 1)));
   EXPECT_THAT(word_of(decide(search, all_three)), HasSubstr("has found all 3 nodes"));
 }
 
-TEST(Inbound, welcome_from_a_cluster_that_cannot_be_joined_is_used_once) {
+TEST(Inbound, welcome_from_a_cluster_that_cannot_be_joined_is_discarded_after_one_round) {
   Discovery search = founding();
   EXPECT_TRUE(search.on_inbound(member("a:1", 1, {Term{0}, 1})));
   EXPECT_THAT(word_of(decide(search, a_is_silent)), HasSubstr("has never had a goose"));
   EXPECT_THAT(word_of(decide(search, a_is_silent)), HasSubstr("a:1 (no response)"));
 }
 
-TEST(Inbound, hello_never_counts_as_a_founder) {
+TEST(Inbound, hello_from_an_unreachable_node_does_not_count_towards_a_bootstrap) {
   Discovery search = founding();
   for (int round = 0; round < 3; ++round) {
     EXPECT_FALSE(search.on_inbound(founder("a:1", 1)));
@@ -376,7 +379,7 @@ TEST(Inbound, welcome_from_another_address_or_cluster_is_ignored) {
   EXPECT_FALSE(search.on_inbound(in_cluster(member("a:1", 1), "lake", ClusterId{5})));
 }
 
-TEST(Inbound, welcome_is_kept_while_the_node_looks_for_its_slot) {
+TEST(Inbound, welcome_is_kept_while_the_node_checks_which_join_address_is_its_own) {
   const std::vector<PollResult> silent{TargetFailure{"a:1", "no response"},
                                        TargetFailure{"b:1", "no response"},
                                        TargetFailure{"g:1", "no response"}};
@@ -389,8 +392,8 @@ TEST(Inbound, welcome_is_kept_while_the_node_looks_for_its_slot) {
   EXPECT_EQ(word_of(decide(search, silent)), "joining cluster pond through a:1");
 }
 
-// This node's own private address is the same as b's.
-TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
+// This node has the same private address as b, so polling b:1 reaches this node itself.
+TEST(Founding, adopts_the_join_address_at_which_another_founder_reached_this_node) {
   TargetResponse founded = member("a:1", 1, {Term{0}, 1});
   founded.config.members.push_back({me.id, "g:1", true});
   Discovery search = founding();
@@ -401,14 +404,14 @@ TEST(Founding, takes_the_slot_at_which_a_founder_reached_it) {
   EXPECT_EQ(search.own_slot(), "g:1");
 }
 
-TEST(Founding, suggests_advertise_if_only_its_own_slot_can_be_missing) {
+TEST(Founding, suggests_the_advertise_option_if_the_only_missing_address_might_be_its_own) {
   Discovery search = founding();
   EXPECT_THAT(word_of(decide(
                   search, {founder("a:1", 1), founder("b:1", 2), TargetFailure{"g:1", "refused"}})),
               HasSubstr("if the missing address is this node's own, set --advertise"));
 }
 
-TEST(Founding, does_not_mistake_a_shared_host_name_for_its_slot) {
+TEST(Founding, does_not_mistake_a_shared_host_name_for_its_own_address) {
   Discovery joining{me, {"pond", {"ducks:1"}, {}}, "g:1"};
   static_cast<void>(decide(joining, {founder("ducks:1", 7)}));
   EXPECT_EQ(joining.own_slot(), "g:1");
@@ -420,7 +423,7 @@ TEST(Founding, does_not_mistake_a_shared_host_name_for_its_slot) {
   EXPECT_EQ(founding_it.own_slot(), "g:1");
 }
 
-TEST(Founding, needs_a_node_that_may_lead) {
+TEST(Founding, does_not_create_a_cluster_if_all_nodes_are_witnesses) {
   Record::Node witness = me;
   witness.may_lead = false;
   std::vector<PollResult> all{founder("a:1", 1), founder("b:1", 2), founder("g:1", 7)};

@@ -70,7 +70,7 @@ class Flock {
     now_ = end;
   }
 
-  /// The next time that a voter is added for the reason `when`, kills it before it can acknowledge
+  /// Kills the next voter that is added for the reason `when`, before that voter can acknowledge
   /// the change.
   void kill_on_change(ChangeReason when) { kill_on_ = when; }
 
@@ -170,8 +170,8 @@ class Flock {
     }
   }
 
-  /// The limit per instant of simulated time. Without it, a wrong change that is repeatedly made
-  /// and undone would hang the test.
+  /// The maximum number of messages delivered per instant of simulated time. Without it, a wrong
+  /// change that is repeatedly made and undone would hang the test.
   static constexpr std::size_t deliveries_max = 10'000;
 
   Instant now_ = Instant{} + std::chrono::hours{1};

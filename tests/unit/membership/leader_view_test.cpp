@@ -62,7 +62,7 @@ TEST(LeaderView, reports_a_change_in_flight_until_a_new_leader_has_claimed_the_c
   EXPECT_FALSE(leader_view_of(*flock.leader(), flock.now())->in_flight);
 }
 
-TEST(LeaderView, promotes_the_second_and_third_node_back_to_back) {
+TEST(LeaderView, promotes_the_second_node_only_together_with_the_third) {
   Flock flock;
   flock.join();
   flock.run(1s);
@@ -177,9 +177,9 @@ TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
               ElementsAre(ChangeReason::removal_was_asked, ChangeReason::number_is_even));
 }
 
-// Otherwise the next leader, which might not know about their removal, could hand over to one of
-// them.
-TEST(LeaderView, removes_others_before_the_leader) {
+// The next leader might not know about the pending removals, and could hand over to a node that is
+// to be removed.
+TEST(LeaderView, removes_other_nodes_first_if_the_leader_is_also_to_be_removed) {
   const auto next = [](std::string_view voters, std::string_view observers,
                        const std::vector<std::uint64_t>& removals) {
     TestCluster made = cluster(voters, observers);
@@ -205,7 +205,7 @@ TEST(LeaderView, hands_over_for_the_leaders_removal_only_if_no_change_is_in_flig
   EXPECT_EQ(due("1 2o 3o", {}), std::nullopt);
 }
 
-// The reasons for which `duckduckgoose remove` fails immediately.
+// `duckduckgoose remove` fails immediately with these reasons.
 TEST(LeaderView, reports_why_a_node_cannot_be_removed) {
   Flock flock;
   const auto why_not = [&](std::uint64_t number) {

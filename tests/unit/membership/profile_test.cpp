@@ -48,7 +48,7 @@ TEST(Host, is_taken_from_the_address_and_is_localhost_for_loopback) {
 
 // Using the leader's workload would be wrong, because a node without a workload might become leader
 // after a crash.
-TEST(Work, is_the_union_of_what_all_nodes_announce) {
+TEST(Work, is_the_union_of_the_workloads_that_all_nodes_announce) {
   const Profiles profiles{{NodeId{1}, {}},
                           {NodeId{2}, {.work = {"command"}}},
                           {NodeId{3}, {.work = {"command", "on_goose"}}}};
@@ -60,7 +60,7 @@ TEST(Work, is_the_union_of_what_all_nodes_announce) {
   EXPECT_TRUE(can_do({}, all_work({{NodeId{1}, {}}}))) << "there is no work";
 }
 
-TEST(Address, might_outlast_the_lease_unless_all_other_nodes_free_it) {
+TEST(Address, might_outlast_the_lease_unless_every_other_node_frees_its_vip_in_time) {
   Configuration config;
   for (const std::uint64_t id : {1U, 2U})
     config.add({.id = NodeId{id}, .address = "", .may_lead = true});
@@ -88,8 +88,8 @@ TEST(Work, of_an_older_version_is_assumed_to_include_all_hooks) {
 }
 
 // All nodes with a workload have died and been removed. The remaining nodes must not appear able to
-// run it.
-TEST(Profiles, keep_the_workload_of_a_dead_node_until_it_returns) {
+// run that workload.
+TEST(Profiles, remember_the_workload_of_a_dead_node_until_the_node_returns) {
   const auto leader_with = [](const Configuration& config) {
     Record record;
     record.node.id = NodeId{1};
@@ -157,8 +157,8 @@ TEST(Succession, is_empty_if_all_voters_rank_equally) {
   EXPECT_THAT(succession_of(config, {{NodeId{1}, worker()}, {NodeId{2}, worker()}}), ElementsAre());
 }
 
-// Even among 25 nodes without a workload, a returning node that has one must get heartbeats, or it
-// could never become a voter.
+// Even among 25 nodes without a workload, a returning node with a workload must get heartbeats, or
+// it could never become a voter.
 TEST(PreferredByLeader, favours_observers_that_run_the_workload_or_are_on_other_hosts) {
   Profiles profiles;
   std::vector<LinkedPeer> links;

@@ -143,8 +143,8 @@ void expect_sound(const TestCluster& before, const Reconciliation& upkeep,
 }
 
 /// One voter dies just after the change from `before` to `next`. If the cluster would have survived
-/// that before, it must survive it now: either the change is undone, or the next change repairs the
-/// damage.
+/// that failure before the change, it must still survive: either the change is undone, or the next
+/// change repairs the damage.
 void expect_survives(const TestCluster& before, const TestCluster& next, NodeId victim,
                      bool is_in_force) {
   TestCluster hurt = next;

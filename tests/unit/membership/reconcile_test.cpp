@@ -57,8 +57,8 @@ TEST(Reconciliation, never_promotes_a_removed_id) {
   });
 }
 
-// Two voters must not stay two. If no observer can be promoted, the leader demotes the other voter.
-// Four voters become five or three.
+// With two voters, the leader promotes an observer or, if there is none, demotes the other voter.
+// Likewise, four voters become five or three.
 TEST(Reconciliation, never_settles_on_an_even_number_of_voters) {
   expect_changes({
       {"two, alone", "1 2", "", "demote voter 2: number_is_even"},
@@ -93,8 +93,8 @@ TEST(Reconciliation, replaces_a_voter_whose_address_a_new_node_has_taken) {
 }
 
 // The second of two voters might die just after it was added, and the leader needs it for its
-// lease. A third of a promise after the voter's last response, it is therefore dropped or its
-// addition is undone.
+// lease. The leader therefore drops that voter, or undoes its addition, once it has not responded
+// for a third of a promise.
 TEST(Reconciliation, drops_an_unresponsive_second_voter_before_the_quorum_is_lost) {
   expect_changes({
       {"in force, answered a moment ago", "1 2~332ms", "3~9s", "demote voter 2: number_is_even"},
@@ -137,7 +137,7 @@ TEST(Reconciliation, drops_an_unresponsive_second_voter_before_the_quorum_is_los
   });
 }
 
-TEST(Reconciliation, waits_for_a_change_in_flight) {
+TEST(Reconciliation, does_not_start_a_second_change_while_one_is_in_flight) {
   expect_changes({
       {"no second change", "1 2o", "3", "", 5, {}, {}, "1"},
       {"not even for an operator", "1 2 3o", "4 5", "", 5, {4}, {}, "1 2"},
@@ -215,7 +215,7 @@ TEST(Reconciliation, replaces_a_dead_voter_with_an_observer) {
 }
 
 // If no observer can replace them, dead voters are dropped two at a time after shrink_after. That
-// keeps the number of voters odd. It never drops below three.
+// keeps the number of voters odd. At least three voters always remain.
 TEST(Reconciliation, drops_two_dead_voters_that_cannot_be_replaced) {
   expect_changes({
       {"three: there are never fewer", "1 2 3~9min", "", ""},
@@ -232,7 +232,7 @@ TEST(Reconciliation, drops_two_dead_voters_that_cannot_be_replaced) {
 }
 
 // With three or more voters, automatic changes always leave at least two that are allowed to lead.
-TEST(Reconciliation, keeps_two_voters_that_can_lead) {
+TEST(Reconciliation, keeps_at_least_two_voters_that_can_lead) {
   expect_changes({
       {"two witnesses and one leader cannot fail over", "1", "2w 3w", ""},
       {"one witness is fine: the other goes first", "1", "2w 3", "add voter 3: pair_is_there"},
@@ -386,7 +386,7 @@ TEST(Reconciliation, does_not_treat_a_voter_as_dead_within_a_promise_period) {
             "remove voter 3 by upkeep: dead_is_replaced");
 }
 
-TEST(Reconciliation, does_nothing_about_a_change_that_cannot_be_undone) {
+TEST(Reconciliation, proposes_nothing_if_a_stalled_change_cannot_be_undone) {
   TestCluster made = cluster("1 2o~400ms", "");
   made.leader_view.in_flight = InFlightChange{std::nullopt};
   EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");

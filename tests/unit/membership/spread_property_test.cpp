@@ -235,7 +235,7 @@ TEST(SpreadProperty, no_other_set_of_voters_would_survive_more_host_failures) {
   }
 }
 
-TEST(SpreadProperty, best_nodes_are_voters_before_and_after_a_host_outage) {
+TEST(SpreadProperty, no_swap_would_improve_the_voters_before_or_after_a_host_outage) {
   constexpr std::uint64_t seeds = 2'000;
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -33,7 +33,7 @@ TEST(Hosts, can_fail_as_long_as_a_majority_of_voters_remains) {
   EXPECT_EQ(may_fail("a b~ c~"), 0U);
 }
 
-TEST(Hosts, are_fatal_if_their_votes_are_needed_for_a_majority) {
+TEST(Hosts, are_reported_as_critical_if_their_failure_would_cost_the_quorum) {
   const auto fatal = [](std::string_view text) { return fatal_host(votes(text), false); };
   EXPECT_EQ(fatal("a a a b c"), (CriticalHost{"a", 3, 5, 3}));
   EXPECT_EQ(fatal("a a b c d~"), (CriticalHost{"a", 2, 5, 3}));
@@ -44,7 +44,7 @@ TEST(Hosts, are_fatal_if_their_votes_are_needed_for_a_majority) {
   EXPECT_EQ(fatal_host(votes("a"), true), std::nullopt);
 }
 
-TEST(Hosts, stop_being_fatal_with_fewer_voters_only_if_there_are_at_least_three) {
+TEST(Hosts, must_number_at_least_three_for_fewer_voters_to_survive_any_host_failure) {
   const auto better_voters = [](std::string_view text) {
     return fatal_host(votes(text), false)->better_voters;
   };
@@ -66,8 +66,8 @@ TEST(Worth, ranks_spread_across_hosts_above_the_ability_to_run_the_workload) {
   EXPECT_EQ(score("a b c", 1), score("c d e", 1));
 }
 
-// For example, the fourth host runs three nodes without a workload, and another host takes too long
-// to reboot.
+// One host could end up with a majority if, for example, it runs three nodes without a workload and
+// another host takes too long to reboot.
 TEST(Reconciliation, avoids_giving_one_host_a_majority_of_the_voters) {
   expect_changes({
       {"a pair on the host of a voter", "1/a 2/b 3/c", "4/c 5/c", ""},
@@ -96,7 +96,8 @@ TEST(Reconciliation, avoids_giving_one_host_a_majority_of_the_voters) {
   });
 }
 
-// A wrong guess about hosts can reduce the spread, but must never cost a voter.
+// If the leader wrongly guesses that nodes share a host, the voters might be spread less evenly,
+// but there must never be fewer of them.
 TEST(Reconciliation, promotes_nodes_even_if_all_are_on_one_host) {
   expect_changes({
       {"three", "1/a", "2/a 3/a", "add voter 2: pair_is_there"},
@@ -162,7 +163,7 @@ TEST(Reconciliation, promotes_a_successor_if_no_voter_can_run_the_workload) {
   });
 }
 
-TEST(HandoverDue, goes_to_the_best_voter) {
+TEST(HandoverDue, picks_a_responsive_successor_that_can_run_the_workload_and_stay_leader) {
   const auto due = [](std::string_view voters, const std::vector<std::uint64_t>& removals = {}) {
     TestCluster made = cluster(voters, "");
     made.leader_view.removals = ids(removals);
