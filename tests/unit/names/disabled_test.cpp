@@ -8,7 +8,7 @@ bool has_stopped(const Goose& goose, Duration now) {
   return goose.allocator.has_stopped(at(now), goose.authority(now), "mail");
 }
 
-TEST(Disabled, name_stops_on_its_holder_and_starts_again_when_it_is_enabled) {
+TEST(Disabled, service_is_stopped_on_its_holder_and_starts_again_when_it_is_enabled) {
   Goose goose;
   goose.ask(2s, node(2), {waits("mail")});
   goose.ask(2s, node(2), {runs("mail", first)});
@@ -44,7 +44,7 @@ std::optional<NodeId> holder_after_enable(Goose& goose, Duration now, Claim of_n
   return goose.allocator.view(at(now)).at(0).holder;
 }
 
-TEST(Disabled, name_returns_to_its_machine_however_long_it_was_disabled) {
+TEST(Disabled, service_returns_to_its_last_machine_however_long_it_was_disabled) {
   for (const Duration enabled : {2200ms, 60'000ms}) {
     Goose goose = disabled_on_n2();
     goose.ask(2100ms, node(2), {waits("mail", first)});
@@ -55,7 +55,7 @@ TEST(Disabled, name_returns_to_its_machine_however_long_it_was_disabled) {
   }
 }
 
-TEST(Disabled, name_is_placed_as_usual_if_its_machine_is_not_a_ready_spare) {
+TEST(Disabled, service_is_placed_as_usual_when_enabled_if_its_last_machine_is_not_ready) {
   Claim unplugged = waits("mail", first);
   unplugged.link = CarrierState::down;
   Claim aside = waits("mail", first);
@@ -66,7 +66,7 @@ TEST(Disabled, name_is_placed_as_usual_if_its_machine_is_not_a_ready_spare) {
   }
 }
 
-TEST(Disabled, name_that_never_stopped_can_be_moved_afterwards) {
+TEST(Disabled, service_that_is_enabled_again_before_it_stops_can_still_be_moved) {
   Goose goose = disabled_on_n2();
   EXPECT_EQ(holder_after_enable(goose, 2100ms, runs("mail", first)), node(2).id);
   EXPECT_EQ(goose.allocator.move(at(2100ms), "mail", {}), NameAllocator::MoveResult::started);
@@ -75,13 +75,13 @@ TEST(Disabled, name_that_never_stopped_can_be_moved_afterwards) {
   EXPECT_EQ(goose.allocator.view(at(2100ms)).at(0).holder, node(3).id);
 }
 
-TEST(Disabled, name_does_not_affect_other_names) {
+TEST(Disabled, service_does_not_affect_other_services) {
   Goose goose;
   goose.disabled = {{.name = "mail"}};
   EXPECT_EQ(goose.ask(2s, node(2), {waits("mail"), waits("web")}), "web 1011001 late");
 }
 
-TEST(Disabled, name_has_not_stopped_while_a_machine_blocks_it) {
+TEST(Disabled, service_does_not_count_as_stopped_while_a_machine_might_still_be_running_it) {
   Goose goose;
   goose.disabled = {{.name = "mail"}};
   Claim blocks = over("mail", Token{0});

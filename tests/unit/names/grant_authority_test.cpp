@@ -27,7 +27,7 @@ TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
   EXPECT_EQ(authority->version, 2U);
 }
 
-TEST(GrantAuthority, is_suspended_while_a_change_is_in_flight) {
+TEST(GrantAuthority, is_suspended_while_a_change_of_the_promise_is_in_flight) {
   auto [raft, now] = settled_leader();
   const Effects longer = raft.step(now, ChangeRequest{ChangeSettings{.promise = 5s}, Ticket{1}});
   EXPECT_FALSE(authority_of(raft));
@@ -37,7 +37,7 @@ TEST(GrantAuthority, is_suspended_while_a_change_is_in_flight) {
   EXPECT_EQ(authority_of(raft)->version, 3U);
 }
 
-TEST(GrantAuthority, continues_with_the_previous_list_while_a_service_is_being_disabled) {
+TEST(GrantAuthority, keeps_the_previous_disabled_list_until_the_new_one_is_acknowledged) {
   auto [raft, now] = settled_leader();
   const Effects sent = raft.step(now, ChangeRequest{SetDisabled{{{.name = "mail"}}}, Ticket{1}});
   ASSERT_TRUE(authority_of(raft));

@@ -5,7 +5,8 @@
 #include "names/grant_history.hpp"
 #include "parties.hpp"
 
-/// Rules N14 and N15: how long a new goose waits, and what makes that wait sufficient.
+/// Rules N14 and N15: how long a new goose waits before it grants names, and how grants are limited
+/// so that this wait is sufficient.
 namespace duckduckgoose::names {
 namespace {
 
@@ -22,7 +23,7 @@ Claim unguarded(Claim claim) {
   return claim;
 }
 
-TEST(GrantLimit, new_goose_waits_between_one_and_two_promises) {
+TEST(GrantLimit, new_goose_waits_one_to_two_promise_periods_before_granting_a_name) {
   const auto wait = [](std::optional<Duration> end) {
     return earliest_grant_at(at(0s), promise, {end.transform(at)}) - at(0s);
   };
@@ -33,14 +34,14 @@ TEST(GrantLimit, new_goose_waits_between_one_and_two_promises) {
   EXPECT_EQ(wait(std::nullopt), 2s);
 }
 
-TEST(GrantLimit, informed_goose_grants_a_name_early_and_without_a_vip_delay) {
+TEST(GrantLimit, new_goose_grants_a_name_early_if_its_electors_report_when_old_grants_expire) {
   Goose goose = informed_goose();
   EXPECT_EQ(goose.ask(1099ms, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(1100ms, node(2), {waits("mail")}), "mail 1011001");
   EXPECT_FALSE(goose.allocator.is_cautious(at(1100ms)));
 }
 
-TEST(GrantLimit, grant_is_shortened_only_when_the_lease_runs_low) {
+TEST(GrantLimit, grant_is_shortened_only_when_the_gooses_lease_is_about_to_expire) {
   Goose goose = informed_goose();
   const auto response = [&goose](Duration lease) {
     goose.lease = lease;
@@ -53,7 +54,7 @@ TEST(GrantLimit, grant_is_shortened_only_when_the_lease_runs_low) {
   EXPECT_EQ(response(300ms).promise, promise);
 }
 
-TEST(GrantLimit, unguarded_vip_is_granted_only_after_a_quorum_has_been_warned) {
+TEST(GrantLimit, name_with_an_unguarded_vip_is_granted_only_after_a_quorum_has_been_warned) {
   Goose goose = informed_goose();
   EXPECT_EQ(goose.ask(3s, node(2), {unguarded(waits("mail"))}), "");
   EXPECT_TRUE(goose.allocator.is_cautious(at(3s)));
@@ -74,7 +75,7 @@ TEST(GrantLimit, promise_is_shortened_only_when_all_grants_fit_the_new_limit) {
   EXPECT_EQ(goose.allocator.next_promise(at(3s), 500ms), 500ms);
 }
 
-TEST(GrantLimit, unguarded_runner_ignores_a_grant_that_its_guarded_predecessor_requested) {
+TEST(GrantLimit, runner_with_an_unguarded_vip_does_not_inherit_a_grant_requested_without_one) {
   Node node;
   node.attach(0s, r1);
   node.wait(0s, r1);
@@ -90,7 +91,7 @@ TEST(GrantLimit, unguarded_runner_ignores_a_grant_that_its_guarded_predecessor_r
   EXPECT_EQ(node.wait(4ms, r2).token, first);
 }
 
-TEST(GrantHistory, reports_from_its_last_promise_unless_the_newest_heartbeat_was_cautious) {
+TEST(GrantHistory, derives_grant_expiry_from_its_last_promise_unless_the_goose_was_cautious) {
   GrantHistory witness;
   EXPECT_FALSE(witness.grants_left(at(0s), promise));
   witness.on_heartbeat(term, Round{1}, false, at(1s));
@@ -102,7 +103,7 @@ TEST(GrantHistory, reports_from_its_last_promise_unless_the_newest_heartbeat_was
   EXPECT_FALSE(witness.grants_left(at(3s), promise));
 }
 
-TEST(GrantHistory, reports_nothing_after_acknowledging_an_outdated_heartbeat) {
+TEST(GrantHistory, does_not_report_a_grant_expiry_after_acknowledging_an_outdated_heartbeat) {
   GrantHistory witness;
   witness.on_heartbeat(term, Round{2}, false, at(1s));
   witness.on_heartbeat(term, Round{1}, false, at(1s), true);
@@ -113,15 +114,15 @@ TEST(GrantHistory, reports_nothing_after_acknowledging_an_outdated_heartbeat) {
   EXPECT_TRUE(witness.grants_left(at(1s), promise));
 }
 
-TEST(GrantHistory, former_goose_accounts_for_an_unlimited_grant_made_after_its_last_round) {
+TEST(GrantHistory, former_goose_accounts_for_a_full_length_grant_made_after_its_last_heartbeat) {
   GrantHistory witness;
-  witness.on_leading(at(0s), promise, term, true, at(980ms));  // its last round
+  witness.on_leading(at(0s), promise, term, true, at(980ms));  // the goose's last heartbeat
   const Instant grant_end = at(500ms) + grant_length(promise);
   witness.on_leading(at(600ms), promise, term, false, at(980ms));
   EXPECT_GE(witness.grants_left(at(1s), promise), grant_end - at(1s));
 }
 
-TEST(GrantHistory, new_goose_takes_the_latest_report_and_needs_one_from_each_elector) {
+TEST(GrantHistory, new_goose_needs_a_grant_expiry_from_every_elector_and_uses_the_latest) {
   const std::array electors{NodeId{1}, NodeId{2}};
   GrantHistory witness;
   const auto end = [&](Term in) { return witness.grants_end(at(1s), promise, in, electors, {1}); };

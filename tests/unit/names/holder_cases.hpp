@@ -33,8 +33,8 @@ struct Holder {
 /// The response to the holder's latest request, or to the one `back` requests before it.
 struct Reply {
   int back = 0;
-  std::uint64_t token = 0;  ///< 0: none.
-  Duration lasts = 2020ms;  ///< The holder counts 1979 ms: 99/101, less 1 ms (N2).
+  std::uint64_t token = 0;  ///< 0: the response grants no token.
+  Duration lasts = 2020ms;  ///< The holder uses 99/101 of this, minus 1 ms: 1979 ms (N2).
   ClusterId from = its_cluster;
   bool end = false;
 };

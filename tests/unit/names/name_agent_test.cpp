@@ -5,7 +5,7 @@
 namespace duckduckgoose::names {
 namespace {
 
-TEST(NameAgent, sends_no_request_without_a_runner) {
+TEST(NameAgent, does_not_send_a_request_if_no_runner_is_attached) {
   Node node;
   EXPECT_EQ(node.ask(0s), "-");
   const NameAgent::Effects orders = node.agent.effects(at(0s), term);
@@ -31,7 +31,7 @@ TEST(NameAgent, requests_a_name_immediately_and_wakes_the_runner_when_it_is_gran
   EXPECT_EQ(node.ask(20ms), "mail runs 1011001");
 }
 
-// Rule N2.
+// Rule N2: the grant must expire here before it does on the goose, however late the response is.
 TEST(NameAgent, measures_a_grant_from_the_time_of_the_request) {
   Node node;
   node.hold(0s);
@@ -52,8 +52,8 @@ TEST(NameAgent, wakes_the_runner_on_a_renewal_if_its_lease_had_nearly_expired) {
   EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).wakeups, std::vector{r1});
 }
 
-// Rule N4.
-TEST(NameAgent, claims_its_names_from_each_new_goose) {
+// Rule N4: services keep running when the goose changes.
+TEST(NameAgent, reports_its_names_again_to_each_new_goose) {
   Node node;
   node.hold(0s);
   EXPECT_EQ(node.ask(100ms), "as before");
@@ -70,7 +70,7 @@ TEST(NameAgent, renews_only_the_names_in_the_gooses_response) {
   EXPECT_EQ(node.agent.entries().at("mail").until, at(0s) + minus_clock_drift(2s));
 }
 
-// Rule N5.
+// Rule N5: losing contact with a runner does not prove that its command has stopped.
 TEST(NameAgent, reports_the_end_of_a_turn_only_after_a_runner_confirms_it) {
   Node node;
   node.hold(0s);
@@ -84,7 +84,7 @@ TEST(NameAgent, reports_the_end_of_a_turn_only_after_a_runner_confirms_it) {
   EXPECT_EQ(node.ask(300ms), "mail waits 1011001");
 }
 
-TEST(NameAgent, repeats_the_end_of_a_turn_until_the_goose_responds) {
+TEST(NameAgent, keeps_reporting_the_end_of_a_turn_until_the_goose_responds) {
   Node node;
   node.hold(0s);
   const RunnerRequest end{
@@ -163,7 +163,7 @@ TEST(NameAgent, does_not_revive_an_expired_turn) {
   EXPECT_EQ(node.ask(2s), "mail over 1011001");
 }
 
-TEST(NameAgent, returns_a_name_that_its_runner_does_not_pick_up_in_time) {
+TEST(NameAgent, releases_a_name_that_its_runner_does_not_pick_up_in_time) {
   Node node;
   node.attach(0s, r1);
   node.wait(0s, r1);
@@ -186,7 +186,7 @@ TEST(NameAgent, stops_claiming_a_name_if_its_runner_hangs) {
   EXPECT_EQ(node.ask(2s), "");
 }
 
-TEST(NameAgent, makes_a_second_runner_wait_for_the_first) {
+TEST(NameAgent, makes_a_second_runner_for_the_same_name_wait_until_the_first_detaches) {
   Node node;
   node.hold(0s);
   node.attach(0s, r2);
@@ -209,7 +209,7 @@ TEST(NameAgent, wakes_the_runner_only_once_for_a_handover) {
   }
 }
 
-TEST(NameAgent, returns_a_name_only_after_its_hold_expires) {
+TEST(NameAgent, releases_a_name_only_after_the_hold_on_it_expires) {
   Node node;
   EXPECT_FALSE(node.agent.hold(at(0s), "mail", 1s));
   node.hold(0s);
@@ -240,7 +240,7 @@ TEST(NameAgent, reports_the_end_of_a_turn_after_a_hold_even_if_the_promise_was_s
 }
 
 // No other node can get the name until the hold expires, so the command keeps running until then.
-TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold) {
+TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold_has_expired) {
   Node node;
   node.hold(0s);
   ASSERT_EQ(node.agent.hold(at(0s), "mail", 500ms), at(500ms));
@@ -255,7 +255,7 @@ TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold) {
 }
 
 // The command has failed, so there is nothing to keep running until the hold expires.
-TEST(NameAgent, lets_a_runner_end_its_turn_during_a_hold_if_it_gives_the_name_up) {
+TEST(NameAgent, lets_a_runner_that_gives_up_its_name_stop_without_waiting_for_a_hold) {
   Node node;
   node.hold(0s);
   ASSERT_EQ(node.agent.hold(at(0s), "mail", 500ms), at(500ms));
@@ -289,7 +289,7 @@ TEST(NameAgent, accepts_a_keepers_report_that_the_command_is_dead) {
 }
 
 // The runner was told to stop before it had read the grant.
-TEST(NameAgent, returns_a_name_if_its_runner_exits_without_using_it) {
+TEST(NameAgent, releases_a_name_if_its_runner_exits_without_using_the_grant) {
   Node node;
   node.attach(0s, r1);
   node.wait(0s, r1);
@@ -306,7 +306,8 @@ TEST(NameAgent, caps_the_lease_that_a_runner_claims_at_the_longest_possible_gran
   EXPECT_LE(node.run(0s, r1, first, 1h).lasts, 10s);
 }
 
-// Each frame carries the whole list, and too many frames would break the connection to the goose.
+// Each frame carries the node's whole list of claims, and too many frames would break the
+// connection to the goose.
 TEST(NameAgent, rate_limits_frames_when_many_runners_change_state) {
   Node node;
   int frames = 0;
@@ -322,7 +323,7 @@ TEST(NameAgent, rate_limits_frames_when_many_runners_change_state) {
   EXPECT_TRUE(node.agent.effects(at(100ms), term).must_send);
 }
 
-TEST(NameAgent, gives_up_its_names_when_it_is_cordoned) {
+TEST(NameAgent, offers_its_names_to_other_nodes_when_it_is_cordoned) {
   Node node;
   node.hold(0s);
   node.attach(0s, r2, "web");
@@ -334,7 +335,7 @@ TEST(NameAgent, gives_up_its_names_when_it_is_cordoned) {
   EXPECT_EQ(node.ask(0s), "mail runs 1011001, web waits");
 }
 
-TEST(NameAgent, resends_its_full_list_if_the_goose_does_not_respond) {
+TEST(NameAgent, resends_its_full_list_of_claims_if_the_goose_does_not_respond) {
   Node node;
   node.hold(0s);
   for (int i = 0; i < NameAgent::unanswered_max; ++i) EXPECT_EQ(node.ask(100ms), "as before");

@@ -5,8 +5,8 @@
 namespace duckduckgoose::names {
 namespace {
 
-// Rule N3.
-TEST(NameAllocator, grants_no_free_name_for_two_promises_after_its_election) {
+// Rule N3: a new goose does not know what its predecessors granted.
+TEST(NameAllocator, does_not_grant_a_free_name_for_two_promise_periods_after_its_election) {
   Goose goose;
   EXPECT_EQ(goose.ask(0s, node(2), {waits("mail")}), "");
   EXPECT_EQ(goose.ask(1999ms, node(2), {waits("mail")}), "");
@@ -20,7 +20,7 @@ TEST(NameAllocator, wakes_up_and_grants_names_when_its_initial_wait_ends) {
   EXPECT_EQ(Goose::told(node(2), goose.effects(2s)), "mail 1011001 late");
 }
 
-// Rule N4.
+// Rule N4: services keep running when the goose changes.
 TEST(NameAllocator, renews_a_grant_from_an_earlier_tenure) {
   Goose goose;
   EXPECT_EQ(goose.ask(10ms, node(3), {runs("mail", earlier)}), "mail 1009003");
@@ -63,7 +63,7 @@ TEST(NameAllocator, responds_only_with_a_valid_lease_and_an_acknowledged_configu
 
 // The first response cannot wait, because a grant from an earlier tenure might expire before the
 // next heartbeat.
-TEST(NameAllocator, defers_responses_to_the_next_heartbeat_except_for_a_nodes_first) {
+TEST(NameAllocator, answers_a_nodes_first_request_immediately_and_later_ones_with_a_heartbeat) {
   Goose goose;
   goose.take(0s, node(3), {runs("mail", earlier)}, Transport::heartbeat);
   EXPECT_EQ(Goose::told(node(3), goose.effects(0s)), "mail 1009003");
@@ -119,9 +119,9 @@ TEST(NameAllocator, reassigns_a_name_when_the_grant_of_an_unresponsive_holder_ex
   EXPECT_EQ(goose.ask(5s, node(2), {waits("mail")}), "mail 1011002 late");
 }
 
-// The next holder does not have to wait for a virtual IP that the unresponsive machine frees in
-// time.
-TEST(NameAllocator, does_not_mark_a_grant_as_late_if_the_last_holder_frees_its_vip) {
+// If an unresponsive holder is known to free its virtual IP in time, the next holder does not have
+// to wait before adding the address.
+TEST(NameAllocator, does_not_delay_the_next_holders_vip_if_the_last_holder_frees_it_in_time) {
   for (const bool is_over : {false, true}) {
     Goose goose;
     ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
@@ -188,7 +188,7 @@ TEST(NameAllocator, ignores_a_request_for_another_term) {
   EXPECT_FALSE(goose.allocator.has_names());
 }
 
-TEST(NameAllocator, accepts_a_reference_to_the_list_of_an_earlier_request) {
+TEST(NameAllocator, accepts_a_request_that_refers_to_the_claims_of_an_earlier_request) {
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   const std::uint64_t had_list = goose.number;
@@ -222,7 +222,7 @@ TEST(NameAllocator, requests_a_new_configuration_version_when_it_runs_out_of_tok
 }
 
 // Rule N9. Each case gives the node that gets the free name `mail`.
-TEST(NameAllocator, chooses_by_priority_and_then_by_the_number_of_names) {
+TEST(NameAllocator, chooses_a_holder_by_priority_and_then_by_fewest_names_held) {
   struct Case {
     const char* what;
     std::vector<std::pair<std::uint64_t, std::vector<Claim>>> nodes;
@@ -275,7 +275,7 @@ TEST(NameAllocator, prefers_another_node_to_the_one_that_just_gave_the_name_up) 
   EXPECT_EQ(goose.ask(3s, node(3), {waits("mail", first, 200)}), "mail 1011003");
 }
 
-TEST(NameAllocator, grants_nothing_to_a_node_whose_requests_have_stopped) {
+TEST(NameAllocator, does_not_grant_a_name_to_a_node_that_has_stopped_sending_requests) {
   Goose goose;
   goose.take(1s, node(2), {waits("mail")}, Transport::heartbeat);
   goose.take(1s, node(3), {waits("mail")}, Transport::own_frame);  // sends one request per promise
@@ -333,7 +333,7 @@ TEST(NameAllocator, shortens_grants_before_the_promise_is_shortened) {
 
 // A service's command can keep running after its node has died, so a new goose that has received no
 // claims cannot yet be sure that there are no names.
-TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
+TEST(NameAllocator, does_not_change_the_promise_until_it_knows_that_no_names_are_in_use) {
   Goose goose;
   for (const Duration wanted : {100ms, 10'000ms}) {
     EXPECT_FALSE(goose.allocator.next_promise(at(1999ms), wanted));
@@ -350,7 +350,7 @@ TEST(NameAllocator, keeps_the_promise_until_it_knows_that_there_are_no_names) {
 
 // The runner and its keeper have died, so their node reports the end of the turn only when the
 // lease expires.
-TEST(NameAllocator, marks_a_grant_as_late_if_the_last_holder_timed_out) {
+TEST(NameAllocator, delays_the_next_holders_vip_if_the_last_holder_timed_out) {
   for (const bool is_quick : {true, false}) {
     Goose goose;
     ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
@@ -363,7 +363,7 @@ TEST(NameAllocator, marks_a_grant_as_late_if_the_last_holder_timed_out) {
   }
 }
 
-TEST(NameAllocator, limits_the_number_of_nodes) {
+TEST(NameAllocator, limits_the_number_of_nodes_that_it_tracks) {
   Goose goose;
   for (std::uint64_t id = 1; id <= NameAllocator::nodes_max; ++id) goose.take(0s, node(id), {});
   EXPECT_EQ(goose.ask(2s, node(NameAllocator::nodes_max + 1), {waits("mail")}), "-");
@@ -371,7 +371,7 @@ TEST(NameAllocator, limits_the_number_of_nodes) {
             "mail 1011001 late");
 }
 
-TEST(NameAllocator, judges_a_grant_by_its_own_length_after_the_promise_was_lowered) {
+TEST(NameAllocator, detects_a_holder_timeout_by_the_original_grant_length_if_the_promise_drops) {
   Goose goose;
   goose.ask(2s, node(2), {waits("mail")});
   goose.ask(2s, node(2), {runs("mail", first)});

@@ -1,6 +1,7 @@
 #include "parties.hpp"
 
-/// Rule N9: how link states and last resorts decide which machine gets a name.
+/// Rule N9: how the goose chooses a holder when network links are down or a machine is available
+/// only as a last resort.
 namespace duckduckgoose::names {
 namespace {
 
@@ -38,7 +39,7 @@ std::uint64_t chosen(const Claim& of_n2, const Claim& of_n3) {
   return goose.allocator.view(at(2s)).front().holder.value_or(NodeId{}).value;
 }
 
-TEST(Links, that_are_down_are_chosen_after_all_other_spares) {
+TEST(Links, that_are_down_make_a_spare_rank_below_all_other_spares) {
   Claim poor = waits("mail", {}, 1);
   poor.failed = true;
   for (const CarrierState link : {just_down, down}) {
@@ -48,7 +49,7 @@ TEST(Links, that_are_down_are_chosen_after_all_other_spares) {
   EXPECT_EQ(chosen(with_link(just_up, waits("mail", {}, 200)), waits("mail")), 2U);
 }
 
-TEST(Links, move_a_name_only_when_both_have_settled) {
+TEST(Links, trigger_a_move_only_when_steadily_down_on_the_holder_and_steadily_up_on_a_spare) {
   for (const CarrierState holder : {up, just_up, just_down, down}) {
     for (const CarrierState spare : {up, just_up, just_down, down}) {
       EXPECT_EQ(must_hand_over(held_by_n3(8s), 8s, with_link(holder, runs("mail", first)),
@@ -58,7 +59,7 @@ TEST(Links, move_a_name_only_when_both_have_settled) {
   }
 }
 
-TEST(Links, get_time_to_come_up_on_a_new_holder) {
+TEST(Links, are_given_time_to_come_up_on_a_new_holder) {
   EXPECT_FALSE(
       must_hand_over(held_by_n3(7s), 7999ms, with_link(down, runs("mail", first)), waits("mail")));
 }
@@ -73,7 +74,7 @@ TEST(Links, that_are_down_on_the_spare_keep_a_name_on_a_cordoned_node_with_a_wor
 }
 
 // The spare's on-goose hook might bring its link up.
-TEST(Links, do_not_prevent_a_failover) {
+TEST(Links, that_are_down_on_the_spare_do_not_prevent_a_failover) {
   EXPECT_TRUE(
       must_hand_over(held_by_n3(), 2s, leaves("mail", first), with_link(down, waits("mail"))));
   Node cordoned;
@@ -87,7 +88,7 @@ TEST(Links, do_not_prevent_a_failover) {
   EXPECT_FALSE(cordoned.request->list.front().cordoned) << "its runner offers the name, too";
 }
 
-TEST(Links, that_are_down_are_the_target_of_a_move_only_if_named_or_all_are_down) {
+TEST(Links, that_are_down_exclude_a_spare_from_a_move_unless_it_is_named_or_all_are_down) {
   using enum NameAllocator::MoveResult;
   Goose goose = held_by_n3();
   goose.take(2s, node(2), {with_link(down, waits("mail"))});
@@ -101,13 +102,13 @@ TEST(Links, that_are_down_are_the_target_of_a_move_only_if_named_or_all_are_down
   EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), started) << "all links are down";
 }
 
-TEST(LastResort, gets_a_free_name_only_if_no_spare_waits) {
+TEST(LastResort, machine_gets_a_free_name_only_if_no_spare_is_waiting) {
   const Claim aside = last_resort(waits("mail", {}, 200));
   EXPECT_EQ(chosen(aside, with_link(down, waits("mail"))), 3U);
   EXPECT_EQ(chosen(aside, over("mail", earlier)), 2U);
 }
 
-TEST(LastResort, is_not_a_spare) {
+TEST(LastResort, machine_is_never_the_target_of_a_handover) {
   const Claim aside = last_resort(waits("mail"));
   Claim failing = runs("mail", first);
   failing.failed = true;
@@ -122,7 +123,7 @@ TEST(LastResort, is_not_a_spare) {
   EXPECT_TRUE(goose.allocator.view(at(2s)).front().waiting.empty());
 }
 
-TEST(LastResort, is_not_claimed_by_a_cordoned_node) {
+TEST(LastResort, claim_is_not_sent_by_a_cordoned_node) {
   Node it;
   it.attach(0s, r1);
   static_cast<void>(it.agent.on_request(at(0s), r1, {.last_resort = true}));

@@ -22,7 +22,7 @@ Goose with_holder(Duration delay = 20s) {
   return goose;
 }
 
-TEST(TakeoverDelay, counts_from_the_election_of_a_new_goose) {
+TEST(TakeoverDelay, is_added_to_the_initial_wait_of_a_new_goose) {
   Goose goose;
   goose.take(21500ms, node(2), {delayed(waits("db"))});
   EXPECT_EQ(goose.effects(21500ms).wake_at, at(22s));
@@ -49,7 +49,8 @@ TEST(TakeoverDelay, is_learned_by_a_new_goose_from_a_single_claim_of_the_holder)
   EXPECT_EQ(goose.ask(23s, node(2), {waits("db")}), "db 1011001 late");
 }
 
-// The runner on n3 was restarted without its delay, and the old processes might still be stopping.
+// The runner on n3 was restarted without a takeover delay, and the old processes might still be
+// stopping.
 TEST(TakeoverDelay, is_not_shortened_by_a_later_claim_of_the_holder) {
   Goose goose = with_holder();
   goose.ask(31s, node(3), {over("db", first)});
@@ -72,7 +73,7 @@ TEST(TakeoverDelay, does_not_extend_the_last_holders_grant) {
   EXPECT_EQ(goose.allocator.view(at(33s)).front().free_at, at(52s));
 }
 
-TEST(TakeoverDelay, ends_with_a_confirmed_stop) {
+TEST(TakeoverDelay, ends_early_when_the_holder_confirms_that_the_service_has_stopped) {
   for (const Duration now : {31s, 40s}) {
     Goose goose = with_holder();
     EXPECT_EQ(goose.ask(now, node(2), {delayed(waits("db"))}), "");
@@ -106,7 +107,7 @@ TEST(TakeoverDelay, does_not_restart_for_a_name_that_is_already_free) {
   EXPECT_EQ(goose.ask(10s, node(2), {delayed(waits("db"))}), "db 1011001");
 }
 
-TEST(Block, lasts_until_its_node_stops_reporting_it_and_the_takeover_delay_has_passed) {
+TEST(Block, prevents_grants_until_it_is_withdrawn_and_the_takeover_delay_has_passed) {
   Goose goose;
   for (Duration now = 1s; now <= 60s; now += 1s) {
     EXPECT_EQ(goose.ask(now, node(3), {blocks()}), "");
