@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-/// The responses that the simulator's nodes rarely or never give.
+/// How JobInvocation handles responses that rarely or never occur in the simulator.
 namespace duckduckgoose::jobs {
 namespace {
 
@@ -40,10 +40,10 @@ class Invocation : public ::testing::Test {
   Instant now{1h};
   JobInvocation invocation{"backup", 24h, 6, now};
   JobInvocation::Effects effects;
-  JobRequest request;  ///< The last one that was sent.
+  JobRequest request;  ///< The most recently sent request.
 };
 
-TEST_F(Invocation, gives_the_lease_back_if_the_machine_is_cordoned_before_the_start) {
+TEST_F(Invocation, releases_the_lease_if_the_machine_is_cordoned_before_the_job_starts) {
   begin(Kind::scheduled);
   get_lease();
   EXPECT_FALSE(effects.give_back);
@@ -51,7 +51,7 @@ TEST_F(Invocation, gives_the_lease_back_if_the_machine_is_cordoned_before_the_st
   EXPECT_TRUE(effects.give_back);
 }
 
-TEST_F(Invocation, keeps_reporting_its_result_until_it_is_saved) {
+TEST_F(Invocation, keeps_reporting_its_result_until_the_goose_has_saved_it) {
   run_until_saving();
   respond({.verdict = JobVerdict::unconfirmed});
   EXPECT_FALSE(effects.outcome);
@@ -80,13 +80,13 @@ TEST_F(Invocation, gives_others_a_head_start_of_at_most_5_s_or_a_quarter_of_the_
   }
 }
 
-TEST_F(Invocation, gives_no_head_start_if_it_is_tied_to_a_service) {
+TEST_F(Invocation, that_is_tied_to_a_service_does_not_give_other_machines_a_head_start) {
   begin(Kind::with_service);
   respond({.verdict = JobVerdict::waiting, .run = 1, .yields = true});
   EXPECT_TRUE(effects.must_compete);
 }
 
-TEST_F(Invocation, with_now_starts_a_new_run_instead_of_joining_an_existing_one) {
+TEST_F(Invocation, with_the_now_option_starts_a_new_run_instead_of_joining_an_existing_one) {
   begin(Kind::now);
   const std::uint64_t first = request.invocation;
   respond({.verdict = JobVerdict::waiting, .run = 1, .attempt = 1});
@@ -98,7 +98,7 @@ TEST_F(Invocation, with_now_starts_a_new_run_instead_of_joining_an_existing_one)
   EXPECT_TRUE(effects.must_compete);
 }
 
-TEST_F(Invocation, with_now_does_not_wait_for_the_whole_window) {
+TEST_F(Invocation, with_the_now_option_gives_up_after_30_s_without_a_response) {
   begin(Kind::now);
   wait_for(JobInvocation::now_timeout);
   EXPECT_EQ(effects.outcome, JobVerdict::unconfirmed);

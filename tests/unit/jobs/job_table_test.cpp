@@ -15,7 +15,8 @@ using enum JobVerdict;
 
 class Jobs : public ::testing::Test {
  protected:
-  /// Sends a request that was not delayed, while `token` holds the lease.
+  /// Sends a request that arrives without delay. `token` is that of the job's current lease, if
+  /// any.
   JobResponse send(JobRequest request, std::optional<Token> token = {}) {
     if (request.name.empty()) request.name = "backup";
     if (request.period == Duration{0}) request.period = 24h;
@@ -28,7 +29,7 @@ class Jobs : public ::testing::Test {
   std::uint64_t invocations = 0;
 };
 
-TEST_F(Jobs, window_is_half_the_period_and_at_most_an_hour) {
+TEST_F(Jobs, window_for_joining_a_run_is_half_the_period_and_at_most_an_hour) {
   for (const auto& [period, window] : {std::pair<Duration, Duration>{1min, 30s}, {24h, 1h}}) {
     table = {};
     const std::uint64_t run = send({.period = period}).run;
@@ -46,13 +47,13 @@ TEST_F(Jobs, resending_a_retry_request_creates_only_one_run) {
   EXPECT_EQ(send(retry).run, retry.after + 1);
 }
 
-TEST_F(Jobs, delayed_request_creates_no_run) {
+TEST_F(Jobs, delayed_request_does_not_create_a_run) {
   const JobRequest late{.name = "backup", .period = 24h, .clock = table.clock - 2s};
   EXPECT_EQ(table.decide(late, {}).verdict, stale);
   EXPECT_TRUE(table.jobs.empty());
 }
 
-TEST_F(Jobs, limit_refuses_only_new_jobs) {
+TEST_F(Jobs, full_table_refuses_new_jobs_but_accepts_existing_ones) {
   for (std::size_t i = 0; i < jobs_max; ++i)
     ASSERT_EQ(send({.name = "job" + std::to_string(i)}).verdict, waiting);
   EXPECT_EQ(send({.name = "other"}).verdict, refused);
@@ -62,7 +63,7 @@ TEST_F(Jobs, limit_refuses_only_new_jobs) {
   EXPECT_EQ(send({.name = "other"}).verdict, waiting) << "the unused ones make room";
 }
 
-TEST_F(Jobs, rare_job_is_kept_for_three_periods) {
+TEST_F(Jobs, job_with_a_long_period_is_kept_for_three_periods) {
   static_cast<void>(send({.period = std::chrono::days{30}}));
   EXPECT_FALSE(table.jobs.front().is_unused(table.clock + std::chrono::days{90}));
   EXPECT_TRUE(table.jobs.front().is_unused(table.clock + std::chrono::days{91}));
@@ -99,7 +100,7 @@ TEST_F(Jobs, repeated_report_of_a_success_changes_nothing) {
   }
 }
 
-TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_forgets_no_job) {
+TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_does_not_expire_the_job) {
   const std::uint64_t run = send({}).run;
   table.advance(std::chrono::days{60});
   table.limit_clock_lead(std::chrono::days{60});
@@ -107,25 +108,26 @@ TEST_F(Jobs, one_fast_clock_makes_the_next_run_due_but_forgets_no_job) {
   EXPECT_EQ(send({.age = 1h}).run, run + 1);
 }
 
-TEST_F(Jobs, one_slow_clock_does_not_turn_the_table_back_before_its_records) {
+TEST_F(Jobs, one_slow_clock_does_not_delay_the_next_run) {
   const std::uint64_t run = send({}).run;
   table.advance(24h);
   table.limit_clock_lead(std::chrono::days{60});
   EXPECT_EQ(send({}).run, run + 1);
 }
 
-TEST_F(Jobs, second_invocation_within_the_window_is_early) {
+TEST_F(Jobs, second_invocation_by_one_machine_within_the_window_is_flagged_as_early) {
   const JobResponse first = send({});
   table.advance(10min);
   EXPECT_TRUE(send({.after = first.run, .previous = first.clock}).early);
 }
 
-TEST_F(Jobs, regular_schedule_is_never_early_even_across_daylight_saving_time) {
+TEST_F(Jobs, regular_schedule_is_not_flagged_as_early_even_across_daylight_saving_changes) {
   struct Schedule {
     Duration period;
     std::vector<Duration> gaps;
   };
-  // Debian's cron runs a job that is due in the skipped hour at the end of that hour.
+  // If a job is due in the hour that daylight saving time skips, Debian's cron runs it at the end
+  // of that hour.
   for (const Schedule& it :
        {Schedule{24h, {24h, 23h, 24h, 25h, 23h + 30min, 23h + 30min, 72h}},
         Schedule{2h, {2h, 3h, 2h, 1h + 30min, 1h + 30min}}, Schedule{1h, {1h, 1h, 2h}}}) {
