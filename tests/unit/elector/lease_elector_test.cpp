@@ -115,7 +115,7 @@ TEST_F(Room, lease_is_not_acquired_by_a_machine_that_does_not_want_it) {
 }
 
 // Rule E2.
-TEST_F(Room, lease_is_measured_from_before_the_write) {
+TEST_F(Room, lease_is_measured_from_when_the_write_was_sent) {
   put({});
   acts(a_, 0s);
   a_.on_read(at(20s), store_);
@@ -211,7 +211,7 @@ TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
 }
 
 // The turn's last renewal reaches the store after the first attempt to release the lease.
-TEST_F(Room, release_is_retried_while_the_record_still_names_the_holder) {
+TEST_F(Room, lease_release_is_retried_while_the_record_still_names_the_holder) {
   put({});
   settles(a_, 0s);
   a_.on_read(at(6s), store_);
@@ -315,7 +315,7 @@ TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
   EXPECT_EQ(a_.sought_successor(), "b");
 }
 
-TEST_F(Room, holder_accepts_a_successor_that_saw_the_handover_request_first) {
+TEST_F(Room, holder_accepts_a_successor_that_volunteered_before_the_holder_saw_the_request) {
   put({});
   settles(a_, 0s);
   LeaseRecord asked = *store_.record;
@@ -385,7 +385,7 @@ TEST_F(Room, new_holder_knows_whether_the_last_holder_timed_out) {
 }
 
 // The first write reaches the store, but the writer does not read it back in time.
-TEST_F(Room, new_holder_remembers_the_timeout_even_if_its_first_write_was_confirmed_late) {
+TEST_F(Room, new_holder_remembers_that_the_last_one_timed_out_despite_a_late_confirmation) {
   put({.holder = "b.1", .ttl = 60s});
   a_.on_read(at(0s), store_);
   a_.on_read(at(60s), store_);
@@ -407,7 +407,7 @@ TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
   EXPECT_TRUE(acts(a_, 2s)) << "another write was earlier, so that one cannot arrive";
 }
 
-TEST_F(Room, lease_is_renewed_immediately_if_a_delayed_write_overtook_the_last_one) {
+TEST_F(Room, lease_is_renewed_immediately_if_an_older_write_landed_instead_of_the_latest) {
   put({});
   settles(a_, 0s);
   a_.on_read(at(10s), store_);

@@ -33,12 +33,12 @@ TEST(RecordText, ignores_keys_added_by_later_releases_or_the_store) {
   EXPECT_EQ(parse_record("version=81,mood=a=b," + shortest + ",x="), LeaseRecord{});
 }
 
-// If it were rounded down, the wait could end before the holder's turn does.
-TEST(RecordText, rounds_the_wait_up) {
+// If the TTL were rounded down, another machine could take the lease before the holder's turn ends.
+TEST(RecordText, rounds_the_ttl_up_to_whole_milliseconds) {
   EXPECT_EQ(parse_record(to_text({.ttl = 5s + 1us}))->ttl, 5001ms);
 }
 
-TEST(RecordText, is_never_longer_than_the_limit) {
+TEST(RecordText, fits_the_size_limit_even_with_the_longest_values) {
   const std::string start = runner_name(std::string(300, 'm'), std::string(32, 'f'));
   const LeaseRecord longest{.holder = start,
                             .token = token_max,
@@ -58,7 +58,7 @@ TEST(RecordText, is_refused_if_it_is_malformed) {
       "",
       "hello",
       ",",
-      shortest + ",",                            // a pair is missing
+      shortest + ",",                            // a trailing comma
       shortest + ",x",                           // no equals sign
       shortest + "\n",                           // text after the number
       shortest + ",token=1",                     // two tokens

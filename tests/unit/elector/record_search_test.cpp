@@ -5,7 +5,7 @@
 namespace duckduckgoose::sim {
 namespace {
 
-TEST(RecordSearch, finds_no_overlapping_commands_and_no_permanent_outage) {
+TEST(RecordSearch, does_not_find_overlapping_commands_or_a_permanent_outage) {
   for (const RecordWorld& world : record_worlds()) {
     RecordSearch search{world};
     constexpr std::size_t few = 2000;  // more would be slow under sanitizers

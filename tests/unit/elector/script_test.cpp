@@ -77,7 +77,7 @@ class Scripts : public testing::Test {
   std::optional<Script> script_;
 };
 
-TEST_F(Scripts, read_and_replace_the_record) {
+TEST_F(Scripts, can_read_and_swap_the_lease_record) {
   start(R"sh(case $1 in
     read) cat $F/$DUCK_NAME 2>/dev/null; exit 0 ;;
     swap) [ "$(cat $F/mail 2>/dev/null)" != "$2" ] || echo "$3" >$F/mail ;;
@@ -104,7 +104,7 @@ TEST_F(Scripts, receive_their_timeout_in_the_environment) {
   EXPECT_EQ(read(), ReadResult{.version = "60000"});
 }
 
-TEST_F(Scripts, report_an_error_if_they_fail) {
+TEST_F(Scripts, report_their_exit_code_and_stderr_if_they_fail) {
   start(R"(echo holder=; printf 'no such table\nLINE 1: x\n        ^\n' >&2; exit 3)");
   EXPECT_FALSE(read());
   EXPECT_EQ(
@@ -140,13 +140,13 @@ TEST_F(Scripts, are_killed_with_all_their_children_on_timeout) {
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 
-TEST_F(Scripts, leave_no_process_behind_when_they_exit) {
+TEST_F(Scripts, do_not_leave_any_process_behind_when_they_exit) {
   start("setsid sleep 1000 >/dev/null & echo $! >$F/daemon");
   EXPECT_TRUE(read());
   EXPECT_FALSE(os::find_process(std::stoi(text_of("daemon"))));
 }
 
-TEST_F(Scripts, report_changes_while_watching) {
+TEST_F(Scripts, report_record_changes_in_watch_mode) {
   start(
       "echo changed; while [ ! -e $F/go ]; do sleep 0.01; done; echo changed; "
       "while [ ! -e $F/end ]; do sleep 0.01; done");
@@ -162,7 +162,7 @@ TEST_F(Scripts, report_changes_while_watching) {
   EXPECT_EQ(changes, 3) << "the loss of the watch must trigger a read";
 }
 
-TEST_F(Scripts, work_without_support_for_watching) {
+TEST_F(Scripts, can_be_read_even_if_they_do_not_support_watch_mode) {
   start("[ $1 = read ]");
   script_->watch([] { ADD_FAILURE(); });
   EXPECT_TRUE(read());
