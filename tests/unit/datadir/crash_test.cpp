@@ -49,7 +49,7 @@ void expect_allowed(const FakeDisk& left, const NodeInstance& life,
 }
 
 /// Checks that after a power cut at any point, the next start finds the old or the new record, or
-/// none if no save had returned. That start must succeed and be able to save.
+/// none if no save had returned. The next start must also succeed and be able to save.
 void expect_survival_of_power_cuts(const FakeDisk& disk) {
   const std::optional<Record> before = load(disk).value();
   int outcomes = 0;
@@ -83,7 +83,7 @@ TEST(Crash, during_a_later_start_leaves_the_old_record_or_the_new_one) {
 
 // The sector that is being written when the power fails is either old or new. All other sectors are
 // unchanged.
-TEST(Crash, during_a_hot_save_leaves_the_old_record_or_the_new_one) {
+TEST(Crash, during_an_in_place_save_leaves_the_old_record_or_the_new_one) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
@@ -105,7 +105,7 @@ TEST(Crash, during_a_hot_save_leaves_the_old_record_or_the_new_one) {
 
 // The page cache survives when a process is killed, so the next process might read data that is not
 // on disk yet.
-TEST(Crash, of_a_process_and_then_of_the_machine_loses_no_completed_save) {
+TEST(Crash, of_a_process_and_then_of_the_machine_does_not_lose_a_completed_save) {
   for (const int saves : {0, 1}) {
     const FakeDisk disk = disk_after(saves);
     const std::optional<Record> before = load(disk).value();

@@ -43,7 +43,7 @@ TEST(Damage, by_truncation_at_any_length_is_detected) {
   }
 }
 
-TEST(Damage, by_extra_bytes_is_detected) {
+TEST(Damage, by_prepending_or_appending_bytes_is_detected) {
   const std::string whole = whole_text();
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
@@ -104,7 +104,7 @@ TEST(Damage, is_reported_with_the_path_and_how_to_fix_it) {
               HasSubstr("maximum size of 262144 bytes"));
 }
 
-TEST(Damage, by_a_huge_file_is_detected_without_reading_all_of_it) {
+TEST(Damage, that_makes_the_file_huge_is_detected_without_reading_the_whole_file) {
   FakeDisk disk = disk_after(1);
   disk.text_at(record_path) = std::string(8 * record_bytes_max, 'x');
   auto directory = Directory::open(disk, data_path);
@@ -112,7 +112,7 @@ TEST(Damage, by_a_huge_file_is_detected_without_reading_all_of_it) {
   EXPECT_LT(std::ranges::count(disk.calls(), "read"), 100);
 }
 
-TEST(Damage, is_left_untouched_by_a_failed_load) {
+TEST(Damage, makes_the_load_fail_without_modifying_the_file) {
   FakeDisk disk = disk_after(2);
   disk.text_at(record_path)[7] ^= 1;
   const std::string before = disk.text_at(record_path);

@@ -138,8 +138,9 @@ TEST_F(OnDisk, deleting_the_lock_file_does_not_release_the_lock) {
   EXPECT_THAT(second.error().message, HasSubstr("is in use by another process; "));
 }
 
-// On a network file system, other machines only see the lock on the file.
-TEST_F(OnDisk, a_lock_on_the_file_alone_is_respected) {
+// On a network file system, other machines see only the lock on the lock file, not the one on the
+// directory.
+TEST_F(OnDisk, the_directory_is_in_use_even_if_only_its_lock_file_is_locked) {
   ASSERT_TRUE(open());
   const int file = ::open((data_ + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
   ASSERT_EQ(flock(file, LOCK_EX | LOCK_NB), 0);
@@ -150,7 +151,7 @@ TEST_F(OnDisk, a_lock_on_the_file_alone_is_respected) {
   EXPECT_TRUE(open());
 }
 
-TEST_F(OnDisk, the_lock_of_another_process_is_released_when_it_dies) {
+TEST_F(OnDisk, the_lock_is_released_when_the_process_that_holds_it_dies) {
   int ready[2];
   ASSERT_EQ(pipe(ready), 0);
   const pid_t child = fork();
@@ -174,7 +175,7 @@ TEST_F(OnDisk, the_lock_of_another_process_is_released_when_it_dies) {
 }
 
 // A save that has returned survives kill -9, and the next process continues from it.
-TEST_F(OnDisk, killing_a_process_loses_no_completed_save) {
+TEST_F(OnDisk, killing_a_process_does_not_lose_a_completed_save) {
   for (int life = 0; life < 5; ++life) {
     int returned[2];
     ASSERT_EQ(pipe(returned), 0);
@@ -213,7 +214,7 @@ TEST_F(OnDisk, a_deleted_record_is_reported_as_vanished) {
   EXPECT_EQ(directory->load().error().kind, ErrorKind::vanished);
 }
 
-TEST_F(OnDisk, a_save_goes_to_the_locked_directory_even_if_it_was_moved) {
+TEST_F(OnDisk, a_save_follows_the_locked_directory_if_the_directory_is_renamed) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   fs::rename(data_, root_ + "/moved");
@@ -308,12 +309,12 @@ TEST_F(OnDisk, the_record_can_be_read_while_a_node_is_running) {
 
 using OnDiskDeathTest = OnDisk;
 
-TEST_F(OnDiskDeathTest, saving_before_loading_is_a_bug) {
+TEST_F(OnDiskDeathTest, saving_before_loading_aborts) {
   auto directory = open();
   EXPECT_DEATH((void)directory->save(saved_record(1)), "broken invariant");
 }
 
-TEST_F(OnDiskDeathTest, refreshing_what_was_not_saved_is_a_bug) {
+TEST_F(OnDiskDeathTest, refreshing_a_record_that_was_never_saved_aborts) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   EXPECT_DEATH((void)directory->refresh(saved_record(1)), "broken invariant");
@@ -321,7 +322,7 @@ TEST_F(OnDiskDeathTest, refreshing_what_was_not_saved_is_a_bug) {
   EXPECT_DEATH((void)directory->refresh(saved_record(2)), "broken invariant");
 }
 
-TEST_F(OnDiskDeathTest, saving_without_incrementing_the_save_count_is_a_bug) {
+TEST_F(OnDiskDeathTest, saving_without_incrementing_the_save_count_aborts) {
   auto directory = open();
   ASSERT_TRUE(directory->load());
   ASSERT_TRUE(directory->save(saved_record(5)));

@@ -67,7 +67,7 @@ TEST(FailingCall, does_not_corrupt_a_save_of_the_next_process) {
   }
 }
 
-TEST(FailingCall, is_reported_with_the_error_and_how_to_fix_it) {
+TEST(FailingCall, is_reported_with_the_path_the_os_error_and_a_remedy) {
   at_every_call(disk_after(1), [&](const FakeDisk&, const NodeInstance& life) {
     if (!life.error) return;  // a harmless failure: close after a read, or a missing lock file
     const std::string& message = life.error->message;
@@ -97,7 +97,7 @@ std::vector<int> calls_of_saves(FakeDisk disk, const std::string& only = "") {
   return numbers;
 }
 
-TEST(FailingCall, during_a_save_is_always_noticed) {
+TEST(FailingCall, during_a_save_always_makes_the_save_fail) {
   for (const int saves : {0, 1}) {
     const std::vector<int> numbers = calls_of_saves(disk_after(saves));
     EXPECT_GT(numbers.size(), 20U);
@@ -113,7 +113,7 @@ TEST(FailingCall, during_a_save_is_always_noticed) {
   }
 }
 
-TEST(FailingCall, is_not_assumed_after_a_short_write) {
+TEST(FailingCall, short_write_does_not_make_a_save_fail) {
   const FakeDisk disk = disk_after(1);
   for (int call = 1;; ++call) {
     FakeDisk slow = disk;

@@ -58,8 +58,8 @@ TEST(Format, round_trips_extreme_values) {
   EXPECT_EQ(from_text(to_text(record, "0.1.0")), record);
 }
 
-// No release has written such records, but test clusters might still have them.
-TEST(Format, reads_a_nonce_of_64_bits) {
+// No release has written records with a 64-bit nonce, but test clusters might still have them.
+TEST(Format, reads_an_old_style_64_bit_nonce) {
   const std::string old =
       with(full_body(), "nonce=fedcba98765432100000000000000000", "nonce=18364758544493064720");
   EXPECT_EQ(from_text(resealed(old)), full_record());
@@ -75,7 +75,7 @@ TEST(Format, round_trips_arbitrary_bytes_in_strings) {
   EXPECT_EQ(from_text(text), record);
 }
 
-TEST(Format, allows_at_most_one_slot) {
+TEST(Format, round_trips_the_slot_field_and_refuses_a_duplicate) {
   Record record = full_record();
   record.slot = "localhost:4001";
   const std::string text = to_text(record, "0.1.0");
@@ -166,7 +166,7 @@ TEST(Format, reports_which_version_wrote_an_unknown_format) {
   }
 }
 
-// CRC-64/XZ and its published check value.
+// The expected checksum is the published CRC-64/XZ check value for "123456789".
 TEST(Format, uses_the_crc64_of_xz) {
   EXPECT_THAT(seal("", "123456789"), HasSubstr("\ncold bytes=9 crc64=995dc9bbdf1939fa\nend "));
 }
@@ -182,7 +182,7 @@ TEST(Format, needs_less_than_1600_bytes_for_five_voters) {
 
 // Everything that a vote or a won election changes fits into one sector. A checksum in that sector
 // ties it to the rest of the record.
-TEST(Format, keeps_what_changes_at_an_election_in_its_first_sector) {
+TEST(Format, keeps_all_fields_that_an_election_changes_in_the_first_sector) {
   Record later = full_record();
   const std::string before = to_text(later, "0.1.0");
   ++later.saves;
@@ -209,7 +209,7 @@ Record seer(std::size_t peers, std::uint64_t saves) {
   return record;
 }
 
-/// The number of peers whose save count is stored in the cold part.
+/// The number of peers whose save count is stored beyond the first sector.
 std::size_t cold_saves(const Record& record) {
   const std::string text = to_text(record, "0.1.0");
   EXPECT_EQ(from_text(text), record);
@@ -221,7 +221,7 @@ std::size_t cold_saves(const Record& record) {
   return count;
 }
 
-TEST(Format, parses_only_the_first_sector_if_the_rest_is_known) {
+TEST(Format, can_parse_only_the_first_sector_if_the_rest_of_the_record_is_known) {
   Record record = full_record();
   const Record known = record;
   record.saves = 13;
@@ -251,7 +251,7 @@ TEST(Format, stores_as_many_peer_save_counts_in_the_first_sector_as_fit) {
   EXPECT_THAT(to_text(seer(3, 9), "0.1.0"), HasSubstr("\nseen.saves 9 10 11\n"));
 }
 
-TEST(Format, pads_the_hot_part_to_exactly_one_sector) {
+TEST(Format, pads_the_election_state_to_exactly_one_sector) {
   for (std::uint64_t saves = 1; saves < 1'000'000'000'000; saves *= 10) {
     for (const std::size_t peers : {20U, 21U, 22U, 23U, 24U, 40U, 62U}) {
       const Record record = seer(peers, saves);
@@ -274,8 +274,8 @@ TEST(Format, refuses_save_counts_that_are_malformed_or_do_not_match_the_peers) {
   }
 }
 
-// If the head is too long, there is no room for the checksum lines.
-TEST(Format, refuses_a_hot_part_that_is_too_long) {
+// If the fields in the first sector are too long, there is no room for its checksum lines.
+TEST(Format, refuses_election_state_that_overflows_the_first_sector) {
   for (const std::size_t length : {300U, 600U, 1000U}) {
     const std::string head = full_body().substr(0, full_body().find("\n\n") + 1);
     const std::string longer = head + "more " + std::string(length, 'x') + "\n";
@@ -291,8 +291,8 @@ std::string sum_of(const std::string& bytes) {
   return text.substr(at, text.find('\n', at) - at);
 }
 
-// The dots that pad the hot part are missing, but everything else is valid.
-TEST(Format, refuses_a_hot_part_without_padding) {
+// The dots that pad the first sector are missing, but everything else is valid.
+TEST(Format, refuses_a_first_sector_without_padding) {
   Record record;
   record.node.id = NodeId{1};
   record.cluster.name.clear();
@@ -304,7 +304,7 @@ TEST(Format, refuses_a_hot_part_without_padding) {
   EXPECT_FALSE(from_text(body));
 }
 
-TEST(Format, reads_format_1) {
+TEST(Format, reads_legacy_format_1_and_detects_corruption_in_it) {
   EXPECT_EQ(from_text(text_of_format_1), full_record());
   const std::string text = text_of_format_1;
   for (std::size_t bit = 0; bit < text.size() * 8; ++bit) {
@@ -320,7 +320,7 @@ TEST(Format, reads_format_1) {
 
 // Text with valid checksums can still contain anything. The parser must not crash, and any record
 // that it accepts must round-trip.
-TEST(Format, handles_randomly_mutated_text) {
+TEST(Format, refuses_or_round_trips_randomly_mutated_text) {
   std::mt19937 prng(35);
   const std::string whole = full_body();
   const std::string bytes = "\n\n  \"\"\\x=0179afnoys.\x80\xc3\xff";

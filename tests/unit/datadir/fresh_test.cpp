@@ -22,7 +22,7 @@ TEST(Fresh, record_has_an_id_and_no_cluster) {
   EXPECT_TRUE(record.config.members.empty());
 }
 
-TEST(Fresh, record_can_be_saved_as_the_first) {
+TEST(Fresh, record_can_be_saved_to_an_empty_directory) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_EQ(directory->load().value(), std::nullopt);

@@ -101,8 +101,9 @@ TEST(HotSave, omits_new_addresses_if_the_disk_is_full) {
   EXPECT_EQ(directory.load().value(), left);
 }
 
-// Otherwise the node would accept that copy after its next restart.
-TEST(HotSave, still_remembers_an_old_copy_if_the_disk_is_full) {
+// If the node forgot that a peer runs on an old copy of its data directory, it would accept that
+// peer after its own next restart.
+TEST(HotSave, keeps_a_peer_marked_as_using_an_old_data_copy_if_the_disk_is_full) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record met = saved_record(2);
@@ -140,9 +141,9 @@ TEST(HotSave, is_used_only_for_the_fields_that_elections_change) {
   EXPECT_THAT(save([](Record&) {}), can_save_in_place());
 }
 
-// A refresh saves the cold part while nothing is waiting for it, so that the next election does not
-// have to.
-TEST(HotSave, is_possible_after_a_refresh_has_saved_the_cold_part) {
+// A refresh saves rarely changing fields, such as peer addresses, ahead of time, so that the next
+// election needs only an in-place save.
+TEST(HotSave, is_possible_again_after_a_refresh_has_saved_new_peer_details) {
   FakeDisk disk;
   Directory directory = saved_once(disk, data_path);
   Record record = saved_record(1);
@@ -159,7 +160,7 @@ TEST(HotSave, is_possible_after_a_refresh_has_saved_the_cold_part) {
   EXPECT_THAT(calls_of_save(disk, directory, record), can_save_in_place());
 }
 
-TEST(HotSave, is_predicted_by_is_hot) {
+TEST(HotSave, is_predicted_by_can_save_in_place) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
@@ -172,7 +173,7 @@ TEST(HotSave, is_predicted_by_is_hot) {
 
 // A failed or interrupted refresh loses nothing that safety depends on. After the failure, the
 // process can no longer save.
-TEST(HotSave, loses_nothing_if_a_refresh_fails) {
+TEST(HotSave, failed_refresh_leaves_the_old_record_or_the_new_one) {
   Record refreshed = saved_record(1);
   refreshed.addresses = {"[::1]:9"};
   for (const How how : {How::power_off, How::error, How::error_behind}) {
@@ -248,7 +249,7 @@ class Meddled final : public FakeDisk {
   }
 };
 
-TEST(HotSave, falls_back_to_a_full_save_if_the_file_is_removed_meanwhile) {
+TEST(HotSave, falls_back_to_a_full_save_if_the_file_is_removed_during_the_save) {
   Meddled disk;
   Directory directory = saved_once(disk, data_path);
   const auto calls = calls_of_save(disk, directory, saved_record(2));
@@ -259,7 +260,7 @@ TEST(HotSave, falls_back_to_a_full_save_if_the_file_is_removed_meanwhile) {
   }
 }
 
-/// Shows a half-written hot part to the next `looks` reads.
+/// Shows a half-written first sector to the next `looks` reads.
 class Blurred final : public FakeDisk {
  public:
   int looks = 0;
@@ -310,7 +311,7 @@ class HotSaveOnDisk : public testing::Test {
   std::string record_ = data_ + "/record";
 };
 
-TEST_F(HotSaveOnDisk, reuses_the_file_until_the_cold_part_changes) {
+TEST_F(HotSaveOnDisk, reuses_the_file_until_data_beyond_the_first_sector_changes) {
   Directory directory = saved_once(files_, data_);
   struct stat first{};
   ASSERT_EQ(stat(record_.c_str(), &first), 0);
@@ -326,8 +327,8 @@ TEST_F(HotSaveOnDisk, reuses_the_file_until_the_cold_part_changes) {
   }
 }
 
-// After a save, the new record must be at the expected path, and no copy of the old one must have
-// changed.
+// After a save, the new record must be at the expected path, and any copy of the old record must be
+// unchanged.
 TEST_F(HotSaveOnDisk, notices_if_the_file_was_moved_replaced_linked_or_resized) {
   const std::string aside = data_ + "/aside";
   const std::string old = to_text(saved_record(1), version);
@@ -376,7 +377,7 @@ TEST_F(HotSaveOnDisk, never_yields_an_old_record_after_the_file_was_edited_in_pl
   EXPECT_EQ(directory.load().error().kind, ErrorKind::damaged);
 }
 
-TEST_F(HotSaveOnDisk, leaves_no_descriptor_open) {
+TEST_F(HotSaveOnDisk, does_not_leak_file_descriptors) {
   const auto before = open_descriptors();
   {
     Directory directory = saved_once(files_, data_);
@@ -392,7 +393,7 @@ TEST_F(HotSaveOnDisk, leaves_no_descriptor_open) {
   EXPECT_EQ(open_descriptors(), before);
 }
 
-TEST_F(HotSaveOnDisk, is_never_half_visible_to_readers) {
+TEST_F(HotSaveOnDisk, never_exposes_a_partly_written_record_to_readers) {
   ASSERT_TRUE(saved_once(files_, data_).load());
   const pid_t child = fork();
   if (child == 0) {

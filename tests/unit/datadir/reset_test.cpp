@@ -31,7 +31,7 @@ TEST(Reset, does_not_overwrite_an_earlier_backup) {
   EXPECT_TRUE(disk.has("/var/lib/duck/record.reset-1"));
 }
 
-TEST(Reset, creates_no_backup_if_there_is_no_record) {
+TEST(Reset, does_not_create_a_backup_if_there_is_no_record) {
   FakeDisk disk = disk_after(0);
   EXPECT_EQ(reset(disk).value(), std::nullopt);
   EXPECT_EQ(load(disk).value(), std::nullopt);

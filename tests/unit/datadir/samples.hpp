@@ -37,8 +37,8 @@ inline Record full_record() {
   return record;
 }
 
-/// A distinct record for each value of `saves`. Consecutive records differ in the hot part, and
-/// every third one also differs in the cold part.
+/// A distinct record for each value of `saves`. Consecutive records differ in the first sector, and
+/// every third one also differs in the rest of the file.
 inline Record saved_record(std::uint64_t saves) {
   Record record = full_record();
   record.saves = saves;
@@ -49,8 +49,8 @@ inline Record saved_record(std::uint64_t saves) {
   return record;
 }
 
-/// Adds valid checksums to arbitrary text. The lines before the first empty line become the hot
-/// part.
+/// Adds valid checksums to arbitrary text. The lines before the first empty line go into the first
+/// sector.
 inline std::string resealed(std::string_view text) {
   const std::size_t gap = text.find("\n\n");
   if (gap == std::string_view::npos) return seal(text, "");

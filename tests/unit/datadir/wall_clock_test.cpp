@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 using std::chrono::milliseconds;
 
 // Two nodes that differ only in `born` respond identically to the same events.
-TEST(WallClock, m36_does_not_affect_the_core) {
+TEST(WallClock, m36_does_not_affect_the_raft_core) {
   const auto node_born = [](std::uint64_t born) {
     Record record = full_record();
     record.node.born = born;
@@ -43,7 +43,7 @@ TEST(WallClock, m36_does_not_affect_the_core) {
   EXPECT_GT(messages, 10);
 }
 
-TEST(WallClock, m36_only_sets_born_in_a_fresh_record) {
+TEST(WallClock, m36_affects_only_the_creation_time_of_a_fresh_record) {
   Record past = fresh_record("default", true, 1).value();
   Record future = fresh_record("default", true, std::uint64_t{1} << 52U).value();
   EXPECT_EQ(past.node.born, 1U);
