@@ -49,7 +49,7 @@ struct ServiceOnGoose {
   std::size_t goose = 0;
 };
 
-TEST(Failover, takes_little_more_than_a_grant_when_the_goose_dies_with_a_guarded_vip) {
+TEST(Failover, with_a_guarded_vip_takes_just_over_one_grant_period_when_the_goose_dies) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     const Duration downtime = ServiceOnGoose{seed, true}.downtime();
     EXPECT_GT(downtime, 2s) << seed;
@@ -57,7 +57,7 @@ TEST(Failover, takes_little_more_than_a_grant_when_the_goose_dies_with_a_guarded
   }
 }
 
-TEST(Failover, waits_for_an_unguarded_vip_when_the_goose_dies) {
+TEST(Failover, waits_for_an_unguarded_vip_to_expire_when_the_goose_dies) {
   EXPECT_GT((ServiceOnGoose{1, false}.downtime()), 4300ms);
 }
 

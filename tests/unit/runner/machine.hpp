@@ -28,7 +28,7 @@ class Machine {
   /// `adapt` can add hooks, a health check and virtual IPs.
   explicit Machine(const std::function<void(supervise::WorkloadSettings&)>& adapt = {});
 
-  /// Start the node, or stop it abruptly as kill -9 would.
+  /// start_node() starts the node. end_node() stops it abruptly, as kill -9 would.
   void start_node();
   void end_node();
   /// say() sends a line to all of the node's runners. call() wakes them, so that they send a new
@@ -67,7 +67,7 @@ class Machine {
   std::vector<std::string> said;
   int hellos = 0;                     ///< How often the runner has connected.
   std::string trouble;                ///< The problem in the runner's last report.
-  std::vector<std::string> programs;  ///< "command starts", "on-duck ends"
+  std::vector<std::string> programs;  ///< Starts and exits, such as "on-duck ends".
   /// The DUCK_* variables of the most recently started program, without the prefix.
   std::map<std::string, std::string> variables;
   std::string log;

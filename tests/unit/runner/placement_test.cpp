@@ -65,7 +65,7 @@ TEST(Placement, moves_a_service_whose_link_has_been_down_for_6_s) {
   EXPECT_FALSE(it.runs_on(0, 30s)) << "there is no failback";
 }
 
-TEST(Placement, ignores_a_rebooting_switch) {
+TEST(Placement, does_not_move_a_service_when_a_switch_reboot_takes_all_links_down) {
   SpareAndActive it;
   it.links_down = {0, 1};
   it.cluster.run_for(30s);
@@ -92,7 +92,7 @@ TEST(Placement, does_not_bounce_a_service_that_is_broken_everywhere) {
   EXPECT_EQ(it.starts, (SpareAndActive::Places{0, 1}));
 }
 
-TEST(Placement, settles_on_a_working_link_after_random_faults) {
+TEST(Placement, settles_on_a_machine_with_a_working_link_after_random_faults) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     SpareAndActive it{seed};
     Prng prng{seed};

@@ -62,12 +62,12 @@ TEST_F(Notifications, report_a_failed_cleanup_on_a_spare_as_unready) {
   EXPECT_EQ(step({}), ready);
 }
 
-TEST_F(Notifications, wait_for_the_cause_of_a_start) {
+TEST_F(Notifications, delay_reporting_a_start_until_its_cause_is_known) {
   EXPECT_EQ(step({.state = running, .start_cause = "vague", .awaits_cause = true}), "");
   EXPECT_EQ(step({.state = running, .start_cause = "power cut"}, 1s), "running: power cut");
 }
 
-TEST_F(Notifications, give_up_waiting_for_the_cause) {
+TEST_F(Notifications, report_a_start_after_two_seconds_even_if_its_cause_is_unknown) {
   const StateFacts facts{.state = running, .start_cause = "vague", .awaits_cause = true};
   EXPECT_EQ(step(facts), "");
   EXPECT_EQ(step(facts, 1s), "");
@@ -76,12 +76,12 @@ TEST_F(Notifications, give_up_waiting_for_the_cause) {
   EXPECT_FALSE(changes.wake_at());
 }
 
-TEST_F(Notifications, keep_a_start_that_ends_before_its_cause_is_known) {
+TEST_F(Notifications, report_a_start_even_if_the_service_stops_before_the_cause_is_known) {
   EXPECT_EQ(step({.state = running, .start_cause = "vague", .awaits_cause = true}), "");
   EXPECT_EQ(step({}), "running: vague; " + lost_lease);
 }
 
-TEST_F(Notifications, report_a_spare_that_stays_cut_off_for_ten_seconds) {
+TEST_F(Notifications, report_a_spare_as_unready_after_ten_seconds_without_a_node_or_goose) {
   EXPECT_EQ(step({.why_cut_off = "no node"}), "");
   EXPECT_EQ(step({}, 9s), "");
   EXPECT_EQ(step({.why_cut_off = "no node"}), "");
@@ -92,7 +92,7 @@ TEST_F(Notifications, report_a_spare_that_stays_cut_off_for_ten_seconds) {
   EXPECT_EQ(step({}), ready);
 }
 
-TEST_F(Notifications, do_not_report_a_spare_as_ready_while_it_is_cut_off) {
+TEST_F(Notifications, do_not_report_a_spare_as_ready_while_its_node_is_unreachable) {
   EXPECT_EQ(step({.state = aside, .why_unready = "check"}), "unready: check");
   EXPECT_EQ(step({.why_cut_off = "no node"}), "");
   EXPECT_EQ(step({}), ready);

@@ -46,7 +46,7 @@ TEST(Stop, does_not_wait_if_the_node_has_responded_or_is_gone) {
   }
 }
 
-// No other machine must start the service before then.
+// Another machine must not start the service while the command is still running here.
 TEST(Stop, reports_the_end_of_the_turn_only_when_the_command_is_dead) {
   Machine it;
   it.behaviours["command"].stops_after = 1s;

@@ -53,8 +53,8 @@ TEST(Turn, is_renewed_normally_after_an_earlier_turn_failed_to_clean_up) {
   EXPECT_EQ(it.programs.back(), "command starts");
 }
 
-// The runner has to withdraw its offer. Otherwise the next spare to appear would take the name from
-// a command that might have recovered.
+// The runner has to withdraw its offer to hand over. Otherwise the next spare to appear would take
+// the name from a command that might have recovered.
 TEST(Turn, continues_if_no_other_machine_takes_over_a_failing_command) {
   Machine it;
   it.behaviours["command"] = badly;
@@ -103,8 +103,8 @@ TEST(Turn, is_not_requested_even_as_a_last_resort_while_the_on_duck_hook_fails) 
   it.until_said("last resort 7");
 }
 
-// The previous machine has timed out. If it has no process left to remove the virtual IP, its
-// kernel does so, which takes longer after the lease if the promise was short.
+// The previous machine has timed out. If no process is left there to remove the virtual IP, its
+// kernel removes it. The shorter the promise, the longer the address can outlast the lease.
 TEST(Turn, adds_a_vip_only_when_the_previous_machine_can_no_longer_have_it) {
   struct Case {
     Duration promise_before, promise;
@@ -133,8 +133,8 @@ TEST(Turn, adds_a_vip_only_when_the_previous_machine_can_no_longer_have_it) {
   }
 }
 
-// A restart of the node must not cost the name, even if the promise is very short.
-TEST(Turn, makes_the_runner_try_to_reconnect_to_its_node_every_10_ms) {
+// The runner must not lose the name when its node restarts, even if the promise is very short.
+TEST(Turn, in_progress_makes_the_runner_try_to_reconnect_to_its_node_every_10_ms) {
   enum class Name { never, here, gone };
   for (const Name name : {Name::never, Name::here, Name::gone}) {
     Machine it;
@@ -177,7 +177,7 @@ TEST(Turn, expires_if_the_node_does_not_respond) {
   EXPECT_LT(went_on, 4s);
 }
 
-// The other machine might disappear again before the command has stopped.
+// A handover is cancelled if the spare disappears before the command has stopped.
 TEST(Turn, of_an_unhealthy_command_ends_even_if_the_handover_is_cancelled) {
   Machine it{[](auto& workload) { workload.programs.health_check = "health"; }};
   it.behaviours["health"] = badly;
@@ -210,7 +210,7 @@ TEST(Turn, ends_immediately_when_a_command_that_needs_no_cleanup_exits_successfu
 
 // With a hook, health check or virtual IP there is more to clean up than the command, and another
 // machine must not get the name before that is done.
-TEST(Turn, with_more_than_a_command_ends_by_a_handover_when_the_command_exits) {
+TEST(Turn, with_hooks_a_health_check_or_a_vip_ends_by_handover_when_the_command_exits) {
   using Adapt = std::function<void(supervise::WorkloadSettings&)>;
   for (const Adapt& adapt : std::initializer_list<Adapt>{
            [](auto& workload) { workload.programs.on_goose = "on-goose"; }, with_hook,
@@ -287,7 +287,8 @@ TEST(Turn, neither_continues_nor_starts_while_the_keeper_is_frozen) {
   }
 }
 
-// The reason for the refusal can go away, for example after an operator changes the configuration.
+// The node's reason for refusing a runner can go away, for example after an operator changes the
+// configuration.
 TEST(Turn, can_start_after_the_node_first_refused_the_runner) {
   Machine it;
   it.refused = "this node has too many names";
