@@ -54,7 +54,7 @@ TEST_F(ThreeNodes, include_figures_in_status_only_on_request) {
   EXPECT_FALSE(wire::parse_status(cluster.ask("b", "GET", "/status").body)->figures);
 }
 
-TEST_F(ThreeNodes, confirm_status_with_a_quorum_on_goose_and_duck) {
+TEST_F(ThreeNodes, serve_a_quorum_confirmed_status_from_both_goose_and_duck) {
   for (const char* name : {"a", "b"}) {
     const auto answer = cluster.ask(name, "GET", "/status?confirm=quorum");
     EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -66,8 +66,8 @@ TEST_F(ThreeNodes, confirm_status_with_a_quorum_on_goose_and_duck) {
   EXPECT_THAT(options.body, ::testing::Not(HasSubstr("confirmed")));
 }
 
-// Invariant I7: nothing is confirmed without a quorum.
-TEST_F(ThreeNodes, respond_503_to_confirm_without_a_quorum) {
+// A response must not be confirmed without a quorum (invariant I7 in docs/testing.md).
+TEST_F(ThreeNodes, reject_a_request_for_confirmed_status_with_503_after_quorum_loss) {
   cluster.kill("b");
   cluster.kill("c");
   const auto answer = cluster.ask("a", "GET", "/status?confirm=quorum");
@@ -76,9 +76,9 @@ TEST_F(ThreeNodes, respond_503_to_confirm_without_a_quorum) {
   EXPECT_EQ(cluster.ask("a", "HEAD", "/status?confirm=quorum").status, 503U);
 }
 
-// The node has not yet noticed that the goose is dead, so it forwards the first request and cannot
-// know whether it was applied.
-TEST_F(ThreeNodes, explain_why_an_admin_request_reached_no_goose) {
+// Node "c" has not yet noticed that the goose is dead, so it forwards the first request and cannot
+// know whether that request was applied.
+TEST_F(ThreeNodes, explain_why_an_admin_request_did_not_reach_a_goose) {
   cluster.kill("a");
   cluster.kill("b");
   const auto first = cluster.ask("c", "POST", "/handover", "{}");
@@ -182,8 +182,9 @@ TEST_F(ThreeNodes, report_and_persist_the_history_of_tenures) {
   }
 }
 
-// The last case is the response of an older goose that lacks the `unknown_request` problem type.
-TEST(Result, recognises_a_request_that_the_goose_does_not_support) {
+// An older goose lacks the `unknown_request` problem type, so its response is recognised by the
+// error text instead.
+TEST(Result, shows_when_the_goose_does_not_support_a_request) {
   const auto is_unknown = [](const std::string& type, const std::string& detail) {
     const wire::Problem problem{.type = type, .status = 404, .detail = detail};
     return is_unknown_request(
@@ -195,7 +196,7 @@ TEST(Result, recognises_a_request_that_the_goose_does_not_support) {
   EXPECT_TRUE(is_unknown("unknown_node", "The goose takes no GET of this path."));
 }
 
-TEST(Api, answers_probes_before_it_has_joined) {
+TEST(Api, answers_health_probes_before_the_node_has_joined_a_cluster) {
   TestCluster cluster;
   cluster.start("a", {"localhost:1"});
   EXPECT_EQ(cluster.ask("a", "GET", "/ping").body, "pong!");
@@ -217,7 +218,7 @@ TEST(Api, rejects_unknown_paths_wrong_methods_and_malformed_requests) {
   EXPECT_EQ(cluster.ask("a", "GET", "/joincluster/nowhere").status, 400U);
 }
 
-TEST(Api, never_overstates_the_remaining_lease) {
+TEST(Api, never_reports_a_lease_longer_than_the_promise_minus_clock_drift) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   for (int i = 0; i < 20; ++i) {

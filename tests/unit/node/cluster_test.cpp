@@ -39,7 +39,7 @@ TEST(Cluster, grows_from_one_voter_to_three_when_the_third_node_joins) {
 }
 
 // A node can join through any member, and joining does not trigger an election.
-TEST(Cluster, nodes_join_through_a_duck) {
+TEST(Cluster, nodes_can_join_through_a_duck_without_triggering_an_election) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto term = cluster.status("a").term;
@@ -54,7 +54,7 @@ TEST(Cluster, nodes_join_through_a_duck) {
   EXPECT_EQ(cluster.status("f").term, term);
 }
 
-TEST(Cluster, killed_goose_returns_as_a_duck) {
+TEST(Cluster, killed_goose_rejoins_as_a_duck_after_a_restart) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const wire::Status before = cluster.status("a");
@@ -135,8 +135,8 @@ TEST(Cluster, partitioned_goose_steps_down) {
   EXPECT_EQ(cluster.status(second).term, term);
 }
 
-// By the time the partition heals, every voter that "c" knows is dead or has been replaced. It must
-// find the cluster through the other addresses that it has saved.
+// By the time the partition heals, every voter that "c" knows is dead or has been replaced. Node
+// "c" must find the cluster through the other addresses that it has saved.
 TEST(Cluster, partitioned_node_rejoins_after_all_voters_were_replaced) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);

@@ -71,7 +71,7 @@ TEST(Cordon, defaults_to_the_receiving_node_and_survives_restarts) {
   EXPECT_THAT(again.body, HasSubstr("is already cordoned"));
 }
 
-TEST(Cordon, uncordon_lets_the_node_lead_again_but_moves_nothing) {
+TEST(Cordon, uncordon_lets_the_node_lead_again_but_does_not_trigger_a_handover) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -88,7 +88,7 @@ TEST(Cordon, uncordon_lets_the_node_lead_again_but_moves_nothing) {
   EXPECT_THAT(again.body, HasSubstr("is not cordoned"));
 }
 
-TEST(Cordon, is_shown_and_can_be_lifted_while_the_node_is_down) {
+TEST(Cordon, is_shown_in_status_and_can_be_lifted_while_the_node_is_down) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
@@ -150,7 +150,7 @@ TEST(Cordon, witness_cannot_be_uncordoned) {
   EXPECT_EQ(cluster.ask("a", "POST", "/uncordon", naming(id)).status, 409U);
 }
 
-TEST(Cordon, observer_persists_its_cordon_and_the_goose_shows_it) {
+TEST(Cordon, cordon_of_an_observer_survives_a_restart_and_appears_in_the_gooses_status) {
   TestCluster cluster;
   cluster.found({"a", "b", "c", "d"}, 3);
   std::string observer;

@@ -7,7 +7,7 @@
 #include "node/names/runner_server.hpp"
 #include "test_cluster.hpp"
 
-/// What happens to a name when its runner dies before running its on-duck hook.
+/// Tests what happens to a service when its runner dies before running the on-duck hook.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -29,10 +29,10 @@ class DeadRunner : public ::testing::Test {
   std::unique_ptr<NameRunner> other;
 };
 
-TEST_F(DeadRunner, keeps_its_name_until_the_restarted_runner_has_run_the_hook) {
+TEST_F(DeadRunner, keeps_its_service_until_the_restarted_runner_has_run_the_on_duck_hook) {
   cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   NameRunner next{cluster, "a", "web", mark(2)};
-  next.end();  // it does not request the name until its hook has finished
+  next.end();  // the runner requests the service only after its on-duck hook has finished
   cluster.run_for(20s);
   EXPECT_FALSE(other->has_name());
   next.wait();
@@ -45,7 +45,7 @@ class DeadRunnerWithoutAddress : public DeadRunner {
 };
 
 // The dead runner's last lease expires 1.65 to 2 s after its death.
-TEST_F(DeadRunnerWithoutAddress, loses_its_name_once_the_hook_has_run_and_the_lease_expired) {
+TEST_F(DeadRunnerWithoutAddress, loses_its_service_after_the_on_duck_hook_and_lease_expiry) {
   cluster.run_for(1300ms);
   const NameRunner next{cluster, "a", "web", mark(2)};
   cluster.run_for(300ms);
@@ -55,14 +55,14 @@ TEST_F(DeadRunnerWithoutAddress, loses_its_name_once_the_hook_has_run_and_the_le
 }
 
 // An unguarded virtual IP might outlast the lease.
-TEST_F(DeadRunner, keeps_its_name_for_a_full_grant_if_it_might_have_a_vip) {
+TEST_F(DeadRunner, keeps_its_service_past_lease_expiry_if_it_might_have_a_virtual_ip) {
   cluster.run_for(1300ms);
   const NameRunner next{cluster, "a", "web", mark(2)};
   cluster.run_for(1700ms);
   EXPECT_FALSE(other->has_name() || next.has_name());
 }
 
-TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
+TEST_F(DeadRunner, keeps_its_service_until_its_keeper_has_run_the_on_duck_hook) {
   cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   EXPECT_FALSE(other->has_name());
   NameRunner keeper{cluster, "a", "web", mark(1)};
@@ -70,13 +70,13 @@ TEST_F(DeadRunner, keeps_its_name_until_its_keeper_has_run_the_hook) {
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
 }
 
-TEST_F(DeadRunner, loses_its_name_if_it_is_not_restarted_in_time) {
+TEST_F(DeadRunner, loses_its_service_if_the_runner_is_not_restarted_in_time) {
   cluster.run_for(node::RunnerServer::restart_timeout - 1s);
   EXPECT_FALSE(other->has_name());
   EXPECT_TRUE(cluster.until([this] { return other->has_name(); }));
 }
 
-TEST_F(DeadRunner, loses_its_name_if_the_hook_fails) {
+TEST_F(DeadRunner, loses_its_service_if_the_on_duck_hook_fails) {
   NameRunner next{cluster, "a", "web", mark(2)};
   next.end();
   cluster.run_for(10s);

@@ -10,7 +10,7 @@
 namespace duckduckgoose::node {
 namespace {
 
-/// The bytes 0 to 31, as in docs/protocol.md.
+/// The example proof of death from docs/protocol.md: the bytes 0 to 31.
 constexpr DeathProof proof = [] {
   DeathProof bytes{};
   for (std::uint8_t at = 0; at < bytes.size(); ++at) bytes[at] = at;
@@ -41,7 +41,7 @@ TEST(Death, nonce_is_the_hash_of_the_proof) {
   EXPECT_EQ(wire::hex_text(nonce_of(proof)), "630dcd2966c4336691125448bbb25b4f");
 }
 
-TEST(Death, relayed_notice_needs_a_valid_proof) {
+TEST(Death, relayed_death_notice_is_accepted_only_with_a_valid_proof) {
   const Release death = death_of(NodeId{7});
   EXPECT_TRUE(is_believed(death));
 

@@ -28,7 +28,7 @@ class DisabledService : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(DisabledService, new_goose_reports_it_as_stopped_only_after_the_takeover_delay) {
+TEST_F(DisabledService, is_reported_as_stopped_by_a_new_goose_only_after_the_takeover_delay) {
   NameRunner holder{cluster, "a", "db", {.delay = 20s}};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   holder.clings(true);
@@ -41,7 +41,7 @@ TEST_F(DisabledService, new_goose_reports_it_as_stopped_only_after_the_takeover_
   EXPECT_TRUE(entry("b").disabled->stopped);
 }
 
-TEST_F(DisabledService, keeps_the_longest_delay_if_it_is_disabled_again) {
+TEST_F(DisabledService, keeps_the_longest_takeover_delay_when_disabled_repeatedly) {
   for (const auto delay : {10s, 30s, 20s}) {
     const NameRunner runner{cluster, "b", "db", {.delay = delay}};
     cluster.run_for(1s);
@@ -51,7 +51,7 @@ TEST_F(DisabledService, keeps_the_longest_delay_if_it_is_disabled_again) {
   EXPECT_EQ(entry("c").delay_ms, 30'000U);
 }
 
-TEST_F(DisabledService, is_not_disabled_again_by_a_request_that_predates_enable) {
+TEST_F(DisabledService, stays_enabled_if_an_old_disable_request_arrives_after_re_enabling) {
   const NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   const std::string delayed = wire::to_json(wire::DisableRequest{{}, cluster.status("c").config});
@@ -64,7 +64,7 @@ TEST_F(DisabledService, is_not_disabled_again_by_a_request_that_predates_enable)
   EXPECT_EQ(post("c", "disable").status, 200U);
 }
 
-TEST_F(DisabledService, is_not_disabled_by_a_request_that_enable_has_overtaken) {
+TEST_F(DisabledService, disable_request_is_rejected_if_a_later_enable_request_arrived_first) {
   const NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   const std::string delayed = wire::to_json(wire::DisableRequest{{}, cluster.status("c").config});
@@ -73,7 +73,7 @@ TEST_F(DisabledService, is_not_disabled_by_a_request_that_enable_has_overtaken) 
   EXPECT_EQ(post("c", "disable").status, 200U);
 }
 
-TEST_F(DisabledService, request_is_not_sent_to_the_next_goose) {
+TEST_F(DisabledService, pending_disable_request_is_not_resent_after_the_goose_dies) {
   NameRunner holder{cluster, "b", "db"};
   ASSERT_TRUE(cluster.until([&] { return holder.has_name(); }));
   holder.clings(true);

@@ -7,7 +7,7 @@
 #include "test_cluster.hpp"
 #include "wire/frame.hpp"
 
-/// What peers and clients see between a node's failed save and its exit.
+/// Tests what peers and clients see between a node's failed save and its exit.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -24,7 +24,7 @@ void fail_a_save(TestCluster& cluster) {
             10s, [](const std::optional<net::Response>&) {});
 }
 
-/// Dials a node and reads the hello.
+/// Dials a node and records the save count in the node's hello.
 class Caller {
  public:
   Caller(net::Loop& loop, const std::string& address)
@@ -50,10 +50,10 @@ class Caller {
   net::DialAttempt dial_;
 };
 
-// After a restart, the node's save count is one higher than the count on disk. If peers had seen
-// the failed save counted, they would permanently reject the restarted node as an old copy of the
-// data.
-TEST(FailedSave, is_not_counted_in_a_hello) {
+// After a restart, the node's save count is one higher than the count on disk. If peers had seen a
+// count that included the failed save, they would permanently reject the restarted node as an old
+// copy of the data.
+TEST(FailedSave, is_not_included_in_the_save_count_sent_to_peers) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const std::string address = cluster["a"].address();

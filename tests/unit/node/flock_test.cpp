@@ -12,7 +12,7 @@
 #include "wire/frame.hpp"
 #include "wire/ids.hpp"
 
-/// Clusters with many observers.
+/// Tests for clusters with many observers.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -22,7 +22,7 @@ using ::testing::Not;
 constexpr std::size_t flock_size = 70;
 static_assert(flock_size > Engine::eager_links_max, "else they count as few");
 
-/// Three voters, which is the configured maximum, and many observers that are full nodes.
+/// A cluster that is limited to three voters and has many observers, each running a full node.
 class Flock : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -49,7 +49,7 @@ class Flock : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(Flock, learns_the_next_goose_after_a_stop_and_after_a_kill) {
+TEST_F(Flock, observers_learn_of_the_new_goose_after_the_old_one_is_stopped_or_killed) {
   for (const bool is_planned : {true, false}) {
     const std::string old = cluster.goose();
     const auto term = cluster.status(old).term;
@@ -65,7 +65,7 @@ TEST_F(Flock, learns_the_next_goose_after_a_stop_and_after_a_kill) {
   }
 }
 
-TEST_F(Flock, supplies_new_voters_when_the_voter_limit_is_raised) {
+TEST_F(Flock, observers_are_promoted_when_the_voter_limit_is_raised) {
   ASSERT_LE(cluster.ask("b", "POST", "/settings", R"({"voters":5})").status, 202U);
   EXPECT_TRUE(
       cluster.until([this] { return cluster.agree() && cluster.status("b").voters == 5U; }));
@@ -77,8 +77,8 @@ TEST_F(Flock, dead_observers_are_no_longer_counted) {
   EXPECT_EQ(cluster.status("b").observers, flock_size / 2);
 }
 
-/// Fake observers, each just a link to one node. They are much cheaper than full nodes, and that
-/// node cannot tell the difference.
+/// Fake observers, each consisting of a single link to a real node. They are much cheaper than full
+/// nodes, and the real node cannot tell the difference.
 class WatchingDucks {
  public:
   WatchingDucks(TestCluster& cluster, const std::string& name, std::size_t count)
@@ -152,9 +152,9 @@ class ManyDucks : public ::testing::Test {
   TestCluster cluster;
 };
 
-// Without a notice on connecting, they would have to wait for the periodic one, which is sent once
-// per election timeout.
-TEST(WatchingDucks, learn_the_goose_as_soon_as_they_connect) {
+// The goose sends a notice to each observer that connects. Otherwise the observer would have to
+// wait for the periodic notice, which is sent once per election timeout.
+TEST(WatchingDucks, learn_which_node_is_the_goose_as_soon_as_they_connect) {
   TestCluster cluster;
   Settings patient = cluster.settings("a");
   patient.promise = 60s;
@@ -184,14 +184,15 @@ TEST(WatchingDucks, are_notified_if_no_successor_is_elected) {
   cluster.cut_off("b", true);
   cluster.cut_off("c", true);
   cluster.begin_to_stop("a");
-  // The first few observers receive heartbeats, so they get the goose's Release, not this notice.
+  // The first few observers receive heartbeats, so they get the goose's Release instead of a notice
+  // that there is no goose.
   EXPECT_TRUE(cluster.until(
       [&] { return ducks.told(true) >= 20 - static_cast<int>(Raft::heartbeat_observers_max); }));
 }
 
 // Many nodes leave simultaneously when a group of machines is scaled down. The goose queues only a
 // limited number of removals and rejects the rest, so those nodes must retry.
-TEST(WatchingDucks, are_all_removed_if_many_leave_at_once) {
+TEST(WatchingDucks, do_not_prevent_other_nodes_from_leaving_when_all_leave_at_once) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"voters":3})").status, 200U);

@@ -7,14 +7,15 @@
 #include "test_cluster.hpp"
 #include "wire/ids.hpp"
 
-/// Bootstrapping a cluster from several nodes, and clusters that can never elect a goose again.
+/// Tests bootstrapping from several nodes, including after a cluster has permanently lost quorum.
 namespace duckduckgoose::node::testing {
 namespace {
 
 using ::testing::HasSubstr;
 
 struct Founding : ::testing::Test {
-  /// The settings, by name, of three nodes that will bootstrap a cluster together. Starts no node.
+  /// Returns settings, keyed by node name, for three nodes that will bootstrap a cluster together.
+  /// Does not start the nodes.
   std::map<std::string, Settings> three() {
     std::map<std::string, Settings> all;
     std::vector<std::string> join;
@@ -93,7 +94,7 @@ TEST_F(Founding, is_not_repeated_if_the_cluster_had_a_goose) {
 }
 
 // An observer abandons its cluster once different nodes respond at all of its voters' addresses.
-TEST_F(Founding, observer_of_a_lost_cluster_joins_the_new_one) {
+TEST_F(Founding, observer_joins_the_new_cluster_that_replaced_all_of_its_voters) {
   auto all = three();
   const auto& join = all.at("a").join;
   Settings observer = cluster.settings("d", join);

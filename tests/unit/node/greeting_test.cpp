@@ -17,18 +17,18 @@ wire::Hello hello(std::uint64_t id, std::optional<std::uint64_t> cluster = 7) {
 
 const RefusePeer& refusal(const Greeting& greeting) { return std::get<RefusePeer>(greeting); }
 
-TEST(Greeting, links_nodes_of_the_same_cluster) {
+TEST(Greeting, accepts_a_peer_from_the_same_cluster) {
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), hello(2))));
 }
 
-TEST(Greeting, member_welcomes_a_fresh_node_and_a_fresh_node_awaits_the_welcome) {
+TEST(Greeting, member_welcomes_a_joining_node_and_the_joining_node_waits_for_the_welcome) {
   EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(hello(1), hello(2, std::nullopt))));
   EXPECT_TRUE(std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2))));
   EXPECT_TRUE(
       std::holds_alternative<AwaitWelcome>(greet(hello(1, std::nullopt), hello(2, std::nullopt))));
 }
 
-TEST(Greeting, distinguishes_a_self_dial_from_a_clone) {
+TEST(Greeting, distinguishes_a_connection_to_itself_from_a_connection_to_a_clone) {
   EXPECT_TRUE(std::holds_alternative<SelfDial>(greet(hello(1), hello(1))));
   wire::Hello clone = hello(1);
   clone.incarnation.nonce = {5};
@@ -36,7 +36,7 @@ TEST(Greeting, distinguishes_a_self_dial_from_a_clone) {
   EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
 }
 
-TEST(Greeting, rejects_another_cluster_and_flags_one_with_the_same_name) {
+TEST(Greeting, rejects_a_peer_from_another_cluster_and_flags_a_cluster_name_clash) {
   const Greeting same_name = greet(hello(1), hello(2, 8));
   EXPECT_TRUE(refusal(same_name).is_foreign);
   EXPECT_THAT(refusal(same_name).to_log, HasSubstr("default (0000000000000008)"));
@@ -59,7 +59,7 @@ TEST(Greeting, rejects_a_peer_that_expects_a_different_node_id) {
 
 // On every machine, localhost:4001 refers to that machine. If n2 joined n1 with this address, no
 // other machine could reach n2.
-TEST(Greeting, rejects_a_join_across_machines_if_either_advertises_loopback) {
+TEST(Greeting, rejects_a_join_across_machines_if_either_node_advertises_a_loopback_address) {
   const auto at = [](const char* address, wire::Hello it) {
     it.address = address;
     return it;
@@ -94,7 +94,7 @@ TEST(Greeting, withholds_a_configuration_with_disabled_services_from_an_older_no
   EXPECT_FALSE(strip_config_for(older, message)->config);
 }
 
-// The message names both version ranges, and the node that must be upgraded first.
+// The rejection message gives both version ranges and says which node to upgrade first.
 TEST(Greeting, rejects_a_peer_with_no_common_protocol_version) {
   wire::Hello old = hello(1);
   old.version = "0.3.1";
@@ -132,7 +132,7 @@ TEST(Greeting, rejection_reason_fits_in_a_close_frame) {
 
 // n2 has lost its link to n1 and redials. n1 has not noticed the loss, but must respond on the new
 // link.
-TEST(PreferredLink, is_the_newer_one_whichever_node_dialled_it) {
+TEST(PreferredLink, is_the_newer_link_regardless_of_which_node_dialled) {
   for (const bool first_dialled : {true, false}) {
     for (const bool next_dialled : {true, false}) {
       for (const bool is_lower : {true, false}) {

@@ -27,7 +27,7 @@ wire::PastTenure tenure(std::uint64_t term) {
           .cause_code = "handover"};
 }
 
-/// One node's history across several runs.
+/// Tests how a node's history of tenures persists across restarts.
 class SavedHistory : public ::testing::Test {
  protected:
   void SetUp() override { std::filesystem::create_directory(path); }
@@ -89,7 +89,7 @@ TEST_F(SavedHistory, estimates_the_end_of_a_tenure_that_was_open_at_shutdown) {
   });
 }
 
-// n1 was partitioned, and learns of the next goose long after its election.
+// The node was partitioned, so it learns of the next goose long after the election.
 TEST_F(SavedHistory, marks_times_that_the_node_did_not_witness_as_estimates) {
   run([](History& it) { it.record_start(cluster, tenure(1), true); });
   run([](History& it) {

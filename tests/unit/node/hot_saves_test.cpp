@@ -19,8 +19,8 @@ class HotSaves : public ::testing::Test {
     return datadir::read_record(files, "/" + name).value().record.value();
   }
 
-  /// The state file's inode number. Every save that is not hot creates a new file, which changes
-  /// it.
+  /// The state file's inode number. It changes with every save except a hot save, because other
+  /// saves create a new file.
   std::uint64_t file_of(const std::string& name) {
     datadir::SystemFiles files;
     const datadir::OpenFile directory{files, files.open_directory("/" + name).value()};
@@ -49,7 +49,7 @@ class HotSaves : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(HotSaves, are_enough_to_elect_the_next_goose) {
+TEST_F(HotSaves, election_updates_the_state_files_in_place_without_replacing_them) {
   cluster.found({"a", "b", "c"}, 3);
   for (int round = 1; round <= 2; ++round) {
     ASSERT_TRUE(cluster.until([&] { return cluster.agree() && all_know_each_other(); }));
@@ -75,7 +75,7 @@ TEST_F(HotSaves, are_enough_to_elect_the_next_goose) {
   }
 }
 
-TEST_F(HotSaves, are_prepared_again_after_a_peer_restarts) {
+TEST_F(HotSaves, recording_a_peers_restart_does_not_increase_the_save_count) {
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   const Record before = record_of("a");
@@ -87,7 +87,7 @@ TEST_F(HotSaves, are_prepared_again_after_a_peer_restarts) {
   EXPECT_EQ(critical_fields_of(after), critical_fields_of(before));
 }
 
-TEST_F(HotSaves, cause_no_writes_while_the_cluster_is_idle) {
+TEST_F(HotSaves, idle_cluster_does_not_write_its_state_files) {
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   cluster.run_for(History::save_delay + 4 * promise_default);

@@ -11,7 +11,7 @@
 #include "supervise/keeper_core/messages.hpp"
 #include "test_cluster.hpp"
 
-/// What a node sends to its keeper, and how it behaves when the keeper is gone.
+/// Tests what a node sends to its keeper, and how the node behaves when the keeper is gone.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -100,26 +100,28 @@ TEST_F(NodeWithKeeper, notifies_the_keeper_of_a_hold_before_responding) {
   EXPECT_GT(last<keeper::HoldGranted>()->until, before + 100ms);
 }
 
-TEST_F(NodeWithKeeper, grants_no_hold_if_the_keeper_is_unreachable) {
+TEST_F(NodeWithKeeper, does_not_grant_a_hold_if_the_keeper_is_unreachable) {
   cluster.world().lines.erase(keeper);
   const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
 }
 
-TEST_F(NodeWithKeeper, reports_no_hold_if_its_lease_expires_before_it_responds) {
+TEST_F(NodeWithKeeper, does_not_report_a_hold_if_its_lease_expires_before_it_responds) {
   cluster.start("b", {"a"});
   cluster.start("c", {"a"});
   cluster.run_for(10s);
   ASSERT_EQ(cluster.status("a").voters, 3U);  // a lone voter's lease never expires
-  // The node stalls while it tells the keeper: its clock jumps by the time elapsed so far.
+  // Simulates a stall while the node is notifying the keeper, by making the node's clock jump
+  // forward.
   cluster.world().lines.at(keeper).during_send = [this] { cluster.world().here().fast = 1000; };
   const auto answer = cluster.ask("a", "POST", "/hold", R"({"ms":100})");
   EXPECT_THAT(answer.body, StartsWith(R"({"mode":"duck")"));
   EXPECT_THAT(answer.body, HasSubstr(R"("held_for_ms":0)"));
 }
 
-// Voters accept this proof even while the node is alive, so only the keeper is allowed to see it.
-TEST_F(NodeWithKeeper, gives_the_keeper_the_proof_of_its_death) {
+// Voters accept a node's proof of death even while the node is alive, so only the keeper is allowed
+// to see the proof.
+TEST_F(NodeWithKeeper, gives_the_keeper_a_proof_of_death_that_the_voters_accept) {
   cluster.start("b", {"a"});
   cluster.start("c", {"a"});
   ASSERT_TRUE(cluster.until([this] {
@@ -159,7 +161,7 @@ TEST_F(NodeWithKeeper, exits_when_the_keeper_dies) {
 
 // The keeper stops the command shortly before the last lease expiry that it was told about, so a
 // last-moment renewal must not wait for the next periodic beat.
-TEST_F(OneMachine, keeper_learns_of_a_renewal_immediately) {
+TEST_F(OneMachine, keeper_learns_of_a_lease_renewal_immediately) {
   constexpr int keeper = 3;
   world.lines[keeper] = {.on_packet = [](std::string_view) {}, .to_node = {}, .end = {}};
   const auto liveness = std::make_shared<os::Liveness>();

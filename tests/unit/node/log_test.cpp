@@ -42,7 +42,7 @@ TEST(Log, systemd_format_has_a_priority_prefix_and_no_timestamp) {
   EXPECT_THAT(line_of(LogFormat::systemd, LogLevel::error, "oh"), StartsWith("<3>level=error "));
 }
 
-TEST(Log, terminal_format_is_abbreviated) {
+TEST(Log, terminal_format_shows_the_address_and_level_without_key_value_fields) {
   EXPECT_THAT(line_of(LogFormat::terminal, LogLevel::warn, "hm"),
               EndsWith(" localhost:4001  warning: hm\n"));
 }

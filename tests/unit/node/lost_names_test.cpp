@@ -5,7 +5,7 @@
 #include "wire/history.hpp"
 #include "wire/ids.hpp"
 
-/// What a name's history shows if no goose saw the name leave its machine.
+/// Tests what a service's history shows if no goose saw the service stop on its previous machine.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -18,7 +18,7 @@ class LostNames : public ::testing::Test {
     std::erase(others, goose);
   }
 
-  /// The turns of "mail" according to the current goose.
+  /// The tenures of the service "mail", as reported by the current goose.
   std::vector<wire::PastTenure> turns() {
     const auto answer = cluster.ask(cluster.goose(), "GET", "/names/mail/history");
     return wire::parse_history(answer.body).value_or(wire::History{}).tenures;
@@ -36,8 +36,9 @@ class LostNames : public ::testing::Test {
   std::vector<std::string> others;
 };
 
-// The new goose never saw "mail" running, but the previous goose told it which machine held it.
-TEST_F(LostNames, history_names_the_holder_that_died_while_it_was_the_goose) {
+// The new goose never saw "mail" running, but learned from the previous goose which machine held
+// the service.
+TEST_F(LostNames, history_identifies_a_dead_service_holder_that_was_also_the_goose) {
   auto holder = run(goose);
   ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
   const auto first = run(others[0]);
@@ -60,8 +61,8 @@ TEST_F(LostNames, history_names_the_holder_that_died_while_it_was_the_goose) {
   EXPECT_EQ(all[1].goose.address, machine);
 }
 
-// The machine that holds "mail" dies, and the goose hands over before it can reassign the name.
-TEST_F(LostNames, history_names_the_holder_that_died_before_a_handover) {
+// The machine that holds "mail" dies, and the goose hands over before it can reassign the service.
+TEST_F(LostNames, history_identifies_a_service_holder_that_died_just_before_a_handover) {
   const std::string machine = cluster[others[0]].address();
   auto holder = run(others[0]);
   ASSERT_TRUE(cluster.until([&] { return holder->has_name(); }));
@@ -80,8 +81,8 @@ TEST_F(LostNames, history_names_the_holder_that_died_before_a_handover) {
   EXPECT_GT(*all[0].gap_ms, 3000U);
 }
 
-// There was no goose for longer than the command was allowed to keep running. Its machine stayed
-// up, and is granted "mail" again.
+// The cluster was without a goose for so long that the service had to stop. The service's machine
+// stayed up, and the next goose grants it "mail" again.
 TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
   NameHistory turns;
   const wire::WallTime began{1h};
@@ -101,7 +102,7 @@ TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
   EXPECT_TRUE(turn.is_estimate("gap_ms")) << "the longest time that is possible";
 }
 
-// The current goose can only estimate when the turn began, but its predecessor reported the exact
+// The current goose can only estimate when the tenure began, but its predecessor reported the exact
 // time.
 TEST(NameHistory, does_not_replace_an_exact_time_with_an_estimate) {
   NameHistory turns;
@@ -114,9 +115,9 @@ TEST(NameHistory, does_not_replace_an_exact_time_with_an_estimate) {
   EXPECT_EQ(turns.turns_for("mail").front().from, wire::WallTime{1h});
 }
 
-// After a power outage, each node has its own estimate. All are upper bounds, so the shortest is
-// the best.
-TEST(Gap, is_the_shortest_estimate_of_any_node) {
+// After a power outage, each node has its own estimate of how long there was no goose. All
+// estimates are upper bounds, so the shortest is the best.
+TEST(Gap, between_tenures_is_the_shortest_estimate_that_any_node_reports) {
   TestCluster cluster;
   Log log{{.sink = [](std::string_view) {}}};
   History history{cluster.loop(), log, "/data"};

@@ -11,8 +11,8 @@
 #include "fake/http.hpp"
 #include "wire/ids.hpp"
 
-/// Clusters of dissimilar machines: some run the workload, others only observe, and some share a
-/// failure domain.
+/// Tests clusters whose machines differ: some run the workload, others only observe, and some share
+/// a failure domain.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -98,7 +98,7 @@ class Machines : public ::testing::Test {
   sim::SimCluster cluster{1};
 };
 
-TEST_F(Machines, goose_without_the_command_hands_over_to_a_node_that_has_it) {
+TEST_F(Machines, goose_without_a_command_hands_over_to_a_node_that_can_run_the_workload) {
   start();
   start();
   const std::size_t able = start(worker());
@@ -137,7 +137,7 @@ TEST_F(Machines, handover_to_a_node_without_the_command_is_refused) {
   EXPECT_EQ(post("/handover", "to", able).status, 200U);
 }
 
-TEST_F(Machines, cordon_warns_when_it_leaves_one_or_no_node_to_run_the_workload) {
+TEST_F(Machines, cordon_warns_if_fewer_than_two_nodes_are_left_to_run_the_workload) {
   start(worker());
   const std::size_t able = start(worker());
   start();
@@ -235,7 +235,7 @@ TEST_F(Machines, status_names_a_failure_domain_that_holds_a_majority_of_votes) {
   EXPECT_EQ(leading().fatal_host, (wire::CriticalHost{"rack1", 2}));
 }
 
-// As after `kubectl scale --replicas 3`.
+// Simulates scaling down from five nodes with `kubectl scale --replicas 3`.
 TEST_F(Machines, status_announces_that_unreachable_voters_will_be_dropped) {
   for (int i = 0; i < 5; ++i) start();
   ASSERT_TRUE(has_voters(5));
@@ -249,7 +249,7 @@ TEST_F(Machines, status_announces_that_unreachable_voters_will_be_dropped) {
 }
 
 // DNS servers cache NXDOMAIN for a while, so the first lookup must not come too early.
-TEST_F(Machines, new_pods_delay_their_first_lookup_until_dns_is_published) {
+TEST_F(Machines, new_pods_delay_their_first_dns_lookup_to_avoid_negative_caching) {
   for (std::size_t i = 0; i < 3; ++i) {
     Settings settings;
     settings.listen = "0.0.0.0";

@@ -47,7 +47,7 @@ TEST(Members, removed_node_never_campaigns_and_never_votes_again) {
   EXPECT_EQ(cluster.status("c").role, NodeRole::removed);
 }
 
-TEST(Members, goose_hands_over_before_it_is_removed_through_a_duck) {
+TEST(Members, goose_hands_over_first_when_a_duck_forwards_a_request_to_remove_the_goose) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const auto answer = cluster.ask("b", "DELETE", "/members/" + cluster.id("a"));
@@ -101,7 +101,7 @@ TEST(Members, removal_that_would_lose_quorum_is_refused) {
   EXPECT_EQ(cluster.goose(), "a");
 }
 
-TEST(Members, change_without_a_goose_is_refused) {
+TEST(Members, handover_request_is_rejected_with_503_if_there_is_no_goose) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("b");
@@ -153,8 +153,8 @@ TEST(Handover, is_refused_if_no_other_node_can_become_the_goose) {
   EXPECT_EQ(cluster.goose(), "a");
 }
 
-// A fresh node cannot reach its --join targets, so an operator tells the cluster to invite it.
-TEST(Invitation, reaches_a_fresh_node_through_a_duck) {
+// The new node cannot reach its --join addresses, so an operator has the cluster invite the node.
+TEST(Invitation, sent_through_a_duck_lets_a_waiting_node_join) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.start("d", {"localhost:1"});
@@ -166,7 +166,7 @@ TEST(Invitation, reaches_a_fresh_node_through_a_duck) {
   ASSERT_TRUE(cluster.until([&] { return cluster.names().size() == 4 && cluster.agree(); }));
 }
 
-TEST(Invitation, is_refused_for_nodes_that_cannot_join) {
+TEST(Invitation, is_refused_for_an_unreachable_or_removed_node_or_one_in_another_cluster) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.start("lone");

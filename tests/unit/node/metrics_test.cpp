@@ -84,7 +84,7 @@ TEST_F(LoneGoose, resets_the_minimum_slack_when_the_promise_changes) {
   EXPECT_GT(metrics.min_slack.get(now), longer / 2);
 }
 
-TEST_F(LoneGoose, records_zero_slack_and_a_gap_when_its_lease_expires) {
+TEST_F(LoneGoose, records_zero_slack_and_the_time_without_a_goose_when_its_lease_expires) {
   go_on(promise_default);
   EXPECT_EQ(core.leader(), nullptr);
   EXPECT_EQ(metrics.min_slack.get(now), 0ms);

@@ -5,9 +5,9 @@
 namespace duckduckgoose::node::testing {
 namespace {
 
-// Each configuration version provides 999 tokens, so 2100 turns need two renewals. The second one
-// can start only if the first has completed.
-TEST(Name, is_still_granted_after_thousands_of_turns) {
+// Each configuration version provides 999 tokens, so 2100 grants need two new versions. The second
+// configuration change can start only if the first has completed.
+TEST(Name, can_be_granted_and_released_thousands_of_times) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   for (int turn = 0; turn < 2100; ++turn) {

@@ -37,7 +37,7 @@ class SharedNames : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(SharedNames, list_is_empty_in_a_cluster_without_names) {
+TEST_F(SharedNames, service_list_is_empty_in_a_cluster_without_services) {
   for (const char* node : {"a", "b"}) {
     EXPECT_EQ(cluster.ask(node, "GET", "/names").body, R"({"names":[]})");
     const auto answer = cluster.ask(node, "GET", "/names/mail/status");
@@ -49,7 +49,7 @@ TEST_F(SharedNames, list_is_empty_in_a_cluster_without_names) {
   EXPECT_THAT(cluster.ask("a", "GET", "/").body, ::testing::Not(HasSubstr("/names")));
 }
 
-TEST_F(SharedNames, state_is_unknown_if_an_old_runner_reports_none) {
+TEST_F(SharedNames, service_state_is_unknown_if_an_older_runner_does_not_report_a_state) {
   const NameRunner old{cluster, "b", "mail"};
   const NameRunner library{cluster, "b", "web", {.version = "library"}};
   ASSERT_TRUE(cluster.until([&] { return old.has_name() && library.has_name(); }));
@@ -61,7 +61,7 @@ TEST_F(SharedNames, state_is_unknown_if_an_old_runner_reports_none) {
   EXPECT_EQ(code("b", "GET", "/running"), 404U);
 }
 
-TEST_F(SharedNames, keep_their_states_after_a_connection_to_the_goose_drops) {
+TEST_F(SharedNames, goose_still_knows_a_services_state_after_its_holder_reconnects) {
   const std::string goose = cluster.goose();
   const std::string duck = goose == "b" ? "c" : "b";
   const NameRunner runner{cluster, duck, "web", {.version = "library"}};
@@ -76,8 +76,8 @@ TEST_F(SharedNames, keep_their_states_after_a_connection_to_the_goose_drops) {
   EXPECT_EQ(names(goose).names.at(0).state, names::ServiceState::running);
 }
 
-// This many reports need several calls and several pages.
-TEST_F(SharedNames, all_states_reach_the_goose_and_are_not_resent) {
+// The state reports are too large for a single call or a single page of the service list.
+TEST_F(SharedNames, all_service_states_reach_the_goose_and_are_not_resent) {
   const std::string duck = cluster.goose() == "b" ? "c" : "b";
   std::deque<NameRunner> runners;
   for (std::size_t i = 0; i < names::names_max; ++i) {
@@ -99,7 +99,7 @@ TEST_F(SharedNames, all_states_reach_the_goose_and_are_not_resent) {
             names::names_max);
 }
 
-TEST_F(SharedNames, all_nodes_report_the_same_holder) {
+TEST_F(SharedNames, all_nodes_report_the_same_holder_for_a_service) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -133,8 +133,8 @@ TEST_F(SharedNames, all_nodes_report_the_same_holder) {
   EXPECT_THAT(cluster.ask("b", "GET", "/").body, HasSubstr("/names/NAME/"));
 }
 
-// The holder can report that it holds a name without asking the goose.
-TEST_F(SharedNames, holder_reports_its_name_without_a_goose_until_the_lease_expires) {
+// A node does not need to ask the goose in order to report that it holds a service.
+TEST_F(SharedNames, holder_reports_itself_as_active_after_quorum_loss_until_its_lease_expires) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   cluster.kill("a");
@@ -167,8 +167,9 @@ TEST_F(SharedNames, holder_reports_a_failing_service_as_unhealthy) {
   ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == true; }));
 }
 
-// The goose is not told about any runner for such a name.
-TEST_F(SharedNames, node_of_the_runner_explains_why_a_name_is_unassigned) {
+// A runner whose on-duck hook fails does not request its service, so the goose does not know about
+// that runner.
+TEST_F(SharedNames, runners_local_node_explains_why_the_service_is_unassigned) {
   NameRunner runner{cluster, "b", "mail"};
   runner.report("its on-duck hook fails");
   runner.end();
@@ -182,7 +183,7 @@ TEST_F(SharedNames, node_of_the_runner_explains_why_a_name_is_unassigned) {
   EXPECT_FALSE(status("b", "mail").goose);
 }
 
-TEST_F(SharedNames, handover_moves_a_name_to_the_requested_spare) {
+TEST_F(SharedNames, handover_moves_a_service_to_the_requested_spare) {
   NameRunner first{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
   const auto alone = cluster.ask("c", "POST", "/names/mail/handover", "{}");
@@ -237,7 +238,8 @@ TEST_F(SharedNames, handover_waits_for_a_hold_to_expire) {
   EXPECT_EQ(code("a", "POST", "/names/mail/handover", "{}"), 200U);
   EXPECT_GE(net::Loop::now() - began, 900ms);
   EXPECT_TRUE(second.has_name());
-  // Unauthenticated clients can send these two methods, so they must not create a hold.
+  // Unauthenticated clients can send OPTIONS and HEAD, so neither method is allowed to create a
+  // hold.
   for (const char* method : {"OPTIONS", "HEAD"}) {
     const auto answer = cluster.ask("c", method, "/names/mail/status?hold=900");
     EXPECT_EQ(answer.status, 200U);
@@ -266,7 +268,7 @@ TEST_F(SharedNames, status_reports_an_unresponsive_holder_until_a_spare_takes_ov
   EXPECT_EQ(status("a", "mail").goose->id, cluster["c"].id());
 }
 
-// An older goose accepts a longer promise even if the cluster has names.
+// An older goose accepts a longer promise even if the cluster has services.
 TEST_F(SharedNames, are_not_granted_if_the_promise_is_too_long_and_status_says_why) {
   ASSERT_EQ(code("a", "POST", "/settings", R"({"promise_ms":6000})"), 200U);
   NameRunner runner{cluster, "b", "mail"};
@@ -297,7 +299,7 @@ TEST_F(SharedNames, shortening_the_promise_completes_across_a_handover) {
   EXPECT_EQ(cluster.status("c").promise_ms, 100U);
 }
 
-TEST_F(SharedNames, history_records_each_turn_and_survives_a_restart) {
+TEST_F(SharedNames, service_history_records_each_tenure_and_survives_a_restart) {
   auto first = std::make_unique<NameRunner>(cluster, "b", "mail");
   ASSERT_TRUE(cluster.until([&] { return first->has_name(); }));
   NameRunner second{cluster, "c", "mail"};
@@ -335,7 +337,7 @@ TEST_F(SharedNames, history_records_each_turn_and_survives_a_restart) {
 }
 
 // Jobs started with `--once` often exit immediately.
-TEST_F(SharedNames, history_records_a_turn_that_lasts_only_milliseconds) {
+TEST_F(SharedNames, service_history_records_a_tenure_that_lasts_only_milliseconds) {
   NameRunner job{cluster, "b", "report"};
   ASSERT_TRUE(cluster.until([&] { return job.has_name(); }));
   job.end();
@@ -347,7 +349,7 @@ TEST_F(SharedNames, history_records_a_turn_that_lasts_only_milliseconds) {
   EXPECT_LT(history.tenures[0].lasted_ms, 50U);
 }
 
-// A new goose learns from the nodes which names they hold, and does not respond until it has.
+// A new goose delays its response until the nodes have reported which services they hold.
 TEST_F(SharedNames, are_all_listed_right_after_a_goose_change) {
   NameRunner runner{cluster, "b", "mail"};
   NameRunner other{cluster, "c", "web"};
@@ -360,7 +362,7 @@ TEST_F(SharedNames, are_all_listed_right_after_a_goose_change) {
   EXPECT_EQ(page.names[1].goose->id, cluster["c"].id());
 }
 
-TEST_F(SharedNames, duck_fetches_a_long_list_from_the_goose_in_pages) {
+TEST_F(SharedNames, duck_fetches_a_long_service_list_from_the_goose_in_pages) {
   std::vector<std::unique_ptr<NameRunner>> runners;
   for (int i = 0; i < 400; ++i) {
     const std::string name = std::string(60, 'n') + std::to_string(1000 + i);
@@ -375,7 +377,7 @@ TEST_F(SharedNames, duck_fetches_a_long_list_from_the_goose_in_pages) {
   EXPECT_FALSE(page.next);
 }
 
-// Anyone can send this request, and each query makes the goose scan all names.
+// Any client can request a service's status, and each query makes the goose scan all services.
 TEST_F(SharedNames, concurrent_requests_share_one_query_to_the_goose) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
@@ -401,7 +403,7 @@ TEST_F(SharedNames, concurrent_requests_share_one_query_to_the_goose) {
   EXPECT_LE(calls() - before, 3);
 }
 
-TEST(NameHistory, evicts_the_oldest_names_beyond_its_limit) {
+TEST(NameHistory, evicts_the_oldest_services_when_the_history_is_full) {
   NameHistory turns;
   const auto look = [&](int day) {
     return turns.update({{.name = "job-" + std::to_string(1000 + day),

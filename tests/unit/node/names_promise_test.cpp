@@ -2,7 +2,7 @@
 
 #include "name_runner.hpp"
 
-/// Changing the promise (the election timeout) of a cluster that might have names.
+/// Tests changing the promise (the election timeout) of a cluster that might have services.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -21,8 +21,8 @@ class PromiseOfNames : public ::testing::Test {
   TestCluster cluster;
 };
 
-// Node "c" is dead but its command is still running. Later geese have never heard of the name, yet
-// they must not grant it until that command has stopped.
+// Node "c" is dead but its command is still running. Later geese have never heard of the service,
+// yet they must not grant the service until that command has stopped.
 TEST_F(PromiseOfNames, is_shortened_only_after_earlier_grants_have_expired) {
   NameRunner first{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return first.has_name(); }));
@@ -38,7 +38,7 @@ TEST_F(PromiseOfNames, is_shortened_only_after_earlier_grants_have_expired) {
   EXPECT_FALSE(first.has_name());
 }
 
-TEST_F(PromiseOfNames, stepwise_change_does_not_overwrite_a_later_voter_limit) {
+TEST_F(PromiseOfNames, stepwise_shortening_does_not_overwrite_a_voter_limit_set_meanwhile) {
   NameRunner runner{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"promise_ms":5000})").status, 200U);
@@ -53,7 +53,7 @@ TEST_F(PromiseOfNames, stepwise_change_does_not_overwrite_a_later_voter_limit) {
 }
 
 // The second request supersedes the first, which must not apply any of its remaining steps.
-TEST_F(PromiseOfNames, later_request_cancels_a_stepwise_change) {
+TEST_F(PromiseOfNames, later_request_cancels_the_remaining_steps_of_shortening_the_promise) {
   NameRunner runner{cluster, "c", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   const auto first_begins = [&] {

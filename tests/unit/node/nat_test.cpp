@@ -47,7 +47,7 @@ struct NatCluster {
     if (::testing::Test::HasFailure()) std::fprintf(stderr, "%s", log.c_str());
   }
 
-  /// Starts the nodes up to 30 s apart, and waits for is_whole().
+  /// Starts the nodes up to 30 s apart, and then calls becomes_whole().
   [[nodiscard]] bool start(const StartOrder& order = {0, 1, 2}) {
     for (const std::size_t place : order) {
       nodes.run_for(nodes.world.prng.up_to(nodes.world.prng.below(2) == 0 ? 1s : 30s));
@@ -110,7 +110,7 @@ TEST_P(BehindNat, any_node_is_replaced_after_losing_its_disk) {
 }
 
 // The witness still has the first cluster, so the pair must not create a second one.
-TEST_P(BehindNat, pair_that_lost_both_disks_creates_no_second_cluster) {
+TEST_P(BehindNat, pair_that_lost_both_disks_does_not_create_a_second_cluster) {
   NatCluster cluster{GetParam()};
   ASSERT_TRUE(cluster.start());
   const auto id = cluster.nodes.status(0).cluster_id;
@@ -121,7 +121,7 @@ TEST_P(BehindNat, pair_that_lost_both_disks_creates_no_second_cluster) {
   EXPECT_FALSE(cluster.nodes.goose());
 }
 
-TEST_P(BehindNat, ten_minutes_without_the_witness_change_nothing) {
+TEST_P(BehindNat, ten_minute_witness_outage_does_not_change_the_token_or_the_witness_id) {
   NatCluster cluster{GetParam()};
   ASSERT_TRUE(cluster.start());
   const auto token = cluster.nodes.status(0).token;

@@ -20,7 +20,7 @@ std::string policy_of(const net::Response& answer) {
   return {};
 }
 
-TEST(Page, is_self_contained_and_at_most_60_kB) {
+TEST(Page, is_self_contained_and_no_larger_than_60_kB) {
   const net::Response page =
       page_response({.id = NodeId{1}, .members = {{.id = NodeId{1}, .address = "a:4001"}}});
   EXPECT_LE(page.body.size(), 60'000U);

@@ -4,7 +4,7 @@
 #include "test_cluster.hpp"
 #include "wire/history.hpp"
 
-/// The history of tenures when the wall clock is stepped, or when a node missed an election.
+/// Tests the history of tenures when the wall clock is stepped, or when a node missed an election.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -38,7 +38,7 @@ TEST_F(Past, tenure_duration_is_unaffected_by_a_wall_clock_step) {
 }
 
 // "a" has only just restarted when "b" dies. Only the witness "c" saw "b" as the goose.
-TEST_F(Past, newly_started_goose_learns_what_happened_to_its_predecessor) {
+TEST_F(Past, newly_started_goose_learns_from_a_witness_why_the_previous_tenure_ended) {
   cluster.start("a");
   cluster.start("b", {"a"});
   auto witness = cluster.settings("c", {"a"});

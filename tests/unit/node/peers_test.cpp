@@ -128,7 +128,7 @@ Message notice() {
           .body = Notice{.leader = me, .cause = {}}};
 }
 
-TEST_F(OneNode, encodes_a_message_to_many_peers_once) {
+TEST_F(OneNode, encodes_a_broadcast_message_only_once_for_all_peers) {
   constexpr std::size_t ducks = 50;
   for (std::size_t i = 0; i < ducks; ++i) join(NodeId{100 + i});
   ASSERT_TRUE(until([&] { return peers.size() == ducks; }));
@@ -146,7 +146,7 @@ TEST_F(OneNode, encodes_a_message_to_many_peers_once) {
   EXPECT_EQ(peers.counts().encoded_messages, 1U) << "there was no other peer to tell";
 }
 
-TEST_F(OneNode, rejects_links_beyond_its_limit_except_from_voters) {
+TEST_F(OneNode, accepts_new_peers_beyond_the_link_limit_only_if_they_are_voters) {
   for (std::size_t i = 0; i < links_borne; ++i) join(NodeId{100 + i});
   ASSERT_TRUE(until([&] { return peers.size() == links_borne; }));
   const Other& one_more = join(NodeId{1000});
@@ -160,7 +160,7 @@ TEST_F(OneNode, rejects_links_beyond_its_limit_except_from_voters) {
   EXPECT_FALSE(peers.has(NodeId{1000}));
 }
 
-TEST_F(OneNode, drops_the_oldest_link_when_too_many_have_sent_no_hello) {
+TEST_F(OneNode, drops_the_oldest_link_when_too_many_peers_have_not_sent_a_hello) {
   const Other& oldest = join(std::nullopt);
   ASSERT_TRUE(until([&] { return !oldest.heard.empty(); }));
   for (std::size_t i = 0; i < Peers::unbound_max; ++i) join(std::nullopt);
@@ -171,7 +171,7 @@ TEST_F(OneNode, drops_the_oldest_link_when_too_many_have_sent_no_hello) {
   EXPECT_TRUE(until([&] { return peers.size() == 1; })) << "silent links keep no node out";
 }
 
-// Otherwise the peer would wait 20 s before redialling.
+// If the node kept those links open, the peer would wait 20 s before redialling.
 TEST_F(OneNode, closes_its_earlier_links_when_it_joins_a_cluster) {
   owner.fresh = true;
   const Other& other = join(NodeId{100});
@@ -278,7 +278,7 @@ TEST_F(OneNode, observer_renews_an_inbound_link_from_a_voter_after_secret_rotati
   EXPECT_TRUE(until([&] { return two.frames == 1; }));
 }
 
-// A node sends its hello only once per link.
+// A node sends its hello only once per link, so an updated hello needs a new link.
 TEST_F(OneNode, redials_a_voter_that_received_an_outdated_hello) {
   const DialledNode two{loop, NodeId{2}};
   peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
@@ -290,9 +290,9 @@ TEST_F(OneNode, redials_a_voter_that_received_an_outdated_hello) {
   EXPECT_EQ(two.frames, 2U) << "it has heard the present one";
 }
 
-// A loopback address refers to the local machine everywhere, so reaching oneself there proves
-// nothing.
-TEST_F(OneNode, reports_a_self_dial_except_on_loopback) {
+// Every machine has the same loopback addresses, so a node learns nothing from reaching itself at
+// one of them.
+TEST_F(OneNode, reports_a_connection_to_itself_unless_the_address_is_loopback) {
   const std::string port = ":" + std::to_string(server->port());
   peers.set_targets({{"10.0.0.1" + port, NodeId{2}}, {"127.0.0.1" + port, NodeId{3}}}, {});
   world.run_until(world.now() + 10ms);
@@ -300,7 +300,7 @@ TEST_F(OneNode, reports_a_self_dial_except_on_loopback) {
 }
 
 // n2 closes the older of two links in favour of the newer one. If the newer link has also closed,
-// its reason is the real one.
+// the node must report why the newer link closed.
 TEST_F(OneNode, reports_why_the_newer_of_two_links_closed) {
   for (const bool has_ended : {true, false}) {
     const std::size_t anew = owner.anew.size();

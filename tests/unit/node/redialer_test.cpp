@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// One target that accepts links, and the links that were dialled to it.
+/// A `Redialer` with a single target, which accepts every link.
 class OneRoute : public OneMachine {
  protected:
   void SetUp() override {
@@ -84,7 +84,7 @@ TEST_F(OneRoute, backs_off_after_a_short_lived_link) {
 
 // When a voter rejects this node, its address becomes a target again as soon as the link closes.
 // That must not reset the backoff.
-TEST_F(OneRoute, keeps_backing_off_for_an_address_without_an_id) {
+TEST_F(OneRoute, keeps_backing_off_after_rejections_from_a_target_with_an_unknown_id) {
   target.id.reset();
   reach();
   routes.on_bound(target, NodeId{2});
@@ -99,9 +99,9 @@ TEST_F(OneRoute, keeps_backing_off_for_an_address_without_an_id) {
   EXPECT_GE(net::Loop::now() - began, (1 + 2 + 4 + 8) * net::DialBackoff::backoff_min / 2);
 }
 
-// A voter is dialled both by its host name and at the IP address where it was last seen. Using both
-// would double the load on a voter that rejects this node.
-TEST_F(OneRoute, redials_a_rejecting_voter_only_by_name_while_the_name_works) {
+// A voter is dialled both by its host name and at the IP address where it was last seen. Redialling
+// both addresses would double the load on a voter that rejects this node.
+TEST_F(OneRoute, redials_a_rejecting_voter_by_ip_address_only_if_its_host_name_fails) {
   const DialTarget place{"127.0.0.1:" + std::to_string(server->port()), std::nullopt, true};
   const DialPolicy policy{.is_urgent = true};
   const auto refuse = [&] {
@@ -125,7 +125,7 @@ TEST_F(OneRoute, redials_a_rejecting_voter_only_by_name_while_the_name_works) {
   EXPECT_EQ(reached.id, std::nullopt);
 }
 
-TEST_F(OneRoute, sole_voter_waits_for_the_minimum_backoff) {
+TEST_F(OneRoute, sole_voter_waits_for_the_minimum_backoff_before_redialling) {
   const Instant lost_at = net::Loop::now();
   routes.set({target}, [](NodeId) { return true; }, {.backoff_min = 300ms});
   routes.on_link_down(NodeId{2}, 0ms, {.why = "refused", .was_closed = true});
@@ -152,7 +152,7 @@ TEST_F(OneRoute, urgent_redial_does_not_back_off_after_network_failures) {
   EXPECT_LT(net::Loop::now() - begin, 15s) << "growing waits are as long together, at least";
 }
 
-TEST_F(OneRoute, voter_redials_after_the_election_delay) {
+TEST_F(OneRoute, voter_delays_redialling_a_lost_peer_just_long_enough_for_an_election) {
   const Instant lost_at = net::Loop::now();
   routes.on_link_down(NodeId{2}, Redialer::settled_after, {.why = "lost"});
   reach();

@@ -6,7 +6,7 @@
 
 #include "test_cluster.hpp"
 
-/// The warnings in the log of a node, and how often they are repeated.
+/// Tests which warnings a node logs, and how often it repeats them.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -60,7 +60,7 @@ TEST(Reporter, repeats_the_no_goose_warning_at_growing_intervals) {
 
 // The cluster would have dropped a single voter that was unreachable for this long. It cannot drop
 // a majority, so the operator has to act.
-TEST(Reporter, suggests_recover_after_a_long_loss_of_quorum) {
+TEST(Reporter, suggests_the_recover_command_after_a_long_loss_of_quorum) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"shrink_after_ms":1000})").status, 200U);
@@ -72,7 +72,7 @@ TEST(Reporter, suggests_recover_after_a_long_loss_of_quorum) {
       [&] { return !lines_with(cluster.log("a"), {"event=no_goose", way_out}).empty(); }));
 }
 
-TEST(Reporter, logs_no_warning_about_a_missing_goose_while_there_is_one) {
+TEST(Reporter, does_not_warn_about_a_missing_goose_in_a_healthy_cluster) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::size_t before = cluster.log("a").size();
@@ -80,9 +80,9 @@ TEST(Reporter, logs_no_warning_about_a_missing_goose_while_there_is_one) {
   EXPECT_EQ(cluster.log("a").substr(before).find("event=no_goose"), std::string::npos);
 }
 
-// The peers have seen more starts of this node than its restored data directory records, so they
-// reject it and close every link immediately.
-TEST(Reporter, reports_an_old_data_directory_without_flooding_the_log) {
+// The restored data directory has a lower start count than the peers have already seen, so they
+// reject the node and close every link immediately.
+TEST(Reporter, reports_an_outdated_copy_of_a_data_directory_without_flooding_the_log) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.stop("c");

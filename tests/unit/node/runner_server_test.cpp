@@ -11,7 +11,7 @@
 #include "test_cluster.hpp"
 #include "wire/runner_protocol.hpp"
 
-/// How a node treats runner connections that send nothing, too much, or invalid messages.
+/// Tests how a node treats runner connections that send nothing, too much, or invalid messages.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -43,7 +43,7 @@ class RunnerServer : public ::testing::Test {
   TestCluster cluster;
 };
 
-TEST_F(RunnerServer, closes_a_connection_that_sends_no_hello_in_time) {
+TEST_F(RunnerServer, closes_a_connection_that_does_not_send_a_hello_in_time) {
   Caller silent{cluster};
   Caller runner{cluster};
   runner.greet("mail");
@@ -70,7 +70,7 @@ TEST_F(RunnerServer, closes_a_connection_that_sends_an_invalid_message) {
   EXPECT_THAT(cluster.log("a"), HasSubstr("a runner that sent an invalid message"));
 }
 
-TEST_F(RunnerServer, accepts_a_job_request_only_for_the_name_in_the_hello) {
+TEST_F(RunnerServer, rejects_a_job_request_for_a_job_that_the_runner_did_not_announce) {
   const jobs::JobRequest done{
       .name = "backup", .period = 1h, .run = 1, .token = Token{1}, .exit_code = 0};
   Caller anonymous{cluster};
@@ -104,7 +104,7 @@ TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
   EXPECT_EQ(send(first.clock).verdict, jobs::JobVerdict::unconfirmed);
 }
 
-TEST_F(RunnerServer, closes_after_its_hello_if_there_is_no_common_version) {
+TEST_F(RunnerServer, sends_its_hello_and_disconnects_if_there_is_no_common_protocol_version) {
   Caller newer{cluster};
   newer.greet("mail", {.min = 2, .max = 3});
   ASSERT_TRUE(cluster.until([&] { return newer.has_ended; }));
@@ -112,7 +112,7 @@ TEST_F(RunnerServer, closes_after_its_hello_if_there_is_no_common_version) {
 }
 
 // Flooding the socket with idle connections must not lock out the runners.
-TEST_F(RunnerServer, drops_the_oldest_connection_when_too_many_have_sent_no_hello) {
+TEST_F(RunnerServer, drops_the_oldest_connection_when_too_many_have_not_sent_a_hello) {
   std::deque<Caller> strangers;
   for (std::size_t i = 0; i <= node::RunnerServer::awaiting_hello_max; ++i)
     strangers.emplace_back(cluster);
@@ -121,7 +121,7 @@ TEST_F(RunnerServer, drops_the_oldest_connection_when_too_many_have_sent_no_hell
   EXPECT_FALSE(strangers.back().has_ended);
 }
 
-TEST_F(RunnerServer, limits_the_number_of_names) {
+TEST_F(RunnerServer, rejects_a_runner_that_would_exceed_the_service_limit) {
   std::deque<Caller> runners;
   for (std::size_t i = 0; i <= names::names_max; ++i) {
     runners.emplace_back(cluster).greet("name" + std::to_string(i));

@@ -5,7 +5,7 @@
 namespace duckduckgoose::node::testing {
 namespace {
 
-TEST(StatusSequence, increments_on_every_change_except_elapsed_times) {
+TEST(StatusSequence, increments_when_the_status_changes_but_not_when_only_time_passes) {
   StatusSequence sequence;
   wire::Status status{.members = {{.connected = true, .heard_ms = 3}}, .since_ms = 10};
   const auto first = sequence.number_of(status);

@@ -31,7 +31,7 @@ TEST(Start, fails_if_the_data_directory_is_in_use) {
   EXPECT_THAT(failure.message, HasSubstr("/a"));
 }
 
-TEST(Start, requires_a_secret_or_insecure_to_listen_beyond_loopback) {
+TEST(Start, requires_a_secret_or_the_insecure_flag_to_listen_on_a_non_loopback_address) {
   TestCluster cluster;
   Settings settings = cluster.settings("a");
   settings.listen = "0.0.0.0";
@@ -70,7 +70,7 @@ TEST(Start, init_bootstraps_a_cluster_only_once) {
   EXPECT_TRUE(cluster.status("a").insecure);
 }
 
-// No peer has told this node yet which of its addresses is reachable.
+// The node has not yet learned from a peer which of its own addresses is reachable.
 TEST(Start, wildcard_address_is_shown_as_localhost) {
   TestCluster cluster;
   Settings settings = cluster.settings("a");
@@ -142,7 +142,7 @@ TEST(Start, bases_the_tokens_of_a_new_cluster_on_the_current_time) {
   EXPECT_GE(cluster.status("a").token->value, now);
 }
 
-TEST(Joiner, keeps_waiting_and_reports_the_unreachable_targets) {
+TEST(Joiner, keeps_waiting_and_reports_which_join_addresses_are_unreachable) {
   TestCluster cluster;
   cluster.start("b", {"localhost:1"});
   ASSERT_TRUE(cluster.until(
@@ -179,7 +179,7 @@ TEST(Joiner, exits_if_the_cluster_has_a_different_name) {
 }
 
 // All nodes might share the same --join list, which then includes each node's own address.
-TEST(Joiner, ignores_its_own_address_among_the_targets) {
+TEST(Joiner, ignores_its_own_address_in_the_join_list) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Settings settings = cluster.settings("b", {"a"});

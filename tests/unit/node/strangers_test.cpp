@@ -14,7 +14,7 @@
 #include "wire/limits.hpp"
 #include "wire/request.hpp"
 
-/// Peers that send invalid frames or misrepresent themselves.
+/// Tests for peers that send invalid frames or misrepresent themselves.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -107,7 +107,7 @@ TEST(Strangers, unknown_frame_type_does_not_close_the_link) {
 
 // A restarted node numbers its calls from 1 again, so it would mistake the reply to an old call for
 // the reply to a new one.
-TEST(Strangers, get_no_replies_to_calls_made_before_their_restart) {
+TEST(Strangers, restarted_peer_does_not_receive_replies_to_calls_made_before_its_restart) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.kill("c");
@@ -126,9 +126,9 @@ TEST(Strangers, get_no_replies_to_calls_made_before_their_restart) {
   EXPECT_FALSE(second.has_heard(R"("type":"reply","id":1)"));
 }
 
-// A fresh node from a newer release might send a frame type that this node does not know. This node
-// replies `unsupported` and keeps the link open.
-TEST(Strangers, unsupported_frame_is_allowed_before_the_peer_has_joined) {
+// A joining node from a newer release might send a frame type that the receiver does not know. The
+// receiver replies `unsupported` and keeps the link open.
+TEST(Strangers, unknown_frame_type_from_a_joining_peer_does_not_close_the_link) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger stranger{cluster, "a"};
@@ -156,7 +156,7 @@ TEST(Strangers, must_send_exactly_one_hello_as_their_first_frame) {
 
 // "b" had not joined a cluster when it sent its hello on this link. The peer has seen only that
 // hello, so it would not use the link for cluster messages.
-TEST(Strangers, link_opened_before_the_node_joined_is_closed) {
+TEST(Strangers, node_closes_a_link_that_was_opened_before_it_joined_the_cluster) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const std::string address = cluster["a"].address();
@@ -182,7 +182,7 @@ TEST(Strangers, from_another_cluster_are_rejected_with_a_reason) {
   EXPECT_THAT(cluster.log("a"), HasSubstr("the peer is in cluster default (0000000000000063)"));
 }
 
-TEST(Strangers, without_a_common_protocol_are_told_both_ranges) {
+TEST(Strangers, peer_without_a_common_protocol_version_is_rejected_with_a_reason) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   Stranger stranger{cluster, "a"};
@@ -214,7 +214,7 @@ std::vector<std::string> claims(const wire::Hello& who, NodeId to, const Release
 
 // Only the goose's keeper holds the proof of the goose's death. A claim from any other node must
 // have no effect.
-TEST(Strangers, cannot_claim_the_death_of_the_goose) {
+TEST(Strangers, cannot_declare_the_goose_dead_without_a_valid_proof) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   const std::string goose = cluster.goose();
@@ -239,7 +239,7 @@ TEST(Strangers, cannot_claim_the_death_of_the_goose) {
   EXPECT_EQ(cluster.ask(goose, "GET", "/status?confirm=quorum").status, 200U);
 }
 
-/// A message to the node `to` from the node that has sent `hello`.
+/// Builds a heartbeat for node `to` that appears to come from the sender of `hello`.
 Message message_as(const wire::Hello& hello, TestCluster& cluster, const std::string& to,
                    Term term) {
   return {.cluster = *hello.cluster_id,
@@ -289,7 +289,7 @@ bool vote_reports_grants(bool is_heartbeat_outdated, std::uint32_t version = 2) 
   return gets_report_with_vote(goose, message_as(hello, cluster, "c", Term{1'000}));
 }
 
-// docs/protocol.md, rule N15.
+// See rule N15 (cautious heartbeats) in docs/protocol.md.
 TEST(Strangers, vote_omits_grant_expiry_after_an_outdated_heartbeat) {
   EXPECT_TRUE(vote_reports_grants(false));
   EXPECT_FALSE(vote_reports_grants(true));
@@ -316,14 +316,14 @@ bool former_goose_reports_grants(bool has_unguarded_vip) {
   return gets_report_with_vote(candidate, message_as(hello, cluster, "a", Term{1'000}));
 }
 
-TEST(Strangers, vote_of_a_cautious_former_goose_omits_grant_expiry) {
+TEST(Strangers, former_gooses_vote_omits_grant_expiry_if_a_service_has_an_unguarded_vip) {
   EXPECT_TRUE(former_goose_reports_grants(false));
   EXPECT_FALSE(former_goose_reports_grants(true));
 }
 
 // Terms are finite. If a peer could raise the term arbitrarily, it could leave no term for the next
 // election.
-TEST(Strangers, cannot_exhaust_the_terms_with_a_huge_jump) {
+TEST(Strangers, message_with_a_huge_jump_in_the_term_is_rejected) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
   const auto term = cluster.status("a").term;
@@ -343,8 +343,8 @@ TEST(Strangers, cannot_exhaust_the_terms_with_a_huge_jump) {
   EXPECT_EQ(cluster.status("a").term, term);
 }
 
-// Rule 9: two clusters with the same name do not merge, and their nodes report the other cluster as
-// the cause.
+// Two clusters with the same name must not merge (rule 9 in docs/protocol.md). A node that lacks a
+// quorum reports the other cluster as the cause.
 TEST(Strangers, foreign_cluster_at_a_voters_address_is_reported_in_status) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -358,8 +358,8 @@ TEST(Strangers, foreign_cluster_at_a_voters_address_is_reported_in_status) {
   EXPECT_EQ(cluster.status("other").mode, wire::Mode::goose);
 }
 
-// This can happen if "a" was recovered while the other nodes kept running. A sole voter needs no
-// peers, but still dials them in order to detect a second cluster.
+// Two clusters can share a name if "a" was recovered while the other nodes kept running. A sole
+// voter needs no peers, but still dials them in order to detect a second cluster.
 TEST(Strangers, sole_voter_detects_another_cluster_with_the_same_name) {
   TestCluster cluster;
   cluster.found({"a"}, 1);
@@ -376,7 +376,8 @@ TEST(Strangers, sole_voter_detects_another_cluster_with_the_same_name) {
   EXPECT_NE(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }
 
-// The other nodes keep dialling that address for the old ID until the voter is replaced.
+// The other nodes keep dialling the lost voter's address, expecting its old ID, until that voter is
+// replaced.
 TEST(Strangers, new_node_at_a_lost_voters_address_is_dialled_with_backoff) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
@@ -411,9 +412,9 @@ void copy(TestCluster& cluster, const std::string& of, const std::string& to) {
       cluster.until([&] { return cluster.agree() && cluster.status(of).voters_connected == 3U; }));
 }
 
-// Rule 9: two processes are running on copies of one data directory. Both report it, and the clone
-// names the command that fixes it.
-TEST(Strangers, clone_is_rejected_and_both_sides_report_it) {
+// Two processes are running on copies of one data directory (rule 9 in docs/protocol.md). Both
+// report the conflict, and the clone suggests `duckduckgoose reset`.
+TEST(Strangers, node_with_a_cloned_data_directory_is_rejected_and_both_sides_log_the_reason) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   copy(cluster, "c", "clone");
@@ -441,9 +442,9 @@ TEST(Strangers, clone_of_the_goose_does_not_change_the_gooses_address) {
   EXPECT_EQ(cluster.status("b").goose->address, cluster["a"].address());
 }
 
-// Rule 9: the peers detect a data directory that was restored from an old copy, because they have
-// seen newer state from that node.
-TEST(Strangers, node_restored_from_an_old_copy_is_rejected) {
+// The peers detect a node that was restored from an old backup, because they have seen newer state
+// from that node (rule 9 in docs/protocol.md).
+TEST(Strangers, node_restored_from_an_outdated_backup_is_rejected) {
   TestCluster cluster;
   cluster.found({"a", "b", "c"}, 3);
   cluster.stop("c");
@@ -459,8 +460,7 @@ TEST(Strangers, node_restored_from_an_old_copy_is_rejected) {
   cluster.kill("c");
   cluster.start_as("old", cluster.settings("copy"));
   cluster.kill("old");
-  cluster.restart(
-      "old");  // now it has more starts than the others have seen, but still fewer saves
+  cluster.restart("old");  // its start count is now up to date, but its save count is still behind
   const std::string why = ": the rejected node's data directory is an old copy";
   ASSERT_TRUE(cluster.until([&] { return cluster.log("old").contains(why); }));
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "a" || cluster.goose() == "b"; }));

@@ -43,7 +43,7 @@ TEST_F(Watcher, observer_and_goose_show_each_other_as_connected) {
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
 }
 
-TEST_F(Watcher, releases_its_names_and_gets_none_while_cordoned) {
+TEST_F(Watcher, observer_or_witness_gives_up_its_services_until_it_is_uncordoned) {
   for (const bool is_witness : {false, true}) {
     const std::string name = is_witness ? "witness" : "watcher";
     start(name, is_witness);

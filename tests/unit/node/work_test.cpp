@@ -9,8 +9,8 @@
 
 #include "cluster/sim_cluster.hpp"
 
-/// The goose's command, hooks and health checks on fake machines: when they start, how long they
-/// can take, and when the workload fails over.
+/// Tests the goose's command, hooks and health checks on fake machines: when they start, how long
+/// they can take, and when the workload fails over.
 namespace duckduckgoose::node::testing {
 namespace {
 
@@ -94,7 +94,7 @@ class WorkOfGoose : public ::testing::Test {
 /// The parameter is how long the command takes to start passing its health check.
 struct SlowCommand : WorkOfGoose, ::testing::WithParamInterface<Duration> {};
 
-TEST_P(SlowCommand, eventually_starts_and_keeps_running) {
+TEST_P(SlowCommand, eventually_passes_its_health_check_and_is_not_restarted_afterwards) {
   behaviour["check"] = [this](const Program& it) {
     return ends(age(it.machine, "command") >= GetParam());
   };
@@ -110,7 +110,7 @@ TEST_P(SlowCommand, eventually_starts_and_keeps_running) {
 }
 INSTANTIATE_TEST_SUITE_P(All, SlowCommand, ::testing::Values(6s, 25s));
 
-TEST_F(WorkOfGoose, fails_over_if_no_check_passes_within_ten_seconds) {
+TEST_F(WorkOfGoose, fails_over_if_the_health_check_does_not_pass_within_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(3, workload({"command"}, "", "", "check"));
   ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
@@ -119,7 +119,7 @@ TEST_F(WorkOfGoose, fails_over_if_no_check_passes_within_ten_seconds) {
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
 }
 
-TEST_F(WorkOfGoose, fails_over_quickly_when_passing_checks_start_to_fail) {
+TEST_F(WorkOfGoose, fails_over_quickly_when_a_previously_passing_health_check_fails) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
   start(3, workload({"command"}, "", "", "check"));
@@ -140,9 +140,9 @@ TEST_F(WorkOfGoose, does_not_fail_over_on_intermittent_check_failures) {
   EXPECT_EQ(cluster.goose(), 0U);
 }
 
-/// A check without a command tests something like a cable or an address, so it needs no startup
-/// time.
-TEST_F(WorkOfGoose, fails_over_quickly_if_there_is_a_check_but_no_command) {
+/// Without a command, the health check monitors something like a cable or an address, so it does
+/// not need a startup grace period.
+TEST_F(WorkOfGoose, fails_over_quickly_if_the_health_check_fails_and_there_is_no_command) {
   bool is_ok = true;
   behaviour["check"] = [&](const Program& it) { return ends(is_ok || it.machine != 0); };
   start(3, workload({}, "", "", "check"));
@@ -178,12 +178,13 @@ TEST_F(WorkOfGoose, eventually_allows_a_slow_on_goose_hook_to_finish) {
   EXPECT_THAT(log, HasSubstr("has run for longer than 10 s; increase --start-timeout"));
 }
 
-/// `systemctl stop` is one such hook: the unit is still stopping after the hook has been killed.
+/// The warning for an on-duck hook that timed out. If the hook ran `systemctl stop`, for example,
+/// the unit is still stopping after the hook has been killed.
 const std::string killed_hook =
     "timed out and was killed after 8 s, so whatever it was stopping might still be running; "
     "increase DUCK_STOP_TIMEOUT";
 
-TEST_F(WorkOfGoose, warns_that_work_might_still_run_after_an_on_duck_hook_timeout) {
+TEST_F(WorkOfGoose, warns_that_the_workload_might_still_be_running_if_on_duck_times_out) {
   bool is_over = false;
   behaviour["check"] = [&](const Program& it) { return ends(!is_over || it.machine != 0); };
   behaviour["down"] = [&](const Program&) { return ends(true, is_over ? 20s : 1ms); };
