@@ -50,7 +50,7 @@ RequestHead got_at(const std::string& target, const std::string& site) {
     f.sec_fetch_site = site;
   });
 }
-/// A request from a page whose name, evil.example, was rebound to this node.
+/// A request from a page on evil.example, which DNS rebinding has pointed at this node.
 RequestHead rebound(Method method, const std::string& target,
                     const std::optional<std::string>& origin = std::nullopt) {
   return {.method = method,
@@ -154,7 +154,7 @@ const Case cases[] = {
 
 class BrowserRules : public testing::TestWithParam<Case> {};
 
-TEST_P(BrowserRules, give_the_expected_verdict) {
+TEST_P(BrowserRules, allow_or_reject_a_request_based_on_its_method_target_and_headers) {
   const Case& c = GetParam();
   EXPECT_EQ(net::check_cross_site(c.head, c.on_loopback, {"other.lan", "node1.lan"}), c.verdict);
 }

@@ -26,8 +26,8 @@ inline const trust::Credentials& node_credentials() {
   return ours;
 }
 
-/// The default credentials of both sides. CMakeLists.txt runs many tests twice: in plaintext, and
-/// over TLS with TLS_IN_TESTS set.
+/// The default credentials for test clients and servers. CMakeLists.txt runs many tests twice: in
+/// plaintext, and over TLS with TLS_IN_TESTS set.
 inline std::optional<trust::Credentials> usual_credentials() {
   if (std::getenv("TLS_IN_TESTS") == nullptr) return std::nullopt;
   return node_credentials();

@@ -8,7 +8,7 @@
 namespace duckduckgoose::net {
 namespace {
 
-TEST(DialBackoff, waits_between_half_and_all_of_a_doubling_bound) {
+TEST(DialBackoff, delay_doubles_up_to_a_maximum_and_jitter_shortens_it_by_at_most_half) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     DialBackoff redial{seed};
     Duration bound = DialBackoff::backoff_min;

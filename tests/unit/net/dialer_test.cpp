@@ -20,7 +20,7 @@ ServerOptions on(std::string host) {
   return options;
 }
 
-/// A port of 127.0.0.1 that is bound but not listened on: dials to it are refused.
+/// A port on 127.0.0.1 that is bound but not listening, so connections to it are refused.
 class DeafPort {
  public:
   /// With a `backlog`, the socket listens but never accepts. With a backlog of 0, the second dial

@@ -11,7 +11,7 @@ namespace {
 
 using enum FairScheduler::Priority;
 
-TEST(FairScheduler, steps_run_in_the_order_of_their_rank) {
+TEST(FairScheduler, runs_peer_steps_first_and_finishes_a_handshake_before_starting_another) {
   Loop loop;
   FairScheduler& scheduler = loop.impl().scheduler;
   std::string order;
@@ -27,7 +27,7 @@ TEST(FairScheduler, steps_run_in_the_order_of_their_rank) {
   EXPECT_EQ(order, "1aAbB") << "a handshake that has begun ends before another one begins";
 }
 
-TEST(FairScheduler, requests_do_not_wait_for_all_handshakes) {
+TEST(FairScheduler, queued_handshakes_do_not_starve_requests) {
   Loop loop;
   FairScheduler& scheduler = loop.impl().scheduler;
   int before = 0;
@@ -44,7 +44,7 @@ TEST(FairScheduler, requests_do_not_wait_for_all_handshakes) {
 }
 
 // Thousands of steps might be queued when the goose needs to renew its lease.
-TEST(FairScheduler, steps_do_not_starve_timers) {
+TEST(FairScheduler, queued_steps_do_not_starve_timers) {
   Loop loop;
   constexpr int steps = 20;
   int left = steps;

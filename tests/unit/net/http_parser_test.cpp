@@ -94,7 +94,7 @@ TEST(RequestParser, derives_keep_alive_from_the_version_and_connection_header) {
   EXPECT_TRUE(keeps("GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"));
 }
 
-TEST(RequestParser, names_the_limit_that_was_exceeded) {
+TEST(RequestParser, rejects_oversized_headers_with_431_and_states_the_limit) {
   RequestParser parser{bounds};
   const auto taken = parser.feed("GET / HTTP/1.1\r\nX: " + std::string(1024, 'x') + "\r\n\r\n");
   ASSERT_FALSE(taken);

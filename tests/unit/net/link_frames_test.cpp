@@ -65,7 +65,7 @@ std::uint16_t close_code(RawClient& client) {
                                     static_cast<std::uint8_t>(header[3]));
 }
 
-TEST(Frames, are_echoed) {
+TEST(Frames, text_frame_makes_a_round_trip_through_an_echo_server) {
   EchoServer server;
   RawClient client = upgraded(server.port());
   client.send(frame(text_frame, "hello"));

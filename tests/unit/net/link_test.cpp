@@ -50,7 +50,7 @@ TEST(Link, sends_one_shared_buffer_to_many_peers) {
   for (const LinkSide& side : network.dialled) EXPECT_EQ(side.frames.front(), "for all");
 }
 
-TEST(Link, accepts_frames_up_to_the_size_limit_and_closes_beyond_it) {
+TEST(Link, accepts_a_frame_at_the_size_limit_but_closes_on_a_larger_frame) {
   ServerOptions options;
   options.link_limits.frame_bytes_max = 70'000;
   TestNetwork network{options};
@@ -98,7 +98,7 @@ TEST(Link, limits_the_number_of_queued_frames) {
   EXPECT_EQ(ours->end, LinkEnd::queue_full);
 }
 
-TEST(Link, closes_with_a_reason_after_the_queued_frames) {
+TEST(Link, close_delivers_the_queued_frames_first_and_then_the_reason) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   ours->link.send(std::string(200'000, 'x'));
@@ -142,7 +142,7 @@ TEST(Link, truncates_a_long_close_reason) {
   EXPECT_EQ(theirs->why, std::string(123, 'r'));
 }
 
-TEST(Link, reports_a_destroyed_link_to_the_other_side_only) {
+TEST(Link, destroying_a_link_notifies_the_peer_but_not_the_local_callback) {
   TestNetwork network;
   const auto [ours, theirs] = network.link();
   ours->link = Link{};

@@ -76,7 +76,7 @@ TEST_F(Local, overlong_line_closes_the_connection) {
   EXPECT_FALSE(line->send("to nobody\n"));
 }
 
-// A stopped process must not block the other one.
+// A process must not block just because its peer has been suspended.
 TEST_F(Local, closes_the_connection_if_the_peer_does_not_read) {
   bool has_ended = false;
   const auto server = serve(deaf());
@@ -126,7 +126,7 @@ TEST_F(Local, server_replaces_a_stale_socket_but_not_a_live_one) {
   EXPECT_NE(LocalConnection::connect(loop_, path(), deaf()), nullptr);
 }
 
-// The directory was cleaned up, and another process has since created its own socket there.
+// The first server's socket was deleted, and a second server has since bound the same path.
 TEST_F(Local, server_does_not_unlink_the_socket_of_its_successor) {
   auto server = serve(deaf());
   std::filesystem::remove(path());

@@ -23,8 +23,8 @@ Instant read(clockid_t clock) {
                  std::chrono::floor<Duration>(std::chrono::nanoseconds{time.tv_nsec})};
 }
 
-// An NTP daemon that slews the wall clock changes the rate of CLOCK_BOOTTIME, but not of this
-// clock.
+// An NTP daemon that slews the wall clock changes the rate of CLOCK_BOOTTIME, but not of the clock
+// behind Loop::now().
 TEST(Loop, now_is_the_raw_monotonic_clock_plus_time_suspended) {
   Duration suspended = Duration::min();
   for (int i = 0; i < 10; ++i) {
@@ -109,7 +109,7 @@ TEST(Loop, callback_can_rearm_its_timer) {
   EXPECT_EQ(times, 5);
 }
 
-// A callback that always sets a new timer for now must not delay posted functions.
+// A timer that keeps rearming itself with zero delay must not hold up posted functions.
 TEST(Loop, timers_do_not_starve_posted_functions) {
   Loop loop;
   std::function<void()> again = [&] { loop.wake_at(Loop::now(), again); };
@@ -135,7 +135,7 @@ TEST(Loop, runs_functions_posted_from_other_threads) {
   EXPECT_EQ(sum, 400);
 }
 
-TEST(Loop, runs_again_after_a_stop) {
+TEST(Loop, can_be_run_again_after_being_stopped) {
   Loop loop;
   loop.post([&] { loop.stop(); });
   loop.run();

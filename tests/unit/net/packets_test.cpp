@@ -34,7 +34,7 @@ TEST(Packets, arrive_intact_and_in_order_before_eof) {
   EXPECT_FALSE(here.send("to nobody"));
 }
 
-// A stopped process must not block the other one.
+// A process must not block just because its peer has been suspended.
 TEST(Packets, send_fails_instead_of_blocking_if_the_peer_does_not_read) {
   Loop loop;
   const Pair pair;

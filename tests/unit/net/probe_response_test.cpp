@@ -23,7 +23,7 @@ std::string probe_state_after(std::string_view bytes) {
   return in_pieces_of(1);
 }
 
-TEST(ProbeResponse, has_the_status_of_the_final_response) {
+TEST(ProbeResponse, skips_interim_responses_and_reports_the_final_status) {
   EXPECT_EQ(probe_state_after("HTTP/1.1 200"), "waiting");
   EXPECT_EQ(probe_state_after("HTTP/1.0 503 "), "503 waiting");
   EXPECT_EQ(probe_state_after("HTTP/1.1 103 Hints\r\nLink: x\r\n\r\n"), "waiting");

@@ -55,7 +55,8 @@ class RawClient {
   std::string in_;
 };
 
-/// A frame of RFC 6455 5.2 with a payload below 64 KiB. `first`: FIN and opcode, such as 0x81.
+/// Builds a WebSocket frame (RFC 6455 5.2) with a payload below 64 KiB. `first` is the byte that
+/// holds FIN and the opcode, such as 0x81.
 [[nodiscard]] std::string frame(std::uint8_t first, std::string_view payload, bool masked = true);
 
 /// The request that upgrades a connection to a WebSocket at /peer.

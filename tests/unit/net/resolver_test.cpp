@@ -40,7 +40,7 @@ class DeadNameServer {
   std::latch latch_{1};
 };
 
-TEST(Resolver, uses_the_system_resolver) {
+TEST(Resolver, resolves_localhost_and_fails_for_a_nonexistent_host) {
   const LookupResult found = blocking_lookup("localhost", 10s);
   ASSERT_TRUE(found) << found.error().reason;
   for (const auto& address : *found) EXPECT_TRUE(address.is_loopback());
@@ -146,7 +146,7 @@ LookupResult ask_the_silent(const std::string&) {
 }
 
 // Otherwise a name with a slow DNS server could never be resolved.
-TEST(Resolver, caches_a_late_result_for_the_next_caller) {
+TEST(Resolver, caches_a_result_for_the_next_caller_if_the_first_caller_gave_up) {
   {
     const DeadNameServer slow;
     EXPECT_TRUE(blocking_lookup("::1", 1ms, ask_the_slow).error().is_timeout);
@@ -163,8 +163,9 @@ TEST(Resolver, caches_a_late_result_for_the_next_caller) {
   EXPECT_EQ(blocking_lookup("127.0.0.1", 10s, ask_the_silent).error().reason, "nothing kept");
 }
 
-// A node bootstraps a cluster only after two rounds in which it has resolved all names.
-TEST(Resolver, caches_a_slow_result_for_later_callers) {
+// A node bootstraps a cluster only after two rounds in which it has resolved all host names. The
+// cache keeps a slow DNS server from delaying every round.
+TEST(Resolver, caches_the_result_of_a_slow_lookup) {
   static int asked = 0;
   const LookupFn ask_slowly = [](const std::string&) -> LookupResult {
     ++asked;

@@ -36,7 +36,8 @@ class ManyFiles {
   std::size_t count_ = 0;
 };
 
-/// As many idle connections as the machine allows, up to 10,000. Both ends are in this process.
+/// The number of idle connections that fit within the open files limit, up to 10,000. Both ends of
+/// each connection are in this process.
 std::size_t flood_size(const ManyFiles& files) {
   constexpr std::size_t wanted = 10'000;
   return std::min(wanted, (files.count() - files_reserved) / 2 - 200);
@@ -68,7 +69,7 @@ TEST(Server, evicts_the_longest_idle_connection_when_full) {
   RunningServer server{echo, options};
   auto idle = connect_many(server.port(), 20);
   for (RawClient& client : idle) EXPECT_EQ(client.get("/x").status, 200U);
-  EXPECT_EQ(idle[0].get("/again").status, 200U);  // now the second one is the longest idle
+  EXPECT_EQ(idle[0].get("/again").status, 200U);  // now idle[1] has been idle the longest
   RawClient one_more{server.port()};
   EXPECT_EQ(one_more.get("/x").status, 200U);
   EXPECT_TRUE(idle[1].ends());

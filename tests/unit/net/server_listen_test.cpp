@@ -43,7 +43,7 @@ TEST(Listen, fails_if_the_port_is_in_use_on_any_address) {
   }
 }
 
-TEST(Listen, leaves_no_socket_open_after_a_failure) {
+TEST(Listen, does_not_leave_a_socket_open_if_one_address_cannot_be_bound) {
   Loop loop;
   auto second_address = Server::listen(loop, at("127.0.0.1", 0));
   ASSERT_TRUE(second_address);
@@ -71,7 +71,7 @@ TEST(Listen, reports_an_address_that_is_not_assigned_to_this_machine) {
   EXPECT_TRUE(server.error().text.contains("not assigned to this machine")) << server.error().text;
 }
 
-TEST(Listen, accepts_no_connection_before_serve) {
+TEST(Listen, does_not_accept_connections_until_serve_is_called) {
   Loop loop;
   auto server = Server::listen(loop, at("localhost", 0));
   ASSERT_TRUE(server);

@@ -114,7 +114,7 @@ TEST_P(Refused, request_gets_the_expected_status_and_problem_document) {
 INSTANTIATE_TEST_SUITE_P(Server, Refused, testing::ValuesIn(refusals),
                          [](const auto& one) { return std::string{one.param.name}; });
 
-TEST(Server, responds_405_with_an_allow_header_at_the_peer_endpoint) {
+TEST(Server, peer_endpoint_rejects_delete_with_405_and_an_allow_header) {
   RunningServer server{echo};
   RawClient client{server.port()};
   client.send("DELETE /peer HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -123,14 +123,14 @@ TEST(Server, responds_405_with_an_allow_header_at_the_peer_endpoint) {
   EXPECT_EQ(answer->fields.at("allow"), "GET");
 }
 
-TEST(Server, names_websocket_as_the_required_upgrade_at_the_peer_endpoint) {
+TEST(Server, peer_endpoint_answers_a_plain_get_with_an_upgrade_header_for_websocket) {
   RunningServer server{echo};
   const RawAnswer answer = RawClient{server.port()}.get("/peer");
   EXPECT_EQ(answer.fields.at("upgrade"), "websocket");
   EXPECT_EQ(answer.fields.at("connection"), "Upgrade");
 }
 
-TEST(Server, refusal_reaches_a_client_that_is_still_sending) {
+TEST(Server, delivers_a_413_response_to_a_client_that_is_still_sending_its_body) {
   RunningServer server{echo, small_limits()};
   RawClient client{server.port()};
   client.send("POST /x HTTP/1.1\r\nHost: localhost\r\nContent-Length: 500000\r\n\r\n" +
@@ -138,7 +138,7 @@ TEST(Server, refusal_reaches_a_client_that_is_still_sending) {
   EXPECT_EQ(client.answer()->status, 413U);
 }
 
-TEST(Server, accepts_a_host_from_set_hosts) {
+TEST(Server, accepts_a_host_header_that_matches_a_configured_host_name) {
   RunningServer server{echo};
   server.in_loop([](Server& it) { it.set_hosts({"node1.lan"}); });
   RawClient client{server.port()};

@@ -31,7 +31,7 @@ TEST(Server, responds_on_every_loopback_address) {
   EXPECT_EQ(RawClient(server.port(), RawClient::Family::v6).get("/x").body, "/x");
 }
 
-TEST(Server, gives_the_handler_the_request_and_its_sender) {
+TEST(Server, passes_the_request_and_the_client_address_to_the_handler) {
   Request seen;
   RunningServer server{[&](Request request, Responder responder) {
     seen = std::move(request);
@@ -51,7 +51,7 @@ TEST(Server, gives_the_handler_the_request_and_its_sender) {
 }
 
 // Clients choose the path, so they could otherwise create any number of counters.
-TEST(Server, counts_responses_only_under_paths_that_the_handler_names) {
+TEST(Server, counts_responses_by_path_only_if_the_handler_labels_the_path) {
   RunningServer server{[](const Request& request, Responder responder) {
     if (request.path() == "/first") responder.count_as("/first");
     responder.answer({.status = 202});
@@ -65,7 +65,7 @@ TEST(Server, counts_responses_only_under_paths_that_the_handler_names) {
                                  {{"/first", 202}, 2}, {{"other", 202}, 2}, {{"other", 400}, 1}}));
 }
 
-TEST(Server, forbids_caching_and_never_allows_other_origins) {
+TEST(Server, responses_forbid_caching_and_omit_the_cors_allow_origin_header) {
   RunningServer server{echo};
   const RawAnswer answer = RawClient{server.port()}.get("/x");
   EXPECT_EQ(answer.fields.at("cache-control"), "no-store");
@@ -83,7 +83,7 @@ TEST(Server, responds_to_head_like_get_but_without_the_body) {
   EXPECT_EQ(client.get("/next").body, "/next");
 }
 
-TEST(Server, sends_no_body_and_no_length_with_204) {
+TEST(Server, omits_the_body_and_content_length_from_a_204_response) {
   RunningServer server{[](const Request&, Responder responder) {
     responder.answer({.status = 204, .headers = {{"Allow", "POST"}}});
   }};
@@ -200,7 +200,7 @@ TEST(Server, sends_100_continue_to_a_client_that_waits_for_it) {
   EXPECT_EQ(client.answer()->body, "{}");
 }
 
-TEST(Server, closes_after_connection_close_or_an_http_1_0_request) {
+TEST(Server, disconnects_after_an_http_1_0_request_or_a_connection_close_header) {
   RunningServer server{echo};
   RawClient closing{server.port()};
   closing.send("GET /x HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
@@ -253,7 +253,7 @@ TEST(Server, responds_503_if_the_responder_is_destroyed_unused) {
   EXPECT_EQ(client.get("/x").fields.at("content-type"), "application/problem+json");
 }
 
-TEST(Server, sends_only_the_first_response_to_a_request) {
+TEST(Server, ignores_a_handlers_second_response_to_the_same_request) {
   RunningServer server{[](const Request&, Responder responder) {
     responder.answer({.body = "first"});
     responder.answer({.body = "second"});

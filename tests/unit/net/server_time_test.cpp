@@ -15,7 +15,7 @@ namespace {
 using std::chrono_literals::operator""ms;
 using std::chrono_literals::operator""s;
 
-/// Makes all timeouts long, so that only the one that the test shortens can expire.
+/// Returns options with long timeouts, so that a timeout expires only if the test shortens it.
 ServerOptions patient() {
   ServerOptions options;
   options.limits.header_timeout = 60s;
@@ -126,7 +126,7 @@ TEST(Server, has_no_connections_left_after_the_idle_timeout) {
   EXPECT_EQ(server.in_loop([](Server& inside) { return inside.connections(); }), 0U);
 }
 
-// Shutting down.
+// Shutdown tests.
 
 TEST(Server, shutdown_finishes_in_flight_requests) {
   std::promise<std::shared_ptr<Responder>> waiting;
@@ -153,7 +153,7 @@ TEST(Server, shutdown_finishes_in_flight_requests) {
   stopped.get_future().get();
 }
 
-TEST(Server, shutdown_times_out_even_if_requests_are_pending) {
+TEST(Server, shutdown_abandons_pending_requests_after_its_timeout) {
   std::promise<std::shared_ptr<Responder>> waiting;
   std::promise<void> stopped;
   RunningServer server{[&](const Request&, Responder responder) {

@@ -109,7 +109,7 @@ TEST(TlsServer, serves_plaintext_and_tls_on_the_same_port) {
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
 }
 
-TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
+TEST(TlsServer, passes_the_role_in_the_client_certificate_to_the_handler) {
   TlsServer server{[](const Request& asked, Responder responder) {
     responder.answer({.body = std::to_string(std::to_underlying(asked.caller.role))});
   }};
@@ -122,7 +122,7 @@ TEST(TlsServer, gives_the_handler_the_role_of_the_certificate) {
   EXPECT_EQ(role_of(node_credentials()), Role::node);
 }
 
-TEST(TlsServer, aborts_a_handshake_with_an_alert_if_it_has_no_credentials) {
+TEST(TlsServer, aborts_a_handshake_with_an_alert_if_the_server_has_no_credentials) {
   RunningServer server{echo};
   RawClient client{server.port(), v4, std::nullopt};
   client.send(Recorded{}.hello());
@@ -168,7 +168,7 @@ TEST(TlsServer, refuses_a_replayed_request) {
   EXPECT_EQ(asked, 1);
 }
 
-TEST(TlsServer, limits_the_number_of_handshakes) {
+TEST(TlsServer, drops_the_oldest_handshake_when_too_many_are_in_progress) {
   ServerOptions options;
   options.limits.handshakes_max = 10;
   TlsServer server{echo, options};
@@ -259,7 +259,8 @@ TEST(TlsDial, reports_that_the_peer_has_a_different_secret) {
   EXPECT_TRUE(link.error().has_other_secret);
 }
 
-// In TLS 1.3 the client learns this only after its handshake.
+// In TLS 1.3, the client learns that its certificate was rejected only after its side of the
+// handshake has finished.
 TEST(TlsDial, reports_that_the_peer_does_not_trust_the_new_secret) {
   TestNetwork network;
   network.server().set_credentials(node_credentials());
@@ -281,8 +282,8 @@ TEST(TlsDial, reports_that_the_peer_has_no_secret) {
   EXPECT_FALSE(link.error().has_other_secret);
 }
 
-// The nodes of a test cluster might be given their secret one at a time.
-TEST(TlsDial, falls_back_to_plaintext_if_that_is_allowed) {
+// When a secret is added to an insecure cluster, the nodes might receive it one at a time.
+TEST(TlsDial, falls_back_to_plaintext_if_allowed_and_the_peer_has_no_secret) {
   TestNetwork network;
   DialOptions options = with(node_credentials());
   options.allow_plaintext = true;
@@ -325,7 +326,7 @@ TEST(TlsExchange, reports_a_lost_connection_if_the_server_dies_before_responding
   EXPECT_EQ(lost.error().kind, DialError::Kind::cut_off) << lost.error().text();
 }
 
-// In TLS 1.3 the client learns this only when it reads the response.
+// In TLS 1.3, the client learns that its certificate was rejected only when it reads the response.
 TEST(TlsExchange, reports_that_the_peer_does_not_trust_the_new_secret) {
   TlsServer server;
   const std::string address = "localhost:" + std::to_string(server.port());
