@@ -22,7 +22,8 @@ std::string public_key_of(const Identity& identity) {
   return hex;
 }
 
-// Releases must trust each other's certificates, so these keys must never change.
+// Releases must trust each other's certificates, so the keys derived from a secret must never
+// change.
 TEST(Authority, has_the_same_key_in_every_release) {
   const auto zeros =
       Secret::parse("duckduckgoose_aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaagm2d2");
@@ -44,13 +45,13 @@ TEST(Certificate, contains_the_host_names_and_ip_addresses_of_the_node) {
   EXPECT_EQ(X509_check_ip_asc(it, "10.0.0.2", 0), 0);
 }
 
-TEST(Certificate, keeps_a_name_with_a_comma_as_one_name) {
+TEST(Certificate, comma_in_a_host_name_cannot_inject_another_host_name) {
   const Identity authority = make_authority(Secret::generate(), Role::node);
   const Identity node = issue(authority, Role::node, "9f3c", {"a.example,DNS:bank.example"});
   EXPECT_EQ(X509_check_host(node.certificate.get(), "bank.example", 0, 0, nullptr), 0);
 }
 
-TEST(Certificate, is_valid_however_wrong_the_clock_is) {
+TEST(Certificate, is_valid_from_1970_to_9999) {
   const Identity authority = make_authority(Secret::generate(), Role::node);
   for (std::time_t now : {std::time_t{1}, std::time_t{253'402'300'000}}) {  // 1970, 9999
     EXPECT_LT(X509_cmp_time(X509_get0_notBefore(authority.certificate.get()), &now), 0);

@@ -7,7 +7,7 @@
 namespace duckduckgoose::trust {
 namespace {
 
-// The first example of FIPS 180-4 for SHA-256.
+// Uses the first SHA-256 example for FIPS 180-4.
 TEST(Digest, matches_the_sha256_test_vector) {
   constexpr std::array<std::uint8_t, 3> abc{'a', 'b', 'c'};
   constexpr Digest expected{0xba, 0x78, 0x16, 0xbf, 0x8f, 0x01, 0xcf, 0xea, 0x41, 0x41, 0x40,

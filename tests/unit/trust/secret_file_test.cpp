@@ -60,13 +60,13 @@ TEST_F(SecretFileTest, is_never_overwritten) {
   EXPECT_EQ(read_secret_file(path())->secrets.first(), *made);
 }
 
-TEST_F(SecretFileTest, world_readable_file_is_accepted_but_flagged) {
+TEST_F(SecretFileTest, world_readable_file_is_accepted_but_flagged_as_widely_readable) {
   const auto read = read_secret_file(put(Secret::generate().text(), 0444));
   ASSERT_TRUE(read) << read.error();
   EXPECT_TRUE(read->is_widely_readable);
 }
 
-TEST_F(SecretFileTest, file_owned_by_another_user_is_accepted_but_flagged) {
+TEST_F(SecretFileTest, file_owned_by_another_user_is_accepted_but_flagged_as_widely_readable) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can give a file away";
   constexpr uid_t nobody = 65534;
   const std::string path = put(Secret::generate().text());
@@ -77,7 +77,7 @@ TEST_F(SecretFileTest, file_owned_by_another_user_is_accepted_but_flagged) {
 }
 
 // Kubernetes makes root the file's owner and lets the pod's group read it.
-TEST_F(SecretFileTest, is_not_flagged_if_this_user_reads_it_through_its_group) {
+TEST_F(SecretFileTest, group_readable_file_is_not_flagged_if_the_user_needs_group_access) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can become another user";
   constexpr uid_t nobody = 65534;
   const auto is_risky = [&](mode_t mode) {
@@ -102,7 +102,7 @@ TEST_F(SecretFileTest, is_rejected_if_others_can_write_to_it) {
   }
 }
 
-TEST_F(SecretFileTest, error_explains_a_missing_empty_oversized_or_irregular_file) {
+TEST_F(SecretFileTest, error_explains_a_missing_empty_oversized_or_non_regular_file) {
   EXPECT_EQ(read_secret_file(path()).error(),
             "cannot read the secret file " + path() +
                 ": No such file or directory; copy the file from another machine in the cluster, "

@@ -19,8 +19,8 @@ TEST(Secret, round_trips_through_its_text) {
   EXPECT_NE(Secret::generate(), secret);
 }
 
-// Releases must read each other's files, so these texts must never change.
-TEST(Secret, has_the_same_text_and_name_in_every_release) {
+// Releases must read each other's secret files, so the encoding and key ID must never change.
+TEST(Secret, has_the_same_text_encoding_and_key_id_in_every_release) {
   constexpr const char* text =
       "duckduckgoose_aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaagm2d2";
   const auto zeros = Secret::parse(text);
@@ -73,7 +73,7 @@ TEST(Secrets, are_parsed_one_per_line_ignoring_comments_and_whitespace) {
   EXPECT_EQ(secrets->key_status(Secret::generate().key_id()), Secrets::KeyStatus::none);
 }
 
-// docs/security.md says `cat new >>secret`, and many tools write no trailing newline.
+// A user might append a secret with `cat new >>secret`, and many tools omit the trailing newline.
 TEST(Secrets, are_parsed_even_if_two_share_a_line) {
   const Secret first = Secret::generate();
   const Secret second = Secret::generate();
@@ -114,7 +114,7 @@ TEST(Secrets, empty_or_truncated_text_is_rejected) {
   EXPECT_THAT(Secrets::parse(line + "hello").error(), HasSubstr("line 2 is not a secret"));
 }
 
-TEST(Secrets, are_limited_in_number) {
+TEST(Secrets, more_than_16_secrets_are_rejected) {
   std::string text;
   for (std::size_t i = 0; i < Secrets::secrets_max; ++i) text += Secret::generate().text() + "\n";
   EXPECT_TRUE(Secrets::parse(text));

@@ -51,7 +51,7 @@ class SecretWatchTest : public testing::Test {
   std::string path_;
 };
 
-TEST_F(SecretWatchTest, reports_each_change_once) {
+TEST_F(SecretWatchTest, reports_each_change_to_the_secret_file_once) {
   const Secret first = Secret::generate();
   const Secret second = Secret::generate();
   put(first.text());

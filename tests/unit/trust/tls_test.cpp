@@ -77,7 +77,7 @@ TEST(Tls, nodes_with_the_same_secret_trust_each_other) {
   EXPECT_EQ(meeting.server.caller(), expected);
 }
 
-/// A socket bound to 127.0.0.`last`.
+/// A socket bound to the address in 127.0.0.0/24 whose last byte is `last`.
 Descriptor socket_at(std::uint8_t last) {
   sockaddr_in place{};
   place.sin_family = AF_INET;
@@ -196,7 +196,7 @@ struct Handshake {
   ForeignPeer client;
 };
 
-TEST(Tls, client_without_a_certificate_is_a_stranger_and_gets_no_ticket) {
+TEST(Tls, client_without_a_certificate_is_anonymous_and_cannot_resume_its_session) {
   Handshake handshake;
   EXPECT_EQ(handshake.do_handshake(), "");
   EXPECT_EQ(handshake.server.caller(), Caller{});
@@ -224,7 +224,7 @@ TEST(Tls, too_many_key_updates_close_the_connection) {
   EXPECT_EQ(error, "sent too many TLS key updates");
 }
 
-TEST(Tls, one_call_reads_a_limited_number_of_records) {
+TEST(Tls, one_read_call_processes_a_limited_number_of_tls_records) {
   Handshake handshake;
   ASSERT_EQ(handshake.do_handshake(), "");
   take_new_keys(handshake.client, 8);
@@ -268,13 +268,13 @@ TEST(Tls, expensive_client_hello_is_refused) {
   }
 }
 
-TEST(Tls, client_that_speaks_only_older_versions_is_refused) {
+TEST(Tls, client_that_does_not_support_tls_1_3_is_refused) {
   Handshake handshake;
   SSL_set_max_proto_version(handshake.client.ssl(), TLS1_2_VERSION);
   EXPECT_EQ(handshake.do_handshake(), "does not support TLS 1.3");
 }
 
-TEST(Tls, certificate_signed_by_a_stranger_is_refused) {
+TEST(Tls, certificate_signed_by_an_unknown_authority_is_refused) {
   Handshake handshake;
   const Identity own = make_authority(Secret::generate(), Role::node);
   SSL_use_certificate(handshake.client.ssl(), own.certificate.get());
@@ -282,7 +282,7 @@ TEST(Tls, certificate_signed_by_a_stranger_is_refused) {
   EXPECT_EQ(handshake.do_handshake(), "shows a certificate of another secret");
 }
 
-// Otherwise anyone with a certificate could issue more of them, as if they had the secret.
+// Otherwise anyone with a certificate could issue further certificates, as if they had the secret.
 TEST(Tls, certificate_signed_by_a_nodes_certificate_is_refused) {
   const Secret secret = Secret::generate();
   Handshake handshake{secret};
