@@ -102,7 +102,7 @@ TEST_F(Changes, full_queue_keeps_its_order_and_drops_the_oldest_change) {
   EXPECT_EQ(text_of("told"), all);
 }
 
-TEST_F(Changes, are_still_delivered_after_the_hook_fails) {
+TEST_F(Changes, hook_is_called_for_later_changes_after_a_failed_call) {
   start("[ $CHANGE = 1 ] && exit 3; echo $CHANGE >$F/told");
   tell("1");
   until("said", "the on-change hook failed: exit code 3\n");
@@ -116,7 +116,7 @@ TEST_F(Changes, hanging_hook_is_killed) {
   until("said", "the on-change hook took too long and was killed\n");
 }
 
-TEST_F(Changes, hook_is_killed_when_the_channel_closes) {
+TEST_F(Changes, closing_the_channel_kills_the_hooks_processes) {
   start(daemon + "sleep 1000");
   tell("1");
   const pid_t left = daemon_id();
@@ -161,7 +161,7 @@ TEST_F(Changes, remaining_background_process_is_killed_at_exit) {
 
 using OtherHelpers = Changes;
 
-TEST_F(OtherHelpers, kill_leftover_processes_before_reporting) {
+TEST_F(OtherHelpers, kill_a_programs_leftover_processes_before_reporting_its_result) {
   const auto program = [this](const std::vector<std::string>& /*request*/) {
     return Program{.argv = shell_argv("F=" + directory + "; " + daemon),
                    .environment = environment_with({})};

@@ -82,9 +82,9 @@ TEST_P(Contained, passes_on_the_exit_code_of_its_program) {
   }
 }
 
-// A process that kills on behalf of a stopped process cannot know which program the stopped process
-// was about to start.
-TEST_P(Contained, starts_no_program_for_a_forbidden_process) {
+// A suspended process might be about to start a program. Another process that kills the workload on
+// its behalf cannot see that program yet, so it has to forbid the start.
+TEST_P(Contained, does_not_run_a_program_while_starts_are_forbidden) {
   const Program program{{"sh", "-c", "exit 7"}, environment_with({})};
   containment_->forbid_starts(getpid());
   EXPECT_EQ(exit_code_of_child(containment_->start(program).value()), exit_code::not_executable);
@@ -152,7 +152,7 @@ TEST_P(Contained, kill_all_succeeds_after_the_cgroup_was_removed) {
   EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
 }
 
-TEST_P(Contained, can_be_killed_by_a_process_that_did_not_start_it) {
+TEST_P(Contained, kill_all_finds_processes_without_relying_on_their_parent) {
   if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
   const Ready ready;
   ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
@@ -172,8 +172,8 @@ TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
   EXPECT_TRUE(find_process(*program)->has_ended);
 }
 
-// The kernel kills these processes when the keeper dies. That can take a while, and the node must
-// be able to tell that they are still alive.
+// The kernel kills the processes in the PID namespace when the keeper dies. That can take a while,
+// and the node must be able to tell that they are still alive.
 TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) {
   auto chosen = Containment::choose(ContainLevel::pidns, run_id());
   if (!chosen) GTEST_SKIP() << chosen.error();
@@ -190,7 +190,7 @@ TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) 
   EXPECT_EQ(exit_code_of_child(*first), exit_code::signalled + SIGKILL);
 }
 
-// A process that ps(1) shows as a zombie may still have running threads.
+// A process that ps(1) shows as a zombie might still have running threads.
 TEST_P(Contained, kill_all_finds_a_process_whose_main_thread_has_exited) {
   if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
   const Ready ready;
@@ -228,7 +228,7 @@ INSTANTIATE_TEST_SUITE_P(All, Contained,
 
 // If the child mistook its new parent for the chooser (the process that called choose()), it would
 // kill all children of init.
-TEST(Containment, detects_that_the_process_that_created_it_has_died) {
+TEST(Containment, forked_child_detects_that_the_containments_creator_has_died) {
   adopt_orphans();
   const pid_t chooser = fork();
   if (chooser == 0) {
@@ -244,9 +244,9 @@ TEST(Containment, detects_that_the_process_that_created_it_has_died) {
   EXPECT_EQ(exit_code_of_child(-1), 0);
 }
 
-// An exiting process remains its child's parent for a while, but no longer adopts orphans. A large
-// mapping makes the exit take longer.
-TEST(Containment, kills_everything_even_while_its_creator_is_exiting) {
+// An exiting process remains its child's parent for a while, but no longer adopts orphans. The test
+// maps a lot of memory to make the exit take longer.
+TEST(Containment, kills_all_contained_processes_even_while_its_creator_is_exiting) {
   adopt_orphans();
   const Ready are_dead;
   const pid_t chooser = fork();
@@ -287,7 +287,7 @@ TEST(Containment, level_names_round_trip) {
   EXPECT_FALSE(parse_level("none"));
 }
 
-// pidns is used only on request.
+// A PID namespace (pidns) is never the default: it has to be requested explicitly.
 TEST(Containment, defaults_to_the_first_available_of_cgroup_pid1_and_sweep) {
   for (const ContainLevel it : {ContainLevel::cgroup, ContainLevel::pid1, ContainLevel::sweep}) {
     auto wished = Containment::choose(it, run_id());

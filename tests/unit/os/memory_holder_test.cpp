@@ -46,7 +46,7 @@ TEST(MemoryHolder, closes_inherited_files_blocks_signals_and_exits_after_its_par
   const std::string directory = "/proc/" + std::to_string(holder) + "/";
   EXPECT_TRUE(until([&] {
     const std::filesystem::directory_iterator files{directory + "fd"};
-    return std::distance(begin(files), end(files)) == 1;  // the one that signals the parent's death
+    return std::distance(begin(files), end(files)) == 1;  // to detect the parent's death
   }));
   kill(holder, SIGTERM);
   EXPECT_TRUE(read_pseudo_file(directory + "status").contains("ShdPnd:\t0000000000004000"));

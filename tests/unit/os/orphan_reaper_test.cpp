@@ -73,7 +73,7 @@ void may_not_kill_others() {
   EXPECT_EQ(syscall(SYS_capset, &header, rights.data()), 0);
 }
 
-TEST(EarlierRun, is_killed_without_affecting_other_runs) {
+TEST(EarlierRun, leftover_processes_are_killed_without_affecting_other_runs) {
   const pid_t ours = left_behind(own_run_id());
   const pid_t other = left_behind(own_run_id() + "0");
   const auto note = parse_earlier_marker(to_text(note_of(own_run_id())));
@@ -86,8 +86,8 @@ TEST(EarlierRun, is_killed_without_affecting_other_runs) {
   EXPECT_EQ(signal_that_ended(other), SIGTERM);
 }
 
-// The list is meant for people to read, and an unkillable process might keep spawning others for
-// days.
+// The list of killed processes is meant for people to read, and an unkillable process might keep
+// spawning others for days.
 TEST(EarlierRun, lists_only_a_limited_number_of_killed_processes) {
   std::vector<pid_t> many;
   for (int i = 0; i < 40; ++i) many.push_back(left_behind(own_run_id()));
@@ -143,9 +143,9 @@ TEST(EarlierRun, is_ignored_if_its_marker_is_incomplete) {
   EXPECT_FALSE(parse_earlier_marker("node 1 x\nkeeper\n\n\n"));
 }
 
-// The kernel reparents an orphan, perhaps to the first process of a login session. That process
+// The kernel reparents an orphan, perhaps to the first process of a login session. The new parent
 // must not be mistaken for the keeper and killed.
-TEST(EarlierRun, marker_names_no_keeper_if_the_keeper_had_already_died) {
+TEST(EarlierRun, marker_does_not_record_a_keeper_that_has_already_died) {
   adopt_orphans();
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);

@@ -52,7 +52,7 @@ TEST(Program, directory_is_distinguished_from_a_missing_file) {
   // NOLINTEND(concurrency-mt-unsafe)
 }
 
-TEST(Program, script_needs_a_valid_interpreter) {
+TEST(Program, script_with_a_missing_interpreter_or_windows_line_endings_is_rejected) {
   const std::string path = testing::TempDir() + "ddg-script-" + std::to_string(getpid());
   const auto flaw_of = [&path](const std::string& text) {
     std::ofstream{path} << text;

@@ -7,8 +7,8 @@
 #include "os/process/command_line.hpp"
 #include "os/process/shell_advice.hpp"
 
-/// Which commands can run without a shell. They must be split into the same words as the local
-/// shell would produce.
+/// Tests which commands can run without a shell. Such commands must be split into the same words as
+/// the local shell would produce.
 namespace duckduckgoose::os {
 namespace {
 

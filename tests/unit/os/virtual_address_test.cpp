@@ -36,7 +36,7 @@ TEST(VirtualAddress, rejects_an_invalid_prefix_length) {
   }
 }
 
-// This request needs no privileges. The kernel rejects it because its header is not empty.
+// RTM_GETNEIGH needs no privileges. The kernel rejects the request because `ndm_state` is set.
 TEST(Netlink, reports_the_kernels_error_message) {
   const KernelResponse answer =
       send_change(NETLINK_ROUTE, NetlinkRequest{RTM_GETNEIGH, NLM_F_ACK,

@@ -31,7 +31,7 @@ int ended(pid_t child) {
   return exit_code_of(status);
 }
 
-TEST(WatchdogThread, kills_at_the_deadline) {
+TEST(WatchdogThread, kills_the_contained_processes_at_the_deadline) {
   const Containment containment = contained("time");
   WatchdogThread watchdog{containment};
   const pid_t child = containment.start(sleeper()).value();
@@ -42,14 +42,14 @@ TEST(WatchdogThread, kills_at_the_deadline) {
   EXPECT_TRUE(watchdog.has_killed());
 }
 
-TEST(WatchdogThread, can_be_postponed_and_disarmed) {
+TEST(WatchdogThread, deadline_can_be_postponed_or_cancelled) {
   const Containment first = contained("first");
   const Containment second = contained("second");
   WatchdogThread idle{first};
   WatchdogThread watchdog{second};
   const pid_t spared = first.start(sleeper()).value();
   const pid_t child = second.start(sleeper()).value();
-  const Instant soon = now() + 1s;  // even a slow machine runs the next lines before that
+  const Instant soon = now() + 1s;  // leaves time for the next lines even on a slow machine
   const Instant last = soon + 100ms;
   idle.arm(soon);
   idle.disarm();
@@ -63,7 +63,7 @@ TEST(WatchdogThread, can_be_postponed_and_disarmed) {
 }
 
 // kill() does not block, so the caller can do other work while the processes are being killed.
-TEST(WatchdogThread, kills_on_request_and_reports_when_all_processes_are_dead) {
+TEST(WatchdogThread, kills_the_processes_on_request_and_reports_when_all_are_dead) {
   const Containment containment = contained("at-once");
   WatchdogThread watchdog{containment};
   const pid_t child = containment.start(sleeper()).value();
@@ -76,7 +76,7 @@ TEST(WatchdogThread, kills_on_request_and_reports_when_all_processes_are_dead) {
   EXPECT_FALSE(watchdog.has_killed());
 }
 
-/// A keeper that has started a daemon, and its node, which hangs.
+/// Forks a keeper that has two children: a daemon and a hung node.
 struct Blocked {
   Blocked() {
     int ends[2] = {-1, -1};
@@ -120,7 +120,7 @@ struct Blocked {
 };
 
 // A node that is blocked on disk I/O does not notice that its keeper has died.
-TEST(WatchdogThread, kills_when_its_parent_has_died) {
+TEST(WatchdogThread, kills_the_contained_processes_when_the_keeper_dies) {
   adopt_orphans();
   const Blocked blocked;
   ASSERT_NE(blocked.pids[1], 0);
