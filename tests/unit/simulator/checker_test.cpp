@@ -5,7 +5,8 @@
 #include "core/names.hpp"
 #include "core/world.hpp"
 
-/// Each test provokes a violation that the checker must report. The mutants also test the checker.
+/// These tests provoke violations that the checker must report. The mutants in tests/mutants
+/// exercise the checker too.
 namespace duckduckgoose::sim {
 namespace {
 
@@ -41,7 +42,7 @@ Message message_of(const World& world, PlaceIndex from, NodeId to, Body body) {
           .body = std::move(body)};
 }
 
-TEST(Checker, reports_nothing_without_faults) { EXPECT_EQ(violated(cluster()), "nothing"); }
+TEST(Checker, accepts_a_cluster_without_faults) { EXPECT_EQ(violated(cluster()), "nothing"); }
 
 TEST(Checker, detects_overlapping_leases) {
   World world = cluster();
@@ -106,7 +107,7 @@ TEST(Checker, detects_a_heartbeat_from_a_non_leader) {
   EXPECT_EQ(violated(world), "heartbeat");
 }
 
-TEST(Checker, detects_a_release_sent_before_the_leader_has_withdrawn) {
+TEST(Checker, detects_a_release_sent_before_the_leader_has_stepped_down) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   const Release release{world.places()[goose].process->self(), world.places()[goose].disk->term,
@@ -125,7 +126,7 @@ TEST(Checker, detects_a_release_of_another_nodes_lease) {
   EXPECT_EQ(violated(world), "release");
 }
 
-TEST(Checker, detects_a_release_by_the_keeper_during_a_hold) {
+TEST(Checker, detects_a_keeper_that_releases_the_lease_during_a_hold) {
   World world = cluster();
   const PlaceIndex goose = *world.goose();
   world.hold(goose, promise / 2);
@@ -182,7 +183,7 @@ TEST(Checker, detects_a_campaign_by_a_node_outside_its_own_configuration) {
   EXPECT_EQ(violated(world), "I6");
 }
 
-TEST(Checker, describes_a_violation_in_a_readable_sentence) {
+TEST(Checker, describes_overlapping_leases_in_a_readable_sentence) {
   World world = cluster();
   world.pause_guest(*world.goose(), promise * 5);
   EXPECT_NE(world.violation()->what.find("both hold a lease by their own clocks"),

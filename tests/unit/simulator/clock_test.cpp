@@ -17,7 +17,7 @@ TEST(NodeClock, drifts_by_exactly_one_percent_at_the_slowest_and_fastest_rate) {
   EXPECT_EQ(fast.at(true_time(seconds{100})), Instant{seconds{101}});
 }
 
-TEST(NodeClock, computes_the_earliest_true_time_at_which_it_shows_an_instant) {
+TEST(NodeClock, converts_a_reading_to_the_earliest_matching_true_time) {
   for (const std::int64_t rate : {NodeClock::slowest, NodeClock::right, NodeClock::fastest}) {
     const NodeClock clock{rate, Instant{seconds{3}}};
     for (Duration::rep shown = 3'000'001; shown < 3'000'400; ++shown) {
@@ -34,8 +34,8 @@ TEST(NodeClock, maps_instants_before_its_initial_reading_to_time_zero) {
   EXPECT_EQ(clock.when(Instant{seconds{2}}), TrueTime{});
 }
 
-// Rule 5: a leader stops relying on a promise before that promise expires, however both clocks
-// drift.
+// A leader must stop relying on a promise before that promise expires, regardless of how the two
+// clocks drift (docs/protocol.md, rule 5).
 TEST(NodeClock, worst_case_drift_uses_up_exactly_the_lease_margin) {
   const NodeClock leader{NodeClock::slowest, Instant{}};
   const NodeClock voter{NodeClock::fastest, Instant{}};

@@ -64,8 +64,8 @@ TEST(Configurations, rejects_a_change_that_adds_two_voters_or_has_the_wrong_term
   EXPECT_TRUE(history.changes(Term{2}, first, config({Term{1}, 3}, {0})));
 }
 
-// OPODIS 2021: if two configurations can both elect a leader, their majorities must have a voter in
-// common.
+// If two configurations can both elect a leader, their majorities must have a voter in common
+// (Schultz et al., OPODIS 2021).
 TEST(Configurations, rejects_two_configurations_that_could_elect_independently) {
   Configurations history;
   EXPECT_FALSE(history.saved(id_of(0, 0), config({Term{1}, 2}, {0, 1, 2})));
@@ -73,7 +73,7 @@ TEST(Configurations, rejects_two_configurations_that_could_elect_independently) 
   EXPECT_TRUE(history.saved(id_of(3, 0), config({Term{2}, 3}, {2, 3, 4})));
 }
 
-TEST(Configurations, does_not_count_voters_whose_disks_are_lost) {
+TEST(Configurations, allows_disjoint_majorities_if_the_old_majority_has_lost_its_disks) {
   Configurations history;
   EXPECT_FALSE(history.saved(id_of(0, 0), config({Term{1}, 2}, {0, 1, 2})));
   EXPECT_FALSE(history.saved(id_of(1, 0), config({Term{1}, 2}, {0, 1, 2})));

@@ -45,7 +45,7 @@ TEST(Graph, needs_two_way_connectivity_with_a_majority_to_have_a_goose) {
 
 // A sample of the graphs that `duckduckgoose-sim graphs` runs: the empty one, the complete one, and
 // a few in between.
-TEST(Graphs, satisfy_safety_and_liveness) {
+TEST(Graphs, sample_network_topologies_satisfy_safety_and_liveness) {
   const Graphs prepared{5};
   for (const std::uint32_t number : {0U, 1U, 77U, 341U, 682U, 1000U, 1023U}) {
     for (std::size_t goose = 0; goose < 5; ++goose) {

@@ -147,7 +147,7 @@ TEST(NextGoose, is_never_a_cordoned_voter_even_if_the_operator_requests_it) {
 
 // One of three voters is dead, so both of the others are needed for a quorum. If an operator tries
 // to remove those two, they must not keep handing over to each other until the requests time out.
-TEST(NextGoose, is_not_elected_if_it_could_not_remove_the_current_goose) {
+TEST(NextGoose, is_not_elected_if_removing_the_current_goose_would_lose_the_quorum) {
   Cluster it;
   it.found(3);
   it.settings.observer = true;

@@ -40,7 +40,7 @@ struct OldCopies {
   SimCluster cluster{1};
 };
 
-// If it joined again, it could vote twice in the same election.
+// If the restored node joined the cluster again, it could vote twice in the same election.
 TEST(OldCopy, from_before_the_bootstrap_is_rejected) {
   OldCopies it{3};
   for (std::size_t place = 0; place < 3; ++place) it.cluster.back_up(place);
@@ -55,9 +55,9 @@ TEST(OldCopy, from_before_the_bootstrap_is_rejected) {
       << it.cluster.status(old).cause;
 }
 
-// The copy considers itself a quorum. Because a client relied on its lease, it waits before leading
-// after a start.
-TEST(OldCopy, of_a_former_single_voter_that_granted_a_hold_never_leads) {
+// The restored node believes that it is still the only voter. Because a client once relied on its
+// lease, it waits after startup instead of leading immediately.
+TEST(OldCopy, of_a_former_single_voter_never_leads_if_it_once_granted_a_hold) {
   OldCopies it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s));
   fake::ask({.from = it.cluster[0].machine,
@@ -73,8 +73,8 @@ TEST(OldCopy, of_a_former_single_voter_that_granted_a_hold_never_leads) {
   }
 }
 
-// The copy leads immediately, in the same term as the real goose.
-TEST(OldCopy, of_a_former_single_voter_that_granted_no_hold_soon_steps_down) {
+// The restored node becomes a leader immediately, in the same term as the real goose.
+TEST(OldCopy, of_a_former_single_voter_steps_down_soon_if_it_never_granted_a_hold) {
   OldCopies it{1};
   it.copy_lone_voter();
   it.cluster.restore(0);
@@ -85,8 +85,9 @@ TEST(OldCopy, of_a_former_single_voter_that_granted_no_hold_soon_steps_down) {
   }
 }
 
-// The new duck has never met the node from which the copy was made.
-TEST(OldCopy, cannot_disrupt_the_cluster_through_a_duck_that_trusts_it) {
+// An observer that joins later has never seen the original node, so it cannot tell that the
+// restored node is running on old data.
+TEST(OldCopy, does_not_displace_the_goose_through_a_newly_joined_observer) {
   OldCopies it{1};
   it.copy_lone_voter();
   it.settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};

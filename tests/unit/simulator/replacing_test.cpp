@@ -67,8 +67,8 @@ class Pods : public ::testing::Test {
   SimCluster cluster{1};
 };
 
-// The goose cannot resolve the host's new address yet, but the new node has reached itself under
-// that host name, and tells the goose.
+// The goose cannot resolve the host name to the new address yet. However, the new node has
+// connected to itself through that name, and reports this to the goose.
 TEST_F(Pods, replace_their_old_node_immediately_if_they_can_resolve_their_own_name) {
   const std::size_t goose = *cluster.goose();
   const std::size_t lost = goose == 2 ? 1 : 2;
@@ -79,8 +79,8 @@ TEST_F(Pods, replace_their_old_node_immediately_if_they_can_resolve_their_own_na
   EXPECT_TRUE(votes(goose, cluster[lost].node->id())) << log;
 }
 
-// The next pod is stopped as soon as this one is ready. If the old node were still a voter then,
-// two of three voters would be down.
+// A rolling update stops the next pod as soon as the replaced pod is ready. If the old node were
+// still a voter at that point, two of three voters would be down.
 TEST_F(Pods, are_not_ready_while_their_old_node_is_still_a_voter) {
   const std::size_t goose = *cluster.goose();
   const std::size_t lost = goose == 2 ? 1 : 2;
@@ -118,8 +118,8 @@ TEST_F(Pods, elect_a_new_goose_even_if_they_cannot_resolve_each_other) {
   ASSERT_TRUE(cluster.run_until([&] { return cluster.status(goose).voters == 3U; }, 10s)) << log;
   cluster.run_for(1s);
   cluster.stop(goose);
-  // The old goose votes for one of them before it exits. The winner needs the other to keep its
-  // lease.
+  // The old goose votes for one of the two new voters before it exits. The winner then needs the
+  // other new voter to renew its lease.
   ASSERT_TRUE(cluster.run_until([&] { return !cluster[goose].lives(); }, 5s)) << log;
   cluster.run_for(5s);
   EXPECT_TRUE(cluster.goose() && cluster.agree()) << log;
@@ -145,8 +145,9 @@ TEST_F(Pods, do_not_lose_their_votes_to_a_node_that_claims_their_address) {
   EXPECT_TRUE(votes(goose, id)) << log;
 }
 
-// No more voters are needed, but an additional node must still become ready.
-TEST_F(Pods, that_remain_observers_become_ready_after_one_promise) {
+// The cluster already has enough voters, so the new node stays an observer. It must still become
+// ready.
+TEST_F(Pods, that_remain_observers_become_ready_after_a_delay_and_stay_ready) {
   settings.expect.reset();
   const std::size_t watcher = cluster.add(settings);
   cluster.start(watcher);
@@ -154,7 +155,7 @@ TEST_F(Pods, that_remain_observers_become_ready_after_one_promise) {
       << log;
   EXPECT_EQ(readiness(watcher).status, 503U) << "the goose may still make a voter of it";
   EXPECT_TRUE(cluster.run_until([&] { return readiness(watcher).status == 200; }, 2s)) << log;
-  cluster.run_for(200ms);  // lets it hear from the goose once more
+  cluster.run_for(200ms);  // lets the observer get another heartbeat
   cluster.kill(0);
   cluster.kill(1);
   cluster.run_for(5s);

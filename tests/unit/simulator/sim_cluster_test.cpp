@@ -62,9 +62,9 @@ TEST(SimCluster, bootstraps_and_fails_over_when_the_goose_is_killed) {
   EXPECT_EQ(it.cluster.status(first).starts, 2U);
 }
 
-// A vote requires a save by the candidate and one by the voter. Together they take longer than half
-// the promise.
-TEST(SimCluster, elects_a_goose_even_if_the_promise_is_too_short_for_the_disks) {
+// An election requires one disk write by the candidate and one by the voter. In this test, the two
+// writes together take longer than half the promise.
+TEST(SimCluster, elects_a_stable_goose_even_if_two_saves_take_most_of_the_promise) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.cluster.world.faults.save_time = 20ms;
@@ -110,7 +110,7 @@ TEST(SimCluster, a_goose_and_its_clone_never_lead_at_the_same_time) {
     ASSERT_FALSE(leads(goose) && leads(copy)) << it.log;
   }
   EXPECT_TRUE(it.cluster.goose()) << it.log;
-  // The voters now reject the original. It keeps retrying, but not in a tight loop.
+  // The voters now reject the original goose, which must not retry in a tight loop.
   EXPECT_LT(world.tally.sent, 3000U) << it.log;
 }
 
@@ -125,8 +125,8 @@ TEST(SimCluster, a_voter_with_a_dead_disk_exits_before_its_vote_is_needed) {
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;
 }
 
-// A write also fails if the process is out of file descriptors or memory, but that can be
-// transient.
+// A disk write can also fail because the process is out of file descriptors or memory. Unlike a
+// dead disk, such a failure can be transient.
 TEST(SimCluster, a_voter_survives_briefly_running_out_of_file_descriptors) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -172,7 +172,7 @@ TEST(SimCluster, a_goose_with_a_slow_disk_defers_non_urgent_saves) {
   EXPECT_EQ(it.cluster.goose(), goose) << it.log;
 }
 
-// The operator has changed the port and --join.
+// The operator changes the node's port and updates its --join list to match.
 TEST(SimCluster, peers_learn_the_new_port_of_a_restarted_node) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -225,7 +225,8 @@ TEST(SimCluster, a_goose_logs_which_nodes_respond_too_slowly_to_be_voters) {
   EXPECT_EQ(cluster.status(0).voters, 1U);
 }
 
-// The new node cannot tell whether the dead machine's address is its own.
+// The dead machine does not respond, so the new node cannot rule out that this --join address is
+// its own.
 TEST(SimCluster, a_new_node_joins_even_if_a_machine_in_its_join_list_is_dead) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -266,7 +267,7 @@ TEST(SimCluster, founders_that_lose_their_disks_rejoin_the_surviving_cluster) {
 }
 
 // If founders lose their disks, the same nodes can end up bootstrapping two clusters.
-TEST(SimCluster, a_cluster_survives_a_second_cluster_bootstrapped_on_its_nodes) {
+TEST(SimCluster, a_cluster_survives_if_one_of_its_nodes_belongs_to_a_second_cluster) {
   for (const bool had_goose : {false, true}) {
     ThreeNodes it{1};
     ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -287,7 +288,8 @@ TEST(SimCluster, a_cluster_survives_a_second_cluster_bootstrapped_on_its_nodes) 
   }
 }
 
-// Every start increments the save counter, so the copy's counter soon overtakes the original's.
+// Every start increments the save counter, so repeated restarts push the restored node's counter
+// past the value that the other nodes last saw.
 TEST(SimCluster, an_old_copy_of_the_data_is_rejected_even_after_all_nodes_restart) {
   ThreeNodes it{1};
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
@@ -312,8 +314,8 @@ TEST(SimCluster, an_old_copy_of_the_data_is_rejected_even_after_all_nodes_restar
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;
 }
 
-// Packets arrive while a process is blocked on its disk. It handles them before any work that it
-// schedules after the wait.
+// Packets that arrive while a process is blocked on its disk must be handled before any work that
+// the process schedules afterwards.
 TEST(FakeWorld, busy_process_handles_queued_events_before_newly_scheduled_ones) {
   fake::World world{1};
   world.add_machine("10.0.0.1");

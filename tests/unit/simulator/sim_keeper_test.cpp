@@ -21,7 +21,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
 
-/// Voters with keepers. The goose runs a command and hooks.
+/// A cluster in which every voter has a keeper, and the goose runs a command and hooks.
 struct Working {
   explicit Working(
       const std::function<void(supervise::WorkloadSettings&)>& adapt =
@@ -135,8 +135,8 @@ TEST(SimKeeper, node_is_unhealthy_until_it_reruns_a_hook_that_the_keeper_killed)
   EXPECT_TRUE(it.cluster.status(it.goose).healthy);
 }
 
-/// The log of a goose that runs the on-duck hook for its frozen keeper, when the hook's processes
-/// take `time` to die.
+/// Returns the log of a run in which the goose runs the on-duck hook itself because its keeper is
+/// frozen. The hook's processes take `time` to die.
 std::string log_if_hook_dies_in(Duration time) {
   Working it;
   std::string log;
@@ -150,18 +150,18 @@ std::string log_if_hook_dies_in(Duration time) {
   return log;
 }
 
-TEST(SimKeeper, node_waits_for_the_processes_of_its_own_hook_to_die) {
+TEST(SimKeeper, node_does_not_fail_its_on_duck_hook_if_the_processes_are_slow_to_die) {
   const std::string log = log_if_hook_dies_in(300ms);
   EXPECT_THAT(log, HasSubstr("the on-duck hook succeeded"));
   EXPECT_THAT(log, Not(HasSubstr("hook failed")));
 }
 
-TEST(SimKeeper, node_reports_its_own_hook_as_failed_if_a_process_does_not_die) {
+TEST(SimKeeper, node_reports_an_on_duck_hook_process_that_cannot_be_killed) {
   EXPECT_THAT(log_if_hook_dies_in(keeper::kill_timeout + 1s), HasSubstr("it could not be killed"));
 }
 
-// The node must first read that its keeper has cleaned up. Otherwise it would run the hook again
-// while the next goose is active.
+// When the node resumes, it must first read the keeper's report that the cleanup is done. Otherwise
+// it would run the on-duck hook again while the next goose is active.
 TEST(SimKeeper, cleans_up_for_a_goose_that_is_blocked_on_its_disk_past_its_lease) {
   Working it;
   std::string log;
@@ -179,7 +179,7 @@ TEST(SimKeeper, cleans_up_for_a_goose_that_is_blocked_on_its_disk_past_its_lease
 // n2 responds late and n3 responds promptly, so the lease gets longer as soon as n3 becomes a
 // voter. If the goose's watchdog knew only the earlier lease, it would kill the command too early
 // and prevent the keeper from running the on-duck hook.
-TEST(SimKeeper, has_the_whole_lease_to_clean_up_while_its_goose_saves_new_voters) {
+TEST(SimKeeper, runs_the_on_duck_hook_if_the_goose_stalls_while_saving_new_voters) {
   Working it{[](supervise::WorkloadSettings& workload) { workload.grace = 20ms; }, 1};
   fake::World& world = it.cluster.world;
   const std::size_t second = it.cluster.add(it.settings);
@@ -245,7 +245,7 @@ void post(SimCluster& cluster, std::size_t place, const std::string& target,
             1s, [](const auto&) {});
 }
 
-// The health check is the only running program that the keeper has to wait for.
+// The goose has no command, so the health check is the only program that could delay the handover.
 TEST(SimKeeper, hands_over_promptly_while_a_health_check_is_running) {
   Working it{[](supervise::WorkloadSettings& workload) {
     workload.programs.command.clear();
@@ -263,8 +263,9 @@ TEST(SimKeeper, hands_over_promptly_while_a_health_check_is_running) {
   EXPECT_NE(it.cluster.goose(), it.goose);
 }
 
-// The beats that queued up during the keeper's stall carry outdated leases.
-TEST(SimKeeper, does_not_stop_the_command_of_a_healthy_goose_after_its_own_stall) {
+// The liveness messages (Beat) that queue up while the keeper is stalled carry outdated lease
+// expiry times.
+TEST(SimKeeper, does_not_stop_a_healthy_gooses_command_after_a_keeper_stall) {
   Working it;
   it.cluster.world.call(it.cluster[it.goose].keeper->process(),
                         [&] { it.cluster.world.spend(900ms); });
@@ -273,7 +274,8 @@ TEST(SimKeeper, does_not_stop_the_command_of_a_healthy_goose_after_its_own_stall
   EXPECT_THAT(it.programs, ElementsAre());
 }
 
-// Such a goose could run nothing, and would keep every other node from starting the command.
+// A goose whose keeper hangs could not run the command, and would prevent every other node from
+// running it.
 TEST(SimKeeper, node_does_not_become_the_goose_again_while_its_keeper_hangs) {
   Working it;
   it.cluster.freeze_keeper(it.goose);
@@ -320,9 +322,9 @@ struct Addressed {
   SimCluster cluster;
 };
 
-// If both node and keeper die, the address lingers on their machine for up to 2.24 s. With a longer
-// promise the next goose needs less extra wait, but the previous goose might still have been using
-// the shorter promise.
+// If both the node and its keeper die, the virtual IP lingers on their machine for up to 2.24 s.
+// With a longer promise, the next goose needs less extra wait, but the previous goose might still
+// have been using the shorter promise.
 TEST(SimKeeper, keeps_the_vip_on_at_most_one_machine_while_the_promise_is_raised) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Addressed it{seed};
@@ -342,7 +344,7 @@ TEST(SimKeeper, keeps_the_vip_on_at_most_one_machine_while_the_promise_is_raised
 }
 
 // The lease is still based on the old promise when the keeper learns of the new one.
-TEST(SimKeeper, does_not_disturb_the_goose_while_the_promise_changes) {
+TEST(SimKeeper, does_not_cause_a_failover_when_the_promise_changes) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Addressed it{seed};
     const std::size_t goose = *it.cluster.goose();
@@ -354,8 +356,8 @@ TEST(SimKeeper, does_not_disturb_the_goose_while_the_promise_changes) {
   }
 }
 
-// The other nodes still use the old promise, under which they take the address without any extra
-// wait.
+// The goose shortens the promise while it is partitioned. The other nodes still use the old, long
+// promise, so they take over the virtual IP without any extra wait.
 TEST(SimKeeper, does_not_renew_the_vip_under_a_promise_that_no_other_node_knows) {
   Addressed it{1, 10s};
   it.cluster.run_for(10s);
@@ -372,8 +374,8 @@ TEST(SimKeeper, does_not_renew_the_vip_under_a_promise_that_no_other_node_knows)
   EXPECT_EQ(it.most, 1);
 }
 
-// The next goose dies before it takes the address, and the previous goose is re-elected. Its
-// machine has not removed the address yet, but is blocking traffic to it.
+// The next goose dies before it takes over the virtual IP, and the previous goose is re-elected.
+// The re-elected goose's machine still has the address, but is blocking traffic to it.
 TEST(SimKeeper, unblocks_the_vip_if_its_node_is_re_elected_immediately) {
   int times = 0;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
@@ -422,7 +424,7 @@ TEST(ProgramChecker, detects_programs_running_on_two_machines_at_once) {
   EXPECT_EQ(it.violation(), "one command");
 }
 
-TEST(ProgramChecker, detects_a_goose_that_starts_before_the_previous_on_duck_hook) {
+TEST(ProgramChecker, detects_a_new_goose_starting_before_the_old_goose_runs_on_duck) {
   Seen it;
   for (std::size_t place = 0; place < 2; ++place) it.run(place, SimProgram::on_duck);
   it.run(0, SimProgram::on_goose);

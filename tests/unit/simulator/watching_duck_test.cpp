@@ -72,7 +72,7 @@ TEST(SimCluster, an_observer_finds_a_goose_whose_address_has_changed) {
   EXPECT_TRUE(it.cluster.agree()) << it.cluster.status(it.watcher).cause;
 }
 
-// The goose connects to the other voters, so they know its new address.
+// The goose connects to the other voters, so the observer can learn its new address from them.
 TEST(SimCluster, an_observer_finds_a_goose_whose_dns_record_is_stale) {
   Watched it{{"n1:4001", "n2:4001", "n3:4001"}};
   it.cluster.move(it.goose, 1h);
@@ -96,8 +96,9 @@ TEST(SimCluster, a_duck_partitioned_from_the_goose_finds_a_voter_that_was_added_
   EXPECT_TRUE(it.cluster.agree()) << it.cluster.status(it.watcher).cause;
 }
 
-// The observer learned of the new voters while there was no goose, so it does not know that they
-// are voters.
+// Replaces two voters, changes the observer's address, and expects the observer to find the next
+// goose. The observer first meets the new nodes while there is no goose, so it does not know that
+// they are voters.
 void move_to_new_voters(bool goose_dies_first) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   const std::size_t first = it.cluster.add(it.settings);
@@ -124,16 +125,16 @@ void move_to_new_voters(bool goose_dies_first) {
       << it.cluster.status(it.watcher).cause;
 }
 
-TEST(SimCluster, a_duck_whose_address_has_changed_finds_a_goose_among_its_former_peers) {
+TEST(SimCluster, an_observer_finds_the_new_voters_if_it_moves_before_the_goose_dies) {
   move_to_new_voters(false);
 }
 
-TEST(SimCluster, a_duck_whose_address_has_changed_finds_the_goose_without_any_old_voter) {
+TEST(SimCluster, an_observer_finds_the_new_voters_if_it_moves_after_the_goose_dies) {
   move_to_new_voters(true);
 }
 
-// All voters that the two ducks know of are gone. One duck finds a new voter through its --join
-// list.
+// Two observers know only voters that no longer exist. One of the observers finds a new voter
+// through its --join list.
 TEST(SimCluster, a_duck_finds_the_goose_through_another_duck_that_has_found_it) {
   Watched it{{"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"}, true};
   node::Settings settings = it.settings;
@@ -156,7 +157,7 @@ TEST(SimCluster, a_duck_finds_the_goose_through_another_duck_that_has_found_it) 
       << it.cluster.status(it.watcher).cause;
 }
 
-// The machines lost power, so they did not close their connections.
+// The voters' machines lose power, so their connections to the duck are never closed.
 TEST(SimCluster, a_duck_leaves_a_lost_cluster_despite_half_open_connections_to_its_voters) {
   Watched it{{"n1:4001", "n2:4001", "n3:4001"}};
   for (std::size_t place = 0; place < 3; ++place) {

@@ -33,7 +33,7 @@ TEST(World, elects_a_goose_if_there_are_no_faults) {
   }
 }
 
-TEST(World, loses_what_a_killed_process_had_not_saved) {
+TEST(World, discards_the_unsaved_state_of_a_killed_process) {
   World world = cluster(3);
   const PlaceIndex goose = *world.goose();
   const auto saves = world.places()[goose].disk->saves;
@@ -45,7 +45,7 @@ TEST(World, loses_what_a_killed_process_had_not_saved) {
   EXPECT_EQ(world.places()[goose].disk->saves, saves);
 }
 
-TEST(World, sends_nothing_until_a_slow_save_completes) {
+TEST(World, holds_back_a_nodes_messages_during_a_slow_save) {
   World world = cluster(3);
   const PlaceIndex goose = *world.goose();
   world.run_for(milliseconds{1});

@@ -5,8 +5,8 @@
 
 #include "cluster/sim_cluster.hpp"
 
-/// For a while, the host name n2 resolves to n1's machine. n1 therefore reaches itself under that
-/// name, and might adopt it as its own.
+/// Tests a DNS error: the host name n2 temporarily resolves to n1's machine. n1 then connects to
+/// itself through that name, and might adopt the name as its own.
 namespace duckduckgoose::sim {
 namespace {
 
@@ -68,7 +68,8 @@ TEST(WrongName, is_dropped_once_dns_is_corrected) {
   EXPECT_GT(wrong, 0) << "no node has taken a wrong name: test nothing";
 }
 
-// The new nodes contact n1, whose cluster has a single voter that appears to be at n2.
+// The wiped nodes contact n1, the only voter of the recovered cluster. n1 might still be listed
+// under the host name n2.
 TEST(WrongName, does_not_keep_new_nodes_out_of_a_recovered_cluster) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     WrongName it{seed};
