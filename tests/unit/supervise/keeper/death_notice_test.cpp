@@ -57,7 +57,7 @@ class Place {
   std::string address_;
 };
 
-/// Builds a proof for these voters, each given as a list of its candidate addresses.
+/// Builds a proof of death to send to `voters`. Each voter is given as a list of its addresses.
 keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
   keeper::Proof made{.request = proof, .response = thanks, .voters = {}};
   for (const auto& places : voters) {
@@ -67,7 +67,8 @@ keeper::Proof proof_for(const std::vector<std::vector<const Place*>>& voters) {
   return made;
 }
 
-/// Waits until a socket is ready or the next address is due to be tried, and returns the progress.
+/// Waits until a socket is ready or it is time to try the next address, then resumes `notice` and
+/// returns its progress.
 Host::Progress resume(DeathNotice& notice) {
   std::vector<pollfd> waits;
   notice.add_poll_fds(waits);

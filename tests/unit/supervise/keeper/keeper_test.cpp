@@ -24,7 +24,7 @@ using testing::IsEmpty;
 /// that the keeper makes, which is impossible with real processes.
 class Scene final : public Host {
  public:
-  /// For `warm`, see os::Workload.
+  /// If `warm` is set, the command is a warm standby (see os::Workload::warm_stop_timeout).
   explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {}) {
     world_.add_machine("10.0.0.1");
     keeper_process_ = world_.visit(0, [this] { return world_.begin_process(); });
@@ -47,13 +47,13 @@ class Scene final : public Host {
     });
   }
 
-  /// The keeper reads all of these messages in one loop iteration.
+  /// Delivers `messages` to the keeper in a single loop iteration.
   void hear(std::vector<keeper::FromNode> messages) {
     for (const keeper::FromNode& it : messages) messages_.push_back(encode(it));
     run_once();
   }
-  /// The node sends `last_word` after the keeper has read its messages, and dies before the keeper
-  /// checks for dead children.
+  /// Makes the node send `last_word` and die, both between the keeper's read of its messages and
+  /// its check for dead children.
   void die_after(const keeper::FromNode& last_word) {
     last_word_ = encode(last_word);
     run_once();
@@ -222,7 +222,7 @@ TEST(KeeperOfStandby, kills_the_command_and_the_hook_if_the_hook_is_too_slow) {
   EXPECT_THAT(it.scene.programs, testing::UnorderedElementsAre("on-duck ends", "command ends"));
 }
 
-// The hook might stop the server and then prepare its next start.
+// An on-duck hook might stop the server itself and then go on to prepare the server's next start.
 TEST(KeeperOfStandby, lets_the_hook_finish_after_the_command_has_exited) {
   Standby it{{.runs_for = 100ms}};
   it.scene.hear({keeper::KillProgram{ProgramKind::command}});
@@ -232,7 +232,7 @@ TEST(KeeperOfStandby, lets_the_hook_finish_after_the_command_has_exited) {
   EXPECT_EQ(it.scene.programs.back(), "on-duck ends");
 }
 
-// While the keeper was stalled, its node killed both the command and the hook.
+// Simulates a node that kills both the command and the hook while its keeper is stalled.
 TEST(KeeperOfStandby, reports_the_exit_of_the_command_even_if_a_hook_died_with_it) {
   Scene scene{{"command"}, 2s};
   scene.let_hooks({.stops_after = std::nullopt}, 0ms);

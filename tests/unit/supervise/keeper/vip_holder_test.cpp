@@ -56,7 +56,7 @@ struct AddressesOfKeeper : ::testing::Test {
             .addresses = {{.text = "10.0.0.5", .interface = "eth0", .is_guarded = is_guarded}},
             .containment = *os::Containment::choose({}, "a run")};
   }
-  /// Runs one iteration of the keeper's loop at `at`, with `left` remaining of the lease.
+  /// Runs one iteration of the keeper's loop at time `at`, with a lease that expires `left` later.
   void maintain(VipHolder& addresses, Duration at, Duration left = 900ms, Duration promise = 1s) {
     world.run_until(began + at);
     clock.time = began + at;
@@ -82,7 +82,7 @@ TEST_F(AddressesOfKeeper, are_removed_if_the_lease_expired_while_they_were_being
   EXPECT_FALSE(addresses.has_addresses());
 }
 
-TEST_F(AddressesOfKeeper, are_announced_again_when_their_link_comes_back) {
+TEST_F(AddressesOfKeeper, are_announced_again_when_their_interface_comes_back_up) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t /*machine*/) { ++announcements; };
   VipHolder addresses{clock, workload(true)};
@@ -134,7 +134,8 @@ TEST_F(AddressesOfKeeper, are_renewed_in_time_even_with_a_long_promise) {
   EXPECT_THAT(had_it, ElementsAre(true));
 }
 
-/// The lease is no longer being renewed, and the keeper wakes up only when it has to.
+/// A fixture in which the lease is no longer renewed, and the keeper wakes up as rarely as
+/// possible.
 struct AddressesInLastLease : AddressesOfKeeper, testing::WithParamInterface<Duration> {
   /// Returns how much of the lease remains when the address goes down.
   Duration left_at_end(bool is_guarded) {
@@ -159,7 +160,7 @@ TEST_P(AddressesInLastLease, stay_up_until_sigterm_is_due_but_not_past_the_lease
   EXPECT_LT(left, std::min<Duration>(keeper::grace_default(GetParam()), 500ms));
 }
 
-TEST_P(AddressesInLastLease, stay_up_as_long_as_possible_if_unguarded) {
+TEST_P(AddressesInLastLease, go_down_close_to_lease_expiry_without_an_nftables_guard) {
   const Duration left = left_at_end(false);
   EXPECT_GE(left, -keeper::address_linger(GetParam()));
   EXPECT_LT(left, 1400ms);
@@ -168,8 +169,9 @@ TEST_P(AddressesInLastLease, stay_up_as_long_as_possible_if_unguarded) {
 INSTANTIATE_TEST_SUITE_P(Promises, AddressesInLastLease,
                          testing::Values(1s, 2s, 5s, 10s, 60s, 10min));
 
-// Otherwise the keeper would spin in a busy loop.
-TEST_F(AddressesOfKeeper, request_no_immediate_wake_up_while_the_lease_is_too_short) {
+// If the lease is too short to renew the addresses, an immediate wake-up would make the keeper spin
+// in a busy loop.
+TEST_F(AddressesOfKeeper, do_not_cause_a_busy_loop_if_the_lease_is_too_short_to_renew_them) {
   VipHolder addresses{clock, workload(true)};
   addresses.acquire({});
   maintain(addresses, 0ms, 500ms);
@@ -189,7 +191,8 @@ TEST_F(AddressesOfKeeper, are_restored_and_guarded_again_if_the_nftables_rules_a
   EXPECT_TRUE(addresses.has_addresses());
 }
 
-// Otherwise the neighbours would keep sending to the machine that had the addresses in between.
+// Without a new announcement, neighbours would keep sending traffic to the machine that held the
+// addresses in the meantime.
 TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   VipHolder addresses{clock, workload(true)};
   for (const Duration came : {0s, 10s}) {
@@ -210,7 +213,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_m
   EXPECT_THAT(times, ElementsAre(0s, 100ms, 1100ms, 3s, 5s, 10s, 70s, 130s));
 }
 
-// Another machine might have taken them while this one was frozen.
+// Another machine might have taken over the addresses while this machine was frozen.
 TEST_F(AddressesOfKeeper, are_not_announced_after_the_lease_has_expired) {
   int announcements = 0;
   world.addresses.on_announcement = [&](std::size_t) { ++announcements; };
@@ -242,7 +245,7 @@ TEST_F(AddressesOfKeeper, are_added_after_the_linger_time_if_no_probe_is_answere
   EXPECT_TRUE(addresses.has_addresses());
 }
 
-TEST_F(AddressesOfKeeper, are_added_eventually_even_if_another_machine_keeps_responding) {
+TEST_F(AddressesOfKeeper, are_added_eventually_even_if_another_machine_answers_every_probe) {
   world.addresses.keep(1, "10.0.0.5", 1min);
   VipHolder addresses{clock, workload(false)};
   addresses.acquire({.free_at = began + 1450ms, .surely_free_at = began + 6s});

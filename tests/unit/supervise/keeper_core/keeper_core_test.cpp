@@ -16,7 +16,7 @@ TEST(KeeperCore, timeouts_match_the_documentation) {
 }
 
 // The voters end their promises early only if they have proof that the node is dead.
-TEST(KeeperCore, sends_the_release_when_the_node_dies) {
+TEST(KeeperCore, releases_the_lease_when_the_node_dies) {
   Scene keeper;
   EXPECT_EQ(keeper.give(0ms, VoterCount{2}), "");
   EXPECT_EQ(keeper.give(10ms, as_goose(900ms)), "");
@@ -41,7 +41,7 @@ TEST(KeeperCore, gives_up_on_unreachable_voters_after_the_release_timeout) {
   EXPECT_EQ(keeper.run(1s), "[501] end");
 }
 
-TEST(KeeperCore, exits_immediately_if_there_are_no_other_voters) {
+TEST(KeeperCore, exits_as_soon_as_the_node_dies_if_there_are_no_other_voters) {
   Scene keeper;
   keeper.give(0ms, as_goose(900ms));
   EXPECT_EQ(keeper.give(1ms, NodeEnded{}), "end");
@@ -55,14 +55,14 @@ TEST(KeeperCore, does_not_report_the_death_of_a_node_that_has_released_its_lease
 }
 
 // A node that has sent nothing yet might be loading its state file or waiting for DNS.
-TEST(KeeperCore, sets_no_timeout_while_the_node_is_starting) {
+TEST(KeeperCore, does_not_apply_a_hang_timeout_while_the_node_is_starting) {
   Scene keeper;
   EXPECT_EQ(keeper.give(0ms, VoterCount{2}), "");
   EXPECT_FALSE(keeper.wake_at());
 }
 
-/// Returns the keeper's effects until `end` if it finds its node in `state` at every wake-up. The
-/// node sent its last beat at 100 ms, and has used `share` percent of a CPU since then.
+/// Runs the keeper until `end` and returns its effects. The node sends its last Beat at 100 ms, and
+/// from then on stays in `state` and uses `share` percent of a CPU.
 std::string watched(ProcessSample::State state, int share, Duration end) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
@@ -92,7 +92,7 @@ TEST(KeeperCore, tolerates_a_goose_that_waits_for_cpu_or_disk_for_up_to_a_minute
   EXPECT_EQ(watched(ProcessSample::State::blocked, 0, 50s), "");
 }
 
-TEST(KeeperCore, ignores_cpu_time_used_before_the_last_beat) {
+TEST(KeeperCore, hang_detection_ignores_cpu_time_used_before_the_last_liveness_message) {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 5h}; });
   keeper.give(0ms, VoterCount{2});
@@ -121,7 +121,7 @@ TEST(KeeperCore, kills_a_goose_that_hangs) {
 }
 
 // If the node survives SIGKILL, there is no proof of its death, so the promise must expire.
-TEST(KeeperCore, sends_no_release_until_the_node_is_confirmed_dead) {
+TEST(KeeperCore, does_not_release_the_lease_until_the_node_is_confirmed_dead) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1080ms));
@@ -134,7 +134,7 @@ TEST(KeeperCore, uses_the_long_hang_timeout_for_a_duck) {
   EXPECT_EQ(keeper.run(1min), "[10000] kill node");
 }
 
-TEST(KeeperCore, does_not_kill_a_node_that_keeps_sending_beats) {
+TEST(KeeperCore, does_not_kill_a_node_that_keeps_sending_liveness_messages) {
   Scene keeper;
   for (Duration now = 0ms; now < 2s; now += 200ms) {
     EXPECT_EQ(keeper.give(now, as_goose(now + 900ms)), "");
@@ -158,9 +158,9 @@ TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
   EXPECT_EQ(keeper.give_alone(399ms, Tick{}), "kill node");
 }
 
-// The whole machine is paused, and resumes just after the goose's next beat was due. Only its own
-// late wake-up tells the keeper that the node is not hung.
-TEST(KeeperCore, does_not_kill_the_node_after_a_machine_pause_of_any_length) {
+// The whole machine is paused, and resumes just after the goose's next Beat was due. The keeper can
+// tell this from a hung node only because it woke up late itself.
+TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_node) {
   for (Duration pause = 10ms; pause < 1s; pause += 10ms) {
     Scene keeper;
     keeper.give(0ms, VoterCount{2});
@@ -168,7 +168,7 @@ TEST(KeeperCore, does_not_kill_the_node_after_a_machine_pause_of_any_length) {
     keeper.give(160ms, as_goose(1080ms));
     const Duration end = 165ms + pause;
     EXPECT_EQ(keeper.give_alone(end, Tick{}), "") << pause / 1ms;
-    EXPECT_EQ(keeper.run(end + 60ms), "") << pause / 1ms;  // by then its next beat is due
+    EXPECT_EQ(keeper.run(end + 60ms), "") << pause / 1ms;  // the next Beat is due by then
   }
 }
 
@@ -181,7 +181,7 @@ TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
 
 // A goose is never killed for a save that completes within its lease. If the save takes longer, the
 // node is no longer the goose, so there is no need to kill it.
-TEST(KeeperCore, waits_for_a_save_that_outlasts_the_lease) {
+TEST(KeeperCore, does_not_kill_a_node_for_a_save_that_outlasts_the_lease) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, as_goose(1000ms));
@@ -198,7 +198,7 @@ TEST(KeeperCore, kills_a_node_whose_save_never_completes) {
   EXPECT_EQ(keeper.run(1min), "[10110] kill node");
 }
 
-TEST(KeeperCore, waits_for_a_save_until_a_long_lease_expires) {
+TEST(KeeperCore, does_not_kill_a_goose_during_a_save_until_its_long_lease_expires) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
   keeper.give(100ms, Beat{.promise = 1min, .lease_end = at(59s)});
@@ -208,7 +208,7 @@ TEST(KeeperCore, waits_for_a_save_until_a_long_lease_expires) {
 }
 
 // A candidate that is saving its own vote is not the goose yet.
-TEST(KeeperCore, waits_for_a_slow_save_on_a_duck) {
+TEST(KeeperCore, does_not_kill_a_duck_during_a_slow_save) {
   Scene keeper;
   keeper.give(0ms, as_duck());
   keeper.give(1s, Saving{});
@@ -232,7 +232,7 @@ TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
 
 // The node tells its keeper about a hold before granting it, but the keeper might read that message
 // only after it has learned of the node's death.
-TEST(KeeperCore, honours_a_hold_that_it_reads_after_the_node_has_died) {
+TEST(KeeperCore, delays_the_release_for_a_hold_reported_after_the_node_has_died) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
   keeper.give(1ms, HoldGranted{at(50ms)});

@@ -5,8 +5,9 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// A runner whose lease expires at 1,000 ms has another 20 s to stop, of which 5 s are reserved for
-/// its hook. It is always waiting for a CPU, so its keeper does not consider it hung.
+/// Returns the keeper of a runner whose lease expires at 1,000 ms. The takeover delay is 20 s, of
+/// which 5 s are reserved for the on-duck hook. The runner is always waiting for a CPU, so the
+/// keeper does not consider it hung.
 Scene with_takeover_delay() {
   Scene keeper;
   keeper.sees([](Instant) { return ProcessSample{ProcessSample::State::ready, 1h}; });

@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Address, renewal_threshold_and_lifetime_depend_on_the_lease) {
+TEST(Address, renewal_threshold_depends_on_the_promise_and_lifetime_on_the_lease) {
   EXPECT_EQ(lease_needed_to_renew(1s, false), 800ms);
   EXPECT_EQ(lease_needed_to_renew(60s, false), 2250ms);
   EXPECT_EQ(address_lifetime(800ms, false), 1s);

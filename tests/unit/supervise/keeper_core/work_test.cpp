@@ -5,7 +5,8 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// A goose whose lease expires at 1,000 ms is running a command with a grace period of 250 ms.
+/// Returns the keeper of a goose that is running a command with a grace period of 250 ms. The lease
+/// expires at 1,000 ms.
 Scene working() {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
@@ -40,8 +41,9 @@ TEST(Work, is_killed_before_the_lease_expires_if_the_node_is_starved_of_cpu) {
   EXPECT_EQ(keeper.run(10s), "");
 }
 
-// If the keeper and its node are both stopped, the kernel kills the keeper at `dead_by`.
-TEST(Work, has_a_deadline_just_before_lease_expiry_until_it_is_killed) {
+// If the keeper and its node are both stalled, the kernel kills the keeper and all its programs at
+// Effects::dead_by.
+TEST(Work, has_a_kill_deadline_5_ms_before_the_current_lease_expires) {
   KeeperCore guard;
   EXPECT_EQ(guard.step(at(10ms), as_goose(1000ms)).dead_by, std::nullopt);
   EXPECT_EQ(guard.step(at(20ms), WorkBegan{250ms}).dead_by, at(995ms));
@@ -73,8 +75,8 @@ TEST(Work, delays_the_release_until_all_its_processes_are_dead) {
   EXPECT_EQ(keeper.run(10s), "");
 }
 
-// A process can be stuck in uninterruptible sleep, for example. The keeper then sends no Release,
-// but does not wait indefinitely either.
+// A process can survive SIGKILL, for example in uninterruptible sleep. The keeper must not send a
+// Release in that case, but must not wait indefinitely either.
 TEST(Work, is_abandoned_without_a_release_if_it_cannot_be_killed) {
   Scene keeper = working();
   keeper.give(100ms, NodeEnded{});
@@ -103,28 +105,28 @@ TEST(Work, is_killed_before_the_lease_expires_even_during_a_planned_stop) {
   EXPECT_EQ(keeper.run(999ms), "[980] kill work");
 }
 
-// The goose was deposed. Its last lease still binds the voters, so the command can use its grace
-// period as long as that lease lasts.
+// The goose was deposed. The voters still honour its last lease, so the command can use its grace
+// period until that lease expires.
 TEST(Work, is_stopped_when_the_node_becomes_a_duck) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(200ms, as_duck()), "end work");
   EXPECT_EQ(keeper.run(5s), "[450] kill work");
 }
 
-TEST(Work, gets_only_the_rest_of_the_lease_if_the_node_is_deposed_late) {
+TEST(Work, is_killed_before_the_lease_expires_if_the_goose_is_deposed_after_sigterm) {
   Scene keeper = working();
   for (Duration now = 200ms; now < 500ms; now += 200ms) keeper.give(now, as_goose(800ms));
   EXPECT_EQ(keeper.give(620ms, as_duck()), "[530] end work");
   EXPECT_EQ(keeper.run(5s), "[780] kill work");
 }
 
-TEST(Work, needs_no_signal_if_it_exits_on_its_own) {
+TEST(Work, is_not_signalled_if_it_exits_on_its_own) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give(100ms, WorkEnded{}), "over");
   EXPECT_EQ(keeper.give(110ms, NodeEnded{}), "release");
 }
 
-// A keeper that wakes up late gives its node more time, but not the command.
+// A keeper that wakes up late extends the node's hang timeout, but not the command's deadline.
 TEST(Work, is_killed_immediately_by_a_keeper_that_wakes_up_late) {
   Scene keeper = working();
   EXPECT_EQ(keeper.give_alone(990ms, Tick{}), "end work, kill work");
@@ -176,8 +178,8 @@ TEST(LastHook, delays_the_release_by_one_promise_if_it_times_out) {
   EXPECT_EQ(keeper.run(3200ms), "[3111] release");
 }
 
-// The hook might have to remove an address from this host, for example, even if the lease has
-// expired.
+// The hook might have cleanup to do even after the lease has expired, such as removing an address
+// from this host.
 TEST(LastHook, keeps_running_after_the_lease_expires) {
   Scene keeper = working_with_last_hook();
   for (Duration now = 200ms; now < 730ms; now += 200ms) keeper.give(now, as_goose(1000ms));
@@ -226,7 +228,7 @@ TEST(LastHook, is_killed_on_a_second_stop_signal) {
   EXPECT_EQ(keeper.give(121ms, WorkEnded{.ok = false}), "over badly, end");
 }
 
-TEST(LastHook, gets_the_last_half_grace_period_of_a_planned_stop) {
+TEST(LastHook, has_half_a_grace_period_reserved_at_the_end_of_a_planned_stop) {
   Scene keeper = working_with_last_hook();
   EXPECT_EQ(keeper.give(100ms, EndWork{at(2s)}), "end work");
   for (Duration now = 200ms; now < 1850ms; now += 50ms) {
@@ -254,7 +256,7 @@ TEST(Standby, keeps_running_if_the_last_hook_succeeds_in_time) {
   EXPECT_EQ(keeper.run(2s), "");
 }
 
-// Otherwise the next goose would start while this command is still active.
+// If the warm command were not killed, it would still be active when the next goose starts.
 TEST(Standby, is_killed_before_the_lease_expires_if_the_last_hook_is_too_slow) {
   Scene keeper = working_warm();
   for (Duration now = 200ms; now < 730ms; now += 200ms) keeper.give(now, as_goose(1000ms));
@@ -282,8 +284,8 @@ TEST(Standby, is_killed_when_its_node_dies_even_during_the_last_hook) {
   EXPECT_EQ(keeper.give(111ms, WorkEnded{}), "over, release");
 }
 
-// At startup, the hook tells the command that it is a standby. No other machine is waiting for
-// that.
+// At startup, the on-duck hook tells the command that it is a standby. No other machine is waiting
+// for the hook to finish.
 TEST(Standby, last_hook_gets_its_full_timeout_if_there_is_no_lease) {
   Scene keeper;
   keeper.give(0ms, as_duck());

@@ -56,7 +56,7 @@ TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_ov
 }
 
 // A machine that found no spare at first must still hand over promptly to one that appears later.
-TEST(RestartPolicy, offers_unhealthy_work_again_without_a_new_start_timeout) {
+TEST(RestartPolicy, retries_a_failover_without_waiting_for_the_start_timeout_again) {
   RestartPolicy policy{true, 10s};
   policy.on_turn_start();
   policy.on_command_start(Instant{});
@@ -65,7 +65,7 @@ TEST(RestartPolicy, offers_unhealthy_work_again_without_a_new_start_timeout) {
   EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
 }
 
-TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_before_the_first_pass) {
+TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_if_no_check_has_passed) {
   RestartPolicy policy{true, 10s};
   policy.on_turn_start();
   policy.on_command_start(Instant{});
@@ -117,7 +117,7 @@ TEST(RestartPolicy, gives_the_on_goose_hook_more_time_until_it_succeeds) {
   EXPECT_EQ(policy.start_timeout(), 10s);
 }
 
-TEST(RestartPolicy, check_gets_more_time_until_the_longest_attempt_has_failed) {
+TEST(RestartPolicy, gives_a_failing_check_more_time_up_to_the_maximum_start_timeout) {
   RestartPolicy policy{true, 40s};
   for (const bool expected : {true, true, false}) {
     policy.on_turn_start();
@@ -128,7 +128,7 @@ TEST(RestartPolicy, check_gets_more_time_until_the_longest_attempt_has_failed) {
   }
 }
 
-TEST(RestartPolicy, hook_gets_more_time_until_the_longest_attempt_has_failed) {
+TEST(RestartPolicy, gives_a_timed_out_hook_more_time_up_to_the_maximum_start_timeout) {
   RestartPolicy policy{false, 40s};
   for (const bool expected : {true, true, false}) {
     policy.on_hook_start(Instant{});

@@ -64,7 +64,7 @@ class Supervised : public ::testing::Test {
   std::vector<Request> started;
 };
 
-TEST_F(Supervised, service_state_follows_hook_command_restart_and_stop) {
+TEST_F(Supervised, service_state_tracks_startup_command_restart_and_shutdown) {
   get_lease();
   EXPECT_EQ(state(), Service::State::inactive) << "the lease source has to hear of it first";
   step(Timer::start);
@@ -89,11 +89,12 @@ TEST_F(Supervised, on_duck_hook_can_outlive_the_lease) {
   EXPECT_EQ(step(keeper::LastHookBegan{}).arm_watchdog, Instant::max());
 }
 
-TEST_F(Supervised, hook_has_not_failed_if_the_watchdog_fires_just_as_it_begins) {
+TEST_F(Supervised, on_duck_hook_is_retried_silently_if_the_watchdog_kills_it_at_launch) {
   get_lease();
   step(Timer::start);
   step(keeper::WorkStopping{});
-  // The watchdog fires after the inputs were read. Disarming it would lose that information.
+  // The watchdog fires just after the supervisor has read its inputs. If the supervisor disarmed
+  // the watchdog now, it would never learn that the watchdog had fired.
   in.watchdog_has_killed = !step(keeper::LastHookBegan{}).disarm_watchdog;
   step(ProgramExited{.kind = ProgramKind::on_duck, .exit_code = 137});
   const Effects effects = supervisor.step(in, keeper::WorkEnded{false});
@@ -220,7 +221,7 @@ TEST(CheckOutput, last_line_is_short_printable_utf8) {
 }
 
 /// A node writes its state file before it starts the work, and that write can outlast the lease.
-TEST_F(Supervised, starts_nothing_if_the_lease_expires_during_acquire) {
+TEST_F(Supervised, does_not_start_work_if_the_lease_expires_during_the_acquire_step) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   in.now += 2s;
@@ -229,7 +230,7 @@ TEST_F(Supervised, starts_nothing_if_the_lease_expires_during_acquire) {
   EXPECT_EQ(effects.work_ended, true);
 }
 
-TEST_F(Supervised, starts_nothing_if_the_keeper_stops_responding_during_acquire) {
+TEST_F(Supervised, does_not_start_work_if_the_keeper_hangs_during_the_acquire_step) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   in.keeper_responds = false;
@@ -237,7 +238,7 @@ TEST_F(Supervised, starts_nothing_if_the_keeper_stops_responding_during_acquire)
   EXPECT_FALSE(step(Supervisor::KeeperLost{ReleaseReason::keeper_silent}).kill_all);
 }
 
-TEST_F(Supervised, starts_nothing_if_it_stalls_past_the_lease_after_notifying_the_keeper) {
+TEST_F(Supervised, does_not_start_work_if_the_lease_expires_after_notifying_the_keeper) {
   get_lease();
   ASSERT_EQ(supervisor.step(in, Timer::start).request, Request::acquire);
   ASSERT_TRUE(supervisor.step(in, Supervisor::Response{Request::acquire, true}).begin);
@@ -250,7 +251,7 @@ TEST_F(Supervised, starts_nothing_if_it_stalls_past_the_lease_after_notifying_th
 /// run the hook again.
 class LateKeeper : public Supervised, public ::testing::WithParamInterface<bool> {};
 
-TEST_P(LateKeeper, hook_success_is_ignored_if_the_later_run_failed_or_was_killed) {
+TEST_P(LateKeeper, hook_success_is_ignored_if_the_nodes_own_rerun_failed_or_was_killed) {
   get_lease();
   step(Timer::start);
   step(keeper::WorkStopping{});
