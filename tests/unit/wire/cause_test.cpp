@@ -11,7 +11,7 @@ constexpr NodeId a{1};
 constexpr NodeId b{2};
 constexpr NodeId c{3};
 
-/// Names the nodes with IDs 1, 2 and 3 "A", "B" and "C".
+/// Maps the node IDs 1, 2 and 3 to the names "A", "B" and "C".
 class Letters final : public NodeNamer {
  public:
   [[nodiscard]] std::string name_of(NodeId id) const override {

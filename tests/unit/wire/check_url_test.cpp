@@ -46,7 +46,7 @@ TEST(CheckUrl, errors_do_not_leak_the_url) {
   }
 }
 
-TEST(CheckUrl, status_is_found_in_the_output_of_a_probe) {
+TEST(CheckUrl, http_status_is_extracted_from_the_probe_output) {
   EXPECT_EQ(find_probe_status("noise\n" + probe_status_line(301) + "\nnoise\n"), 301U);
   EXPECT_EQ(find_probe_status("web:80 refused the connection\n"), std::nullopt);
 }

@@ -16,7 +16,7 @@ MemberStatus voter(NodeId id, bool is_connected) {
   return {.id = id, .address = "localhost:4001", .voter = true, .connected = is_connected};
 }
 
-/// The status of a duck that knows the old goose.
+/// The status of a duck that is following `old_goose`.
 NameStatus duck() {
   NameStatus status;
   status.id = new_goose;
@@ -35,7 +35,7 @@ TEST(Events, state_event_contains_the_full_status) {
   EXPECT_EQ(state_event(duck()), "event: state\nid: 3-19\ndata: " + to_json(duck()) + "\n\n");
 }
 
-TEST(Events, none_are_emitted_if_only_times_have_changed) {
+TEST(Events, are_not_emitted_if_only_elapsed_times_have_changed) {
   NameStatus later = duck();
   later.goose->heard_ms = 40;
   later.since_ms = 2;

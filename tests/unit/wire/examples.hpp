@@ -18,7 +18,7 @@ inline constexpr Incarnation life_a{node_a,
                                     {0x63, 0x0d, 0xcd, 0x29, 0x66, 0xc4, 0x33, 0x66, 0x91, 0x12,
                                      0x54, 0x48, 0xbb, 0xb2, 0x5b, 0x4f}};
 inline constexpr Incarnation life_b{node_b, 1, {0xff}};
-/// The binding of a link on which A sends to B.
+/// The two ends of a connection on which `node_a` sends to `node_b`.
 inline constexpr LinkEnds a_to_b{cluster_id, life_a, node_b};
 
 [[nodiscard]] Configuration example_config();
@@ -26,7 +26,7 @@ inline constexpr LinkEnds a_to_b{cluster_id, life_a, node_b};
 [[nodiscard]] Founding example_founding();
 [[nodiscard]] Welcome example_welcome();
 
-/// A message from A to B.
+/// A message from `node_a` to `node_b`.
 [[nodiscard]] Message message_with(Body body, bool with_config = false);
 
 /// Messages that cover every alternative of Body, with and without its optional parts, and every

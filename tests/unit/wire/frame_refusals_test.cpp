@@ -16,7 +16,7 @@ std::string reason_for(std::string_view text) {
   return frame ? "accepted" : frame.error().reason;
 }
 
-/// Replaces the first `from` in `frame`.
+/// Returns `frame` with the first occurrence of `from` replaced by `to`.
 std::string with(std::string frame, std::string_view from, std::string_view to) {
   const auto at = frame.find(from);
   EXPECT_NE(at, std::string::npos) << from << " is not in " << frame;
@@ -52,8 +52,8 @@ TEST(FrameRefusals, rejects_every_truncation_of_every_frame) {
 }
 
 TEST(FrameRefusals, rejects_every_frame_that_lacks_a_required_key) {
-  // Changes the first letter of a required key. The key is then unknown and ignored, so the
-  // required one is missing.
+  // The loop corrupts the first letter of each required key in turn. The decoder ignores the
+  // unknown key, and must report the required key as missing.
   const std::vector<std::string> optional{
       "cluster_id", "to",       "proof",     "config",   "goose",    "previous",
       "release",    "refused",  "successor", "leader",   "founding", "names",

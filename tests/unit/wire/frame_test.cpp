@@ -18,7 +18,7 @@ F decoded(const std::string& text) {
   return frame ? std::get<F>(*frame) : F{};
 }
 
-TEST(Frame, hello_has_its_keys_in_order) {
+TEST(Frame, hello_is_encoded_with_a_fixed_key_order) {
   EXPECT_EQ(encode(example_hello()),
             R"({"type":"hello","protocol":[1,1],"features":[],"version":"0.1.0",)"
             R"("cluster":"default","cluster_id":"5b0e4c1d77aa9e20",)"
@@ -47,7 +47,7 @@ TEST(Frame, hello_has_an_optional_link_number) {
   EXPECT_EQ(encode(example_hello()).find("link"), std::string::npos);
 }
 
-TEST(Frame, hello_of_a_founder_has_the_settings_of_the_cluster) {
+TEST(Frame, hello_of_a_bootstrapping_node_includes_the_cluster_settings) {
   Hello founder = example_hello();
   founder.cluster_id.reset();
   founder.founding = example_founding();
@@ -60,7 +60,7 @@ TEST(Frame, hello_of_a_founder_has_the_settings_of_the_cluster) {
   EXPECT_EQ(encode(example_hello()).find("founding"), std::string::npos);
 }
 
-TEST(Frame, heartbeat_does_not_name_its_sender) {
+TEST(Frame, heartbeat_does_not_include_the_sender_id) {
   const Message message = message_with(Heartbeat{
       Round{88},
       std::chrono::seconds{1},
@@ -72,7 +72,7 @@ TEST(Frame, heartbeat_does_not_name_its_sender) {
             R"("electors":[]}}})");
 }
 
-TEST(Frame, configuration_is_one_flat_object) {
+TEST(Frame, configuration_has_its_term_and_version_as_top_level_keys) {
   const std::string text = encode(message_with(Rejected{Refusal::clone}, true));
   EXPECT_NE(
       text.find(
@@ -108,7 +108,7 @@ TEST(Frame, messages_from_real_raft_cores_round_trip) {
   EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message was never said";
 }
 
-TEST(Frame, grant_information_is_piggybacked_on_heartbeats_and_votes) {
+TEST(Frame, heartbeats_can_carry_the_cautious_flag_and_vote_replies_grants_left) {
   const NamePayload warning{.is_cautious = true};
   const Message beat{.body = Heartbeat{.promise = promise_default}};
   EXPECT_EQ(decoded<WireMessage>(encode(beat, warning)).name_payload, warning);
@@ -148,8 +148,9 @@ TEST(Frame, service_renewals_omit_default_values) {
             R"({"name":"web","token":1795478400127005,"late":true}],"end":["mail"]})");
 }
 
-// An older goose ignores the `last_resort` key, and rejects the whole frame if `over` has no token.
-TEST(Frame, encodes_a_last_resort_claim_as_over_with_a_token) {
+// An older goose ignores the `last_resort` key, and rejects the whole frame if a claim in the state
+// `over` has no token.
+TEST(Frame, last_resort_claim_is_encoded_with_state_over_and_token_0_for_older_nodes) {
   const names::RenewRequest request{
       .number = 1, .term = Term{7}, .list = {{.name = "web", .last_resort = true}}};
   const std::string text = encode(request);
@@ -251,7 +252,7 @@ TEST(Frame, keys_from_a_newer_version_are_ignored_at_every_level) {
   EXPECT_EQ(unbound.body, Body{Rejected{Refusal::clone}});
 }
 
-TEST(Frame, a_cause_from_a_newer_version_is_accepted) {
+TEST(Frame, an_unknown_cause_code_from_a_newer_version_is_accepted) {
   std::string text = encode(message_with(
       Heartbeat{Round{1},
                 std::chrono::seconds{1},

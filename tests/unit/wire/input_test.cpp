@@ -64,7 +64,7 @@ TEST(Lists, accept_commas_whitespace_quotes_and_brackets) {
   for (const char* typed : {"", " ", ",", "[]", "\"\""}) EXPECT_THAT(split_list(typed), IsEmpty());
 }
 
-TEST(Mistakes, are_recognised_and_explained) {
+TEST(Mistakes, such_as_inline_comments_and_placeholders_are_explained) {
   for (const char* typed : {"3 # machines", "3\t# machines", "# machines"}) {
     EXPECT_THAT(describe_mistake(typed), HasSubstr("comment to its own line"));
   }

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-/// A separate namespace, because other test files also define example().
+/// These tests have their own namespace because other test files also define example().
 namespace duckduckgoose::wire::test_of_names {
 namespace {
 
@@ -62,7 +62,7 @@ TEST(Names, have_a_null_goose_if_no_machine_is_active) {
             R"({"names":[{"name":"web","goose":null,"free_in_ms":900,"runners":1,"waiting":[]}]})");
 }
 
-TEST(Names, report_trouble_while_no_machine_is_known_to_be_active) {
+TEST(Names, explain_why_a_service_has_no_responsive_active_machine) {
   EXPECT_EQ(describe_trouble(mail()), "");
   EXPECT_EQ(describe_trouble(report()),
             "c:4001 is not responding; another machine can take over in 1.1 s");

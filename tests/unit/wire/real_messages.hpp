@@ -6,9 +6,9 @@
 
 namespace duckduckgoose::wire {
 
-/// The messages that five real Raft cores exchange, in order. Three voters bootstrap a cluster,
-/// elect a leader and hand over. Then the fourth node becomes a voter, the fifth is barred from
-/// voting, and the leader loses its lease.
+/// Returns the messages that five real Raft cores (n1 to n5) exchange, in order. n1 to n3 bootstrap
+/// a cluster, elect a leader and hand over. Then n4 becomes a voter, n5 is barred from voting, and
+/// the leader loses its lease.
 [[nodiscard]] std::vector<Message> real_messages();
 
 }  // namespace duckduckgoose::wire

@@ -32,8 +32,8 @@ TEST(HandoverRequest, has_an_optional_target_node) {
             "to: must be 1 to 261 printable ASCII characters without spaces (got \"\")");
 }
 
-// A caller who sends {"node":"n2"} means n2. If that key were ignored, the goose might hand over to
-// a different node.
+// A caller who sends {"node":"n2"} wants a handover to n2. If the key "node" were ignored, the
+// goose might hand over to a different node.
 TEST(HandoverRequest, is_rejected_if_the_node_is_given_under_the_wrong_key) {
   for (const char* json :
        {R"({"node":"n2"})", R"({"To" : "n2"})", R"({"node":"n2","because":"x"})"}) {

@@ -40,8 +40,9 @@ TEST(Line, omits_report_notes_that_do_not_fit) {
   EXPECT_EQ(std::get<names::Report>(*line), (names::Report{.trouble = "ill", .notes = {2, note}}));
 }
 
-// An older node ignores the `last_resort` key, and must not give the service to this machine.
-TEST(Line, encodes_a_last_resort_request_as_over) {
+// An older node ignores the `last_resort` key. The state `over` keeps such a node from giving the
+// service to this machine.
+TEST(Line, encodes_a_last_resort_request_with_state_over_for_older_nodes) {
   const names::RunnerRequest request{
       .number = 1, .link = names::CarrierState::down, .last_resort = true};
   const std::string text =
@@ -61,7 +62,8 @@ TEST(Line, is_accepted_even_if_its_type_is_unknown) {
   EXPECT_EQ(decode_node_message(R"({"type":"ask"})"), NodeMessage{UnknownMessage{"ask"}});
 }
 
-// Otherwise decoding and re-encoding a line would not round-trip.
+// If the decoder kept `left_us` without a lease, the line would not survive a decode and encode
+// round trip.
 TEST(Line, ignores_left_us_if_the_runner_holds_no_lease) {
   const auto line = decode_runner_message(R"({"type":"ask","number":1,"is":"waits","left_us":5})");
   EXPECT_EQ(line, RunnerMessage{names::RunnerRequest{.number = 1}});

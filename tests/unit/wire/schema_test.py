@@ -75,7 +75,7 @@ def value_at(frame, path):
 def mutants(frame):
     for path in places(frame):
         if path == ("type",):
-            continue  # that would be another kind of frame
+            continue  # changing the type would produce a different kind of frame
         is_number = type(value_at(frame, path)) is int
         for change in CHANGES + (NUMBERS if is_number else []):
             yield changed(frame, path, change)
@@ -129,7 +129,7 @@ class Schema(unittest.TestCase):
         for frame in ({}, [], {"type": 7}, {"type": ""}, {"type": "a b"}, {"type": "x" * 65}):
             self.assertFalse(self.validator.is_valid(frame), frame)
 
-    def test_schema_and_decoder_agree_on_every_mutant(self):
+    def test_schema_and_decoder_agree_on_every_mutated_frame(self):
         lines = sorted({json.dumps(mutant) for frame in self.poorest_and_richest()
                         for mutant in mutants(frame)})
         judgements = tool("judge", lines)

@@ -99,7 +99,7 @@ TEST(Status, round_trips_through_json) {
   EXPECT_EQ(parse_status(to_json(Status{.id = first})), (Status{.id = first}));
 }
 
-TEST(Status, leaves_out_unknown_values_and_writes_no_goose_as_null) {
+TEST(Status, omits_unknown_values_and_writes_a_missing_goose_as_null) {
   EXPECT_EQ(to_json(Status{.id = first, .address = "localhost:4001"}),
             R"({"mode":"duck","peers":[],"id":"9f3c1a7be204d856","cluster":"default",)"
             R"("address":"localhost:4001","goose":null,"members":[],"cause":"","cause_code":"",)"
