@@ -123,7 +123,7 @@ void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
 // These settings have no effect, because the simulation has no TLS and no browsers.
 // NOLINTBEGIN(performance-unnecessary-value-param): the real ones keep what they get
 void Server::set_credentials(std::optional<trust::Credentials> /*credentials*/) {}
-void Server::set_hosts(std::vector<std::string> /*hosts*/) {}
+void Server::set_allowed_hosts(std::vector<std::string> /*allowed_hosts*/) {}
 // NOLINTEND(performance-unnecessary-value-param)
 
 std::uint16_t Server::port() const { return impl_->options.port; }

@@ -59,8 +59,7 @@ Step mend_even(const Quorum& quorum, const std::vector<NodeId>& removals) {
   if (Step asked = drop_asked_for(quorum, removals)) return asked;
   if (quorum.size() < quorum.limit() && quorum.has_majority()) {
     for (const Member* const newcomer : quorum.newcomers()) {
-      if (is_better_than_fewer(quorum, *newcomer))
-        return add(*newcomer, ChangeReason::number_is_even);
+      if (is_better_than_fewer(quorum, *newcomer)) return add(*newcomer, ChangeReason::even_count);
     }
   }
   for (const NodeId id : quorum.most_dispensable()) {
@@ -71,7 +70,7 @@ Step mend_even(const Quorum& quorum, const std::vector<NodeId>& removals) {
     }
     return drop(
         id, {},
-        quorum.is_responsive(id) ? ChangeReason::number_is_even : ChangeReason::voter_is_silent);
+        quorum.is_responsive(id) ? ChangeReason::even_count : ChangeReason::voter_is_silent);
   }
   return {};
 }

@@ -117,7 +117,7 @@ enum class ChangeReason {
   /// AddVoter: the first of two additions. The cluster grows in pairs to keep the number of voters
   /// odd.
   pair_is_there,
-  number_is_even,   ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
+  even_count,       ///< AddVoter, or DropVoter if no observer is ready: the number must become odd.
   voter_is_silent,  ///< DropVoter: the number is even, and this voter is not responding.
   limit_is_lower,   ///< DropVoter: there are more voters than the limit allows.
   /// DropVoter: a new node is responding at the voter's address, so the voter has lost its disk.
@@ -137,7 +137,7 @@ enum class ChangeReason {
 /// One configuration change and its reason.
 struct Reconciliation {
   Edit edit;
-  ChangeReason why = ChangeReason::number_is_even;
+  ChangeReason why = ChangeReason::even_count;
   bool operator==(const Reconciliation&) const = default;
 };
 

@@ -85,7 +85,7 @@ std::string reason_text(const Reconciliation& change, const Quorum& quorum, Node
     case ChangeReason::pair_is_there:
       return "two more nodes are available, so the cluster is growing to " +
              std::to_string(quorum.size() + 2) + " voters";
-    case ChangeReason::number_is_even:
+    case ChangeReason::even_count:
       return even_text(quorum.size());
     case ChangeReason::voter_is_silent:
       return silence + ", and " + even_text(quorum.size());

@@ -315,7 +315,9 @@ void Server::set_credentials(std::optional<trust::Credentials> credentials) {
   impl_->credentials = std::move(credentials);
 }
 
-void Server::set_hosts(std::vector<std::string> hosts) { impl_->hosts = std::move(hosts); }
+void Server::set_allowed_hosts(std::vector<std::string> allowed_hosts) {
+  impl_->allowed_hosts = std::move(allowed_hosts);
+}
 
 void Server::set_voter_addresses(const std::vector<std::string>& addresses) {
   impl_->voter_addresses.clear();

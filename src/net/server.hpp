@@ -117,7 +117,7 @@ class Server {
 
   /// Sets the host names, without ports, that a browser can use for this node. `localhost` and IP
   /// addresses are always allowed. The list protects against DNS rebinding (browser_rules.hpp).
-  void set_hosts(std::vector<std::string> hosts);
+  void set_allowed_hosts(std::vector<std::string> allowed_hosts);
 
   /// Sets the voters' IP addresses, without ports. Under load, clients from these addresses get
   /// their TLS handshakes first and are evicted last.

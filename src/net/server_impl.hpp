@@ -50,7 +50,7 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
   std::function<void(Link)> on_link;
   LinkFilter link_filter;
   std::optional<trust::Credentials> credentials;
-  std::vector<std::string> hosts;
+  std::vector<std::string> allowed_hosts;
   std::set<asio::ip::address> voter_addresses;
   ResponseCounts response_counts;
   std::vector<Listener> listeners;

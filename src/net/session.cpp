@@ -255,7 +255,7 @@ bool Session::admit() {
             "The request target '" + head.target + "' must start with '/'."});
     return false;
   }
-  const BrowserVerdict verdict = check_cross_site(head, on_loopback_, server_->hosts);
+  const BrowserVerdict verdict = check_cross_site(head, on_loopback_, server_->allowed_hosts);
   if (verdict != BrowserVerdict::allowed) {
     reject(rejection_of(verdict, head));
     return false;

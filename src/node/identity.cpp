@@ -97,7 +97,7 @@ void Identity::certify() {
   const std::vector<std::string> hosts = own_hosts(context_);
   context_.keyring.certify(id(), hosts);
   context_.server.set_credentials(context_.keyring.credentials());
-  context_.server.set_hosts(allowed_host_headers(hosts, context_.settings));
+  context_.server.set_allowed_hosts(allowed_host_headers(hosts, context_.settings));
 }
 
 void Identity::set_address(const std::string& address) {

@@ -85,7 +85,7 @@ void MembershipChanges::invite(const AdminRequest& request, OnResult on_result) 
   const auto on_hello = [this, address, answer, reply](TemporaryLink& link,
                                                        const wire::Hello& theirs) {
     const NodeId id = theirs.incarnation.id;
-    const Greeting greeting = greet(me_.hello(), theirs, link.is_remote());
+    const HelloDecision greeting = greet(me_.hello(), theirs, link.is_remote());
     const std::string name = engine_.record().cluster.name;
     if (const auto* refused = std::get_if<RefusePeer>(&greeting)) {
       reply(conflict("other_cluster", address + " cannot be invited: " + refused->to_log + "."));

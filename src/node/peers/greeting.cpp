@@ -97,7 +97,7 @@ std::optional<Message> strip_config_for(const wire::Hello& theirs, const Message
   return reduced;
 }
 
-Greeting greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_remote) {
+HelloDecision greet(const wire::Hello& mine, const wire::Hello& theirs, bool is_remote) {
   if (!wire::negotiate(mine.protocol, theirs.protocol)) return no_common_version(mine, theirs);
   const NodeId id = mine.incarnation.id;
   if (theirs.incarnation.id == id) {

@@ -32,13 +32,13 @@ struct RefusePeer {
   /// node.
   bool is_transient = false;
 };
-using Greeting = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
+using HelloDecision = std::variant<BindLink, WelcomePeer, AwaitWelcome, SelfDial, RefusePeer>;
 
 /// Decides what a link is used for. `is_remote` is true if the peer is on another machine. In that
 /// case neither node is allowed to join the other's cluster with a loopback address, which would
 /// lead each machine back to itself.
-[[nodiscard]] Greeting greet(const wire::Hello& mine, const wire::Hello& theirs,
-                             bool is_remote = false);
+[[nodiscard]] HelloDecision greet(const wire::Hello& mine, const wire::Hello& theirs,
+                                  bool is_remote = false);
 
 /// The rejection for a joining node that was previously a member and is running on an old copy of
 /// its data, such as a restored backup.

@@ -115,7 +115,7 @@ void Joiner::poll(const std::string& target) {
   const auto answer = std::make_shared<TargetResponse>();
   const auto on_hello = [this, target, answer](TemporaryLink& link, const wire::Hello& theirs) {
     *answer = answer_of(target, theirs);
-    const Greeting greeting = greet(hello_, theirs, link.is_remote());
+    const HelloDecision greeting = greet(hello_, theirs, link.is_remote());
     const bool is_cut_off = link.is_remote() && !unreachable_reason_.empty();
     const bool welcome_follows =
         std::holds_alternative<AwaitWelcome>(greeting) && theirs.cluster_id;

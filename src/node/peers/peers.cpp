@@ -127,7 +127,7 @@ void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
                          !(is_remote && is_loopback_address(theirs.address));
   Joiner* const joiner = owner_.joiner();
   if (is_sought && joiner != nullptr) joiner->on_member_dial(theirs.address);
-  const Greeting greeting = greet(mine, theirs, is_remote);
+  const HelloDecision greeting = greet(mine, theirs, is_remote);
   if (std::holds_alternative<BindLink>(greeting)) {
     const NodeId there = theirs.incarnation.id;
     const bool is_expected = !connection.dial || connection.dial->id.value_or(there) == there;

@@ -96,7 +96,7 @@ class Containment {
   /// and did not exist before choose().
   [[nodiscard]] bool has_orphans(const std::vector<pid_t>& known) const;
   /// True if `program` left processes running when it exited. The kernel has since killed them.
-  /// Only Level::pidns reports this.
+  /// Only ContainLevel::pidns reports this.
   [[nodiscard]] bool left_orphans(pid_t program) const;
 
   /// Prevents `starter` from starting programs, so that no new ones appear while the existing ones

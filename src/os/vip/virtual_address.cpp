@@ -330,7 +330,7 @@ Reachability reachability(const VirtualAddress& address) {
     }
   }
   if (on_link_interface(address) == interface) return Reachability::network;
-  return has_other ? Reachability::other_network : Reachability::no_network;
+  return has_other ? Reachability::outside_subnet : Reachability::no_network;
 }
 
 }  // namespace duckduckgoose::os

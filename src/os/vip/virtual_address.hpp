@@ -82,7 +82,7 @@ enum class Reachability : std::uint8_t {
   /// Unreachable from other machines: its interface has no other address and no route to a network.
   no_network,
   /// Unreachable from most machines, because it is outside all of its interface's subnets.
-  other_network,
+  outside_subnet,
 };
 [[nodiscard]] Reachability reachability(const VirtualAddress& address);
 

@@ -34,7 +34,7 @@ std::string why_unreachable(const os::VirtualAddress& it) {
           "other machines cannot reach {1}, because {0} has no route and no address of its own; "
           "add the network's prefix length, as in --vip {1}/{2}@{0}",
           it.interface, it.text, usual);
-    case os::Reachability::other_network:
+    case os::Reachability::outside_subnet:
       // A shorter prefix adds an on-link route, which cuts off clients that are behind a router.
       return fmt::format(
           "{1} is outside the subnet of {0}, so other machines probably cannot reach it; choose an "

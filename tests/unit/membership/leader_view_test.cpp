@@ -70,8 +70,7 @@ TEST(LeaderView, promotes_the_second_node_only_together_with_the_third) {
   flock.join();
   flock.run(100ms);
   EXPECT_THAT(flock.voters(), ElementsAre(1, 2, 3));
-  EXPECT_THAT(flock.reasons(),
-              ElementsAre(ChangeReason::pair_is_there, ChangeReason::number_is_even));
+  EXPECT_THAT(flock.reasons(), ElementsAre(ChangeReason::pair_is_there, ChangeReason::even_count));
   flock.join();
   flock.join();
   flock.run(100ms);
@@ -119,8 +118,8 @@ TEST(LeaderView, shrinks_to_one_voter_when_one_of_three_is_removed) {
   flock.remove(NodeId{3});
   EXPECT_THAT(flock.voters(), ElementsAre(1));
   EXPECT_THAT(flock.reasons(),
-              ElementsAre(ChangeReason::pair_is_there, ChangeReason::number_is_even,
-                          ChangeReason::removal_was_asked, ChangeReason::number_is_even));
+              ElementsAre(ChangeReason::pair_is_there, ChangeReason::even_count,
+                          ChangeReason::removal_was_asked, ChangeReason::even_count));
   EXPECT_EQ(flock.leader()->leadership().own_tenure, tenure);
 }
 
@@ -174,7 +173,7 @@ TEST(LeaderView, removes_the_leader_of_three_voters_after_it_has_handed_over) {
   ASSERT_NE(flock.leader(), nullptr);
   EXPECT_THAT(flock.voters(), ElementsAre(2, 3, 4));
   EXPECT_THAT(flock.reasons(),
-              ElementsAre(ChangeReason::removal_was_asked, ChangeReason::number_is_even));
+              ElementsAre(ChangeReason::removal_was_asked, ChangeReason::even_count));
 }
 
 // The next leader might not know about the pending removals, and could hand over to a node that is

@@ -140,7 +140,7 @@ TEST(Server, delivers_a_413_response_to_a_client_that_is_still_sending_its_body)
 
 TEST(Server, accepts_a_host_header_that_matches_a_configured_host_name) {
   RunningServer server{echo};
-  server.in_loop([](Server& it) { it.set_hosts({"node1.lan"}); });
+  server.in_loop([](Server& it) { it.set_allowed_hosts({"node1.lan"}); });
   RawClient client{server.port()};
   client.send("GET /x HTTP/1.1\r\nHost: Node1.LAN:4001\r\n\r\n");
   EXPECT_EQ(client.answer()->status, 200U);

@@ -15,7 +15,7 @@ wire::Hello hello(std::uint64_t id, std::optional<std::uint64_t> cluster = 7) {
   return it;
 }
 
-const RefusePeer& refusal(const Greeting& greeting) { return std::get<RefusePeer>(greeting); }
+const RefusePeer& refusal(const HelloDecision& greeting) { return std::get<RefusePeer>(greeting); }
 
 TEST(Greeting, accepts_a_peer_from_the_same_cluster) {
   EXPECT_TRUE(std::holds_alternative<BindLink>(greet(hello(1), hello(2))));
@@ -32,12 +32,12 @@ TEST(Greeting, distinguishes_a_connection_to_itself_from_a_connection_to_a_clone
   EXPECT_TRUE(std::holds_alternative<SelfDial>(greet(hello(1), hello(1))));
   wire::Hello clone = hello(1);
   clone.incarnation.nonce = {5};
-  const Greeting greeting = greet(hello(1), clone);
+  const HelloDecision greeting = greet(hello(1), clone);
   EXPECT_THAT(refusal(greeting).to_peer, HasSubstr("copies of one data directory"));
 }
 
 TEST(Greeting, rejects_a_peer_from_another_cluster_and_flags_a_cluster_name_clash) {
-  const Greeting same_name = greet(hello(1), hello(2, 8));
+  const HelloDecision same_name = greet(hello(1), hello(2, 8));
   EXPECT_TRUE(refusal(same_name).is_foreign);
   EXPECT_THAT(refusal(same_name).to_log, HasSubstr("default (0000000000000008)"));
   wire::Hello other = hello(2, 8);
