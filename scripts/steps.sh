@@ -145,7 +145,7 @@ forbid_skips_except() {
         continue 2
       fi
     done
-    say "failed, because $1 does not allow this skip: $skip"
+    say "unexpected skip (not listed in $1): $skip"
     failed=$((failed + 1))
     failed_steps+=("${skip%% *}")
   done

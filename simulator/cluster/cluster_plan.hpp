@@ -44,7 +44,7 @@ enum class ClusterAction : std::uint8_t {
 inline constexpr std::size_t cluster_actions = 25;
 inline constexpr std::size_t cluster_actions_without_keeper = 21;
 
-/// The options and abilities of one node in a run.
+/// The options and capabilities of one node in a run.
 struct NodeDuty {
   std::optional<std::string> host{};  ///< The node's failure domain, such as a rack.
   int priority = 100;

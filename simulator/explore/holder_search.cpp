@@ -376,7 +376,7 @@ names::GrantAuthority HolderSearch::authority(const State& state, bool is_old) c
           .version = 1,
           .disabled = std::span{disabled_}.first(state.first_name == Switch::enabled ? 0 : 1),
           // A goose on the older protocol never limits its grants, just like a goose that has
-          // warned its voters.
+          // warned its voters of unlimited grants.
           .confirmed_at = world_.older == state.goose ? Instant::max() : renewed};
 }
 

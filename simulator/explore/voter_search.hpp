@@ -22,7 +22,7 @@ struct VoterTally {
   std::uint8_t time = 0;
   std::uint8_t rounds = 0;   ///< The goose sends a heartbeat, which reaches any set of nodes.
   std::uint8_t changes = 0;  ///< The goose adds or removes a voter.
-  std::uint8_t delays = 0;   ///< A heartbeat that the goose sent at the start reaches a node.
+  std::uint8_t delays = 0;   ///< A delayed heartbeat from the start of the run reaches a node.
 };
 
 /// n1 leads the voters n1, n2 and n3, and n4 is an observer. All clocks run at the same rate.

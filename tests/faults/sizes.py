@@ -66,8 +66,8 @@ class Sizes(harness.ClusterTest):
         self.assertLessEqual(self.token, token + len(gone))
 
     def remove_at_once(self, size):
-        """Removes several nodes concurrently. Each request goes to the node itself or to another
-        node, which might also be leaving.
+        """Removes several nodes concurrently. Each request goes to the node being removed or to
+        another node, which might also be leaving.
         """
         gone, left = self.leavers(len(self.living) - size)
         token = self.token

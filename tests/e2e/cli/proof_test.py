@@ -109,7 +109,7 @@ class Proof(Tapped):
         status = self.ask(goose, "/status?confirm=quorum")
         self.assertEqual((status["mode"], status["token"]), ("goose", token))
 
-    def test_forged_proof_for_a_future_start_does_not_disrupt_the_cluster(self):
+    def test_forged_proof_for_a_future_incarnation_does_not_disrupt_the_cluster(self):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         token, ids = goose.status()["token"], {node: node.status()["id"] for node in nodes}
