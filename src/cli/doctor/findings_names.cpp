@@ -89,6 +89,15 @@ Remedy start_of(const Evidence& it, const std::vector<std::string>& services) {
   return units.empty() ? Remedy{} : Remedy{"systemctl enable --now" + units};
 }
 
+/// True if a node is down and no machine is left on which to start a spare.
+bool is_only_a_witness_left(const Evidence& it) {
+  const auto can_run_services = [](const ProbedNode* member) {
+    return member->status->role != wire::NodeRole::witness;
+  };
+  return it.members.size() < it.results.nodes.size() &&
+         std::ranges::count_if(it.members, can_run_services) == 1;
+}
+
 }  // namespace
 
 void find_unheld_services(const Evidence& it, Findings& found) {
@@ -178,7 +187,9 @@ void find_services_without_spare(const Evidence& it, Findings& found) {
   for (const auto& [place, alone] : names) {
     const auto& [machine, cordoned] = place;
     const std::string clause = "is the only machine that can run " + abbreviate_list(alone);
-    if (cordoned.empty()) {
+    if (cordoned.empty() && is_only_a_witness_left(it)) {
+      found.add("name_alone", machine, clause + " until an unreachable machine is back", {});
+    } else if (cordoned.empty()) {
       found.add("name_alone", machine, clause + "; start a spare on another machine",
                 start_of(it, alone));
     } else {

@@ -190,14 +190,15 @@ void find_wrong_clocks(const Evidence& it, Findings& found) {
 /// Finds voters at whose address a new node responds, which find_silent() therefore misses. Behind
 /// NAT, the new node cannot show that the old one is gone, and the goose waits for `replace_after`.
 void find_wiped_voters(const Evidence& it, Findings& found) {
-  if (!it.goose) return;
-  for (const wire::MemberStatus& voter : it.goose->best_status->members) {
+  if (it.members.empty()) return;
+  const wire::Status& source = it.goose ? *it.goose->best_status : *it.members.front()->status;
+  for (const wire::MemberStatus& voter : source.members) {
     const auto is_successor = [&](const ProbedNode* member) {
       return member->address == voter.address && member->status->id != voter.id;
     };
     if (!voter.voter || voter.connected || std::ranges::none_of(it.members, is_successor)) continue;
     found.add("unreachable", voter.address,
-              "has lost its data, and does not vote until the goose has replaced the old voter at "
+              "has lost its data, and does not vote until a goose has replaced the old voter at "
               "this address; do not restart other nodes until then",
               {});
   }

@@ -94,7 +94,11 @@ Lines headline(const ProbeResults& results, const PageFormat& page) {
   for (const ProbedNode* const it : members) {
     const wire::Status& seen = *it->status;
     const bool has_majority = 2 * seen.voters_connected.value_or(0) > seen.voters.value_or(0);
-    if (has_majority) status.tolerates = std::min(seen.tolerates, status.tolerates);
+    if (!has_majority) continue;
+    status.tolerates = std::min(seen.tolerates, status.tolerates);
+    // Another node's connections do not show how many voters the goose can reach.
+    if (goose->status == nullptr)
+      status.voters_connected = std::min(seen.voters_connected, status.voters_connected);
   }
   const std::string voters = voters_text(status);
   return {colorize(Style::green, "GOOSE") + "  " + colorize(Style::bold, goose->name) + "  " +

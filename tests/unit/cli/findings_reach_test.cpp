@@ -124,8 +124,22 @@ TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
     it.status->members.push_back(successor);
   }
   EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("c:4001 has lost its data")));
+  ProbeResults without_goose = results;
+  for (ProbedNode& it : without_goose.nodes) it.status->goose.reset();
+  EXPECT_THAT(told(without_goose), testing::Contains(testing::StartsWith("c:4001 has lost its")));
   for (ProbedNode& it : results.nodes) it.status->members.erase(it.status->members.begin() + 2);
   EXPECT_THAT(told(results), IsEmpty());
+}
+
+TEST(Findings, do_not_advise_starting_a_spare_if_only_the_witness_is_left) {
+  ProbeResults results = asked_on_a(QueryError::silent, "is not responding");
+  const wire::GooseStatus holder{.id = b, .address = "b:4001"};
+  results.services = {{.name = "web", .goose = holder, .runners = 1}};
+  EXPECT_THAT(told(results), testing::Contains(testing::HasSubstr("start a spare")));
+  results.nodes[0].status->role = wire::NodeRole::witness;
+  EXPECT_THAT(
+      told(results),
+      testing::Contains(testing::HasSubstr("can run web until an unreachable machine is back")));
 }
 
 TEST(Findings, do_not_report_a_service_as_down_if_the_goose_is_unreachable) {

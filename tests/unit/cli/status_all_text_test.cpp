@@ -55,7 +55,7 @@ TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum
   cut.voters_connected = 2;
   cut.tolerates = 0;
   EXPECT_EQ(lines_for(results)[2],
-            "3 of 3 voters, cannot survive a failure; goose recognised by 1 of 3 nodes");
+            "2 of 3 voters, cannot survive a failure; goose recognised by 1 of 3 nodes");
   cut.voters_connected = 1;
   EXPECT_EQ(lines_for(results)[2],
             "3 of 3 voters, survives 1 failure; goose recognised by 1 of 3 nodes")
