@@ -87,9 +87,9 @@ class MainJob(harness.ClusterTest):
             lambda: (s := goose.status()) and s["cause_code"] == "no_majority" and s)
         self.assertIsNone(status["goose"])
         self.assertIn("2 of 3 voters", status["cause"])
-        code, _, err = goose.command("wait", "--timeout", "200ms")
+        code, _, err = goose.command("wait", "--timeout", harness.SHORT_PROMISE)
         self.assertEqual(code, harness.TRY_AGAIN)
-        self.assertIn("no goose after 200ms: 2 of 3 voters", err)
+        self.assertIn(f"no goose after {harness.SHORT_PROMISE}: 2 of 3 voters", err)
 
 
 if __name__ == "__main__":

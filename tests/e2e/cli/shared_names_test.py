@@ -52,7 +52,7 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
 
     def test_wait_returns_once_a_machine_has_the_service(self):
         first, second, _ = self.nodes
-        code, _, err = first.command("wait", "--name", "mail", "--timeout", "200ms")
+        code, _, err = first.command("wait", "--name", "mail", "--timeout", harness.SHORT_PROMISE)
         self.assertEqual(code, harness.TRY_AGAIN)
         self.assertIn("No machine is running mail or waiting to run it", err)
         self.wait_for("mail", first)
@@ -60,7 +60,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertEqual((code, err), (0, ""))
         self.assertRegex(out, rf"^mail is on {first.address}, token \d+\n$")
         self.assertEqual(first.command("wait", "--goose", "--name", "mail", "--quiet")[0], 0)
-        code, _, err = second.command("wait", "--goose", "--name", "mail", "--timeout", "200ms")
+        code, _, err = second.command("wait", "--goose", "--name", "mail",
+                                      "--timeout", harness.SHORT_PROMISE)
         self.assertEqual(code, harness.TRY_AGAIN)
         self.assertIn(f"mail is still not on {second.address}", err)
 

@@ -56,7 +56,7 @@ class Spread(unittest.TestCase):
         self.addCleanup(is_over.set)
         (code, _, err), _ = self.spread([name("x", A, B), name("y", A, B)],
                                         on_move=lambda: is_over.wait(harness.LIMIT),
-                                        options=["--timeout", "200ms"])
+                                        options=["--timeout", harness.SHORT_PROMISE])
         self.assertEqual(code, harness.TRY_AGAIN)
         self.assertIn("x is still stopping on localhost:1", err)
         self.assertIn("`duckduckgoose status --name x`", err)

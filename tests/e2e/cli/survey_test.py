@@ -268,7 +268,8 @@ class WithFakeNode(SurveyTest):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             self.members[2]["address"] = f"127.0.0.1:{silent.getsockname()[1]}"
             self.answer(first, 0)
-            code, found, answer = self.survey(None, "--node", first.address, "--timeout", "500ms")
+            code, found, answer = self.survey(None, "--node", first.address,
+                                              "--timeout", harness.SHORT_PROMISE)
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
         self.assertIn("accepts connections but is not responding", answer["findings"][0]["what"])
         self.assertEqual([it.get("error") is None for it in answer["nodes"]].count(False), 1)
