@@ -29,6 +29,10 @@ set(with_machines packaging.machines packaging.recipes packaging.units packaging
   packaging.failover packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
+# A start fails if systemd takes more than 3 s to respond, so fewer tests run beside these.
+# packaging.oneshot runs four cases at once, and each of them reloads systemd.
+set_tests_properties(${with_machines} PROPERTIES PROCESSORS 3)
+set_tests_properties(packaging.oneshot PROPERTIES PROCESSORS 8)
 ddg_add_process_test(packaging.static static_test.py LONG LABEL slow
   ARGS $<TARGET_FILE:duckduckgoose-static>)
 

@@ -3,8 +3,6 @@
 usage: failover_test.py DIRECTORY-OF-THE-PACKAGE; needs what tests/packaging/machines.py needs
 """
 
-import json
-
 from tests.lint.readme import readme
 from tests.packaging import machines
 from tests.support import harness, pages
@@ -33,8 +31,7 @@ class Failover(machines.MachinesTest):
                 for pid in machine.call("pgrep -xf 'sleep 999d'")[1].split()]
 
     def findings(self) -> set[str]:
-        survey = json.loads(self.b.call("duckduckgoose status --all --json")[1])
-        return {it["code"] for it in survey["findings"]}
+        return {it["code"] for it in self.b.status("--all")["findings"]}
 
     def until_only_on(self, *names: str) -> tuple[str, str]:
         def only_copy() -> tuple[str, str] | None:

@@ -13,6 +13,7 @@ Its writes stay in memory. The only host directory that it sees is the test's, a
 """
 
 import concurrent.futures
+import json
 import os
 import pathlib
 import re
@@ -141,6 +142,15 @@ class Machine:
         code, output = self.call(text)
         assert code == 0, f"{self.name}: {text}\n{output}{self.why_units_failed(output)}"
         return output
+
+    def status(self, options):
+        """Returns the parsed output of `duckduckgoose status`. On a busy machine, a request can
+        time out, so this polls until there is a response.
+        """
+        def response():
+            output = self.call(f"duckduckgoose status {options} --json")[1]
+            return output.startswith("{") and json.loads(output.partition("\n")[0])
+        return harness.until(f"{self.name} responds to status {options}", response)
 
     def why_units_failed(self, output):
         """systemctl reports that a job failed, but only the journal has the cause."""

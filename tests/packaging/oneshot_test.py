@@ -7,7 +7,6 @@ starts and when it stops, so the order of the lines shows whether two instances 
 """
 
 import concurrent.futures
-import json
 import re
 import threading
 
@@ -111,11 +110,11 @@ class Case:
         self.test.assertEqual(self.lines(), expected, self.name)
 
     def until_finding(self, text: str, key: str = "findings") -> None:
-        harness.until(f"status says {text}", lambda: any(text in it["what"] for it in json.loads(
-            self.b.call("duckduckgoose status --all --json")[1])[key]))
+        harness.until(f"status says {text}", lambda: any(
+            text in it["what"] for it in self.b.status("--all")[key]))
 
     def status(self) -> dict:
-        return json.loads(self.a.call(f"duckduckgoose status --name {self.name} --json")[1])
+        return self.a.status(f"--name {self.name}")
 
     def begin_move(self) -> None:
         """Retries a handover to b, which is refused until b is a spare and might time out."""
@@ -285,9 +284,12 @@ class Case:
         self.b.run("mkdir /etc/systemd/system/unguarded.service.d; cd $_; "
                    "printf '[Service]\\nExecCondition=\\n' >zzz.conf; systemctl daemon-reload")
         self.until_finding("zzz.conf, overrides the ExecCondition=")
-        self.b.run("systemctl start unguarded")
-        self.until_lines(["a begin", "b begin", "b end"])
+        # The runner might stop the unit before its workload has written a line.
+        self.b.call("systemctl start unguarded")
         self.until_finding("unguarded.service started on this machine")
+        harness.until("b stops the unit",
+                      lambda: self.b.call("pgrep --full '[w]ork unguarded daemon'") == (1, ""))
+        self.test.assertEqual([it for it in self.lines() if it.startswith("a ")], MOVED[:1])
 
     def skipped(self) -> None:
         self.start("")
