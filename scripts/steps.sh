@@ -152,9 +152,17 @@ forbid_skips_except() {
   skips=("${kept[@]}")
 }
 
-# Lists the skipped tests, and prints the result as the last line. Fails if a test failed.
+# Repeats the lines of a step's log that name a failure, because CI systems often show only the end
+# of the output: recap_failure STEP
+recap_failure() {
+  local failure='^(FAIL|ERROR): |^[[:alnum:].]+(Error|Expired): |^\[  FAILED  \]'
+  failure+='|\*\*\*(Failed|Timeout|Exception)'
+  grep -asE --max-count 8 "$failure" "$logs/$1.log" | cut -c 1-300 | sed "s/^/$1: /" >&2 || true
+}
+
+# Lists the skips and failures, and prints the result as the last line. Fails if a test failed.
 conclude() {
-  local result="$passed passed, $failed failed"
+  local name result="$passed passed, $failed failed"
   say "finished in $((SECONDS - started)) s${failed_steps[*]:+; failed: ${failed_steps[*]}}"
   if ((${#skips[@]} > 0)); then
     printf 'skipped: %s\n' "${skips[@]}" | sort >&2
@@ -162,6 +170,7 @@ conclude() {
       "root, and \`scripts/bootstrap nightly\` to install the missing programs."
     result+=", ${#skips[@]} skipped"
   fi
+  for name in "${failed_steps[@]}"; do recap_failure "$name"; done
   echo "$result"
   ((failed == 0))
 }

@@ -184,6 +184,13 @@ class Clone(unittest.TestCase):
         done = self.call("scripts/test", "--strict")
         self.assertEqual((done.returncode, done.stdout), (1, "6 passed, 2 failed, 1 skipped\n"))
 
+    def test_output_ends_with_the_cause_of_a_failure(self):
+        with open(self.root / "tests/CMakeLists.txt", "a", encoding="ascii") as tests:
+            tests.write('add_test(NAME red COMMAND sh -c "echo AssertionError: 2 geese; false")\n')
+        done = self.call("scripts/test")
+        self.assertEqual(done.stdout, "5 passed, 1 failed\n")
+        self.assertRegex(done.stderr, r"red \.+\*+Failed .*\n.*: AssertionError: 2 geese\n\Z")
+
     def test_running_a_build_that_has_no_tests_counts_as_one_failure(self):
         self.run_demo()
         done = self.call("bash", "-c", "source scripts/lib.sh && source scripts/steps.sh && "
