@@ -130,15 +130,19 @@ def failover(kind: Kind, other: Path, rounds: int) -> Iterator[Comparison]:
 
 def idle(other: Path, rounds: int) -> Iterator[Comparison]:
     def measured(how: str) -> Iterator[Comparison]:
-        with DdgCluster(3) as ddg, DdgCluster(3, program=other) as other_ddg:
+        # A goose's wake-ups depend on how its timers happen to line up, and that does not change
+        # while its cluster runs. Each round therefore has its own clusters.
+        costs: dict[Path, list[Idle]] = {PROGRAM: [], other: []}
+        with contextlib.ExitStack() as undo:
+            for number in range(rounds):
+                for program in in_turn(other, number):
+                    costs[program].append(Idle(undo.enter_context(DdgCluster(3, program=program))))
             time.sleep(DdgCluster.RESTS_AFTER_S)
-            this, that = Idle(ddg), Idle(other_ddg)
-            for _ in range(max(1, rounds // 8)):
-                for it in (this, that):
-                    it.begin()
-                time.sleep(IDLE_S)
-                for it in (this, that):
-                    it.end()
+            for it in costs[PROGRAM] + costs[other]:
+                it.begin()
+            time.sleep(IDLE_S)
+            for it in costs[PROGRAM] + costs[other]:
+                it.end()
         for what, unit, digits, of in (
                 ("private memory of a node", "kB", 0, lambda it: it.private),
                 ("private memory of its keeper", "kB", 0, lambda it: it.keepers),
@@ -147,7 +151,9 @@ def idle(other: Path, rounds: int) -> Iterator[Comparison]:
                 ("idle duck and its keeper, of one core", "%", 2, lambda it: it.duck_share),
                 ("wake-ups of an idle goose and its keeper", "/s", 1, lambda it: it.goose_wakes),
                 ("wake-ups of an idle duck and its keeper", "/s", 1, lambda it: it.duck_wakes)):
-            yield Comparison(f"{what}{how}", unit, digits, of(this), of(that))
+            these, others = ([value for it in costs[program] for value in of(it)]
+                             for program in (PROGRAM, other))
+            yield Comparison(f"{what}{how}", unit, digits, these, others)
     yield from with_and_without_secret(other, measured)
 
 

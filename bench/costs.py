@@ -45,15 +45,16 @@ class Idle:
         self.resident, self.private, self.keepers = [], [], []  # MB, kB, kB
 
     def begin(self):
-        self._before = self._used()
+        self._began, self._before = time.monotonic(), self._used()
 
     def end(self):
         """Call it IDLE_S seconds after begin()."""
         shares, woken = {}, {}
+        elapsed = time.monotonic() - self._began
         for node, (seconds, times) in self._used().items():
             seconds_before, times_before = self._before[node]
-            shares[node] = 100 * (seconds - seconds_before) / IDLE_S
-            woken[node] = (times - times_before) / IDLE_S
+            shares[node] = 100 * (seconds - seconds_before) / elapsed
+            woken[node] = (times - times_before) / elapsed
         self.goose_share.append(shares[self.goose])
         self.goose_wakes.append(woken[self.goose])
         self.duck_share += [shares[node] for node in self.others]
