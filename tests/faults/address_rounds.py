@@ -88,9 +88,9 @@ class VipCluster(Cluster):
         begin = time.monotonic()
         holder = harness.until("a host answers", self.holder, faults.PATIENCE_S)
         victim = holder if chance.random() < 0.9 else chance.choice(self.hosts)
-        if fault == "both_killed_at_once" and victim.number not in self.earlier:
-            # Killing node and keeper right after a firewall flush is a known limitation; see
-            # docs/safety.md.
+        if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
+            # Losing both the node and the keeper right after a firewall flush is a known
+            # limitation; see docs/safety.md.
             harness.until("the goose has its firewall rules",
                           lambda: not victim.is_goose() or has_rules(victim), faults.PATIENCE_S)
         getattr(self.faults, fault)(victim)
