@@ -98,7 +98,7 @@ def kept(script, *words, environment=dict):
         fcntl.flock(lock, fcntl.LOCK_EX)
         if done.exists():
             return done
-        print(f"making {done}, which takes some minutes once", flush=True)
+        print(f"making {done}, which takes some minutes once", file=sys.stderr, flush=True)
         subprocess.run(["rm", "-rf", "--one-file-system", partial], check=True)
         partial.mkdir()
         with open(log, "w", encoding="utf-8") as output:
