@@ -177,6 +177,12 @@ class Upgrade(machines.NamesTest):
         self.beats.heard.clear()  # Before the setup, nginx was running on all machines.
         harness.until("all services run", lambda: len(self.beats.heard) == count)
 
+    def until_each_beats_again(self):
+        """Waits for the first heartbeat of any service that has just moved."""
+        since = time.time()
+        harness.until("all services run", lambda: all(
+               it[-1][0] > since for it in self.beats.heard.values()))
+
     def restart_each(self, unit):
         """Restarts the nodes of a cluster one at a time, the goose last."""
         _, node = self.clusters[unit]
@@ -224,6 +230,7 @@ class Upgrade(machines.NamesTest):
             machine.run("systemctl restart 'duckduckgoose@*'")
             machine.until_printed([f"{it} ... 3" for it in self.names], "duckduckgoose status")
         self.machines["a"].run("duckduckgoose spread")
+        self.until_each_beats_again()
 
     def replace(self, folder):
         """Installs this directory's package and restarts everything, per docs/upgrading.md."""
@@ -341,9 +348,7 @@ class WithEachKindOfService(Upgrade):
         for machine in self.machines.values():
             machine.run("systemctl restart linked")
             machine.until_printed(["linked ... 3"], "duckduckgoose status")
-        since = time.time()
-        harness.until("all services run", lambda: all(
-               it[-1][0] > since for it in self.beats.heard.values()))
+        self.until_each_beats_again()
 
     def test_upgrade_and_rollback_keep_each_service_on_one_machine(self):
         for folder in machines.PACKAGES, self.packages:
@@ -410,6 +415,7 @@ class WithTakeoverDelay(Upgrade):
         for machine in self.machines.values():
             machine.run("systemctl restart duckduckgoose@group")
             machine.until_printed(["group ... running ... 3"], "duckduckgoose status")
+        self.until_each_beats_again()
 
     def test_upgrade_and_rollback_keep_the_group_on_one_ready_machine(self):
         for folder in machines.PACKAGES, self.packages:
