@@ -38,7 +38,7 @@ class SimStore::Connection final : public elector::Store {
     after(there,
           [this, &world = store_.world_, process = process_, back, on_read = std::move(on_read)] {
             if (!world.lives(process)) return;  // this object died with the process
-            const std::string text = store_.seen_text();
+            const std::string text = last_read_ = store_.seen_text();
             answer_after(back, [text, on_read] {
               on_read(elector::ReadResult{.version = text, .record = elector::parse_record(text)});
             });
@@ -64,6 +64,8 @@ class SimStore::Connection final : public elector::Store {
   void watch(std::function<void()> report) override { report_ = std::move(report); }
   [[nodiscard]] bool is_watched() const override { return is_watched_; }
 
+  [[nodiscard]] const std::string& last_read() const { return last_read_; }
+
   void has_changed() {
     const bool is_told = report_ && is_watched_ && !is_away();
     if (is_told && !happens(store_.faults.unseen)) {
@@ -88,6 +90,7 @@ class SimStore::Connection final : public elector::Store {
   fake::ProcessId process_;
   Duration limit_;
   std::function<void()> report_;
+  std::string last_read_;
   bool is_watched_ = happens(500);  ///< Some scripts have no `watch`.
 };
 
@@ -119,7 +122,12 @@ void SimStore::restore() {
   auto first = texts_.end();
   while (first != texts_.begin() && holder_in(*std::prev(first)) == holder) --first;
   const auto count = static_cast<std::uint64_t>(texts_.end() - first);
-  overwrite(first[static_cast<std::ptrdiff_t>(prng_.below(count))]);
+  const std::string earlier = first[static_cast<std::ptrdiff_t>(prng_.below(count))];
+  const bool hides_writes =
+      earlier != text() && std::ranges::any_of(connections_, [&earlier](const Connection* it) {
+        return it->last_read() == earlier;
+      });
+  if (!hides_writes) overwrite(earlier);
 }
 
 }  // namespace duckduckgoose::sim

@@ -37,7 +37,8 @@ class SimStore {
   /// Writes the record as an unrelated program would. An empty text removes the record.
   void overwrite(std::string text);
   /// Rolls the store back to a random earlier record with the same holder, so that no turn is
-  /// forgotten.
+  /// forgotten. Does nothing if a machine has read nothing since that record: it could not know
+  /// that the lease was renewed, so two commands might run (docs/external-stores.md).
   void restore();
   /// Makes the store reachable from all machines again, and delivers the writes that were held up.
   void come_back();

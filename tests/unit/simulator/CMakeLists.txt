@@ -30,6 +30,8 @@ else()
   add_sim_test(chaos quick 1800 chaos --seeds 2000 --from 100001)
   add_sim_test(chaos_names quick 1800 chaos --names --seeds 600 --from 100001)
 endif()
+# This seed tries a rollback that a spare could not notice, just before the holder is cut off.
+add_sim_test(stores_rollback quick 60 stores --only 208162267)
 if(DDG_ALL_TESTS AND NOT DDG_SANITIZE)
   add_sim_test(search slow 600 search --states 250000)
   add_sim_test(graphs slow 600 graphs)
