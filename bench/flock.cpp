@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,6 +44,16 @@ std::uint64_t number_in(std::string_view text) {
   return number;
 }
 
+/// The address that follows `prefix` in a log line. None: the line does not contain the prefix.
+std::optional<std::string> address_after(std::string_view line, std::string_view prefix) {
+  const auto at = line.find(prefix);
+  if (at == std::string_view::npos) return std::nullopt;
+  line.remove_prefix(at + prefix.size());
+  line = line.substr(0, line.find_first_of(" ,\""));
+  if (line.ends_with(':')) line.remove_suffix(1);
+  return std::string{line};
+}
+
 class Flock {
  public:
   Flock(net::Loop& loop, std::size_t count, node::Settings settings, std::size_t links)
@@ -54,7 +65,9 @@ class Flock {
   struct Duck {
     std::optional<node::Node> node;
     std::uint64_t token = 0;  ///< The token of the goose that it sees, or 0 if there is none.
-    std::size_t links = 0;
+    /// The addresses that it is connected to. A count would drift, because the log suppresses
+    /// lines while a link is flapping.
+    std::set<std::string> links;
   };
 
   /// Starts one duck per loop iteration, so that the running ducks can make progress in between.
@@ -84,14 +97,12 @@ class Flock {
     } else if (line.contains(" event=no_goose ")) {
       know(duck, 0);
     } else if (line.contains(" event=link ")) {
-      const std::size_t before = duck.links;
-      if (line.contains("\"connected to ")) {
-        ++duck.links;
-      } else {
-        --duck.links;
-      }
-      if (before < links_ && duck.links >= links_) ++linked_;
-      if (before >= links_ && duck.links < links_) --linked_;
+      const bool was_linked = duck.links.size() >= links_;
+      if (const auto up = address_after(line, "\"connected to ")) duck.links.insert(*up);
+      if (const auto down = address_after(line, "\"disconnected from ")) duck.links.erase(*down);
+      const bool is_linked = duck.links.size() >= links_;
+      if (is_linked && !was_linked) ++linked_;
+      if (was_linked && !is_linked) --linked_;
     }
     look();
   }
