@@ -287,7 +287,8 @@ class Case:
         # The runner might stop the unit before its workload has written a line.
         self.b.call("systemctl start unguarded")
         self.until_finding("unguarded.service started on this machine")
-        harness.until("b stops the unit",
+        self.b.until_printed(["MainPID=0"], "systemctl show --property=MainPID unguarded")
+        harness.until("b has no process of the unit",
                       lambda: self.b.call("pgrep --full '[w]ork unguarded daemon'") == (1, ""))
         self.test.assertEqual([it for it in self.lines() if it.startswith("a ")], MOVED[:1])
 
