@@ -8,7 +8,6 @@ from tests.packaging import machines
 from tests.support import harness, pages
 
 PAGE = "test-a-failover.md"
-FINDINGS_OF_A_BUSY_MACHINE = {"busy", "short_lease", "slow_answers", "slow_disk"}
 
 
 def blocks(title: str) -> list[readme.Block]:
@@ -30,9 +29,6 @@ class Failover(machines.MachinesTest):
         return [(name, pid) for name, machine in self.machines.items()
                 for pid in machine.call("pgrep -xf 'sleep 999d'")[1].split()]
 
-    def findings(self) -> set[str]:
-        return {it["code"] for it in self.b.status("--all")["findings"]}
-
     def until_only_on(self, *names: str) -> tuple[str, str]:
         def only_copy() -> tuple[str, str] | None:
             copies = self.copies()
@@ -53,7 +49,7 @@ class Failover(machines.MachinesTest):
         self.reboot_the_machine()
         self.type(blocks("Clean up"))
         self.assertEqual(self.copies(), [])
-        harness.until("nothing is wrong", lambda: self.findings() <= FINDINGS_OF_A_BUSY_MACHINE)
+        harness.until("nothing is wrong", lambda: not machines.faults_in(self.b.status("--all")))
 
     def kill_the_process(self) -> None:
         killed = self.until_only_on("a")

@@ -30,6 +30,7 @@ PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # These tests' first argumen
 # it.
 DISKS = pathlib.Path("/mnt")
 IPS = {name: f"10.0.0.{number}" for number, name in enumerate("abc", 1)}
+FINDINGS_OF_A_BUSY_MACHINE = {"busy", "short_lease", "slow_answers", "slow_disk"}
 SCP = """#!/bin/sh
 # scp -p FILE MACHINE:FOLDER
 to="$(dirname "$0")/../${3%%:*}${3#*:}"
@@ -46,6 +47,11 @@ Address={}/24
 LinkLocalAddressing=no
 IPv6AcceptRA=no
 """
+
+
+def faults_in(survey):
+    """The findings of `status --all`, apart from those that a busy test host can cause."""
+    return [it for it in survey["findings"] if it["code"] not in FINDINGS_OF_A_BUSY_MACHINE]
 
 
 class Machine:

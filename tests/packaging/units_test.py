@@ -3,6 +3,8 @@
 usage: units_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 """
 
+import json
+
 from tests.packaging import machines
 from tests.support import harness, namespaces, pages
 
@@ -43,9 +45,10 @@ class Units(machines.MachinesTest):
 
     def until_note(self, part: str, is_there: bool = True) -> None:
         def is_so() -> bool:
-            code, output = self.a.call("duckduckgoose status --all --json")
-            return code == 0 and (part in output) == is_there
-        harness.until(f"status succeeds, and has {'a' if is_there else 'no'} note: {part}", is_so)
+            survey = self.a.status("--all")
+            has_note = part in json.dumps(survey["notes"])
+            return not machines.faults_in(survey) and has_note == is_there
+        harness.until(f"status has no fault, and {'a' if is_there else 'no'} note: {part}", is_so)
 
     def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:
         for step in (self.notes_come_and_go, self.starts_without_a_network_in_a_second_cluster,
