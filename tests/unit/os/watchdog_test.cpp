@@ -12,6 +12,10 @@
 
 #include "os/clock.hpp"
 
+// A thread of an earlier test might still be exiting when a test here forks. By default, the thread
+// sanitizer would then kill the child as soon as it starts a thread.
+extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
+
 namespace duckduckgoose::os {
 namespace {
 
