@@ -77,7 +77,10 @@ void send_arp(const VirtualAddress& address, const HardwareAddress& here, const 
   sockaddr_ll all = place_of(address, ETH_P_ARP);
   all.sll_halen = ETH_ALEN;
   std::fill_n(std::begin(all.sll_addr), ETH_ALEN, std::uint8_t{0xff});
-  const Descriptor out{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  // Closing a packet socket blocks for an RCU grace period, often more than 10 ms, which could make
+  // the keeper miss a deadline. This one receives nothing, so it stays open.
+  static Descriptor out;
+  if (!out.is_open()) out = Descriptor{socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   static_cast<void>(sendto(out.get(), &arp, sizeof arp, MSG_DONTWAIT,
                            reinterpret_cast<const sockaddr*>(&all), sizeof all));
 }

@@ -12,13 +12,13 @@ namespace {
 
 /// When to announce an address to the neighbours after adding it. The announcement is repeated
 /// because packets can be lost, and a switch can be slow to learn which port leads here.
-constexpr std::array<Duration, 6> announce_after{
-    std::chrono::milliseconds{0},    std::chrono::milliseconds{100},
-    std::chrono::milliseconds{1100}, std::chrono::milliseconds{3000},
-    std::chrono::seconds{5},         std::chrono::seconds{10}};
-/// After the initial announcements, one is sent at this interval, because a router that missed all
-/// of them might cache the previous machine's MAC address for hours.
-constexpr Duration announce_interval = std::chrono::minutes{1};
+constexpr std::array<Duration, 4> announce_after{
+    std::chrono::milliseconds{0}, std::chrono::milliseconds{100}, std::chrono::milliseconds{1100},
+    std::chrono::milliseconds{3000}};
+/// After the initial announcements, one is sent at this interval. If the previous holder is a
+/// paused VM, it can resume at any time and answer the ARP requests that have queued up. This
+/// machine cannot see those replies, and a router might cache them for hours.
+constexpr Duration announce_interval = std::chrono::seconds{2};
 
 /// The delay between adding an address and the first probe for conflicts. Until then, a stale
 /// packet from the previous goose's machine might still be in flight.

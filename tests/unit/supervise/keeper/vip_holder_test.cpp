@@ -96,7 +96,7 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_interface_comes_back_up
   const int at_first = announcements_between(0s, 15s);
   world.addresses.links_down.clear();
   EXPECT_EQ(announcements_between(15s, 30s), at_first);
-  EXPECT_EQ(announcements_between(30s, 45s), 0);
+  EXPECT_EQ(announcements_between(30s, 44s), 7) << "only the regular ones, every 2 s";
 }
 
 TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
@@ -204,13 +204,15 @@ TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   }
 }
 
-TEST_F(AddressesOfKeeper, are_announced_again_after_5_and_10_s_and_then_once_a_minute) {
+TEST_F(AddressesOfKeeper, are_announced_4_times_within_3_s_and_then_every_2_s) {
   std::vector<Duration> times;
   world.addresses.on_announcement = [&](std::size_t) { times.push_back(clock.time - began); };
   VipHolder addresses{clock, workload(true)};
   addresses.acquire({});
   for (Duration at{0}; at < 140s; at += 100ms) maintain(addresses, at);
-  EXPECT_THAT(times, ElementsAre(0s, 100ms, 1100ms, 3s, 5s, 10s, 70s, 130s));
+  std::vector<Duration> expected{0s, 100ms, 1100ms};
+  for (Duration at = 3s; at < 140s; at += 2s) expected.push_back(at);
+  EXPECT_EQ(times, expected);
 }
 
 // Another machine might have taken over the addresses while this machine was frozen.
