@@ -148,6 +148,12 @@ void SimCluster::cut_power(std::size_t place) {
   machine.is_on = true;
 }
 
+void SimCluster::pause(std::size_t place, Duration time) {
+  cores.are_excused = true;
+  world.pause(ducks_.at(place).machine, time);
+  run_for(time);
+}
+
 void SimCluster::wipe(std::size_t place) {
   kill_all(place);
   ducks_[place].core->disk_lost();

@@ -91,6 +91,9 @@ class SimCluster {
   void interrupt(std::size_t place);
   /// The machine briefly loses power, and all its processes die. Unsynced data might be lost.
   void cut_power(std::size_t place);
+  /// Pauses the machine, and advances time until it resumes. A stopped clock voids the guarantees
+  /// of a lease, so the cores are no longer checked.
+  void pause(std::size_t place, Duration time);
   /// Kills all processes on the machine and erases its data.
   void wipe(std::size_t place);
   /// back_up() copies the node's data, and restore() later overwrites the data with that copy.

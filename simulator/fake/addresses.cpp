@@ -34,8 +34,8 @@ void Addresses::keep(std::size_t machine, const std::string& address, Duration l
   Address& it = all_[place];
   world_.cancel(0, it.end);
   const Duration late = world_.prng.up_to(it.is_guarded ? late_max_if_guarded : late_max);
-  it.end = world_.call_at(world_.now() + lifetime + late, 0,
-                          [this, machine, address] { remove(machine, address); });
+  it.end = world_.call_in_kernel(world_.now() + lifetime + late, machine,
+                                 [this, machine, address] { remove(machine, address); });
   it.is_set = true;
   tell(place);
 }
@@ -71,8 +71,9 @@ void Addresses::open(std::size_t machine, const std::string& address, Duration t
   world_.cancel(0, it.closes);
   it.is_open = time > Duration{0};
   if (it.is_open) {
-    it.closes = world_.call_at(world_.now() + time, 0,
-                               [this, machine, address] { open(machine, address, Duration{0}); });
+    it.closes = world_.call_in_kernel(world_.now() + time, machine, [this, machine, address] {
+      open(machine, address, Duration{0});
+    });
   }
   tell({machine, address});
 }

@@ -46,7 +46,7 @@ pid_t Programs::start(os::Program what, const std::string& run_id, bool is_forbi
 }
 
 void Programs::end_at(Instant at, pid_t id, int exit_code) {
-  world_.call_at(at, 0, [this, id, exit_code] { end(id, exit_code); });
+  world_.call_in_kernel(at, all_.at(id).machine, [this, id, exit_code] { end(id, exit_code); });
 }
 
 void Programs::end(pid_t id, int exit_code) {

@@ -19,13 +19,15 @@ constexpr Duration sent_again_after = std::chrono::milliseconds{200};
 }  // namespace
 
 Instant Machine::clock_at(Instant time) const {
+  time = std::max(time, resumes_at) - paused_for;
   return Instant{World::began + (time.time_since_epoch() - World::began) * (1000 + fast) / 1000};
 }
 
 Instant Machine::time_of(Instant clock) const {
-  if (fast == 0 || clock == Instant::max()) return clock;
+  if (clock == Instant::max()) return clock;
+  if (fast == 0) return clock + paused_for;
   const auto shown = clock.time_since_epoch() - World::began;
-  Instant time{World::began + shown * 1000 / (1000 + fast)};
+  Instant time{World::began + paused_for + shown * 1000 / (1000 + fast)};
   while (clock_at(time) < clock) time += Duration{1};
   return time;
 }
@@ -58,7 +60,14 @@ net::TimerId World::call_beside(Instant at, ProcessId process, Task task) {
   return id;
 }
 
-void World::cancel(ProcessId process, const net::TimerId& timer) {
+net::TimerId World::call_in_kernel(Instant at, MachineIndex machine, Task task) {
+  const net::TimerId id = call_at(at, 0, std::move(task));
+  events_.at(id).kernel = machine;
+  return id;
+}
+
+void World::cancel(ProcessId process, net::TimerId timer) {
+  if (const auto moved = postponed_.extract(timer.serial)) timer.at = moved.mapped();
   if (events_.erase(timer) > 0) return;
   const auto its = processes_.find(process);
   if (its != processes_.end()) its->second.held.erase(timer);
@@ -120,6 +129,35 @@ void World::release(ProcessId process) {
 void World::resume(ProcessId process) {
   processes_.at(process).is_frozen = false;
   release(process);
+}
+
+void World::pause(MachineIndex machine, Duration time) {
+  const auto is_here = [this, machine](ProcessId id) {
+    return lives(id) && machine_of(id) == machine;
+  };
+  const auto is_busy_here = [&](const auto& it) { return it.second.is_busy && is_here(it.first); };
+  while (std::ranges::any_of(processes_, is_busy_here)) run_once();
+  for (auto& [id, event] : std::exchange(events_, {})) {
+    net::TimerId due = id;
+    const bool is_paused = is_here(event.process) || event.kernel == machine;
+    if (is_paused && due.at != Instant::max()) postponed_[due.serial] = due.at += time;
+    events_.emplace(due, std::move(event));
+  }
+  for (auto& [run_id, watchdog] : programs.watchdogs) {
+    if (!is_here(watchdog.process) || !watchdog.kills_at) continue;
+    *watchdog.kills_at += time;
+    watchdog.timer.at += time;
+  }
+  machines_[machine].paused_for += time;
+  machines_[machine].resumes_at = now_ + time;
+  machines_[machine].is_on = false;
+  call_at(now_ + time, 0, [this, machine] { machines_[machine].is_on = true; });
+  for (auto& [id, process] : processes_) {
+    if (process.machine != machine || std::exchange(process.is_frozen, true)) continue;
+    call_at(now_ + time, 0, [this, paused = id] {
+      if (lives(paused)) resume(paused);
+    });
+  }
 }
 
 MachineIndex World::add_machine(std::string address) {

@@ -48,8 +48,10 @@ struct FaultProfile {
 struct Machine {
   std::string address;
   bool is_on = true;
-  int fast = 0;           ///< How fast the clock runs relative to the World's, in thousandths.
-  Duration set_ahead{0};  ///< How far the wall clock has been set ahead.
+  int fast = 0;            ///< How fast the clock runs relative to the World's, in thousandths.
+  Duration set_ahead{0};   ///< How far the wall clock has been set ahead.
+  Duration paused_for{0};  ///< The total length of all pauses, during which the clock stops.
+  Instant resumes_at{};    ///< The World time at which the latest pause ends.
   datadir::FakeDisk disk{};
   /// The servers that listen on this machine, by port.
   std::map<std::uint16_t, std::weak_ptr<net::Server::Impl>> listeners{};
@@ -106,7 +108,9 @@ class World {
   net::TimerId call_at(Instant at, ProcessId process, Task task);
   /// Like call_at(), but on another thread, which runs even while the process is busy.
   net::TimerId call_beside(Instant at, ProcessId process, Task task);
-  void cancel(ProcessId process, const net::TimerId& timer);
+  /// Runs `task` in the machine's kernel at `at`, or later if the machine is paused before then.
+  net::TimerId call_in_kernel(Instant at, MachineIndex machine, Task task);
+  void cancel(ProcessId process, net::TimerId timer);
   /// Runs `task` in the process now. Only the World's own events are allowed to call this.
   void call(ProcessId process, Task task);
 
@@ -151,6 +155,9 @@ class World {
   /// freeze() works like SIGSTOP, and resume() like SIGCONT.
   void freeze(ProcessId process) { processes_.at(process).is_frozen = true; }
   void resume(ProcessId process);
+  /// Pauses a machine for `time`, as a hypervisor does: its processes, its network and its clock
+  /// all stop, so nothing on the machine can tell that time has passed.
+  void pause(MachineIndex machine, Duration time);
   /// Keeps the running process busy for `time`.
   void spend(Duration time) { spent_ += time; }
   /// Runs `task` as if on another thread, so that it does not block the process.
@@ -209,7 +216,8 @@ class World {
   struct Event {
     ProcessId process = 0;
     Task task;
-    bool is_beside = false;  ///< The task runs on another thread of the process.
+    bool is_beside = false;                ///< The task runs on another thread of the process.
+    std::optional<MachineIndex> kernel{};  ///< The machine whose kernel runs the task, if any.
   };
   using Events = std::map<net::TimerId, Event>;
   struct Process {
@@ -246,6 +254,8 @@ class World {
   std::uint64_t events_at_once_ = 0;
   std::uint64_t serial_ = 0;
   Events events_;
+  /// The new times of the events that a pause has postponed, by their serial numbers.
+  std::map<std::uint64_t, Instant> postponed_;
   std::vector<Machine> machines_;
   MachineIndex here_ = 0;
   std::map<ProcessId, Process> processes_;
