@@ -197,6 +197,10 @@ static void read_line(struct rules* r, int64_t now, const char* line) {
     strcpy(r->goose, text);
     r->has_news = 1;
   }
+  if (r->until != 0 && is_true(line, "superseded")) {
+    r->until = sooner(r->until, now + r->reserve);
+    must_end(r, now, "another machine has already taken over");
+  }
   const uint64_t token = (uint64_t)number_in(line, "token");
   if (token == 0 || !copy_text(line, "cluster_id", text) || strlen(text) > cluster_max) return;
   // The goose's clock can be 1% fast, and ours 1% slow.

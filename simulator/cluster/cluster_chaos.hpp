@@ -98,6 +98,7 @@ class ClusterChaos {
   void lose_majority();
   void clone_voter(std::size_t goose);
   void lose_holder(std::size_t goose, Duration promise);
+  void pause_holder(std::size_t goose, Duration promise);
   void roll();
   void replace(std::size_t place, bool leaves);
   [[nodiscard]] std::optional<net::Response> answer_of(std::size_t place, net::Method method,

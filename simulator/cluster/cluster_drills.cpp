@@ -49,6 +49,9 @@ void ClusterChaos::drill() {
   if (names_ && names_->are_everywhere() && prng_.below(2) == 0) {
     return lose_holder(*goose, milliseconds{status.promise_ms.value_or(0)});
   }
+  if (names_ && names_->are_everywhere() && prng_.below(2) == 0) {
+    return pause_holder(*goose, milliseconds{status.promise_ms.value_or(0)});
+  }
   if (plan_.is_rolled) return roll();
   switch (prng_.below(5)) {
     case 0:
@@ -222,6 +225,23 @@ void ClusterChaos::lose_holder(std::size_t goose, Duration promise) {
                      other + " has moved because " + name_of_place(*holder) + " has died",
                      cluster_.world.now());
   }
+}
+
+/// A hypervisor pauses a duck until its names have moved. Its clock stops too, so an overlap is
+/// inevitable, but it must end as soon as the duck is back in contact with the goose (N16).
+void ClusterChaos::pause_holder(std::size_t goose, Duration promise) {
+  const std::string& name = NameChecker::all().at(prng_.below(NameChecker::all().size()));
+  const auto holder = names_->holder_of(name);
+  if (!holder || *holder == goose || voters().size() < 3 || !removed_.empty()) return;
+  cluster_.tell("pause " + name_of_place(*holder) + ", which has " + name);
+  names_->excuse(*holder);
+  cluster_.pause(*holder, 3 * promise + seconds{1} + prng_.up_to(outage_max));
+  cluster_.tell(name_of_place(*holder) + " resumes");
+  const Duration limit = reunion_time + promise / 2;
+  if (cluster_.run_until([this] { return names_->running_twice().empty(); }, limit)) return;
+  checker_.violate("one holder",
+                   names_->running_twice() + " still runs twice " + in_ms(limit) + " after a pause",
+                   cluster_.world.now());
 }
 
 /// A rolling update of pods without volumes. Each founder stops and comes back at a new address

@@ -163,7 +163,7 @@ void NameChecker::see(const fake::Program& program) {
   if (is_up) std::erase_if(commands, is_here);  // the hook failed and is being retried
   const Token token = token_of(program);
   on_line_(what + " starts with token " + std::to_string(token.value));
-  if (!commands.empty()) {
+  if (!std::ranges::all_of(commands | std::views::values, &Command::is_excused)) {
     checker_.violate(
         "one holder",
         what + " starts, and it still runs on " + name_of_place(commands.begin()->second.machine),
@@ -189,6 +189,19 @@ std::map<std::string, Token> NameChecker::tokens() const {
     if (!commands.empty()) tokens[name] = commands.begin()->second.token;
   }
   return tokens;
+}
+
+void NameChecker::excuse(fake::MachineIndex machine) {
+  for (auto& commands : commands_ | std::views::values) {
+    for (Command& it : commands | std::views::values) it.is_excused = it.machine == machine;
+  }
+}
+
+std::string NameChecker::running_twice() const {
+  for (const auto& [name, commands] : commands_) {
+    if (commands.size() > 1) return name;
+  }
+  return {};
 }
 
 std::string NameChecker::who_is_missing() const {

@@ -43,6 +43,11 @@ class NameChecker {
   /// The tokens of all running commands, by name.
   [[nodiscard]] std::map<std::string, Token> tokens() const;
 
+  /// Lets the commands that are now running on this machine overlap with their successors.
+  void excuse(fake::MachineIndex machine);
+  /// A name whose command is running on two machines. Empty: there is none.
+  [[nodiscard]] std::string running_twice() const;
+
   /// Called when a command starts or exits.
   void see(const fake::Program& program);
   [[nodiscard]] fake::Behaviour behaviour_of(const fake::Program& program);
@@ -59,6 +64,7 @@ class NameChecker {
   struct Command {
     fake::MachineIndex machine = 0;
     Token token;
+    bool is_excused = false;
   };
   /// The period during which a runner holds a name. Its command can start several times.
   struct Turn {

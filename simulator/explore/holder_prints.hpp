@@ -30,8 +30,9 @@ inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
 }
 inline auto parts(const names::Grant& it) { return std::tie(it.name, it.token, it.late); }
+inline auto parts(const names::OtherTurn& it) { return std::tie(it.name, it.token); }
 inline auto parts(const names::RenewResponse& it) {
-  return std::tie(it.number, it.lasts, it.yours, it.end, it.promise);
+  return std::tie(it.number, it.lasts, it.yours, it.end, it.promise, it.elsewhere);
 }
 inline auto parts(const names::NameAllocator::Entry& it) {
   return std::tie(it.holder, it.token, it.until, it.late, it.given_up_by, it.must_move,
@@ -48,7 +49,7 @@ inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.last_request_at, it.turn, it.token, it.until,
                   it.first_granted_at, it.late, it.must_end, it.is_over, it.ended_at, it.held_until,
                   it.is_end_deferred, it.delay, it.blocks, it.is_stopped, it.is_inherited, it.link,
-                  it.last_resort, it.keeps_vip_after);
+                  it.last_resort, it.keeps_vip_after, it.is_superseded);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }

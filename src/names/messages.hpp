@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Support for many names (services) in one cluster. Each name, such as `mail` or `web`, is held by
-/// one machine at a time, which the goose chooses. N1 to N15 are rules in docs/protocol.md.
+/// one machine at a time, which the goose chooses. N1 to N16 are rules in docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It tracks which node holds each name, and grants free names.
 /// - GrantHistory: a voter's side. It tells the next goose when the earlier grants will expire.
@@ -195,6 +195,13 @@ struct Grant {
   bool operator==(const Grant&) const = default;
 };
 
+/// A name's current turn, on another machine.
+struct OtherTurn {
+  std::string name{};
+  Token token{};
+  bool operator==(const OtherTurn&) const = default;
+};
+
 /// The goose's response to a RenewRequest.
 struct RenewResponse {
   std::uint64_t number = 0;  ///< The number of the request.
@@ -205,6 +212,9 @@ struct RenewResponse {
   std::vector<std::string> end{};  ///< The names among `yours` that the node must hand over.
   /// The cluster's promise, if `lasts` is shorter than grant_length(promise). Otherwise 0.
   Duration promise{0};
+  /// The names that the node claims to hold or block, but that another node has (docs/protocol.md,
+  /// rule N16).
+  std::vector<OtherTurn> elsewhere{};
   bool operator==(const RenewResponse&) const = default;
 };
 

@@ -68,6 +68,9 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   entry->blocks = request.blocks;
   entry->link = request.link;
   entry->last_resort = request.last_resort;
+  response.superseded =
+      entry->is_superseded &&
+      (request.blocks || (holds_name(request.is) && request.token == entry->token));
   if (request.blocks) {
     if (entry->turn == TurnState::runs) end_turn(now, *entry);
     return response;
@@ -117,7 +120,7 @@ void NameAgent::adopt_turn(Entry& entry, const RunnerRequest& request) {
   entry.turn = TurnState::runs;
   entry.token = *request.token;
   entry.until = until;
-  entry.is_over = entry.is_stopped = entry.is_inherited = false;
+  entry.is_over = entry.is_stopped = entry.is_inherited = entry.is_superseded = false;
   entry.held_until = started_at_ + grant_length(promise_);
 }
 
@@ -289,6 +292,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
     unanswered_count_ = 0;
   }
   promise_ = response.promise > Duration{0} ? response.promise : response.lasts / 2;
+  for (const OtherTurn& other : response.elsewhere) on_other_turn(now, other);
   const Instant until = asked->at + minus_clock_drift(response.lasts);
   if (until <= now) return;
   for (const Grant& grant : response.yours) {
@@ -324,6 +328,18 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
     if (must_wake && entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     entry.must_end = must_end;
   }
+}
+
+/// Suppose that n1 is a VM that is paused for 10 s, and its service moves to n2. n1's clock has
+/// stopped too, so its grant seems valid when it resumes. Only n2's token shows otherwise (N16).
+void NameAgent::on_other_turn(Instant now, const OtherTurn& other) {
+  const auto known = entries_.find(other.name);
+  if (known == entries_.end()) return;
+  Entry& entry = known->second;
+  if (entry.is_superseded || entry.token == Token{} || other.token <= entry.token) return;
+  entry.is_superseded = true;
+  if (entry.turn != TurnState::none) end_turn(now, entry);
+  if (!entry.runners.empty()) to_wake_.push_back(entry.runners.front().id);
 }
 
 bool NameAgent::has_names() const {

@@ -135,6 +135,9 @@ class NameAgent {
     /// True: the goose wants the name back, but the node delays telling the runner until
     /// `held_until`.
     bool is_end_deferred = false;
+    /// Another machine has begun a turn with a higher token than `token` (docs/protocol.md, rule
+    /// N16).
+    bool is_superseded = false;
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only
@@ -169,6 +172,7 @@ class NameAgent {
   [[nodiscard]] bool can_drop(Instant now, const Entry& entry) const;
   static void end_turn(Instant now, Entry& entry);
   static void confirm_stop(Instant now, Entry& entry);
+  void on_other_turn(Instant now, const OtherTurn& other);
   void inherit_stop(Instant now, Entry& entry, const RunnerRequest& request) const;
   [[nodiscard]] Entry* entry_of(RunnerId runner);
   void adopt_turn(Entry& entry, const RunnerRequest& request);

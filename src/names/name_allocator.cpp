@@ -110,6 +110,8 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
     }
     Entry& entry = known->second;
     const bool is_its = (entry.holder ? entry.holder->id : entry.stopping) == node.who.id;
+    // Two machines are running the service, so the proof must not wait for a heartbeat (N16).
+    if (holds_name(claim.is) && claim.token < entry.token) node.is_urgent = true;
     if (!is_its || claim.token != entry.token) continue;
     entry.delay = std::max(entry.delay, claim.delay);
     if (!holds_name(claim.is)) {
@@ -265,8 +267,12 @@ RenewResponse NameAllocator::response(Instant now, Node& node) {
   update_caution(now, node);
   for (const Claim& claim : node.list) {
     const auto known = entries_.find(claim.name);
-    if (known == entries_.end() || claim.is == ClaimState::over) continue;
+    if (known == entries_.end()) continue;
     Entry& entry = known->second;
+    const bool is_elsewhere = entry.holder && entry.holder->id != node.who.id;
+    if (is_elsewhere && (holds_name(claim.is) || claim.blocks))
+      response.elsewhere.push_back({claim.name, entry.token});
+    if (claim.is == ClaimState::over) continue;
     // The name might have been granted to an earlier run of this node, and used by it. This run
     // therefore gets it only if it reports that the command is running (N7).
     if (entry.holder != node.who || (holds_name(claim.is) && claim.token != entry.token)) continue;

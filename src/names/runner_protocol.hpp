@@ -176,6 +176,9 @@ struct RunnerResponse {
   /// An error for the runner to log, because another active service has the same unit or virtual
   /// IP. If it is set, this message is not a response to any request, and has no other content.
   std::string conflict{};
+  /// Another machine has begun a later turn, so the runner must stop within its grace period
+  /// (docs/protocol.md, rule N16).
+  bool superseded = false;
   bool operator==(const RunnerResponse&) const = default;
 };
 
@@ -192,6 +195,7 @@ struct HoldResponse {
   std::optional<Token> token{};  ///< The service's token. None: it is not here, or is leaving.
   Duration lasts{0};     ///< How long no other machine can get it, from when the request was sent.
   bool running = false;  ///< The service is in the state `running`.
+  bool superseded = false;  ///< See RunnerResponse::superseded. It voids all earlier holds.
   bool operator==(const HoldResponse&) const = default;
 };
 

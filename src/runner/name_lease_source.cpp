@@ -142,6 +142,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
   has_response_ = has_response_ || response.number == request_number_;
   is_disabled_ = response.disabled;
+  if (response.superseded) supersede();
   const bool had_lease = has_lease();
   const Duration promise_before = promise();
   lease_state_.on_response(response);
@@ -328,6 +329,7 @@ std::vector<std::string> NameLeaseSource::variables() const {
 }
 
 std::string NameLeaseSource::end_cause(ReleaseReason why) const {
+  if (is_superseded()) return "another machine has already taken over " + settings_.name;
   switch (why) {
     case ReleaseReason::stopped:
     case ReleaseReason::removed:

@@ -26,6 +26,14 @@ void RunnerLeaseSource::on_work_ended(bool ok) {
   end_timer_ = loop_.timer_at(net::Loop::now(), [this] { end_lease_if_over(); });
 }
 
+/// give_back() does nothing if the work is already stopping, but that stop has to hurry too.
+void RunnerLeaseSource::supersede() {
+  if (!has_lease() || is_superseded()) return;
+  superseded_token_ = held_token();
+  give_back(ReleaseReason::lease_ran_low, {});
+  listener_.on_change();
+}
+
 void RunnerLeaseSource::stand_aside(Instant until) {
   aside_until_ = until;
   on_aside_changed();

@@ -53,6 +53,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     job_deadline_ = until;
     listener_.on_change();
   }
+  /// Stops the work within the grace period, because another machine has already taken it over
+  /// (docs/protocol.md, rule N16).
+  void supersede();
   /// True if all programs are dead but the on-duck hook failed. The lease is then not released, so
   /// the next machine must wait for it to expire.
   [[nodiscard]] bool stop_has_failed() const { return stop_has_failed_; }
@@ -125,7 +128,11 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     if (is_late) vip_takeover_ = keeper::take_addresses_after(net::Loop::now(), last_promise);
   }
 
+  [[nodiscard]] bool is_superseded() const {
+    return superseded_token_ && superseded_token_ == held_token();
+  }
   [[nodiscard]] Revocation make_revocation(ReleaseReason why) const {
+    if (is_superseded()) return {.why = ReleaseReason::lease_ran_low, .is_superseded = true};
     return {.why = why,
             .is_for_failure = is_failing_ && !on_answer_ && why == ReleaseReason::handover};
   }
@@ -150,9 +157,10 @@ class RunnerLeaseSource : public supervise::LeaseSource {
  private:
   void end_lease_if_over();
 
-  Instant aside_until_;               ///< The argument of the last stand_aside().
-  bool is_ready_ = !settings_.ready;  ///< The last --ready check passed, or there is no check.
-  net::Timer end_timer_;              ///< Ends the lease after an offer has been accepted.
+  std::optional<Token> superseded_token_;  ///< The lease that supersede() was last called for.
+  Instant aside_until_;                    ///< The argument of the last stand_aside().
+  bool is_ready_ = !settings_.ready;       ///< The last --ready check passed, or there is no check.
+  net::Timer end_timer_;                   ///< Ends the lease after an offer has been accepted.
 };
 
 }  // namespace duckduckgoose::runner

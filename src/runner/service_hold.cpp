@@ -57,6 +57,7 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
   lease_.set_ready(is_running_);
   if (!job_token_) return;
   if (!has_begun() && !is_running_) return lease_.give_back(ReleaseReason::handover, {});
+  if (response.superseded) return lease_.supersede();
   if (!is_same_turn || now >= expires_at_) return;
   expire_at(has_begun() ? std::max(expires_at_, sent_at_ + response.lasts)
                         : sent_at_ + response.lasts);

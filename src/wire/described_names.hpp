@@ -21,7 +21,8 @@ BOOST_DESCRIBE_STRUCT(Claim, (),
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
 BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
-BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise))
+BOOST_DESCRIBE_STRUCT(OtherTurn, (), (name, token))
+BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise, elsewhere))
 
 }  // namespace duckduckgoose::names
 
@@ -104,6 +105,8 @@ template <>
 inline constexpr bool omit_if_default<&names::Grant::late> = true;
 template <>
 inline constexpr bool omit_if_default<&names::RenewResponse::end> = true;
+template <>
+inline constexpr bool omit_if_default<&names::RenewResponse::elsewhere> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>

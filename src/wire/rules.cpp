@@ -225,9 +225,12 @@ Flaw validate(const names::RenewRequest& request) {
 
 Flaw validate(const names::Grant& grant) { return validate_name(grant.name); }
 
+Flaw validate(const names::OtherTurn& turn) { return validate_name(turn.name); }
+
 Flaw validate(const names::RenewResponse& response) {
   if (auto flaw = validate_number_of_names("yours", response.yours.size())) return flaw;
   if (auto flaw = validate_number_of_names("end", response.end.size())) return flaw;
+  if (auto flaw = validate_number_of_names("elsewhere", response.elsewhere.size())) return flaw;
   if (response.promise > Duration{0}) {
     if (auto flaw = validate_promise(response.promise)) return flaw;
   } else if (response.lasts < names::grant_length(promise_min)) {

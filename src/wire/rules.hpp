@@ -35,6 +35,7 @@ namespace duckduckgoose::wire {
 [[nodiscard]] std::optional<std::string> validate(const names::Claim& claim);
 [[nodiscard]] std::optional<std::string> validate(const names::RenewRequest& request);
 [[nodiscard]] std::optional<std::string> validate(const names::Grant& grant);
+[[nodiscard]] std::optional<std::string> validate(const names::OtherTurn& turn);
 [[nodiscard]] std::optional<std::string> validate(const names::RenewResponse& response);
 [[nodiscard]] std::optional<std::string> validate(const names::RunnerHello& hello);
 [[nodiscard]] std::optional<std::string> validate(const names::NodeHello& hello);

@@ -20,7 +20,7 @@ BOOST_DESCRIBE_STRUCT(Report, (),
 BOOST_DESCRIBE_STRUCT(RunnerWakeup, (), ())
 BOOST_DESCRIBE_STRUCT(RunnerNotice, (), (has_goose, token, cause))
 BOOST_DESCRIBE_STRUCT(HoldRequest, (), (number, name, wanted))
-BOOST_DESCRIBE_STRUCT(HoldResponse, (), (number, token, lasts, running))
+BOOST_DESCRIBE_STRUCT(HoldResponse, (), (number, token, lasts, running, superseded))
 
 }  // namespace names
 
@@ -63,11 +63,12 @@ struct RunnerResponseJson {
   std::string why;
   bool disabled = false;
   std::string conflict;
+  bool superseded = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseJson, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
-                       disabled, conflict))
-static_assert(json::arity<names::RunnerResponse>() == 11);
+                       disabled, conflict, superseded))
+static_assert(json::arity<names::RunnerResponse>() == 12);
 
 std::optional<std::string> validate(const RunnerResponseJson& shape) {
   const bool has_token = shape.token.has_value();
@@ -152,6 +153,10 @@ template <>
 inline constexpr bool omit_if_default<&RunnerResponseJson::disabled> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerResponseJson::conflict> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerResponseJson::superseded> = true;
+template <>
+inline constexpr bool omit_if_default<&names::HoldResponse::superseded> = true;
 
 template <>
 struct JsonMapping<names::RunnerRequest> {
@@ -193,7 +198,8 @@ struct JsonMapping<names::RunnerResponse> {
             it.goose,
             it.why,
             it.disabled,
-            it.conflict};
+            it.conflict,
+            it.superseded};
   }
   static names::RunnerResponse from_shape(const Shape& shape) {
     return {shape.number,
@@ -206,7 +212,8 @@ struct JsonMapping<names::RunnerResponse> {
             shape.goose,
             shape.why,
             shape.disabled,
-            shape.conflict};
+            shape.conflict,
+            shape.superseded};
   }
 };
 

@@ -154,6 +154,7 @@ void SupervisedNode::update_lease() {
 void SupervisedNode::lose_lease() {
   run_->until.reset();
   run_->drain.reset();
+  run_->is_superseded = false;
   run_->on_answer = {};
   run_->renew_at = net::Loop::now() + promise();
   listener_.on_input_of_node();
@@ -161,6 +162,12 @@ void SupervisedNode::lose_lease() {
 
 void SupervisedNode::depose() {
   if (run_->until && !setup_.is_runner) lose_lease();
+  step();
+}
+
+void SupervisedNode::supersede() {
+  run_->is_superseded = true;
+  run_->drain = ReleaseReason::lease_ran_low;
   step();
 }
 
@@ -175,7 +182,8 @@ void SupervisedNode::save(Duration time) {
 std::optional<supervise::LeaseSource::WorkLease> SupervisedNode::lease() const {
   if (!run_->until) return std::nullopt;
   WorkLease it{.until = *run_->until};
-  if (run_->drain) it.revocation = Revocation{.why = *run_->drain};
+  if (run_->drain)
+    it.revocation = Revocation{.why = *run_->drain, .is_superseded = run_->is_superseded};
   return it;
 }
 

@@ -33,9 +33,14 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
   void save(Duration time);
   void hand_over() { give_back(ReleaseReason::handover, {}); }
   void depose();
+  void supersede();
 
   /// The node has a lease and has not been asked to release it.
   [[nodiscard]] bool keeps_lease() const { return run_ && run_->until && !run_->drain; }
+  /// The node is a runner whose work has begun, and has not been superseded yet.
+  [[nodiscard]] bool can_be_superseded() const {
+    return setup_.is_runner && run_ && run_->until && run_->works && !run_->is_superseded;
+  }
 
   bool is_renewed = true;
   bool writes_log = false;
@@ -53,6 +58,7 @@ class SupervisedNode final : public SimProcess, private supervise::LeaseSource {
     std::optional<ReleaseReason> drain;
     OnOfferResult on_answer;
     bool works = false;
+    bool is_superseded = false;
     bool keeper_is_dead = false;  ///< The node has learned of the keeper's death.
     bool is_stopping = false;
     bool is_stepping = false;

@@ -193,6 +193,8 @@ bool SupervisorRun::is_possible(Deviation deviation) const {
     case Deviation::handover:
     case Deviation::depose:
       return node_acts && node_.keeps_lease();
+    case Deviation::supersede:
+      return node_acts && node_.can_be_superseded();
     default:
       return false;
   }
@@ -235,6 +237,8 @@ void SupervisorRun::apply(Deviation deviation) {
       return in_node([this] { node_.hand_over(); });
     case Deviation::depose:
       return in_node([this] { node_.depose(); });
+    case Deviation::supersede:
+      return in_node([this] { node_.supersede(); });
     case Deviation::unhealthy:
       checks_fail_ = true;
       return;

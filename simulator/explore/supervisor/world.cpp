@@ -6,7 +6,7 @@
 namespace duckduckgoose::sim {
 
 std::string_view to_text(Deviation deviation) {
-  constexpr std::array<std::string_view, 20> texts{"nothing",
+  constexpr std::array<std::string_view, 21> texts{"nothing",
                                                    "the node stalls",
                                                    "the keeper stalls",
                                                    "the renewals stall",
@@ -20,6 +20,7 @@ std::string_view to_text(Deviation deviation) {
                                                    "a save is stuck",
                                                    "an operator hands over",
                                                    "the node is deposed",
+                                                   "the turn is superseded",
                                                    "the checks begin to fail",
                                                    "SIGTERM",
                                                    "SIGINT twice",
@@ -33,9 +34,9 @@ std::span<const SupervisorWorld> supervisor_worlds() {
   using enum Deviation;
   using namespace std::chrono_literals;
   static const std::vector all{
-      resume_keeper, resume_renewals, stall_node,    stall_keeper,    stall_renewals, kill_node,
-      kill_keeper,   kill_command,    slow_save,     stuck_save,      handover,       depose,
-      sigterm,       second_sigint,   program_fails, program_is_slow, program_hangs};
+      resume_keeper, resume_renewals, stall_node,    stall_keeper,  stall_renewals,  kill_node,
+      kill_keeper,   kill_command,    slow_save,     stuck_save,    handover,        depose,
+      supersede,     sigterm,         second_sigint, program_fails, program_is_slow, program_hangs};
   static const std::vector programs{stall_keeper,  kill_node,       kill_command,
                                     program_fails, program_is_slow, program_hangs};
   static const std::vector stalls{stall_node, stall_keeper, program_hangs};

@@ -28,6 +28,7 @@ enum class Deviation : std::uint8_t {
   stuck_save,  ///< The node blocks on disk for longer than a lease.
   handover,    ///< An operator moves the work to another machine.
   depose,      ///< The node sees a newer term and loses its lease immediately.
+  supersede,   ///< A runner learns that another machine has a later turn.
   unhealthy,   ///< All health checks fail until the lease ends.
   sigterm,
   second_sigint,

@@ -31,7 +31,7 @@ namespace duckduckgoose::node {
 /// Relays requests and responses about names between the local runners and the goose. While this
 /// node is the goose, it also grants the names.
 ///
-/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N15.
+/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N16.
 /// In a cluster without names, this class sends nothing and sets no timers.
 class NameExchange {
  public:

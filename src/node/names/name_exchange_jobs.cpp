@@ -26,7 +26,7 @@ names::HoldResponse NameExchange::hold_for_job(const names::HoldRequest& request
   const names::ServiceState state = runners_.report_of(entry.runners.front().id).state;
   const Token token = entry.token;
   const auto until = hold(request.name, std::min(request.wanted, engine_.config().promise));
-  if (!until) return {.number = request.number};
+  if (!until) return {.number = request.number, .superseded = entry.is_superseded};
   return {request.number, token, std::max(*until - now, Duration{0}),
           state == running || state == unknown};
 }

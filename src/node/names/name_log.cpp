@@ -19,8 +19,14 @@ void NameLog::update(const names::NameAgent& agent, const std::set<std::string>&
     // A runner stops its command shortly before its lease expires. While the goose is responding,
     // the lease always has more than one promise left.
     const bool was_late = turn.until - now < promise / 2;
-    if (still == here.end() || still->second.token != turn.token)
+    if (still != here.end() && still->second.token == turn.token) continue;
+    if (agent.entries().contains(name) && agent.entries().at(name).is_superseded) {
+      log_.warn("name_went", name +
+                                 " is no longer on this machine: another machine has taken it "
+                                 "over, probably while this one was paused");
+    } else {
       log_released(name, turn, was_late, now);
+    }
   }
   for (const auto& [name, turn] : here) {
     const auto before = held_.find(name);

@@ -159,7 +159,7 @@ void SupervisorDriver::step(const Supervisor::Event& event) {
   if (effects.work_ended) lease_source_.on_work_ended(*effects.work_ended);
   if (const auto& stop = effects.stop) {
     const std::string why = stop->why ? lease_source_.end_cause(*stop->why) : end_cause_;
-    keeper.send(keeper::StopWork{{stop->deadline}, why});
+    keeper.send(keeper::StopWork{{stop->deadline, stop->is_superseded}, why});
   }
   if (effects.give_back) lease_source_.give_back(*effects.give_back, {});
   if (const auto cause = effects.offer) {

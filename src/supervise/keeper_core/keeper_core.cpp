@@ -61,6 +61,7 @@ void KeeperCore::on(const WorkBegan& began) {
   hook_timeout_ = began.hook_timeout;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease, it has no work to stop
   killed_early_ = false;
+  is_superseded_ = false;
 }
 
 /// The last hook runs even if the lease has expired, because running late is better than not
@@ -82,7 +83,14 @@ void KeeperCore::on(const WorkEnded& ended) {
   out_.work_ended = WorkEnded{is_in_order};
 }
 
-void KeeperCore::on(const EndWork& ending) { end_work(ending.limit); }
+void KeeperCore::on(const EndWork& ending) {
+  end_work(ending.limit);
+  if (!ending.is_superseded) return;
+  is_superseded_ = true;
+  hook_reserve_ = Duration{0};
+  // A warm command keeps working until its last hook has finished.
+  if (is_warm_) work_deadline_ = std::min(work_deadline_, ending.limit);
+}
 
 /// The first ForceStop kills the node and its command. The second also makes the keeper exit
 /// without a Release, leaving the promises to expire.
@@ -143,6 +151,7 @@ Instant KeeperCore::sigterm_at() const { return sigterm_time(last_lease_end_, pr
 /// delay, they are removed at the time when the command would have been killed without it, because
 /// the lease is about to expire.
 std::optional<Instant> KeeperCore::addresses_end_at() const {
+  if (is_superseded_ && has_work()) return now_;
   if (!work_.is(Stage::ends) || takeover_delay_ == Duration{0}) return {};
   return sigterm_at() + (hook_timeout_ ? grace_ / 2 : grace_);
 }

@@ -57,6 +57,9 @@ struct WorkBegan {
 /// SIGKILL by `limit` at the latest. The node can keep renewing the lease in the meantime.
 struct EndWork {
   Instant limit{};
+  /// Another machine is already doing the work. The addresses are therefore removed immediately,
+  /// and no part of a takeover delay is reserved for the last hook.
+  bool is_superseded = false;
 };
 /// The kernel has confirmed that all processes started by the goose are dead. `ok` is false if the
 /// last program to exit failed.
@@ -247,9 +250,10 @@ class KeeperCore {
   std::optional<Duration> hook_timeout_;
   /// WorkBegan::is_warm: the command outlives the work if the on-duck hook succeeds in time.
   bool is_warm_ = false;
-  bool killed_early_ = false;  ///< The command was killed early, to leave time for the last hook.
-  Instant work_deadline_;      ///< When to kill a stopping command or the last hook.
-  Instant work_killed_at_;     ///< When SIGKILL was last sent.
+  bool is_superseded_ = false;  ///< The current work has had an EndWork with that flag.
+  bool killed_early_ = false;   ///< The command was killed early, to leave time for the last hook.
+  Instant work_deadline_;       ///< When to kill a stopping command or the last hook.
+  Instant work_killed_at_;      ///< When SIGKILL was last sent.
   /// The expiry time of the last lease that the node reported. Unlike `lease_end_`, it is kept when
   /// the node becomes a duck.
   Instant last_lease_end_;

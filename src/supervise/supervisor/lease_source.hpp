@@ -24,6 +24,8 @@ class LeaseSource {
     Instant at{};
     /// The work is failing here, and another machine has since become available to take it over.
     bool is_for_failure = false;
+    /// Another machine already has a later lease. See keeper::EndWork::is_superseded.
+    bool is_superseded = false;
   };
   /// This machine's permission to run its programs.
   struct WorkLease {

@@ -111,6 +111,7 @@ struct Effects {
     Instant deadline;
     /// The reason passed to the on-duck hook. None: use the reason from Effects::begin.
     std::optional<ReleaseReason> why{};
+    bool is_superseded = false;  ///< See keeper::EndWork::is_superseded.
   };
   /// Tells the process to shut down and exit with this code.
   struct Exit {

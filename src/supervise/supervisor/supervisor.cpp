@@ -143,8 +143,10 @@ void Supervisor::on(Step& step, const LeaseChanged& /*changed*/) {
     step.set(state_, State::scheduled);
     step.wake_after(Timer::start, Duration{0});
   }
-  if (!state_.is(State::active) || !in.lease || !in.lease->revocation) return;
+  if (!has_open_work() || !in.lease || !in.lease->revocation) return;
   const LeaseSource::Revocation& revocation = *in.lease->revocation;
+  if (revocation.is_superseded) return stop_superseded(step, revocation.why);
+  if (!state_.is(State::active)) return;
   if (in.now < revocation.at) return step.wake_at(Timer::revocation, revocation.at);
   if (const RecentFailure* const stayed = stand_aside_.recent_retry(in.now);
       stayed && revocation.is_for_failure) {
@@ -214,6 +216,7 @@ void Supervisor::on_begun(Step& step) {
     return watch_keeper(step);
   }
   step.set(state_, State::active);
+  stop_order_ = {};
   stand_aside_.on_work_start(step.in.now);
   last_hook_.require(step);
   watch_keeper(step);
@@ -268,6 +271,16 @@ void Supervisor::stop(Step& step) {
   step.set(state_, State::stopping);
   step.cancel(Timer::stop);
   service_.stop(step);
+}
+
+/// This also cuts short a stop that is in progress, which might have been given minutes.
+void Supervisor::stop_superseded(Step& step, ReleaseReason why) {
+  if (stop_order_.is_superseded) return;
+  step.warn("lease", fmt::format("another machine has already taken over, probably while this one "
+                                 "was paused, so both were active for a moment; {}",
+                                 how_it_stops(*workload_)));
+  stop(step);
+  send_stop(step, {step.in.now + workload_->grace_for(step.in.promise), why, true});
 }
 
 /// The order is resent until the keeper confirms it, because nothing else would stop the command.

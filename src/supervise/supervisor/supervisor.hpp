@@ -176,6 +176,7 @@ class Supervisor {
   [[nodiscard]] bool open_for_hook(Step& step);
 
   void stop(Step& step);
+  void stop_superseded(Step& step, ReleaseReason why);
   void send_stop(Step& step, const Effects::Stop& order);
   void watch_keeper(Step& step);
   void finish_fallback(Step& step, const HookExited& hook);

@@ -88,6 +88,17 @@ TEST_F(LibraryAlone, gives_the_program_its_configured_stop_time_on_a_handover) {
   EXPECT_EQ(rules_over_at(its.get()), 401 * ms);
 }
 
+TEST_F(LibraryAlone, gives_the_program_a_quarter_of_the_promise_if_its_turn_is_superseded) {
+  request(0);
+  rules_read(its.get(), 1 * ms, given, 0);
+  request(100 * ms);
+  rules_read(its.get(), 101 * ms, R"({"type":"answer","number":2})", 0);
+  EXPECT_EQ(rules_over_at(its.get()), 1979 * ms);
+  rules_read(its.get(), 101 * ms, R"({"type":"answer","number":2,"superseded":true})", 0);
+  EXPECT_EQ(rules_good_until(its.get()), 0);
+  EXPECT_EQ(rules_over_at(its.get()), 351 * ms);
+}
+
 TEST_F(LibraryAlone, releases_a_turn_that_the_program_does_not_accept_in_time) {
   request(0);
   rules_read(its.get(), 1 * ms, given, 1);

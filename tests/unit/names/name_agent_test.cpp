@@ -52,6 +52,30 @@ TEST(NameAgent, wakes_the_runner_on_a_renewal_if_its_lease_had_nearly_expired) {
   EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).wakeups, std::vector{r1});
 }
 
+// Rule N16.
+TEST(NameAgent, ends_a_turn_early_only_for_a_higher_token_of_the_same_name) {
+  Node node;
+  node.hold(0s);
+  ASSERT_TRUE(node.agent.hold(at(0s), "mail", 1s));
+  const auto is_superseded_by = [&](std::vector<OtherTurn> turns) {
+    node.ask(100ms);
+    node.agent.on_response(
+        at(100ms), {.number = node.request->number, .lasts = 2s, .elsewhere = std::move(turns)});
+    const bool is_woken = !node.agent.effects(at(100ms), term).wakeups.empty();
+    const RunnerResponse response = node.run(100ms, r1, first);
+    EXPECT_EQ(is_woken, response.superseded);
+    EXPECT_NE(response.token.has_value(), response.superseded);
+    return response.superseded;
+  };
+  const Token later{first.value + 1};
+  EXPECT_FALSE(is_superseded_by({}));
+  EXPECT_FALSE(is_superseded_by({{"mail", earlier}}));
+  EXPECT_FALSE(is_superseded_by({{"mail", first}}));
+  EXPECT_FALSE(is_superseded_by({{"web", later}}));
+  EXPECT_TRUE(is_superseded_by({{"mail", later}}));
+  EXPECT_FALSE(node.agent.hold(at(100ms), "mail", 1s));
+}
+
 // Rule N4: services keep running when the goose changes.
 TEST(NameAgent, reports_its_names_again_to_each_new_goose) {
   Node node;
