@@ -37,6 +37,7 @@ BOOST_DESCRIBE_STRUCT(Status, (),
                        vip_trouble, undone, insecure, secure, promise_ms, protocol, version,
                        started, starts, figures, held_for_ms, confirmed))
 BOOST_DESCRIBE_STRUCT(MembersPage, (), (members, next))
+BOOST_DESCRIBE_STRUCT(Reach, (), (reached, why))
 BOOST_DESCRIBE_STRUCT(ChangeResponse, (), (in_force, detail))
 BOOST_DESCRIBE_STRUCT(Problem, (), (type, title, status, detail))
 
@@ -113,6 +114,12 @@ std::string to_json(const MembersPage& page) { return json::stringify(page); }
 
 std::expected<MembersPage, WireError> parse_members(std::string_view json) {
   return json::parse_as<MembersPage>(json, response_bytes_max);
+}
+
+std::string to_json(const Reach& reach) { return json::stringify(reach); }
+
+std::expected<Reach, WireError> parse_reach(std::string_view json) {
+  return json::parse_as<Reach>(json, response_bytes_max);
 }
 
 std::string to_json(const ChangeResponse& response) { return json::stringify(response); }

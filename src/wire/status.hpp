@@ -265,6 +265,16 @@ struct MembersPage {
 [[nodiscard]] std::string to_json(const MembersPage& page);
 [[nodiscard]] std::expected<MembersPage, WireError> parse_members(std::string_view json);
 
+/// The response to GET /peers/ID/reach/VOTER: whether the node ID can open a new connection to
+/// VOTER.
+struct Reach {
+  bool reached = false;
+  std::optional<std::string> why{};  ///< Why the voter was not reached: "connection refused".
+  bool operator==(const Reach&) const = default;
+};
+[[nodiscard]] std::string to_json(const Reach& reach);
+[[nodiscard]] std::expected<Reach, WireError> parse_reach(std::string_view json);
+
 /// The response to a change request: 200 if the change has taken effect, or 202 if it has been
 /// accepted but is still pending.
 struct ChangeResponse {

@@ -363,41 +363,6 @@ void find_disagreements(const Evidence& it, Findings& found) {
   }
 }
 
-/// Finds nodes that respond but are not connected to each other. Blames the node that is missing
-/// the most connections.
-void find_cut_links(const Evidence& it, Findings& found) {
-  std::map<NodeId, std::map<NodeId, std::string>> cuts;
-  for (const ProbedNode* const member : it.members) {
-    for (const wire::MemberStatus& other : member->status->members) {
-      const bool results =
-          std::ranges::find(it.members, other.id, &ProbedNode::id) != it.members.end();
-      if (other.connected || !results || other.id == member->id) continue;
-      if (found.is_blamed(member->id) || found.is_blamed(other.id)) continue;
-      const std::string why = other.trouble.value_or("no response");
-      cuts[member->id].try_emplace(other.id, why);
-      cuts[other.id].try_emplace(member->id, why);
-    }
-  }
-  const auto address_of = [&](NodeId id) {
-    return (*std::ranges::find(it.members, id, &ProbedNode::id))->address;
-  };
-  while (!cuts.empty()) {
-    const auto worst =
-        std::ranges::max_element(cuts, {}, [](const auto& cut) { return cut.second.size(); });
-    if (worst->second.empty()) return;
-    const auto [node, others] = *worst;
-    std::vector<std::string> names;
-    for (const auto& [other, why] : others) {
-      names.push_back(address_of(other));
-      cuts[other].erase(node);
-    }
-    cuts.erase(node);
-    found.add("cut_off", address_of(node),
-              "is not connected to " + abbreviate_list(names) + ": " + others.begin()->second,
-              {"duckduckgoose status " + names.front(), true});
-  }
-}
-
 void find_unhealthy(const Evidence& it, Findings& found) {
   for (const ProbedNode* const member : it.members) {
     if (member->status->healthy || found.is_blamed(member->id)) continue;
@@ -448,6 +413,7 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
                           rules::find_secret_mismatches,
                           rules::find_disagreements,
                           rules::find_cut_links,
+                          rules::find_closed_pairs,
                           rules::find_unhealthy,
                           rules::find_unhealthy_services,
                           rules::find_no_successor,
@@ -469,6 +435,7 @@ std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   rules::note_services(responding_members(results), found);
   rules::note_disabled_services(results, found);
   rules::note_jobs(results, found);
+  rules::note_untested_pairs(results, found);
   return std::move(found).all();
 }
 

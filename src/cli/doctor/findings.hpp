@@ -91,6 +91,14 @@ struct Evidence {
 /// Finds nodes whose shared secret differs from the others'.
 void find_secret_mismatches(const Evidence& it, Findings& found);
 
+/// Finds nodes that respond but are not connected to each other. Blames the node that is missing
+/// the most connections.
+void find_cut_links(const Evidence& it, Findings& found);
+/// Finds connected voters that cannot open a new connection in either direction.
+void find_closed_pairs(const Evidence& it, Findings& found);
+/// Adds a note for each voter whose missing test leaves find_closed_pairs() without a verdict.
+void note_untested_pairs(const ProbeResults& results, Findings& found);
+
 /// Finds a systemd unit or a virtual IP that two active services are using.
 void find_resource_conflicts(const Evidence& it, Findings& found);
 /// Finds services that have no active machine.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -70,6 +71,19 @@ struct ProbedNode {
 /// The address that this machine uses to query the node.
 [[nodiscard]] std::string dial_address_of(const ProbedNode& node);
 
+/// One voter's attempt to open a new connection to another voter.
+struct DialTest {
+  std::string from{};                   ///< The address of the voter that was asked to dial.
+  std::optional<wire::Reach> result{};  ///< None: the test was not run, or was inconclusive.
+  bool is_too_old = false;  ///< The voter or its relay runs a version that does not have the test.
+  bool is_relayed = false;  ///< This machine cannot dial the voter.
+
+  [[nodiscard]] bool has_passed() const { return result && result->reached; }
+  [[nodiscard]] bool has_failed() const { return result && !result->reached; }
+};
+/// The tests in both directions between two voters. The second is skipped if the first passes.
+using PairTest = std::array<DialTest, 2>;
+
 /// The responses from all nodes in a cluster.
 struct ProbeResults {
   std::vector<ProbedNode> nodes{};
@@ -82,6 +96,7 @@ struct ProbeResults {
   NodeId seed{};
   /// The port of the node that systemd starts on this machine. None: its unit is not installed.
   std::optional<std::uint16_t> installed_node_port{};
+  std::vector<PairTest> pairs{};  ///< One entry for each pair of connected voters.
 };
 
 /// The nodes that responded and are in the same cluster as ProbeResults::seed.
@@ -129,6 +144,9 @@ void probe_all(const Values& values, Duration limit, ProbeDepth depth,
 /// Queries each node for which choose_relay() finds a relay. If the node does not respond that way
 /// either, its entry is left as it was.
 void probe_through_relays(const Values& values, Duration limit, ProbeResults& results);
+
+/// Asks each pair of connected voters whether it could connect again after a restart.
+[[nodiscard]] std::vector<PairTest> probe_pairs(const Values& values, const ProbeResults& results);
 
 /// Asks the node for the cluster's services. Empty: there are none, or the node did not respond.
 [[nodiscard]] std::vector<wire::ServiceStatus> probe_services(const Values& values, Duration limit,

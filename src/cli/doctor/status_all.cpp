@@ -275,6 +275,7 @@ Expected<ProbeResults> collect_answers(const ParsedCommand& call) {
     add_cordoned_runners(results);
     add_names_not_taken(call, results);
   }
+  results.pairs = probe_pairs(call.values, results);
   return results;
 }
 

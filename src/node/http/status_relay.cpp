@@ -13,6 +13,14 @@ namespace {
 constexpr std::string_view local_status = "/local/status";
 constexpr std::string_view local_history = "/local/history";
 constexpr std::string_view local_names = "/local/names";
+constexpr std::string_view local_reach = "/local/reach/";
+
+/// The voter that `call` asks this node to dial. None: it is a different call.
+std::optional<NodeId> voter_to_reach(const wire::Call& call) {
+  if (!call.target.starts_with(local_reach)) return std::nullopt;
+  const auto id = wire::parse_node_id(std::string_view{call.target}.substr(local_reach.size()));
+  return id ? std::optional{*id} : std::nullopt;
+}
 
 /// A longer body would make the frame malformed, and the other node would close the link.
 Result within_body_limit(std::string body) {
@@ -24,7 +32,7 @@ Result within_body_limit(std::string body) {
 
 bool StatusRelay::is_relayed(const wire::Call& call) {
   return call.method == "GET" && (call.target == local_status || call.target == local_history ||
-                                  call.target == local_names);
+                                  call.target == local_names || voter_to_reach(call));
 }
 
 void StatusRelay::forward(const net::Request& request, net::Responder responder) {
@@ -34,9 +42,15 @@ void StatusRelay::forward(const net::Request& request, net::Responder responder)
   const wire::Call call{.method = "GET",
                         .target = "/local" + std::string{rest.substr(node.size())}};
   if (!id || !is_relayed(call)) {
-    return responder.answer(
-        response_of(bad_request("Invalid path: expected /peers/ID/status, /peers/ID/history or "
-                                "/peers/ID/names, where ID is a node's full ID.")));
+    return responder.answer(response_of(
+        bad_request("Invalid path: expected /peers/ID/status, /peers/ID/history, "
+                    "/peers/ID/names or /peers/ID/reach/ID, where ID is a node's full ID.")));
+  }
+  const auto voter = voter_to_reach(call);
+  if (voter && *id == inputs_.engine.id()) {
+    return probe(*voter, [responder = std::move(responder)](Result result) mutable {
+      responder.answer(response_of(std::move(result)));
+    });
   }
   if (pending_.size() >= pending_max) {
     return responder.answer(
@@ -49,8 +63,9 @@ void StatusRelay::forward(const net::Request& request, net::Responder responder)
     return responder.answer(response_of(unavailable(
         "unreachable", "This node is not connected to " + inputs_.names.name_of(*id) + ".")));
   }
+  const Duration limit = response_timeout + (voter ? ReachProbe::time_limit : Duration{0});
   net::Timer timer = inputs_.context.loop.timer_at(
-      net::Loop::now() + response_timeout, [this, number] { finish(number, std::nullopt); });
+      net::Loop::now() + limit, [this, number] { finish(number, std::nullopt); });
   pending_.emplace(number, Pending{std::move(responder), *sent, std::move(timer)});
 }
 
@@ -65,7 +80,19 @@ void StatusRelay::finish(std::uint64_t number, std::optional<wire::Reply> reply)
   entry.mapped().responder.answer(response_of(std::move(result)));
 }
 
+/// The caller names a voter rather than an address, so it cannot make this node dial anything else.
+void StatusRelay::probe(NodeId id, OnResult on_result) {
+  const Member* const voter = inputs_.engine.config().find(id);
+  if (voter == nullptr) return on_result(unknown_node(wire::to_text(id) + " is not a voter."));
+  probes_.remove_if([](const ReachProbe& it) { return it.is_over(); });
+  if (probes_.size() >= probes_max) {
+    return on_result(unavailable("too_many", "Too many concurrent connection tests; try again."));
+  }
+  probes_.emplace_back(inputs_, *voter, std::move(on_result));
+}
+
 void StatusRelay::serve(const wire::Call& call, OnResult on_result) {
+  if (const auto voter = voter_to_reach(call)) return probe(*voter, std::move(on_result));
   if (call.target == local_status) return on_result(within_body_limit(status_.diagnostic_status()));
   if (call.target == local_history) {
     wire::History history =

@@ -60,4 +60,16 @@ bool FrameLink::was_closed_with(CloseCode code) const {
                        : link_.close_code() == std::to_underlying(code);
 }
 
+void read_hello_only(net::Link& link, std::string reason,
+                     std::function<void(const wire::Hello&)> on_hello) {
+  link.start(
+      [&link, reason = std::move(reason), on_hello = std::move(on_hello)](std::string_view text) {
+        link.close(std::to_underlying(CloseCode::normal), reason);
+        const auto frame = wire::decode_frame(text);
+        const auto* const hello = frame ? std::get_if<wire::Hello>(&*frame) : nullptr;
+        if (hello != nullptr) on_hello(*hello);
+      },
+      [](net::LinkEnd, std::string_view) {});
+}
+
 }  // namespace duckduckgoose::node

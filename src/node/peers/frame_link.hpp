@@ -97,4 +97,11 @@ class FrameLink {
   net::Timer timer_;
 };
 
+/// Reads the hello from a new link, and closes the link with `reason`. No hello is sent, so the
+/// peer learns nothing about this node and keeps any other link to it. `on_hello` is not called if
+/// the peer sends no hello. The caller must keep `link` in place,
+/// and destroy it when it has waited long enough.
+void read_hello_only(net::Link& link, std::string reason,
+                     std::function<void(const wire::Hello&)> on_hello);
+
 }  // namespace duckduckgoose::node

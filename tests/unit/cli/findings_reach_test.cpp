@@ -256,5 +256,21 @@ TEST(Version, is_older_if_its_build_time_is_earlier_or_missing) {
   }
 }
 
+TEST(Reach, pair_is_reported_only_if_new_connections_fail_in_both_directions) {
+  ProbeResults results = test::three_nodes();
+  const wire::Reach closed{.why = "no response"};
+  results.pairs = {PairTest{{{"a:4001", closed}, {"c:4001", closed}}}};
+  EXPECT_THAT(told(results),
+              ElementsAre(testing::StartsWith("a:4001 cannot open a new connection to c:4001")));
+  results.pairs[0][1].result = wire::Reach{.reached = true};
+  EXPECT_THAT(told(results), IsEmpty());
+  EXPECT_THAT(collect_notes(results), IsEmpty());
+  results.pairs[0][1] = {.from = "c:4001", .is_too_old = true};
+  EXPECT_THAT(told(results), IsEmpty());
+  EXPECT_THAT(
+      collect_notes(results),
+      ElementsAre(testing::Field(&wire::Finding::what, testing::StartsWith("c:4001 is too old"))));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli

@@ -76,6 +76,12 @@ struct NatCluster {
     return answer ? *std::move(answer) : net::Response{.status = 0};
   }
 
+  /// Asks n1 whether the node at `from` can open a new connection to the node at `to`.
+  [[nodiscard]] net::Response reach(std::size_t from, std::size_t to) {
+    return get(0, "/peers/" + wire::to_text(nodes.status(from).id) + "/reach/" +
+                      wire::to_text(nodes.status(to).id));
+  }
+
   std::string log;  ///< Declared first, because the nodes log until they are destroyed.
   sim::SimCluster nodes;
 };
@@ -153,6 +159,39 @@ TEST_P(BehindNat, node_relays_queries_to_a_connected_node) {
   cluster.nodes.kill(NatCluster::witness);
   cluster.nodes.run_for(1s);
   EXPECT_THAT(cluster.get(0, peer + "/status").body, HasSubstr("not connected to n3:4001"));
+}
+
+TEST_P(BehindNat, connection_test_tells_which_direction_is_open_and_leaves_the_links_alone) {
+  NatCluster cluster{GetParam()};
+  ASSERT_TRUE(cluster.start());
+  cluster.nodes.run_for(60s);
+  const std::string log = cluster.log;
+  for (const std::size_t from : StartOrder{0, 1, 2}) {
+    for (const std::size_t to : {(from + 1) % 3, (from + 2) % 3}) {
+      const auto reach = wire::parse_reach(cluster.reach(from, to).body);
+      ASSERT_TRUE(reach);
+      EXPECT_EQ(reach->reached, cluster.nodes.world.may_dial(from, to)) << from << " to " << to;
+    }
+  }
+  cluster.nodes.run_for(10s);
+  EXPECT_EQ(cluster.log, log);
+}
+
+TEST(ConnectionTest, has_no_verdict_on_a_stalled_voter_and_dials_nothing_but_voters) {
+  NatCluster cluster{{}};
+  ASSERT_TRUE(cluster.start());
+  const std::string path = "/peers/" + wire::to_text(cluster.nodes.status(0).id) + "/reach/";
+  EXPECT_EQ(cluster.get(0, path + "n3:4001").status, 400U);
+  EXPECT_EQ(cluster.get(0, path + wire::to_text(NodeId{7})).status, 404U);
+  cluster.nodes.freeze(NatCluster::witness);
+  EXPECT_EQ(cluster.reach(0, NatCluster::witness).status, 503U);
+}
+
+TEST(ConnectionTest, fails_if_the_address_leads_to_a_different_node) {
+  NatCluster cluster{{NatCluster::witness}};
+  ASSERT_TRUE(cluster.start());
+  cluster.nodes.world.names["n3"].address = "10.0.0.2";
+  EXPECT_THAT(cluster.reach(0, NatCluster::witness).body, HasSubstr(R"("reached":false)"));
 }
 
 }  // namespace

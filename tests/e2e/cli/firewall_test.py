@@ -1,0 +1,69 @@
+"""Commands in a cluster in which some nodes accept no new connections, as behind NAT."""
+
+import contextlib
+import json
+import select
+import socket
+import threading
+
+from tests.support import harness
+
+
+class Firewall:
+    """Forwards a port to a node. After close(), only the established connections keep working."""
+
+    def __init__(self, node):
+        port = harness.free_port()
+        self.node, self.address = node, f"127.0.0.1:{port}"
+        self.server = socket.create_server(("127.0.0.1", port))
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError), self.server:
+            while True:
+                client, _ = self.server.accept()
+                threading.Thread(target=self.forward, args=(client,), daemon=True).start()
+
+    def forward(self, client):
+        with (contextlib.suppress(OSError), client,
+              socket.create_connection(("127.0.0.1", self.node.port)) as node):
+            while True:
+                for source in select.select([client, node], [], [])[0]:
+                    if not (data := source.recv(65536)):
+                        return
+                    (node if source is client else client).sendall(data)
+
+    def close(self):
+        with contextlib.suppress(OSError):
+            self.server.shutdown(socket.SHUT_RDWR)
+
+
+class Firewalls(harness.ClusterTest):
+    def behind_firewalls(self, first, count, **variables):
+        """Adds `count` voters to `first`, and returns their firewalls, which are still open."""
+        firewalls = [Firewall(self.node()) for _ in range(count)]
+        for it in firewalls:
+            self.addCleanup(it.close)
+            it.node.start(DUCK_JOIN=first.address, DUCK_ADVERTISE=it.address, **variables)
+        self.until_voters(self.nodes, count + 1)
+        harness.until("all are connected", lambda: all(
+            (it.status() or {}).get("voters_connected") == count + 1 for it in self.nodes))
+        return firewalls
+
+    def test_status_reports_two_voters_that_could_not_reconnect(self):
+        def closed_pairs():
+            findings = json.loads(first.command("status", "--all", "--json")[1])["findings"]
+            return [it["what"] for it in findings if "cannot open a new connection" in it["what"]]
+
+        first = self.first()
+        one, other = self.behind_firewalls(first, 2)
+        one.close()
+        self.assertEqual(closed_pairs(), [])
+        other.close()
+        finding, = harness.until("the pair is reported", closed_pairs)
+        for part in (one.address, other.address, "firewall"):
+            self.assertIn(part, finding)
+
+
+if __name__ == "__main__":
+    harness.main()
