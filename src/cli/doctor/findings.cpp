@@ -308,7 +308,9 @@ Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_al
     // The name of a pod, or of a machine that uses DHCP, might exist only while it is running.
     return {fmt::format("{}; on this machine, check {}the name server and /etc/hosts{}", node.error,
                         is_alone ? "the network, " : "",
-                        is_heard || is_alone ? "" : ", unless the node's machine is down"),
+                        is_heard || is_alone ? ""
+                                             : ", unless the node's machine is down, or is behind "
+                                               "NAT and blocked by a firewall"),
             {(os::is_static_binary() ? "getent -s 'files dns' hosts " : "getent hosts ") +
              place->host}};
   }

@@ -9,36 +9,55 @@
 
 /// The rules about the connections between nodes.
 namespace duckduckgoose::cli::rules {
+namespace {
+
+/// Gives both nodes' reasons if they differ. With NAT, one direction is expected to fail, and its
+/// reason alone would point to the wrong cause.
+std::string why_not_connected(const ProbedNode& node, const ProbedNode& other) {
+  const auto trouble = [](const ProbedNode& from, NodeId to) {
+    const wire::MemberStatus* const listed = from.status->find(to);
+    return listed != nullptr ? listed->trouble : std::nullopt;
+  };
+  std::string there = trouble(node, other.id).value_or("no response");
+  const auto back = trouble(other, node.id);
+  if (!back || back == there) return there;
+  return there + " (in the other direction: " + *back +
+         "); one direction is enough, so check the firewalls first";
+}
+
+}  // namespace
 
 void find_cut_links(const Evidence& it, Findings& found) {
-  std::map<NodeId, std::map<NodeId, std::string>> cuts;
+  std::map<NodeId, std::set<NodeId>> cuts;
   for (const ProbedNode* const member : it.members) {
     for (const wire::MemberStatus& other : member->status->members) {
       const bool results =
           std::ranges::find(it.members, other.id, &ProbedNode::id) != it.members.end();
       if (other.connected || !results || other.id == member->id) continue;
       if (found.is_blamed(member->id) || found.is_blamed(other.id)) continue;
-      const std::string why = other.trouble.value_or("no response");
-      cuts[member->id].try_emplace(other.id, why);
-      cuts[other.id].try_emplace(member->id, why);
+      cuts[member->id].insert(other.id);
+      cuts[other.id].insert(member->id);
     }
   }
-  const auto address_of = [&](NodeId id) {
-    return (*std::ranges::find(it.members, id, &ProbedNode::id))->address;
+  const auto node_of = [&](NodeId id) {
+    return *std::ranges::find(it.members, id, &ProbedNode::id);
   };
   while (!cuts.empty()) {
-    const auto worst =
-        std::ranges::max_element(cuts, {}, [](const auto& cut) { return cut.second.size(); });
+    // A node behind NAT is the one that has to dial, so it wins a tie.
+    const auto worst = std::ranges::max_element(cuts, {}, [&](const auto& cut) {
+      return std::pair{cut.second.size(), node_of(cut.first)->relay.has_value()};
+    });
     if (worst->second.empty()) return;
     const auto [node, others] = *worst;
     std::vector<std::string> names;
-    for (const auto& [other, why] : others) {
-      names.push_back(address_of(other));
+    for (const NodeId other : others) {
+      names.push_back(node_of(other)->address);
       cuts[other].erase(node);
     }
     cuts.erase(node);
-    found.add("cut_off", address_of(node),
-              "is not connected to " + abbreviate_list(names) + ": " + others.begin()->second,
+    found.add("cut_off", node_of(node)->address,
+              "is not connected to " + abbreviate_list(names) + ": " +
+                  why_not_connected(*node_of(node), *node_of(*others.begin())),
               {"duckduckgoose status " + names.front(), true});
   }
 }

@@ -272,5 +272,19 @@ TEST(Reach, pair_is_reported_only_if_new_connections_fail_in_both_directions) {
       ElementsAre(testing::Field(&wire::Finding::what, testing::StartsWith("c:4001 is too old"))));
 }
 
+TEST(Reach, lost_connection_to_a_node_behind_nat_is_explained_from_its_side) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].relay = Relay{};
+  wire::MemberStatus& inwards = results.nodes[0].status->members[2];
+  wire::MemberStatus& outwards = results.nodes[2].status->members[0];
+  inwards.connected = outwards.connected = false;
+  inwards.trouble = "DNS lookup timed out";
+  outwards.trouble = "connection refused";
+  EXPECT_THAT(
+      told(results),
+      ElementsAre(testing::StartsWith(
+          "c:4001 is not connected to a:4001: connection refused (in the other direction: DNS")));
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli
