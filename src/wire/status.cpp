@@ -24,9 +24,10 @@ BOOST_DESCRIBE_STRUCT(CriticalHost, (), (host, votes, better_voters))
 BOOST_DESCRIBE_STRUCT(SlowEventCounts, (), (all, slow))
 BOOST_DESCRIBE_STRUCT(RoundTrip, (), (id, took))
 BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
+BOOST_DESCRIBE_STRUCT(ForeignNode, (), (address, cluster_id))
 BOOST_DESCRIBE_STRUCT(Diagnostics, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
-                       disk_full, delays, disabled))
+                       disk_full, delays, disabled, foreign_node))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,

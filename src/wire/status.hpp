@@ -120,6 +120,13 @@ struct Note {
   bool operator==(const Note&) const = default;
 };
 
+/// A node of a different cluster that has the same name as the reporting node's.
+struct ForeignNode {
+  std::string address{};  ///< The address that the node claims to have.
+  ClusterId cluster_id{};
+  bool operator==(const ForeignNode&) const = default;
+};
+
 /// A node's diagnostic data, which `status --all` inspects for problems on that machine.
 struct Diagnostics {
   SlowEventCounts saves{};   ///< Saves of the node's state file.
@@ -138,6 +145,8 @@ struct Diagnostics {
   bool disk_full = false;  ///< The file system holding the node's data directory is full.
   bool delays = false;     ///< The node supports takeover delays, which older versions do not.
   std::vector<std::string> disabled{};  ///< The disabled services in the node's configuration.
+  /// None: the node has not been in contact with another cluster in the last minute.
+  std::optional<ForeignNode> foreign_node{};
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

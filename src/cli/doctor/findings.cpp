@@ -402,6 +402,7 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
   // make worse, then minor issues.
   for (const auto rule : {rules::find_resource_conflicts,
                           rules::find_two_geese,
+                          rules::find_hidden_clusters,
                           rules::find_no_goose,
                           rules::find_undone_work,
                           rules::find_unheld_services,

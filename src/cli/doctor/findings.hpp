@@ -94,6 +94,9 @@ void find_secret_mismatches(const Evidence& it, Findings& found);
 /// Finds nodes that respond but are not connected to each other. Blames the node that is missing
 /// the most connections.
 void find_cut_links(const Evidence& it, Findings& found);
+/// Finds another cluster with the same name that a member is in contact with, but that this machine
+/// cannot query.
+void find_hidden_clusters(const Evidence& it, Findings& found);
 /// Finds connected voters that cannot open a new connection in either direction.
 void find_closed_pairs(const Evidence& it, Findings& found);
 /// Adds a note for each voter whose missing test leaves find_closed_pairs() without a verdict.

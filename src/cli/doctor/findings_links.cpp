@@ -62,6 +62,25 @@ void find_cut_links(const Evidence& it, Findings& found) {
   }
 }
 
+void find_hidden_clusters(const Evidence& it, Findings& found) {
+  for (const ProbedNode* const member : it.members) {
+    const auto& other = member->diagnostics.foreign_node;
+    // A direct response is newer than the member's report, and other rules examine it.
+    const auto is_queried = [&](const ProbedNode& node) {
+      return node.status && (node.status->cluster_id == other->cluster_id ||
+                             node.status->address == other->address);
+    };
+    if (!other || std::ranges::any_of(it.results.nodes, is_queried)) continue;
+    found.add(
+        "other_cluster", member->address,
+        fmt::format("has heard from {} in the last minute, which belongs to a different cluster "
+                    "({}, ID {}), so there might be two geese; stop the nodes of the unwanted "
+                    "cluster, run `duckduckgoose reset` on each, and start them again",
+                    other->address, member->status->cluster, wire::to_text(other->cluster_id)),
+        {});
+  }
+}
+
 void find_closed_pairs(const Evidence& it, Findings& found) {
   for (const auto& [there, back] : it.results.pairs) {
     if (!there.has_failed() || !back.has_failed()) continue;

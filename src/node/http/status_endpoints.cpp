@@ -71,6 +71,10 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
     if (inputs.name_exchange.needs_attention(runner.status)) figures.ill_names.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
+  const auto& other = inputs.observed.foreign_cluster;
+  if (other && other->is_recent(net::Loop::now())) {
+    figures.foreign_node = wire::ForeignNode{other->what.address, other->what.their_id};
+  }
   const auto old_kernel = os::old_kernel_warning();
   for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
     if (entry.runners.empty() || inputs.name_exchange.is_local_job(name)) continue;

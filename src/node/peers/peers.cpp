@@ -117,6 +117,7 @@ void Peers::close_oldest_unbound() {
 
 void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   if (connection.dial && connection.dial->id) owner_.on_dial_result(*connection.dial->id, theirs);
+  if (!connection.dial) owner_.on_incoming_hello(describe_peer(connection), theirs);
   const bool is_remote = !is_loopback_address(connection.link->remote());
   const wire::Hello mine = me_.hello();
   const bool is_mine = connection.dial && connection.dial->address == mine.address;
@@ -444,15 +445,6 @@ void Peers::close_all(std::string_view reason, Duration limit, std::function<voi
 
 void Peers::finish_closing() {
   if (auto done = std::exchange(on_closed_, {})) done();
-}
-
-/// The address that identifies the peer in the log.
-std::string Peers::describe_peer(const Connection& connection) {
-  if (const auto& theirs = connection.link->theirs(); theirs && !theirs->address.empty()) {
-    const bool is_remote = !is_loopback_address(connection.link->remote());
-    if (!is_remote || !is_loopback_address(theirs->address)) return theirs->address;
-  }
-  return connection.dial ? connection.dial->address : connection.link->remote();
 }
 
 }  // namespace duckduckgoose::node

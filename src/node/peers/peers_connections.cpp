@@ -86,6 +86,15 @@ std::optional<Instant> Peers::LinkedNode::unanswered_ping() const {
   return pinged_at > last_heard() ? pinged_at : std::nullopt;
 }
 
+/// The address that identifies the peer in the log.
+std::string Peers::describe_peer(const Connection& connection) {
+  if (const auto& theirs = connection.link->theirs(); theirs && !theirs->address.empty()) {
+    const bool is_remote = !is_loopback_address(connection.link->remote());
+    if (!is_remote || !is_loopback_address(theirs->address)) return theirs->address;
+  }
+  return connection.dial ? connection.dial->address : connection.link->remote();
+}
+
 /// Logs a rejected or failed link. This can recur, so the line is throttled. `who` is an address.
 void Peers::warn(const std::string& who, const std::string& what, LogLevel level) {
   log_.repeat(level, "trouble", "trouble " + who, who + ": " + what);

@@ -32,7 +32,7 @@ class ShownNames final : public NodeNamer {
 /// Another cluster with the same name, if one was seen recently.
 std::optional<wire::NoGooseReason> foreign_cluster(const StatusInputs& inputs, Instant now) {
   const auto& other = inputs.observed.foreign_cluster;
-  if (!other || now - other->seen_at >= ForeignPeer::ttl) return std::nullopt;
+  if (!other || !other->is_recent(now)) return std::nullopt;
   return other->what;
 }
 

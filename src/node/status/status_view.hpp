@@ -24,6 +24,7 @@ struct ForeignPeer {
 
   /// How long the status keeps mentioning the other cluster after the encounter.
   static constexpr Duration ttl = std::chrono::minutes{1};
+  [[nodiscard]] bool is_recent(Instant now) const { return now - seen_at < ttl; }
 };
 
 /// What this node remembers in order to answer operators' questions, such as how long the current

@@ -286,5 +286,13 @@ TEST(Reach, lost_connection_to_a_node_behind_nat_is_explained_from_its_side) {
           "c:4001 is not connected to a:4001: connection refused (in the other direction: DNS")));
 }
 
+TEST(Reach, other_cluster_is_reported_even_if_only_a_member_has_heard_from_it) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].diagnostics.foreign_node = wire::ForeignNode{"d:4001", ClusterId{8}};
+  EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("a:4001 has heard from d:4001")));
+  results.nodes[0].diagnostics.foreign_node->address = "c:4001";
+  EXPECT_THAT(told(results), IsEmpty()) << "c has joined this cluster since";
+}
+
 }  // namespace
 }  // namespace duckduckgoose::cli

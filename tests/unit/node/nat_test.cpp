@@ -194,5 +194,28 @@ TEST(ConnectionTest, fails_if_the_address_leads_to_a_different_node) {
   EXPECT_THAT(cluster.reach(0, NatCluster::witness).body, HasSubstr(R"("reached":false)"));
 }
 
+TEST(WitnessBehindNat, reveals_a_split_brain_by_dialling_in) {
+  for (const bool has_new_id : {false, true}) {  // after `recover`, or after `reset` and `init`
+    NatCluster cluster{{NatCluster::witness}};
+    ASSERT_TRUE(cluster.start());
+    cluster.nodes.cut_power(0);
+    cluster.nodes.world.cut(0, 1);
+    cluster.nodes.world.cut(1, 0);
+    cluster.nodes.run_for(10s);
+    ASSERT_TRUE(cluster.nodes.recover(0));
+    ASSERT_TRUE(cluster.nodes.rewrite(0, [&](Record record) {
+      if (has_new_id) record.node.id = record.config.members.front().id = NodeId{7};
+      return count_start(std::move(record));
+    }));
+    ASSERT_TRUE(cluster.nodes.start(0));
+    cluster.nodes.run_for(10s);
+    EXPECT_THAT(cluster.get(0, "/status?figures").body,
+                HasSubstr(R"("foreign_node":{"address":"n3:4001")"));
+    cluster.nodes.cut_power(NatCluster::witness);
+    cluster.nodes.run_for(61s);
+    EXPECT_FALSE(cluster.get(0, "/status?figures").body.contains("foreign_node"));
+  }
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing
