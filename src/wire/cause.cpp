@@ -128,6 +128,16 @@ std::string text_of(const AwaitingBootstrap& it) {
   return "this node " + (it.message.empty() ? "is waiting to join a cluster" : it.message);
 }
 
+std::string advice_for(const NoMajority& it) {
+  if (it.may_all_be_replaced) {
+    return "; new nodes appear to have replaced them; if no voter still has its data, stop all "
+           "nodes, run `duckduckgoose reset` on each, and start them again";
+  }
+  if (!it.may_be_permanent) return {};
+  return "; if they never come back, stop a surviving voter, run `duckduckgoose recover` on its "
+         "data directory, and start it again";
+}
+
 std::string text_of(const NoMajority& it, bool names_voters = true) {
   const auto with_reason = [](const UnreachableNode& node) {
     return node.name + " (" + node.why + ")";
@@ -135,10 +145,7 @@ std::string text_of(const NoMajority& it, bool names_voters = true) {
   return std::to_string(it.unreachable.size()) + " of " + std::to_string(it.voters) +
          (it.voters == 1 ? " voter" : " voters") +
          (it.unreachable.size() == 1 ? " is unreachable" : " are unreachable") +
-         (names_voters ? ": " + joined(it.unreachable, with_reason) : "") +
-         (it.may_be_permanent ? "; if they never come back, stop a surviving voter, run "
-                                "`duckduckgoose recover` on its data directory, and start it again"
-                              : "");
+         (names_voters ? ": " + joined(it.unreachable, with_reason) : "") + advice_for(it);
 }
 
 std::string text_of(const VoteEmbargo& it) {

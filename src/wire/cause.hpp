@@ -46,6 +46,8 @@ struct NoMajority {
   /// True if quorum might be lost permanently, because the voters have been unreachable for a long
   /// time or different nodes are responding at their addresses.
   bool may_be_permanent = false;
+  /// True if new nodes appear to have replaced all voters, which would leave nothing to recover.
+  bool may_all_be_replaced = false;
 };
 
 /// This node is not yet allowed to vote or campaign.

@@ -47,6 +47,25 @@ bool may_be_lost(const StatusInputs& inputs, NodeId voter, Instant heard, Instan
   return now - heard >= timeout || inputs.names.is_displaced(voter);
 }
 
+/// A node that is waiting for a cluster dials again within this time.
+constexpr Duration fresh_dial_ttl = std::chrono::seconds{15};
+
+/// True if new nodes appear to have replaced all voters. Dialling cannot confirm that for a voter
+/// behind NAT, so this relies on the nodes that dial in, and is only good enough for advice.
+bool may_all_be_replaced(const StatusInputs& inputs, Instant now) {
+  std::set<std::string> claimed{inputs.context.address};
+  for (const NodeId id : inputs.peers.ids()) claimed.insert(inputs.names.address_of(id));
+  const auto is_replaced = [&](const Member& it) {
+    return inputs.names.is_displaced(it.id) || claimed.contains(it.address);
+  };
+  const std::vector<Member>& voters = inputs.engine.config().members;
+  if (std::ranges::all_of(voters, is_replaced)) return true;
+  // A new node rarely knows its address before it joins. However, it keeps dialling instead of
+  // joining if it has found that no voter is left.
+  const auto& fresh = inputs.observed.last_fresh_dial;
+  return fresh && now - fresh->second < fresh_dial_ttl && std::ranges::any_of(voters, is_replaced);
+}
+
 wire::NoMajority out_of_reach(const StatusInputs& inputs, Instant now) {
   const Raft& raft = inputs.engine.raft();
   const Configuration& config = raft.record().config;
@@ -73,6 +92,8 @@ std::optional<wire::NoGooseReason> too_few(const StatusInputs& inputs, Instant n
   wire::NoMajority away = out_of_reach(inputs, now);
   if (away.voters - away.unreachable.size() >= majority_of(away.voters)) return std::nullopt;
   if (auto other = foreign_cluster(inputs, now)) return other;
+  away.may_all_be_replaced =
+      away.unreachable.size() == away.voters && may_all_be_replaced(inputs, now);
   return away;
 }
 

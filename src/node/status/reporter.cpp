@@ -200,6 +200,8 @@ void Reporter::run_change_hook() {
 void Reporter::on_link_up(const wire::Hello& theirs) {
   const NodeId who = theirs.incarnation.id;
   observed_.refusals.erase(who);
+  if (observed_.last_fresh_dial && observed_.last_fresh_dial->first == who)
+    observed_.last_fresh_dial.reset();
   observed_.old_copies.erase(who);
   if (observed_.foreign_cluster && observed_.foreign_cluster->what.address == theirs.address)
     observed_.foreign_cluster.reset();
@@ -230,6 +232,7 @@ void Reporter::on_message(const Message& message) {
 void Reporter::on_incoming_hello(const std::string& who, const wire::Hello& theirs) {
   const Record& mine = engine_.record();
   if (mine.is_fresh() || theirs.cluster != mine.cluster.name) return;
+  if (!theirs.cluster_id) observed_.last_fresh_dial = {theirs.incarnation.id, net::Loop::now()};
   // If this machine was reset and started alone, its old cluster keeps dialling the old ID. Peers
   // rejects such a link without comparing the clusters.
   const bool seeks_predecessor = theirs.to && theirs.to != mine.node.id;

@@ -60,6 +60,8 @@ struct Observed {
   std::pair<NodeId, Instant> last_denial{};
   /// Another cluster with the same name, if this node has encountered one.
   std::optional<ForeignPeer> foreign_cluster{};
+  /// The last node without a cluster that dialled this one, and when. None: that node has joined.
+  std::optional<std::pair<NodeId, Instant>> last_fresh_dial{};
   /// Why the state file could not be saved. The node exits soon afterwards, but might still serve
   /// requests until then. Empty: no save has failed.
   std::string disk_failure{};

@@ -217,5 +217,25 @@ TEST(WitnessBehindNat, reveals_a_split_brain_by_dialling_in) {
   }
 }
 
+TEST(WitnessBehindNat, makes_a_reinstalled_pair_advise_a_reset_once_it_has_been_reset_itself) {
+  NatCluster cluster{{NatCluster::witness}};
+  ASSERT_TRUE(cluster.start());
+  const auto id = cluster.nodes.status(0).cluster_id;
+  for (const std::size_t place : {0U, 1U}) cluster.nodes.wipe(place);
+  for (const std::size_t place : {0U, 1U}) ASSERT_TRUE(cluster.nodes.start(place));
+  cluster.nodes.run_for(30s);
+  cluster.nodes.wipe(NatCluster::witness);
+  cluster.nodes.run_for(10s);
+  EXPECT_FALSE(cluster.nodes.status(0).cause.contains("duckduckgoose reset"))
+      << "n3 might only be down";
+  ASSERT_TRUE(cluster.nodes.start(NatCluster::witness));
+  cluster.nodes.run_for(60s);
+  EXPECT_THAT(cluster.nodes.status(0).cause, HasSubstr("duckduckgoose reset"));
+  EXPECT_FALSE(cluster.nodes.status(0).cause.contains("recover"));
+  EXPECT_EQ(cluster.nodes.status(0).cluster_id, id) << "an incoming hello must not end the cluster";
+  for (const std::size_t place : StartOrder{0, 1, 2}) cluster.nodes.wipe(place);
+  EXPECT_TRUE(cluster.start());
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing
