@@ -6,6 +6,7 @@
 #include "node/context/preflight.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
+#include "wire/limits.hpp"
 
 namespace duckduckgoose::node {
 
@@ -47,6 +48,8 @@ wire::Hello Identity::hello() const {
   if (!membership::may_be_recovered(mine)) hello.features.emplace_back(not_recovered_feature);
   if (!only_listen_address_.empty())
     hello.features.push_back(std::string{listens_feature} + only_listen_address_);
+  if (engine_.leadership().leader && hello.features.size() < wire::features_max)
+    hello.features.emplace_back(sees_goose_feature);
   if (mine.is_fresh() && bootstrap_) {
     hello.founding = wire::Founding{.born = mine.node.born,
                                     .slots = bootstrap_->slots,

@@ -66,6 +66,9 @@ class Identity final : public ThisNode {
 inline constexpr std::string_view not_recovered_feature = "not-recovered";
 /// A hello feature that reports that the sender has dialled its own address and reached itself.
 inline constexpr std::string_view reached_self_feature = "found-itself";
+/// A hello feature that reports that the sender sees a goose. Only `duckduckgoose recover` reads
+/// it.
+inline constexpr std::string_view sees_goose_feature = "sees-goose";
 
 [[nodiscard]] inline bool has_feature(const wire::Hello& hello, std::string_view feature) {
   return std::ranges::find(hello.features, feature) != hello.features.end();

@@ -6,18 +6,19 @@
 #include <chrono>
 #include <map>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "cli/base/terminal.hpp"
 #include "cli/client/client.hpp"
+#include "cli/client/hello_listener.hpp"
 #include "config/node_files.hpp"
 #include "datadir/directory.hpp"
 #include "datadir/system_files.hpp"
 #include "membership/bootstrap.hpp"
 #include "names/messages.hpp"
 #include "net/loop.hpp"
+#include "node/identity.hpp"
 #include "raft/text.hpp"
 #include "wire/ids.hpp"
 
@@ -30,7 +31,8 @@ constexpr Duration voter_query_timeout = std::chrono::seconds{1};
 struct Poll {
   /// The other voters, each with its state or the reason why it did not respond.
   std::vector<std::string> voters;
-  std::size_t answering = 0;               ///< How many voters can still vote in the cluster.
+  std::map<NodeId, std::string>
+      answering;  ///< The addresses of the voters that can still vote in the cluster.
   std::optional<std::string> knows_goose;  ///< A node in this cluster that sees a goose.
   /// A node that sees the goose of another cluster with the same name. This happens if another
   /// voter has already been recovered.
@@ -75,8 +77,8 @@ std::string reason_in(const CommandError& error) {
   return error.network_error.empty() ? error.message : error.network_error;
 }
 
-Poll ask_others(const Record& record) {
-  Poll poll;
+/// Adds the responses of the nodes that this machine can dial to `poll`.
+Poll ask_others(const Record& record, Poll poll = {}) {
   const StatusAnswers answers = ask_at_all(record);
   for (const Member& it : record.config.members) {
     if (it.id == record.node.id) continue;
@@ -87,7 +89,7 @@ Poll ask_others(const Record& record) {
     const auto why = answer ? why_no_vote(answer->status, record, it.id)
                             : std::optional{reason_in(answer.error())};
     poll.voters.push_back(it.address + " (" + why.value_or("responding") + ")");
-    if (!why) ++poll.answering;
+    if (!why) poll.answering.emplace(it.id, it.address);
   }
   for (const auto& [address, answer] : answers) {
     if (!answer || !answer->status.goose || answer->status.cluster != record.cluster.name) continue;
@@ -127,33 +129,41 @@ std::optional<std::string> why_not_lost(const Poll& poll, const Record& record) 
            "`duckduckgoose reset` here, then join this node to that cluster";
   }
   const std::size_t voters = record.config.members.size();
-  if (poll.answering + 1 < majority_of(voters)) return std::nullopt;
-  return "cluster " + name + " does not need recovery: " + std::to_string(poll.answering + 1) +
-         " of " + std::to_string(voters) +
-         " voters are available once you start this node, which is enough for a quorum; if no "
+  std::vector<std::string> available{"this node"};
+  for (const auto& [id, address] : poll.answering) available.push_back(address);
+  if (available.size() < majority_of(voters)) return std::nullopt;
+  return "cluster " + name + " does not need recovery: " + std::to_string(available.size()) +
+         " of " + std::to_string(voters) + " voters are available once you start this node (" +
+         joined(available) +
+         "), which is enough for a quorum; if no "
          "goose is elected after you start it, stop all nodes and run `duckduckgoose recover` here "
          "again";
 }
 
-/// Waits until all old grants have expired. The last goose might have died just before `asked`, and
-/// services might still be running under its last grants (rule N8). The new cluster's goose waits
-/// for only twice the promise in this record, and the record might have missed a change to a longer
-/// promise.
+/// Waits until all old grants have expired, and returns what the nodes that dialled in meanwhile
+/// have reported. The last goose might have only just died, and services might still be running
+/// under its last grants (rule N8). The new cluster's goose waits for only twice the promise in
+/// this record, and the record might have missed a change to a longer promise.
 ///
 /// The record cannot prove that the cluster had no services, because the goose grants services
 /// without saving its record. This node's downtime proves nothing either, because the other voters
 /// could have had a goose while this node was down.
-void wait_for_grants(Instant asked) {
-  const Instant end = asked + names::grant_length(names::promise_max_with_names);
-  const Duration left = end - net::Loop::now();
-  if (left <= Duration{0}) return;
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(left).count();
+Poll wait_and_listen(const Values& values, const Record& record, const std::string& data) {
+  const Duration time = names::grant_length(names::promise_max_with_names);
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(time).count();
   print_line("Waiting " + std::to_string(seconds) +
              " s so that any services on other machines have time to stop.");
-  // sleep_for()'s clock might run faster than ours.
-  for (Duration rest = left; rest > Duration{0}; rest = end - net::Loop::now()) {
-    std::this_thread::sleep_for(rest);
-  }
+  Poll poll;
+  listen_for_hellos(values, record, data, time, [&](const wire::Hello& theirs) {
+    if (theirs.cluster != record.cluster.name) return;
+    const bool is_ours = theirs.cluster_id == record.cluster.id;
+    const Member* const voter = record.config.find(theirs.incarnation.id);
+    if (is_ours && voter != nullptr && voter->id != record.node.id)
+      poll.answering.emplace(voter->id, voter->address);
+    if (node::has_feature(theirs, node::sees_goose_feature))
+      (is_ours ? poll.knows_goose : poll.follows_another) = theirs.address;
+  });
+  return poll;
 }
 
 std::unexpected<CommandError> no_record(const std::string& path) {
@@ -177,7 +187,6 @@ Expected<int> run_recover(const ParsedCommand& call) {
   if (const auto why = why_not(record, directory->path())) {
     return refuse(exit_code::configuration, *why);
   }
-  const Instant asked = net::Loop::now();
   const Poll poll = ask_others(record);
   if (const auto why = why_not_lost(poll, record)) return refuse(exit_code::configuration, *why);
   const std::string& name = record.cluster.name;
@@ -195,9 +204,9 @@ Expected<int> run_recover(const ParsedCommand& call) {
   if (const auto sure = confirm_cluster_name(call.values, name, "recovery cancelled"); !sure) {
     return std::unexpected(sure.error());
   }
-  wait_for_grants(asked);
+  const Poll incoming = wait_and_listen(call.values, record, directory->path());
   // The other voters might have come back in the meantime.
-  if (const auto why = why_not_lost(ask_others(record), record)) {
+  if (const auto why = why_not_lost(ask_others(record, incoming), record)) {
     return refuse(exit_code::configuration, *why);
   }
   const Record alone = membership::recovered_record(record, net::Loop::unix_ms());

@@ -119,9 +119,9 @@ const std::vector<Command> occasional_table{
          "permanently.\n\n"
          "The node must be stopped; otherwise the exit code is 73. The command first contacts "
          "the other voters, and refuses with exit code 78 if enough of them respond or if any "
-         "of them sees a goose (a leader). It then prompts for the name of the cluster. The "
-         "whole procedure takes 10 seconds, so that services on other machines have stopped "
-         "by the time it finishes. Other nodes of the old cluster either join the new one "
+         "of them sees a goose (a leader). It then prompts for the name of the cluster, and "
+         "waits 10 seconds so that services on other machines can stop. Meanwhile, it listens "
+         "for voters behind NAT. Other nodes of the old cluster either join the new one "
          "automatically or need `duckduckgoose reset`.\n\n"
          "Without --data and --port, the command uses the node that duckduckgoose.service "
          "runs, provided you have permission to modify it.",

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import select
+import signal
 import socket
 import threading
 
@@ -63,6 +64,36 @@ class Firewalls(harness.ClusterTest):
         finding, = harness.until("the pair is reported", closed_pairs)
         for part in (one.address, other.address, "firewall"):
             self.assertIn(part, finding)
+
+    def test_recover_counts_a_voter_that_dials_in(self):
+        secret = f"{self.folder}/secret"
+        harness.call("secret", secret)
+        first = self.first(DUCK_SECRET_FILE=secret)
+        hidden, _ = self.behind_firewalls(first, 2, DUCK_SECRET_FILE=secret)
+        self.end_all()
+        hidden.close()
+        hidden.node.start(DUCK_ADVERTISE=hidden.address, DUCK_SECRET_FILE=secret)
+        harness.until("it has restarted", hidden.node.status)
+        before = (first.data / "record").read_bytes()
+        code, _, err = harness.call("recover", "--data", first.data, "--confirm", "default",
+                                    env=harness.environment(DUCK_SECRET_FILE=secret))
+        self.assertEqual(code, harness.CONFIGURATION, err)
+        self.assertRegex(err, f"2 of 3 voters are available.*{hidden.address}")
+        self.assertEqual((first.data / "record").read_bytes(), before)
+        first.start(DUCK_SECRET_FILE=secret)
+        self.until_one_goose([first, hidden.node])
+
+    def test_recover_is_refused_if_a_node_that_dials_in_sees_a_goose(self):
+        first = self.first()
+        firewalls = self.behind_firewalls(first, 2)
+        first.signal(signal.SIGTERM)
+        first.wait()
+        self.until_one_goose([it.node for it in firewalls])
+        for it in firewalls:
+            it.close()
+        code, _, err = harness.call("recover", "--data", first.data, "--confirm", "default")
+        self.assertEqual(code, harness.CONFIGURATION, err)
+        self.assertIn("sees a goose", err)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import time
 
@@ -132,6 +133,15 @@ class Recover(harness.ClusterTest):
         code, out, err = self.recover(left, "--confirm", "default")
         self.assertEqual(code, 0, err)
         self.assertRegex(out, r"Waiting \d+ s so that any services on other machines")
+        self.assertGreaterEqual(time.monotonic() - began, 10)
+
+    def test_warns_and_still_waits_if_it_cannot_listen(self):
+        left = self.lost()[0]
+        began = time.monotonic()
+        with socket.create_server(("127.0.0.1", left.port)):
+            code, _, err = self.recover(left, "--confirm", "default")
+        self.assertEqual(code, 0, err)
+        self.assertIn("warning: cannot listen for voters behind NAT", err)
         self.assertGreaterEqual(time.monotonic() - began, 10)
 
     def test_changes_nothing_unless_confirmed_with_the_cluster_name(self):
