@@ -189,9 +189,10 @@ struct OtherMember {
   std::optional<wire::Status> status{};  ///< None: the member is unreachable.
 };
 
-/// Queries each member directly. The goose does not learn about a runner that is not waiting for
-/// its service if the runner, the runner's node or the goose is an older version.
-std::vector<OtherMember> ask_other_members(const Values& values,
+/// Queries each member, through `relay` if the member is behind NAT. The goose does not learn about
+/// a runner that is not waiting for its service if the runner, the runner's node or the goose is an
+/// older version.
+std::vector<OtherMember> ask_other_members(const Values& values, const TargetNode& relay,
                                            const std::vector<wire::MemberStatus>& members,
                                            NodeId node) {
   std::vector<OtherMember> others;
@@ -204,8 +205,11 @@ std::vector<OtherMember> ask_other_members(const Values& values,
   query_in_parallel(addresses, [&](std::size_t i) {
     const auto there = make_target(values, addresses[i], goose_query_timeout);
     if (!there || !others[i].listed.connected) return;
-    const auto response = fetch(*there, "/status?figures", wire::parse_status);
-    if (response && response->second.id == others[i].listed.id) others[i].status = response->second;
+    const NodeId id = others[i].listed.id;
+    auto response = fetch(*there, "/status?figures", wire::parse_status);
+    if (!response || response->second.id != id)
+      response = fetch(relay, "/peers/" + wire::to_text(id) + "/status", wire::parse_status);
+    if (response && response->second.id == id) others[i].status = response->second;
   });
   return others;
 }
@@ -269,7 +273,7 @@ Expected<std::vector<Obstacle>> find_obstacles(const Values& values, TargetNode 
   if (services.empty() && undone.empty()) return obstacles;
   const auto known = fetch_members(values, target);
   if (!known) return std::unexpected(known.error());
-  for (const OtherMember& member : ask_other_members(values, known->members, node)) {
+  for (const OtherMember& member : ask_other_members(values, target, known->members, node)) {
     for (const std::string& name : services) {
       if (auto it = obstacle_to_service(member, name)) obstacles.push_back(*std::move(it));
     }

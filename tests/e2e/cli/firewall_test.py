@@ -8,6 +8,7 @@ import socket
 import threading
 
 from tests.support import harness
+from tests.support.runner_fixture import RunnersTest
 
 
 class Firewall:
@@ -39,7 +40,7 @@ class Firewall:
             self.server.shutdown(socket.SHUT_RDWR)
 
 
-class Firewalls(harness.ClusterTest):
+class Firewalls(RunnersTest):
     def behind_firewalls(self, first, count, **variables):
         """Adds `count` voters to `first`, and returns their firewalls, which are still open."""
         firewalls = [Firewall(self.node()) for _ in range(count)]
@@ -94,6 +95,17 @@ class Firewalls(harness.ClusterTest):
         code, _, err = harness.call("recover", "--data", first.data, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION, err)
         self.assertIn("sees a goose", err)
+
+    def test_cordon_asks_a_node_that_it_cannot_dial_through_a_relay(self):
+        """A service without a spare blocks a cordon only if an unreachable node might be one."""
+        first = self.first_for_services()
+        hidden, other = self.behind_firewalls(first, 2)
+        hidden.close()
+        self.run_at(other.node.port)
+        harness.until("the service is running", lambda: (
+            harness.code_of(other.node, "GET", f"/names/{self.name}/running") == 200))
+        code, _, err = first.command("cordon", other.address)
+        self.assertEqual(code, 0, err)
 
 
 if __name__ == "__main__":
