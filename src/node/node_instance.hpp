@@ -105,8 +105,8 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) override;
   void on_introduction(const std::string& address) override;
   void on_dial_result(NodeId dialled, const wire::Hello& theirs) override;
-  void on_incoming_hello(const std::string& who, const wire::Hello& theirs) override {
-    reporter_.on_incoming_hello(who, theirs);
+  void on_incoming_hello(const wire::Hello& theirs) override {
+    reporter_.on_incoming_hello(theirs);
   }
   void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) override;
   [[nodiscard]] Joiner* joiner() override;

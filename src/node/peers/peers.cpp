@@ -117,7 +117,7 @@ void Peers::close_oldest_unbound() {
 
 void Peers::on_hello(Connection& connection, const wire::Hello& theirs) {
   if (connection.dial && connection.dial->id) owner_.on_dial_result(*connection.dial->id, theirs);
-  if (!connection.dial) owner_.on_incoming_hello(describe_peer(connection), theirs);
+  if (!connection.dial) owner_.on_incoming_hello(theirs);
   const bool is_remote = !is_loopback_address(connection.link->remote());
   const wire::Hello mine = me_.hello();
   const bool is_mine = connection.dial && connection.dial->address == mine.address;

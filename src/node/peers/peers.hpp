@@ -93,9 +93,9 @@ class PeersOwner {
   /// Called when this node has dialled the address of `dialled` and received the hello `theirs`,
   /// which might be from a different node.
   virtual void on_dial_result(NodeId dialled, const wire::Hello& theirs) = 0;
-  /// Called when the node at address `who` has dialled this node. Its hello merely claims that
-  /// address, so it can inform advice but must never mark a voter as gone.
-  virtual void on_incoming_hello(const std::string& /*who*/, const wire::Hello& /*theirs*/) {}
+  /// Called when another node has dialled this one. Its hello merely claims an address, so it can
+  /// inform advice but must never mark a voter as gone.
+  virtual void on_incoming_hello(const wire::Hello& /*theirs*/) {}
   /// The node at address `who` is in a different cluster with the same name.
   virtual void on_foreign_cluster(const std::string& who, const wire::Hello& theirs) = 0;
 

@@ -229,15 +229,9 @@ void Reporter::on_message(const Message& message) {
   }
 }
 
-void Reporter::on_incoming_hello(const std::string& who, const wire::Hello& theirs) {
-  const Record& mine = engine_.record();
-  if (mine.is_fresh() || theirs.cluster != mine.cluster.name) return;
-  if (!theirs.cluster_id) observed_.last_fresh_dial = {theirs.incarnation.id, net::Loop::now()};
-  // If this machine was reset and started alone, its old cluster keeps dialling the old ID. Peers
-  // rejects such a link without comparing the clusters.
-  const bool seeks_predecessor = theirs.to && theirs.to != mine.node.id;
-  if (seeks_predecessor && theirs.cluster_id && theirs.cluster_id != mine.cluster.id)
-    on_foreign_cluster(who, theirs);
+void Reporter::on_incoming_hello(const wire::Hello& theirs) {
+  if (theirs.cluster_id || theirs.cluster != engine_.record().cluster.name) return;
+  observed_.last_fresh_dial = {theirs.incarnation.id, net::Loop::now()};
 }
 
 void Reporter::on_foreign_cluster(const std::string& who, const wire::Hello& theirs) {

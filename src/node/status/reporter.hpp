@@ -38,7 +38,7 @@ class Reporter {
   void on_message(const Message& message);
   /// The node at address `who` is in a different cluster with the same name.
   void on_foreign_cluster(const std::string& who, const wire::Hello& theirs);
-  void on_incoming_hello(const std::string& who, const wire::Hello& theirs);
+  void on_incoming_hello(const wire::Hello& theirs);
 
  private:
   void record_previous_tenure(const Leadership& next);
