@@ -214,8 +214,8 @@ std::string why_unit_is_unsafe(const Unit& unit, const UnitProperties& state) {
            " is no longer listed in any file in names.d, so systemd could start it on any machine; "
            "add it back to UNIT=, or disable the service's runner";
   }
-  const bool has_moved =
-      !property_of(state, "Slice").empty() && control_group_of(state) != unit.cgroup;
+  const bool has_moved = !property_of(state, "Slice").empty() &&
+                         !os::Cgroup::at(unit.cgroup).is_same_unit(control_group_of(state));
   if (is_oneshot(state) != unit.is_oneshot || has_moved) {
     return "the Type=, RemainAfterExit= or Slice= setting of " + unit.name +
            " has changed, which affects how the unit must be stopped; restart the service's runner";

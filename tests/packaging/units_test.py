@@ -52,7 +52,8 @@ class Units(machines.MachinesTest):
 
     def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:
         for step in (self.notes_come_and_go, self.starts_without_a_network_in_a_second_cluster,
-                     self.tells_of_a_masked_socket, self.ends_its_container_after_a_cut):
+                     self.tells_of_a_masked_socket, self.ends_its_container_after_a_cut,
+                     self.ignores_a_second_cgroup_mount):
             with self.subTest(step.__name__):
                 step()
 
@@ -117,6 +118,13 @@ class Units(machines.MachinesTest):
                    found := self.places("container")) and it not in found)
             namespaces.do(f"ip link set {cut.link} up")
             self.a.until_printed(["... 3 of 3 voters, ...", "boxed ... 3"], "duckduckgoose status")
+
+    def ignores_a_second_cgroup_mount(self) -> None:
+        """The unit has its own mount namespace, which lists the mounts in another order."""
+        self.on_each("mount --mkdir -t cgroup2 none /tmp/second")
+        self.write("bound.service", f"[Service]\nBindReadOnlyPaths=/etc:/opt\n{SLEEP}")
+        self.share("bound")
+        self.place("bound")
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <filesystem>
 #include <memory>
 #include <sstream>
 #include <string_view>
@@ -27,17 +28,20 @@ namespace {
 
 constexpr std::string_view prefix = "duckduckgoose-";
 
-/// The cgroup v2 mount point, from the first matching line of mountinfo. Empty: not mounted.
+/// The cgroup v2 mount point. Empty: not mounted. The standard place is preferred, because a second
+/// mount, such as Calico's, might show only part of the hierarchy or be removed later.
 std::string mount_point() {
+  std::string first;
   std::istringstream lines{read_pseudo_file("/proc/self/mountinfo")};
   for (std::string line; std::getline(lines, line);) {
     if (line.find(" - cgroup2 ") == std::string::npos) continue;
     std::istringstream fields{line};
     std::string field;
     for (int i = 0; i < 5; ++i) fields >> field;
-    return field;
+    if (field == "/sys/fs/cgroup" || field == "/sys/fs/cgroup/unified") return field;
+    if (first.empty()) first = field;
   }
-  return {};
+  return first;
 }
 
 /// The path in the line "0::/path" of /proc/PID/cgroup.
@@ -77,7 +81,26 @@ std::string escaped(const std::string& unit, const std::function<int()>& systemd
   return is_reserved ? "_" + unit : unit;
 }
 
+/// Identifies a unit's group wherever the hierarchy is mounted: "a-b.slice/c.service". The name of
+/// a slice implies its parents, and the root slice has no directory of its own.
+std::filesystem::path slice_and_unit(const std::filesystem::path& group) {
+  const std::filesystem::path parent = group.parent_path().filename();
+  return parent.extension() == ".slice" ? parent / group.filename() : group.filename();
+}
+
+/// Only the first call can wait for the disk.
+bool has_systemd_executor() {
+  static const bool exists = access("/usr/lib/systemd/systemd-executor", F_OK) == 0 ||
+                             access("/lib/systemd/systemd-executor", F_OK) == 0;
+  return exists;
+}
+
 }  // namespace
+
+Cgroup Cgroup::at(std::string path) {
+  has_systemd_executor();  // so that freeze_and_kill() does not need the disk
+  return Cgroup{std::move(path)};
+}
 
 std::expected<Cgroup, std::string> Cgroup::make(const std::string& run_id) {
   const std::string mounted = mount_point();
@@ -155,9 +178,16 @@ std::vector<pid_t> Cgroup::processes() const {
   return found;
 }
 
+bool Cgroup::is_same_unit(const std::string& path) const {
+  return slice_and_unit(path) == slice_and_unit(path_);
+}
+
 bool Cgroup::lacks_this_process() const {
-  const std::string mounted = mount_point();
-  return !mounted.empty() && !(mounted + path_of("self") + "/").starts_with(path_ + "/");
+  std::filesystem::path own = path_of("self");
+  for (; own.has_relative_path(); own = own.parent_path()) {
+    if (is_same_unit(own)) return false;
+  }
+  return !own.empty();
 }
 
 void Cgroup::kill() const { static_cast<void>(write_pseudo_file(path_ + "/cgroup.kill", "1")); }
@@ -168,9 +198,7 @@ void Cgroup::kill() const { static_cast<void>(write_pseudo_file(path_ + "/cgroup
 /// frozen, so their fork must be made to fail. If that is impossible, the group is not frozen.
 /// Those later versions are the ones that have systemd-executor.
 bool Cgroup::freeze_and_kill() const {
-  const bool can_freeze = write_pseudo_file(path_ + "/pids.max", "0") ||
-                          (access("/usr/lib/systemd/systemd-executor", F_OK) != 0 &&
-                           access("/lib/systemd/systemd-executor", F_OK) != 0);
+  const bool can_freeze = write_pseudo_file(path_ + "/pids.max", "0") || !has_systemd_executor();
   if (can_freeze) static_cast<void>(write_pseudo_file(path_ + "/cgroup.freeze", "1"));
   const bool is_any = !is_empty();
   if (is_any) kill();

@@ -33,7 +33,7 @@ class Cgroup {
   /// called only for the rare names whose path depends on it.
   [[nodiscard]] static Cgroup for_unit(std::string_view slice, const std::string& unit,
                                        const std::function<int()>& systemd_version);
-  [[nodiscard]] static Cgroup at(std::string path) { return Cgroup{std::move(path)}; }
+  [[nodiscard]] static Cgroup at(std::string path);
 
   [[nodiscard]] const std::string& path() const { return path_; }
 
@@ -45,7 +45,9 @@ class Cgroup {
   [[nodiscard]] bool enter() const;
   /// The group's processes that are visible to us.
   [[nodiscard]] std::vector<pid_t> processes() const;
-  /// True if the calling process is known to be neither in the group nor in one of its subgroups.
+  /// True if `path` leads to the same unit's group, even if it does so through another mount.
+  [[nodiscard]] bool is_same_unit(const std::string& path) const;
+  /// True if the calling process is known to be neither in this unit's group nor in a subgroup.
   [[nodiscard]] bool lacks_this_process() const;
   /// Sends SIGKILL to all processes in the group.
   void kill() const;

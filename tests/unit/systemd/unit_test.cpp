@@ -122,6 +122,15 @@ TEST(Unit, cgroup_path_is_nested_under_its_slices) {
   EXPECT_EQ(group_of("a-b-c.slice", "web.service"), "a.slice/a-b.slice/a-b-c.slice/web.service");
 }
 
+TEST(Unit, cgroup_is_the_same_through_any_mount_but_not_in_another_slice) {
+  const auto group = os::Cgroup::at("/sys/fs/cgroup/system.slice/web.service");
+  EXPECT_TRUE(group.is_same_unit("/run/calico/cgroup/system.slice/web.service"));
+  EXPECT_FALSE(group.is_same_unit("/system.slice/mail.service"));
+  EXPECT_FALSE(group.is_same_unit("/system.slice/system-a.slice/web.service"));
+  EXPECT_FALSE(group.is_same_unit("/web.service"));
+  EXPECT_TRUE(os::Cgroup::at("/sys/fs/cgroup/web.service").is_same_unit("/web.service"));
+}
+
 TEST(Unit, cgroup_path_is_escaped_if_the_unit_name_is_reserved) {
   EXPECT_EQ(group_of("cpu-heavy.slice", "memory.service"),
             "_cpu.slice/cpu-heavy.slice/_memory.service");
