@@ -57,6 +57,7 @@ void WatchdogThread::disarm() {
   has_killed_ = false;
   idle_condition_.wait(lock, [this] { return !is_killing_; });
   are_all_dead_ = false;
+  failed_attempts_ = 0;
 }
 
 bool WatchdogThread::has_killed() const {
@@ -97,6 +98,7 @@ void WatchdogThread::kill_while_unlocked(std::unique_lock<std::mutex>& lock) {
   const bool are_dead = containment_.kill_all_as_child(attempt);
   lock.lock();
   is_killing_ = false;
+  failed_attempts_ = are_dead ? 0 : failed_attempts_ + 1;
   are_all_dead_ = are_dead && has_killed_;
   if (!are_dead && has_killed_) set_deadline(now() + attempt);
   idle_condition_.notify_all();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
@@ -45,7 +46,13 @@ class WatchdogThread {
   /// True if killing has started since the last disarm(), even if there was nothing to kill.
   [[nodiscard]] bool has_killed() const;
 
+  /// True if processes are still alive after at least a second of attempts to kill them. Time alone
+  /// would not show that, because the thread itself might have been delayed.
+  [[nodiscard]] bool has_survivors() const { return failed_attempts_ >= attempts_per_second; }
+
  private:
+  static constexpr unsigned attempts_per_second = 100;
+
   void watch(const std::stop_token& stop);
   void on_chooser_death();
   void kill_if_due();
@@ -54,8 +61,9 @@ class WatchdogThread {
   void set_alarm(Instant at) const;
 
   const Containment& containment_;
-  Descriptor alarm_;          ///< A timerfd that wakes the thread.
-  Descriptor chooser_;        ///< The parent, which called Containment::choose().
+  Descriptor alarm_;    ///< A timerfd that wakes the thread.
+  Descriptor chooser_;  ///< The parent, which called Containment::choose().
+  std::atomic<unsigned> failed_attempts_ = 0;
   mutable std::mutex mutex_;  ///< Guards the members below.
   std::condition_variable idle_condition_;
   std::optional<Instant> deadline_;  ///< The deadline. None: disarmed.

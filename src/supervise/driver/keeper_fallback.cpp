@@ -33,7 +33,8 @@ void KeeperFallback::disarm() {
 
 void KeeperFallback::kill() {
   const Instant now = net::Loop::now();
-  if (watchdog_.kill() && vip_release_.begin(now)) {
+  const bool are_dead = watchdog_.kill();
+  if (are_dead && vip_release_.begin(now)) {
     close_addresses();
     return on_event_(Supervisor::AllKilled{workload_.programs.containment.living_chooser() == 0});
   }
@@ -41,10 +42,11 @@ void KeeperFallback::kill() {
   const Duration since = now - *killing_since_;
   if (since >= keeper::kill_timeout) on_event_(keeper::WorkUnkillable{});
   if (since >= std::chrono::seconds{1}) {
-    log_.repeat(LogLevel::warn, "keeper", "takes over",
-                "cannot finish cleaning up after " + owner_phrase_ +
-                    ": a process survived SIGKILL or a virtual IP cannot be removed",
-                now);
+    const std::string why = are_dead                    ? "a virtual IP cannot be removed"
+                            : watchdog_.has_survivors() ? "a process survived SIGKILL"
+                                                        : "its processes are still being killed";
+    log_.repeat(LogLevel::warn, "keeper", why,
+                "cannot finish cleaning up after " + owner_phrase_ + ": " + why, now);
   }
   timer_ = loop_.timer_at(now + std::clamp<Duration>(since, first_poll_delay, poll_interval_max),
                           [this] { kill(); });

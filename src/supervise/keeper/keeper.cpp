@@ -15,6 +15,8 @@ namespace duckduckgoose::keeper {
 namespace {
 
 constexpr Duration kill_poll_interval = std::chrono::milliseconds{1};
+/// A keeper that has stalled can exceed kill_timeout when it has hardly tried to kill anything.
+constexpr unsigned kill_attempts_min = 100;
 constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 
 /// A hypervisor can deschedule a VM for 100 ms. With a short promise, the keeper mistakes that
@@ -292,6 +294,7 @@ void Keeper::kill_leftovers() {
     return report_unkillable();
   set_cleanup(Cleanup::watching);
   killing_since_.reset();
+  failed_kills_ = 0;
   unkillable_sent_at_.reset();
   auto over = std::exchange(pending_exit_, std::nullopt);
   if (over) over->at = host_.now();
@@ -311,7 +314,7 @@ void Keeper::kill_leftovers() {
 /// repeated, because the condition can last indefinitely and the node might miss a message.
 void Keeper::report_unkillable() {
   const Instant now = host_.now();
-  if (now < *killing_since_ + kill_timeout) return;
+  if (++failed_kills_ < kill_attempts_min || now < *killing_since_ + kill_timeout) return;
   if (unkillable_sent_at_ && now < *unkillable_sent_at_ + unkillable_resend_interval) return;
   if (!std::exchange(unkillable_sent_at_, now)) {
     host_.log_error("cannot release the lease for " + phrases_.owner +
@@ -379,7 +382,9 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
 void Keeper::log_exit() {
   if (is_killing()) {
     host_.log_error("exiting without releasing the lease for " + phrases_.owner +
-                    ": a process survived SIGKILL or a virtual IP could not be removed");
+                    (failed_kills_ < kill_attempts_min
+                         ? ": the cleanup did not finish in time"
+                         : ": a process survived SIGKILL or a virtual IP could not be removed"));
   }
   if (!node_signal_) return;
   std::string text = phrases_.child;

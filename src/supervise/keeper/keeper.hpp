@@ -139,6 +139,7 @@ class Keeper {
   /// When to kill the processes that have outlived a foreground command. None: there are none.
   std::optional<Instant> leftovers_until_;
   std::optional<Instant> killing_since_;  ///< When Cleanup::killing began. None: not in that state.
+  unsigned failed_kills_ = 0;  ///< The number of attempts since then that have left something.
   /// Makes the kernel kill the keeper, and with it all programs, at Effects::dead_by. Set only with
   /// --contain pidns.
   std::optional<os::KillTimer> kill_timer_;

@@ -25,6 +25,7 @@ class SlowSweep(RunTest):
         cause = self.until_one_goose(rest).status()
         self.assertEqual(cause["cause_code"], "unguarded", cause["cause"])
         self.assertNotIn("lease was not renewed in time", old.words())
+        self.assertNotIn("survived SIGKILL", old.words())
         self.assertGreater(new.status()["token"], token)
 
 

@@ -98,7 +98,7 @@ class Scene final : public Host {
       return ChildExit{.process = static_cast<pid_t>(node_), .exit_code = 137, .signal = SIGKILL};
     }
     const auto* const child = world_.programs.ended_child(keeper_process_);
-    if (child == nullptr) return std::nullopt;
+    if (child == nullptr || hides_exits) return std::nullopt;
     const pid_t id = child->id;
     return ChildExit{.process = id, .exit_code = *world_.programs.reap(id)};
   }
@@ -107,7 +107,7 @@ class Scene final : public Host {
     if (const auto* const exit = std::get_if<ProgramExited>(&message)) exits.push_back(exit->kind);
   }
   void kill_node() override {}
-  void log_error(const std::string& /*message*/) override {}
+  void log_error(const std::string& message) override { errors.push_back(message); }
   std::size_t set_proof(keeper::Proof proof) override { return proof.voters.size(); }
   void start_release() override { released_at = now(); }
   [[nodiscard]] Progress resume_release() override { return {}; }
@@ -117,6 +117,8 @@ class Scene final : public Host {
   std::vector<std::string> programs;
   std::vector<ProgramKind> exits;  ///< The exits that the keeper has reported to its node.
   std::optional<Instant> released_at;
+  std::vector<std::string> errors;
+  bool hides_exits = false;  ///< Killed programs appear to be still alive.
 
  private:
   template <class T>
@@ -182,6 +184,20 @@ TEST(Keeper, never_kills_a_process_that_reuses_the_pid_of_an_exited_command) {
   scene.take_turn_at(scene.now() + 2ms);
   EXPECT_EQ(scene.programs.back(), "on-goose ends");
   EXPECT_TRUE(scene.all_programs().is_of_others(id)) << "it was killed";
+}
+
+TEST(Keeper, does_not_mistake_its_own_stall_for_a_process_that_survives_sigkill) {
+  Scene scene{{"command"}};
+  scene.hear({keeper::Beat{.promise = 1s, .lease_end = scene.now() + 900ms}, keeper::BeginWork{},
+              keeper::StartProgram{ProgramKind::command}});
+  scene.hides_exits = true;
+  scene.hear({keeper::StopWork{{scene.now()}, ""}});
+  scene.go_on_for(2ms);
+  scene.take_turn_at(scene.now() + 2 * kill_timeout);
+  const auto has_survivor = testing::Contains(testing::HasSubstr("survived SIGKILL"));
+  EXPECT_THAT(scene.errors, testing::Not(has_survivor));
+  scene.go_on_for(1s);
+  EXPECT_THAT(scene.errors, has_survivor);
 }
 
 /// A warm standby whose tenure has just ended, and whose on-duck hook is running.
