@@ -16,12 +16,13 @@ namespace duckduckgoose::node {
 ProcessExit run(const Settings& settings) {
   os::raise_open_files_max(Peers::links_max + net::ServerLimits{}.connections_max +
                            net::files_reserved);
-  if (const auto kept = os::lock_code_in_memory(settings.secret_file.has_value()); !kept) {
+  if (const auto kept = os::lock_memory(settings.secret_file.has_value()); !kept) {
     Log{settings.log}.info(
         "memory",
         "cannot lock the binary in memory, so the node might stall under memory pressure: " +
-            kept.error() + "; raise `ulimit -l` to 16384");
+            kept.error() + "; set LimitMEMLOCK=infinity (`ulimit -l unlimited`)");
   }
+  if (const auto warning = os::swap_warning()) Log{settings.log}.info("memory", *warning);
   net::Loop loop;
   ProcessExit ended;
   const auto end = [&](ProcessExit failure) {

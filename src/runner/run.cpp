@@ -4,6 +4,7 @@
 #include <csignal>
 #include <span>
 
+#include "log/log.hpp"
 #include "os/memory.hpp"
 #include "os/process/program.hpp"
 #include "runner/runner_process.hpp"
@@ -13,7 +14,8 @@ namespace duckduckgoose::runner {
 ProcessExit run(const Settings& settings) {
   // The binary's pages are shared with the keeper and the node. If they had to be paged back in
   // under memory pressure, this process would renew its lease too late.
-  static_cast<void>(os::lock_code_in_memory(false));
+  static_cast<void>(os::lock_memory(false));
+  if (const auto warning = os::swap_warning()) Log{settings.log}.info("memory", *warning);
   net::Loop loop;
   ProcessExit ended;
   RunnerProcess process{loop, settings, [&](ProcessExit why) {

@@ -17,6 +17,7 @@ ddg_add_process_test(packaging.installed installed_test.py LABEL slow
 ddg_add_process_test(packaging.machines machines.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.recipes recipes.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.failover failover_test.py LABEL slow ARGS ${folder})
+ddg_add_process_test(packaging.priority priority_test.py LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.units units_test.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.groups groups_test.py LONG LABEL slow ARGS ${folder})
 ddg_add_process_test(packaging.oneshot oneshot_test.py LONG LABEL slow ARGS ${folder})
@@ -26,7 +27,8 @@ ddg_add_process_test(packaging.upgrade_services upgrade_test.py TIMED LABEL slow
 ddg_add_process_test(packaging.upgrade_delay upgrade_test.py TIMED LABEL slow
   ARGS ${folder} GroupFrom010)
 set(with_machines packaging.machines packaging.recipes packaging.units packaging.groups
-  packaging.failover packaging.oneshot packaging.upgrade_services packaging.upgrade_delay)
+  packaging.failover packaging.oneshot packaging.upgrade_services packaging.upgrade_delay
+  packaging.priority)
 set_tests_properties(packaging.package packaging.installed ${with_machines}
   PROPERTIES FIXTURES_REQUIRED packages)
 # A start fails if systemd takes more than 3 s to respond, so fewer tests run beside these.

@@ -12,9 +12,12 @@
 #include "names/messages.hpp"
 #include "net/url_probe.hpp"
 #include "os/exit_code.hpp"
+#include "os/memory.hpp"
 #include "os/process/check_command.hpp"
+#include "os/process/priority.hpp"
 #include "runner/library_channel.hpp"
 #include "systemd/drop_in.hpp"
+#include "systemd/systemd.hpp"
 #include "systemd/unit_commands.hpp"
 #include "systemd/unit_guard.hpp"
 #include "systemd/unit_record.hpp"
@@ -65,12 +68,20 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& args) {
   if (args.size() == 3 && args[0] == "unit" && args[1] == "enter") {
     return chdir(args[2].c_str()) == 0 ? 0 : errno;
   }
+  if (args.size() == 2 && args[0] == "unit" && args[1] == "started") {
+    const std::string keeper = Environment::from_process().find("MAINPID").value_or("");
+    if (!keeper.empty()) os::raise_priority_of(static_cast<pid_t>(systemd::leading_number(keeper)));
+    return exit_code::success;
+  }
   if (args.size() < 4 || args.size() % 2 != 0 || args[0] != "unit") return std::nullopt;
   std::vector<systemd::Unit> units;
   for (std::size_t i = 2; i < args.size(); i += 2) {
     units.push_back(systemd::Unit::from_arguments(args[i], args[i + 1]));
   }
   const std::string name = Environment::from_process().find("DUCK_NAME").value_or("");
+  // The keeper starts these two like a user's programs, but they are part of the runner.
+  os::raise_priority();
+  os::lock_used_memory();
   if (args[1] == "follow") return systemd::follow_units(name, units);
   if (args[1] == "end") return systemd::terminate_units(name, units);
   return std::nullopt;

@@ -22,8 +22,10 @@
 #include "net/loop.hpp"
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
+#include "os/memory.hpp"
 #include "os/ports.hpp"
 #include "os/process/containment.hpp"
+#include "os/process/priority.hpp"
 #include "os/process/watchdog_process.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/address.hpp"
@@ -345,12 +347,22 @@ Expected<TargetNode> trusted_node(const Values& values) {
   return node;
 }
 
+/// Warns only on a terminal, because cron would mail the warning after every run.
+void protect_this_process() {
+  os::raise_priority();
+  static_cast<void>(os::lock_memory(false));
+  if (const auto warning = os::swap_warning(); warning && isatty(STDERR_FILENO) != 0) {
+    print_error(*warning);
+  }
+}
+
 }  // namespace
 
 Expected<int> run_only(const ParsedCommand& call) {
   const auto on_duck =
       call.values.number(Opt::exit_code, 0, 255, 0, "expected a number from 0 to 255");
   if (!on_duck) return std::unexpected(on_duck.error());
+  protect_this_process();
   if (call.values.has_flag(Opt::job) || call.values.has_flag(Opt::every) ||
       call.values.has_flag(Opt::now))
     return run_job(call, *on_duck);

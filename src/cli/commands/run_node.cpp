@@ -23,6 +23,7 @@
 #include "node/context/preflight.hpp"
 #include "node/node.hpp"
 #include "os/process/command_line.hpp"
+#include "os/process/priority.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "systemd/systemd.hpp"
 #include "systemd/unit_record.hpp"
@@ -135,6 +136,7 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
 }
 
 Expected<int> run_node(const ParsedCommand& call) {
+  os::raise_priority();
   config::warn_of_ignored_settings(call);
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
   if (has_elector || call.values.has_flag(Opt::name)) return run_service(call);

@@ -11,6 +11,7 @@
 #include "config/change_hook.hpp"
 #include "config/error_output.hpp"
 #include "config/ignored_settings.hpp"
+#include "os/memory.hpp"
 #include "os/process/change_hook.hpp"
 #include "systemd/unit_record.hpp"
 #include "systemd/unit_settings.hpp"
@@ -25,6 +26,9 @@ constexpr Duration last_changes_time = std::chrono::seconds{2};
 }  // namespace
 
 Expected<int> run_service(const ParsedCommand& call) {
+  // The startup can wait minutes for systemd, and a later lock would not bring pages back from
+  // swap.
+  static_cast<void>(os::lock_memory(false));
   ServiceConfig config;
   const std::string& name = config.name;
   // The runner normally logs these warnings at startup. One of them might explain this failure.

@@ -15,6 +15,7 @@
 
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
+#include "os/memory.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
@@ -62,6 +63,7 @@ Forked fork_into_namespace() {
                            const std::function<void()>& left_orphans) {
   closefrom(STDERR_FILENO + 1);  // or readers of inherited pipes would never see EOF
   prctl(PR_SET_NAME, "ddg-init");
+  lock_used_memory();
   const bool ends_group = settings.kill_mode == KillMode::group;
   bool is_stopping = false;
   std::optional<int> exit_code;

@@ -165,6 +165,10 @@ bool is_alive(pid_t id) {
 std::optional<std::vector<pid_t>> try_all_processes() { return numbers_in("/proc"); }
 std::vector<pid_t> all_processes() { return try_all_processes().value_or(std::vector<pid_t>{}); }
 
+std::vector<pid_t> threads_of(pid_t process) {
+  return numbers_in(proc_path(process, "task")).value_or(std::vector<pid_t>{});
+}
+
 std::vector<pid_t> children_of(pid_t parent) {
   return try_children_of(parent).value_or(std::vector<pid_t>{});
 }
@@ -185,8 +189,7 @@ std::optional<std::vector<pid_t>> try_children_of(pid_t parent) {
 bool has_in_environment(pid_t process, std::string_view entry) {
   std::string variables = read_pseudo_file(proc_path(process, "environ"));
   if (variables.empty()) {
-    const auto threads = numbers_in(proc_path(process, "task")).value_or(std::vector<pid_t>{});
-    for (const pid_t thread : threads) {
+    for (const pid_t thread : threads_of(process)) {
       variables +=
           read_pseudo_file(proc_path(process, "task/" + std::to_string(thread) + "/environ"));
     }

@@ -104,4 +104,7 @@ void adopt_orphans();
 /// Writes a pseudo-file in a single call. On failure, returns false and sets errno.
 [[nodiscard]] bool write_pseudo_file(const std::string& path, std::string_view text);
 
+/// The IDs of the threads of a process. Empty: it has exited.
+[[nodiscard]] std::vector<pid_t> threads_of(pid_t process);
+
 }  // namespace duckduckgoose::os

@@ -15,6 +15,7 @@
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/process/command_line.hpp"
+#include "os/process/priority.hpp"
 #include "os/process/shell_advice.hpp"
 
 namespace duckduckgoose::os {
@@ -141,6 +142,7 @@ void exec_program(const Program& program, const sigset_t& mask) {
     dup2(program.output_fd, STDERR_FILENO);
   }
   if (!program.keeps_descriptors) closefrom(STDERR_FILENO + 1);
+  restore_priority();
   skip_shell(program);
   const std::vector<char*> argv = to_exec_array(program.argv);
   const std::vector<char*> variables = to_exec_array(program.environment);

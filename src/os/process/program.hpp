@@ -68,8 +68,8 @@ void add_unless_ignored(int signal, sigset_t& set);
 [[nodiscard]] bool has_terminal_to_itself();
 
 /// Executes `program` in the calling process, which must be freshly forked. The program gets its
-/// own process group, default signal handlers, and the signal mask `mask`. If exec fails, prints
-/// the reason to standard error and exits.
+/// own process group, default signal handlers, the priority that we started with, and the signal
+/// mask `mask`. If exec fails, prints the reason to standard error and exits.
 [[noreturn]] void exec_program(const Program& program, const sigset_t& mask);
 
 }  // namespace duckduckgoose::os

@@ -15,6 +15,7 @@
 
 #include "os/clock.hpp"
 #include "os/diagnostics.hpp"
+#include "os/memory.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/containment.hpp"
 #include "os/process/output_pipe.hpp"
@@ -206,6 +207,7 @@ std::expected<Descriptor, std::string> start(const SideProcess& side, int other)
   signal(SIGTTOU, SIG_IGN);  // with `stty tostop`, writing a log line would stop it
   signal(SIGCHLD, SIG_DFL);  // if SIGCHLD were ignored, the exit codes would be lost
   set_title(side.name, side.main_args);
+  lock_used_memory();
   adopt_orphans();
   RequestLoop{side, std::move(child_end)}.run();
   _exit(0);

@@ -8,6 +8,7 @@
 #include <csignal>
 
 #include "os/clock.hpp"
+#include "os/memory.hpp"
 #include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
 #include "os/shared_memory.hpp"
@@ -63,6 +64,7 @@ WatchdogProcess::WatchdogProcess(const Containment& containment, Instant deadlin
   pthread_sigmask(SIG_BLOCK, &all, nullptr);
   set_bare_title("ddg-standby", main_args);
   close_all();
+  lock_used_memory();
   run_watchdog(containment, *deadline_);
 }
 

@@ -240,8 +240,8 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
     std::exit(exit_code);  // NOLINT(concurrency-mt-unsafe): there is one thread
   }
   node_end.close();
-  static_cast<void>(os::lock_code_in_memory(false));  // the node reports it if this fails
-  signal(SIGTSTP, SIG_IGN);                           // a stopped keeper is as bad as none
+  static_cast<void>(os::lock_memory(false));  // the node reports it if this fails
+  signal(SIGTSTP, SIG_IGN);                   // a stopped keeper is as bad as none
   SystemHost system{
       node, log, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
   if (workload && workload->is_foreground) system.share_terminal();

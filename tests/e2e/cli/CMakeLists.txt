@@ -6,6 +6,9 @@ set(long cordon death hooks job job_idioms job_status kubernetes membership prob
 set(timed keeper left_behind survey)
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 list(FILTER scripts EXCLUDE REGEX "/(endless_loop|names|service|slow_save|slow_sweep)_test")  # see below
+if(DDG_SANITIZE)  # The sanitizers turn mlockall(2) off.
+  list(FILTER scripts EXCLUDE REGEX "/protection_test")
+endif()
 foreach(script IN LISTS scripts)
   string(REGEX REPLACE ".*/(.*)_test.py" "\\1" name ${script})
   set(label slow)
