@@ -204,10 +204,13 @@ class MachinesTest(harness.ClusterTest):
         root = debian.root_with(*self.programs)
         self.machines = {}
         for name in IPS:
-            self.machines[name] = Machine(name, self.shared, root, self.options)
+            self.machines[name] = self.make_machine(name, root)
             self.addCleanup(self.machines[name].end)
         for machine in self.machines.values():
             machine.until_up()
+
+    def make_machine(self, name, root):
+        return Machine(name, self.shared, root, self.options)
 
     def tearDown(self):
         logs = self.on_each("journalctl --identifier=duckduckgoose --output=cat")
