@@ -125,6 +125,8 @@ bool has_address(const VirtualAddress& address) {
   return World::the().addresses.is_set(this_machine(), address.text);
 }
 
+bool is_own_address(const std::string& ip) { return ip == World::the().here().address; }
+
 bool close_address(const VirtualAddress& address) {
   World::the().addresses.close(this_machine(), address.text);
   return true;

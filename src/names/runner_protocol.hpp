@@ -54,7 +54,8 @@ struct RunnerHello {
   bool job = false;   ///< The name belongs to a scheduled job and not to a service.
   /// The connection does not ask for the name, and carries only JobRequests and HoldRequests.
   bool records = false;
-  bool notices = false;  ///< The runner wants RunnerNotices.
+  bool notices = false;             ///< The runner wants RunnerNotices.
+  std::vector<std::string> vips{};  ///< The service's virtual IPs, such as "10.0.0.7".
   bool operator==(const RunnerHello&) const = default;
 
   [[nodiscard]] bool is_library() const { return version == "library"; }
@@ -179,6 +180,9 @@ struct RunnerResponse {
   /// Another machine has begun a later turn, so the runner must stop within its grace period
   /// (docs/protocol.md, rule N16).
   bool superseded = false;
+  /// Why this machine must not take the service's virtual IPs, as a sentence. The runner gets no
+  /// turn, and has to poll until this is empty.
+  std::string vip_refused{};
   bool operator==(const RunnerResponse&) const = default;
 };
 

@@ -25,6 +25,11 @@ std::optional<ip::address> address_in(std::string_view host) {
 
 bool is_ip_literal(std::string_view host) { return address_in(host).has_value(); }
 
+std::string canonical_ip(std::string_view host) {
+  const auto address = address_in(host);
+  return address ? address->to_string() : std::string{};
+}
+
 bool is_host_name(std::string_view host) {
   return !wire::iequals(host, "localhost") && !is_ip_literal(host);
 }

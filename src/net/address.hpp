@@ -13,6 +13,10 @@ namespace duckduckgoose::net {
 /// True for a numeric IPv4 or IPv6 address, without brackets.
 [[nodiscard]] bool is_ip_literal(std::string_view host);
 
+/// The standard notation of an IP address, so that two can be compared as text. Empty: `host` is
+/// not an IP address.
+[[nodiscard]] std::string canonical_ip(std::string_view host);
+
 /// True for a host name other than `localhost`, that is, one that has to be resolved.
 [[nodiscard]] bool is_host_name(std::string_view host);
 

@@ -4,6 +4,8 @@
 
 #include "net/address.hpp"
 #include "node/context/preflight.hpp"
+#include "node/names/member_addresses.hpp"
+#include "os/vip/virtual_address.hpp"
 #include "wire/address.hpp"
 #include "wire/ids.hpp"
 #include "wire/limits.hpp"
@@ -50,6 +52,10 @@ wire::Hello Identity::hello() const {
     hello.features.push_back(std::string{listens_feature} + only_listen_address_);
   if (engine_.leadership().leader && hello.features.size() < wire::features_max)
     hello.features.emplace_back(sees_goose_feature);
+  for (const std::string& ip : declared_ips_) {
+    if (hello.features.size() < wire::features_max)
+      hello.features.push_back(std::string{own_address_feature} + ip);
+  }
   if (mine.is_fresh() && bootstrap_) {
     hello.founding = wire::Founding{.born = mine.node.born,
                                     .slots = bootstrap_->slots,
@@ -146,10 +152,30 @@ bool Identity::on_own_address_dial(NodeId who, const std::string& local) {
   return true;
 }
 
+void Identity::on_local_address(const std::string& local) {
+  adopt_local_address(local);
+  declared_ips_.clear();
+  for (const std::string& text : {local, context_.address}) {
+    const auto address = wire::parse_address(text);
+    const std::string ip = address ? net::canonical_ip(address->host) : "";
+    if (!ip.empty() && !net::is_loopback(ip) && is_own_ip(ip)) declared_ips_.insert(ip);
+  }
+}
+
+/// Asks the kernel only once for each address, because the query blocks while a network driver is
+/// restarting, which is just when links have to be replaced.
+bool Identity::is_own_ip(const std::string& ip) {
+  constexpr std::size_t checked_ips_max = 64;
+  if (checked_ips_.size() == checked_ips_max) checked_ips_.clear();
+  const auto [checked, is_new] = checked_ips_.try_emplace(ip);
+  if (is_new) checked->second = os::is_own_address(ip);
+  return checked->second;
+}
+
 /// A node that listens on all addresses without --advertise adopts the local address of its first
 /// link. It keeps that address for as long as the machine has it. Otherwise a node on two networks
 /// would change its address with every link.
-void Identity::on_local_address(const std::string& local) {
+void Identity::adopt_local_address(const std::string& local) {
   const bool was_told =
       has_explicit_address(context_.settings) || context_.slot == std::optional{context_.address};
   const auto here = wire::parse_address(local);

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +49,8 @@ class Identity final : public ThisNode {
   void update_profile();
 
  private:
+  void adopt_local_address(const std::string& local);
+  [[nodiscard]] bool is_own_ip(const std::string& ip);
   void set_address(const std::string& address);
   [[nodiscard]] std::vector<std::string> features() const;
 
@@ -57,6 +61,9 @@ class Identity final : public ThisNode {
   const std::string only_listen_address_;
   /// Set if this node is bootstrapping a cluster with others.
   std::optional<membership::BootstrapConfig> bootstrap_;
+  /// The addresses that the hello on the newest link declares with `own_address_feature`.
+  std::set<std::string> declared_ips_;
+  std::map<std::string, bool> checked_ips_;  ///< The results of is_own_ip().
   /// True if this node has dialled its own address and reached itself.
   bool has_reached_self_ = false;
 };

@@ -37,7 +37,12 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
             lease_source_,
             {.environment = [this] { return workload_environment(inputs_); },
              .on_done = listener_.on_done,
-             .on_change = [this] { reporter_.report(); }}},
+             .on_change = [this] { reporter_.report(); },
+             .vip_refusal =
+                 [this] {
+                   return name_exchange_.member_addresses().why_refused(
+                       context_.settings.workload->vips());
+                 }}},
       peers_{context.loop,    context.log, context.keyring,
              identity_,       *this,       datadir::random_bits().value(),
              links_that_fit()},
@@ -244,6 +249,7 @@ std::optional<Refusal> NodeInstance::on_link_up(const wire::Hello& theirs, bool 
 void NodeInstance::on_link_down(NodeId who, const LostLink& link) {
   reporter_.on_link_down(who, link, graceful_stop_.is_stopping());
   name_exchange_.sync().forget(who);
+  name_exchange_.member_addresses().forget(who);
   engine_.step(LinkDown{who});
   connector_.on_link_down();
 }
@@ -315,6 +321,7 @@ void NodeInstance::on_call(NodeId who, const wire::Call& call) {
 }
 
 void NodeInstance::on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) {
+  name_exchange_.on_peer_hosts(who, hosts);
   const auto address = wire::parse_address(address_book_.address_of(who));
   if (!address) return;
   std::vector<std::string> places;

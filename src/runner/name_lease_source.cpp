@@ -23,6 +23,9 @@ constexpr const char* answer_of_node = R"("type":"answer")";
 constexpr Duration offer_timeout_min = std::chrono::milliseconds{250};
 Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, promise / 2); }
 
+/// How often a runner asks again while its node refuses the virtual IP.
+constexpr Duration vip_retry_delay = std::chrono::milliseconds{250};
+
 /// True if there are no hooks, health checks or virtual IPs. Nothing then remains to be done after
 /// the command exits, and the name is free immediately.
 bool has_only_command(const supervise::WorkloadSettings& settings) {
@@ -42,7 +45,8 @@ names::RunnerHello hello_of(const Settings& settings) {
       .has_vip = !settings.workload->programs.addresses.empty(),
       .delay = settings.workload->takeover_delay,
       .job = settings.schedule.has_value(),
-      .notices = static_cast<bool>(settings.on_change)};
+      .notices = static_cast<bool>(settings.on_change),
+      .vips = settings.workload->vips()};
   // The run ID fills only the first half of the field.
   const std::span<std::uint8_t> mark{hello.run};
   static_cast<void>(wire::parse_hex(settings.workload->programs.containment.run_id(),
@@ -141,6 +145,7 @@ void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
   has_response_ = has_response_ || response.number == request_number_;
+  if (response.number == request_number_) vip_refusal_ = response.vip_refused;
   is_disabled_ = response.disabled;
   if (response.superseded) supersede();
   const bool had_lease = has_lease();
@@ -255,6 +260,8 @@ void NameLeaseSource::arm_timer() {
     const bool may_ask = node_.is_connected() && now < *until && !stop_has_failed_;
     if (may_ask && request_at) at = std::min(*request_at, *until);
     if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
+  } else if (!vip_refusal_.empty()) {
+    at = now + vip_retry_delay;
   } else if (is_last_resort_) {
     at = aside_until();
   } else if (now < failed_until_) {

@@ -53,6 +53,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
     return "waiting as a spare for " + settings_.name;
   }
   [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
+  [[nodiscard]] std::string vip_refusal() const override { return vip_refusal_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_carrier(names::CarrierState carrier) override;
@@ -83,6 +84,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   LocalNodeConnection node_;
   std::optional<names::NodeHello> node_hello_;  ///< The node's last hello, if any.
   std::string refusal_;         ///< Why the node refuses this runner. Empty: it does not.
+  std::string vip_refusal_;     ///< From the response to the last request.
   names::Report last_report_;   ///< The last report sent to the node.
   names::RunnerNotice notice_;  ///< The node's last notice.
   /// Builds the requests and computes the lease from the responses.

@@ -84,6 +84,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual std::string waiting_text() const = 0;
   /// True if the node has reported that the service is disabled.
   [[nodiscard]] virtual bool is_disabled() const { return false; }
+  /// See names::RunnerResponse::vip_refused.
+  [[nodiscard]] virtual std::string vip_refusal() const { return {}; }
   /// Forwards the service's state to the node, which shows it in `status`.
   virtual void report(const names::Report& /*report*/) {}
   /// Reports failures on this machine. `is_failing`: the work is failing and no other machine has

@@ -177,7 +177,8 @@ void RunnerProcess::start_components() {
           .on_done = [this](
                          int code,
                          ReleaseReason why) { job_ ? job_->finish(code) : stop(why, {code, {}}); },
-          .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); }});
+          .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); },
+          .vip_refusal = [this] { return lease_source_->vip_refusal(); }});
   driver_->start();
   if (settings_.workload->takeover_delay > Duration{0} && directory_->has_unconfirmed_stop())
     inherit_unconfirmed_stop();

@@ -62,7 +62,8 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   if (facts.is_stopping) return {aside, "the runner is stopping"};
-  const bool is_aside = supervisor.stand_aside().refuses_lease(now);
+  const bool is_aside =
+      supervisor.stand_aside().refuses_lease(now) || !facts.lease_source.vip_refusal().empty();
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "the runner " + facts.driver.cleanup_text()};

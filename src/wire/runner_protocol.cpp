@@ -11,7 +11,7 @@ namespace names {
 
 BOOST_DESCRIBE_STRUCT(RunnerHello, (),
                       (versions, version, run, name, priority, hook, alone, has_vip, delay, job,
-                       records, notices))
+                       records, notices, vips))
 BOOST_DESCRIBE_STRUCT(NodeHello, (),
                       (versions, version, cluster, id, refused, delays, jobs, notices, holds))
 BOOST_DESCRIBE_STRUCT(Report, (),
@@ -64,11 +64,12 @@ struct RunnerResponseJson {
   bool disabled = false;
   std::string conflict;
   bool superseded = false;
+  std::string vip_refused;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseJson, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
-                       disabled, conflict, superseded))
-static_assert(json::arity<names::RunnerResponse>() == 12);
+                       disabled, conflict, superseded, vip_refused))
+static_assert(json::arity<names::RunnerResponse>() == 13);
 
 std::optional<std::string> validate(const RunnerResponseJson& shape) {
   const bool has_token = shape.token.has_value();
@@ -156,6 +157,10 @@ inline constexpr bool omit_if_default<&RunnerResponseJson::conflict> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerResponseJson::superseded> = true;
 template <>
+inline constexpr bool omit_if_default<&RunnerResponseJson::vip_refused> = true;
+template <>
+inline constexpr bool omit_if_default<&names::RunnerHello::vips> = true;
+template <>
 inline constexpr bool omit_if_default<&names::HoldResponse::superseded> = true;
 
 template <>
@@ -199,7 +204,8 @@ struct JsonMapping<names::RunnerResponse> {
             it.why,
             it.disabled,
             it.conflict,
-            it.superseded};
+            it.superseded,
+            it.vip_refused};
   }
   static names::RunnerResponse from_shape(const Shape& shape) {
     return {shape.number,
@@ -213,7 +219,8 @@ struct JsonMapping<names::RunnerResponse> {
             shape.why,
             shape.disabled,
             shape.conflict,
-            shape.superseded};
+            shape.superseded,
+            shape.vip_refused};
   }
 };
 

@@ -91,10 +91,14 @@ std::optional<std::string> NameExchange::attach(names::RunnerId who,
 
 /// The authoritative response is sent immediately. The name's location follows separately, because
 /// this node might have to ask the goose for it.
-void NameExchange::on_request(names::RunnerId runner, const names::RunnerRequest& request) {
+void NameExchange::on_request(names::RunnerId runner, names::RunnerRequest request) {
   const std::string name = runners_.name_of(runner);
+  const std::string vip_refused =
+      holds_name(request.is) ? "" : member_addresses_.why_refused(runners_.vips_of(runner));
+  if (!vip_refused.empty()) request.is = names::ClaimState::over;
   names::RunnerResponse first = agent_.on_request(net::Loop::now(), runner, request);
   first.disabled = is_disabled(name);
+  first.vip_refused = vip_refused;
   if (is_local_job(name)) first.end = false;  // A cordon waits for a job instead of moving it.
   runners_.respond(runner, first);
   update_soon();
@@ -110,6 +114,17 @@ void NameExchange::on_request(names::RunnerId runner, const names::RunnerRequest
     response.disabled = is_disabled(name);
     runners_.send(runner, response);
   });
+}
+
+/// A spare sends no requests, so it has to be woken if its virtual IP belongs to the new peer.
+void NameExchange::on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) {
+  member_addresses_.add(who, hosts);
+  for (const auto& [name, entry] : agent_.entries()) {
+    for (const auto& runner : entry.runners) {
+      if (!member_addresses_.why_refused(runners_.vips_of(runner.id)).empty())
+        runners_.send(runner.id, names::RunnerWakeup{});
+    }
+  }
 }
 
 /// A runner cannot see other machines, so this node tells it if its unit or virtual IP is already

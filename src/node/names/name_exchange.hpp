@@ -13,6 +13,7 @@
 #include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
 #include "node/names/disable_tracker.hpp"
+#include "node/names/member_addresses.hpp"
 #include "node/names/name_log.hpp"
 #include "node/names/runner_server.hpp"
 #include "node/names/runner_sync.hpp"
@@ -75,6 +76,7 @@ class NameExchange {
                              : 0;
   }
   [[nodiscard]] RunnerUnits& units() { return units_; }
+  [[nodiscard]] MemberAddresses& member_addresses() { return member_addresses_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
   [[nodiscard]] DisableTracker& disables() { return disables_; }
   /// Grants a hold on a name: until the returned time, this machine keeps it and no other machine
@@ -117,6 +119,8 @@ class NameExchange {
   // ---- The rest of the node.
 
   void on_joined();
+  /// See PeersOwner::on_peer_hosts().
+  void on_peer_hosts(NodeId who, const std::vector<std::string>& hosts);
   /// Call this when the node stops being the goose.
   void on_withdraw() { allocator_.reset(); }
   void on_goose_change(const Leadership& leadership);
@@ -169,7 +173,7 @@ class NameExchange {
                                                   const names::RunnerHello& hello);
   [[nodiscard]] names::HoldResponse hold_for_job(const names::HoldRequest& request);
   void check_for_conflict(names::RunnerId runner);
-  void on_request(names::RunnerId runner, const names::RunnerRequest& request);
+  void on_request(names::RunnerId runner, names::RunnerRequest request);
 
   const Context& context_;
   Engine& engine_;
@@ -184,6 +188,7 @@ class NameExchange {
   RunnerUnits units_;
   NameLog name_log_;
   DisableTracker disables_;
+  MemberAddresses member_addresses_{engine_, peers_};
   std::set<std::string> jobs_;      ///< The agent's names that belong to jobs.
   NodeState last_state_;            ///< The state at the last update().
   std::uint64_t changes_seen_ = 0;  ///< The allocator's change count at the last update().

@@ -189,6 +189,7 @@ void RunnerServer::greet(names::RunnerId who, const names::RunnerHello& hello) {
     runner.name = hello.name;
     runner.run = run_of(*runner.socket, hello);
     runner.has_hook = hello.hook;
+    runner.vips = hello.vips;
     runner.wants_notices = hello.notices;
     runner.frees_vip = hello.has_vip == false;
     runner.state_since = net::Loop::now();

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "names/name_agent.hpp"
 #include "net/local.hpp"
@@ -65,6 +66,10 @@ class RunnerServer {
 
   /// The name that this runner wants. Empty: the runner is gone.
   [[nodiscard]] std::string name_of(names::RunnerId runner) const;
+  /// See RunnerHello::vips.
+  [[nodiscard]] const std::vector<std::string>& vips_of(names::RunnerId runner) const {
+    return connections_.at(runner).vips;
+  }
 
   /// The last report of this runner. Empty: the runner has sent none.
   [[nodiscard]] names::Report report_of(names::RunnerId runner) const;
@@ -109,7 +114,8 @@ class RunnerServer {
     /// The runner is a program that uses the library. It sends no reports, so the node generates
     /// them.
     bool is_library = false;
-    std::string name{};  ///< The name that the runner wants.
+    std::string name{};               ///< The name that the runner wants.
+    std::vector<std::string> vips{};  ///< See RunnerHello::vips.
     /// Identifies the runner's processes. It contains no PIDs if this node cannot see the runner's
     /// process.
     os::RunMarker run{};

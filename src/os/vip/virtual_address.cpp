@@ -294,6 +294,11 @@ bool has_address(const VirtualAddress& address) {
   });
 }
 
+bool is_own_address(const std::string& ip) {
+  const auto address = parse_virtual_address(ip + "@lo");  // The interface does not matter.
+  return address && !check_no_local_conflict(*address);
+}
+
 /// For IPv4, remove the local route, which stops ARP replies, but keep the address, because the
 /// kernel needs it to reset connections. For IPv6, remove the address, because the kernel would
 /// otherwise still answer NDP. IPv6 connections can be reset even after the address is gone.

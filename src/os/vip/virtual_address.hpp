@@ -61,6 +61,10 @@ inline constexpr std::chrono::seconds reset_timeout{5};
 /// True if this machine has the address and renew_address() added it. Also true if the query fails.
 [[nodiscard]] bool has_address(const VirtualAddress& address);
 
+/// True if this machine has the IP address `ip`, and renew_address() did not add it. Needs no
+/// capability.
+[[nodiscard]] bool is_own_address(const std::string& ip);
+
 /// Stops receiving packets and answering ARP or NDP for the address, so that another machine can
 /// take it over. Its connections can still be reset. Call this only if has_address(), and follow it
 /// with remove_address(). Returns false on failure.

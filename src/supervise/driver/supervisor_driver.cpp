@@ -190,7 +190,8 @@ bool SupervisorDriver::is_up() const {
 }
 
 std::string SupervisorDriver::address_trouble() const {
-  const std::string trouble = vip_monitor_ ? vip_monitor_->trouble() : "";
+  std::string trouble = vip_monitor_ ? listener_.vip_refusal() : "";
+  if (trouble.empty() && vip_monitor_) trouble = vip_monitor_->trouble();
   return trouble.empty() && publisher_ ? publisher_->trouble() : trouble;
 }
 
@@ -260,6 +261,11 @@ std::vector<std::string> SupervisorDriver::environment_without_lease() const {
 
 /// The keeper adds the addresses once no other machine can still have them.
 bool SupervisorDriver::take_addresses() {
+  if (const std::string why = listener_.vip_refusal(); !why.empty()) {
+    context_.log.repeat(LogLevel::warn, "address", "address refused", why, net::Loop::now());
+    post(Supervisor::AddressResult{.ok = false});
+    return true;
+  }
   fallback_->finish_vip_release();
   const keeper::TakeAddresses take = lease_source_.address_free_times();
   if (!context_.keeper.send(take)) return false;

@@ -45,6 +45,8 @@ class SupervisorDriver {
     std::function<void(int exit_code, ReleaseReason why)> on_done;
     /// The state of supervisor(), address_trouble(), carrier_state() or notes() has changed.
     std::function<void()> on_change;
+    /// Returns why this machine must not take the virtual IPs, as a sentence. Empty: it can.
+    std::function<std::string()> vip_refusal = [] { return std::string{}; };
   };
   SupervisorDriver(DriverContext context, LeaseSource& lease_source, Listener listener);
   SupervisorDriver(const SupervisorDriver&) = delete;

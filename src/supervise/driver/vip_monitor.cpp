@@ -161,7 +161,8 @@ void VipMonitor::on_probe(const keeper::AddressProbed& probe) {
   if (probe.conflict && probe.conflict->index < settings_.programs.addresses.size()) {
     duplicate_warning_ = fmt::format(
         "another machine (MAC address {:02x}) is also using {}, so some clients reach the wrong "
-        "machine; remove the address from the other machine",
+        "machine; correct DUCK_VIP if the address belongs to that machine, or else remove the "
+        "address from the other machine",
         fmt::join(probe.conflict->mac, ":"),
         settings_.programs.addresses[probe.conflict->index].text);
     log_.repeat(LogLevel::warn, "address", topic, duplicate_warning_, net::Loop::now());

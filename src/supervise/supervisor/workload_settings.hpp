@@ -68,12 +68,14 @@ struct WorkloadSettings {
     if (takeover_delay == Duration{0}) return stop_timeout;
     return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
   }
-  /// The virtual IPs as text, such as "10.0.0.5 and 10.0.0.6".
-  [[nodiscard]] std::string addresses_text() const {
+  /// The virtual IPs, without prefixes or interfaces.
+  [[nodiscard]] std::vector<std::string> vips() const {
     std::vector<std::string> all(programs.addresses.size());
     std::ranges::transform(programs.addresses, all.begin(), &os::VirtualAddress::text);
-    return joined(all);
+    return all;
   }
+  /// The virtual IPs as text, such as "10.0.0.5 and 10.0.0.6".
+  [[nodiscard]] std::string addresses_text() const { return joined(vips()); }
 };
 
 }  // namespace duckduckgoose::supervise

@@ -1,0 +1,96 @@
+#include <gmock/gmock.h>
+
+#include "machine.hpp"
+
+/// A virtual IP that is the address of another member, with complete nodes and runners.
+namespace duckduckgoose::runner::testing {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+/// Three nodes that know each other by name. The virtual IP is the address of n2.
+struct MemberAddress : ::testing::Test {
+  MemberAddress() {
+    cluster.world.addresses.on_change = [this](std::size_t machine, bool is_here) {
+      if (is_here) holders.push_back(machine);
+      was_dropped = was_dropped || !is_here;
+    };
+    node::Settings settings;
+    settings.listen = "0.0.0.0";
+    settings.insecure = true;
+    settings.join = {"n1:4001", "n2:4001", "n3:4001"};
+    settings.expect = 3;
+    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
+    cluster.run_for(5s);
+  }
+
+  sim::SimCluster::Runner& start_runner(std::size_t machine, const std::string& vip) {
+    sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
+    runner.on_line = [this](std::string_view line) { log += line; };
+    runner.settings.workload->programs.addresses = {
+        {.text = vip, .interface = "eth0", .is_guarded = true}};
+    runner.start();
+    cluster.run_for(20s);
+    return runner;
+  }
+
+  const std::string refusal =
+      "cannot use 10.0.0.2 as a virtual IP: it is the address of cluster member n2:4001";
+  std::vector<std::size_t> holders;  ///< The machines that have taken a virtual IP, in order.
+  bool was_dropped = false;
+  std::string log;
+  sim::SimCluster cluster{1};
+};
+
+TEST_F(MemberAddress, is_refused_on_every_other_machine) {
+  for (const std::size_t machine : {0U, 2U}) {
+    log.clear();
+    start_runner(machine, "10.0.0.2");
+    EXPECT_THAT(log, HasSubstr("event=address msg=\"" + refusal));
+    EXPECT_THAT(log, ::testing::Not(HasSubstr("web is on this machine")));
+  }
+  EXPECT_THAT(holders, IsEmpty());
+}
+
+TEST_F(MemberAddress, is_taken_once_the_member_stops_responding_and_is_then_kept) {
+  start_runner(0, "10.0.0.2");
+  cluster.freeze(1);
+  cluster.run_for(6s);
+  EXPECT_THAT(holders, ElementsAre(0));
+  cluster.resume(1);
+  cluster.run_for(20s);
+  EXPECT_FALSE(was_dropped);
+}
+
+TEST_F(MemberAddress, is_reported_by_a_spare_as_soon_as_the_member_connects) {
+  cluster.kill(1);
+  start_runner(2, "10.0.9.9");
+  start_runner(0, "10.0.0.2");
+  EXPECT_THAT(log, ::testing::Not(HasSubstr(refusal)));
+  cluster.start(1);
+  cluster.run_for(2s);
+  EXPECT_THAT(log, HasSubstr(refusal));
+}
+
+TEST_F(MemberAddress, is_refused_as_the_virtual_ip_of_the_goose) {
+  cluster.kill(0);
+  cluster[0].settings.keeper = 0;
+  cluster[0].settings.workload = supervise::WorkloadSettings{
+      .programs = {.command = {},
+                   .on_goose = "",
+                   .on_duck = "",
+                   .health_check = "",
+                   .addresses = {{.text = "10.0.0.2", .interface = "eth0", .is_guarded = true}},
+                   .containment = *os::Containment::choose({}, "")}};
+  cluster.on_line = [this](std::size_t /*place*/, std::string_view line) { log += line; };
+  cluster.start(0);
+  cluster.run_for(30s);
+  EXPECT_THAT(log, HasSubstr(refusal));
+  EXPECT_THAT(cluster.status(0).vip_trouble.value_or(""), HasSubstr(refusal));
+  EXPECT_THAT(holders, IsEmpty());
+}
+
+}  // namespace
+}  // namespace duckduckgoose::runner::testing
