@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "os/memory.hpp"
 #include "os/process/program.hpp"
 #include "raft/text.hpp"
 #include "wire/duration.hpp"
@@ -319,6 +320,7 @@ void SupervisorDriver::note_redirect(const std::string& variable, std::string_vi
 
 std::vector<std::string> SupervisorDriver::notes() const {
   std::vector<std::string> all;
+  if (auto warning = os::swap_warning()) all.push_back(*std::move(warning));
   for (const auto& [variable, is_redirected] : redirected_checks_) {
     if (is_redirected) all.push_back(redirect_note(variable));
   }

@@ -90,7 +90,7 @@ class SupervisorDriver {
   [[nodiscard]] names::CarrierState carrier_state() const {
     return vip_monitor_ ? vip_monitor_->carrier_state() : names::CarrierState::up;
   }
-  /// The risks that the checks have revealed, each as a sentence that says what to change.
+  /// The risks that have been found at run time, each as a sentence that says what to change.
   [[nodiscard]] std::vector<std::string> notes() const;
   /// True if the workload is running under a lease and its health check has passed.
   [[nodiscard]] bool is_up() const;
