@@ -107,6 +107,11 @@ class Hold {
     const auto held = response ? wire::parse_name_status(name_, response->body)
                                : std::unexpected(wire::WireError{});
     const bool had_full_hold = std::exchange(has_full_hold_, false);
+    if (held && proves_takeover(*held)) {
+      const Duration stop_time = keeper::grace_default(promise_) + keeper::kill_margin(promise_);
+      until_ = std::min(until_, net::Loop::now() + stop_time);
+      is_superseded_ = true;
+    }
     if (!held || held->token != status_.token || held->held_for_ms.value_or(0) == 0) {
       is_leaving_ = is_leaving_ || (held && is_planned(*held, had_full_hold));
       return false;
@@ -123,6 +128,7 @@ class Hold {
 
   /// Why the hold ended, as a clause.
   [[nodiscard]] std::string why_lost() const {
+    if (is_superseded_) return "another machine has already taken over";
     if (!is_leaving_) {
       return "this machine's lease could not be renewed, so another machine might take over";
     }
@@ -145,6 +151,13 @@ class Hold {
   }
 
  private:
+  /// True if another machine has a later token. During a hold, that is possible only if this
+  /// machine's clock has stopped, as in a paused VM (docs/protocol.md, rule N16).
+  [[nodiscard]] bool proves_takeover(const wire::NameStatus& status) const {
+    return status.mode != wire::Mode::goose && status.goose &&
+           status.cluster_id == status_.cluster_id && status.token > status_.token;
+  }
+
   /// True if the node declined a hold although its lease is not about to expire. A service might
   /// have stopped already and so report no lease. For a service, this therefore checks whether the
   /// previous hold was granted in full.
@@ -172,8 +185,9 @@ class Hold {
   wire::NameStatus status_;
   Duration promise_{0};
   Instant until_;
-  bool has_full_hold_ = false;               ///< The last request got a full-length hold.
-  bool is_leaving_ = false;                  ///< The node declined a hold although it had a lease.
+  bool has_full_hold_ = false;  ///< The last request got a full-length hold.
+  bool is_leaving_ = false;     ///< The node declined a hold although it had a lease.
+  bool is_superseded_ = false;  ///< A response has proved that another machine has taken over.
   std::optional<CommandError> final_error_;  ///< Set if a retry cannot help.
 };
 

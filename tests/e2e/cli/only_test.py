@@ -310,6 +310,18 @@ class Hold(OnlyTest):
         asked, last = self.end_after(lambda number: {"token": 1001 if number < 2 else 1002})
         self.assertLess(last, asked[0] + 1.9)
 
+    def test_ends_early_only_if_another_machine_has_a_later_token_in_the_same_cluster(self):
+        """This happens after a VM has been paused, because its clock stops too."""
+        here = fake_node.status_of("", 1001, 1) | {
+            "mode": "goose", "cluster_id": "1" * 16, "promise_ms": 2000, "held_for_ms": 600_000}
+        there = here | fake_node.status_of("", 1002, 2) | {"held_for_ms": 0}
+        responses = [here, here, there | {"token": 1000}, there | {"cluster_id": "2" * 16},
+                     here | {"token": 1002}, there | {"goose": None}, there]
+        node = fake_node.start(self, lambda *_: responses.pop(0))
+        self.assert_refused(self.only(node, cmd=["sleep", "600"]), harness.TRY_AGAIN,
+                            "another machine has already taken over")
+        self.assertEqual(responses, [], "expected the command to run until the last response")
+
 
 if __name__ == "__main__":
     harness.main()
