@@ -7,7 +7,6 @@ import sys
 import tempfile
 import unittest
 
-LAUNCHER = pathlib.Path(sys.argv.pop(1), "cmake", "cached_compiler").resolve()
 CODE = '#include "here.hpp"\n#include "made.hpp"\nconst char* file() { return __FILE__ NAME; }\n'
 
 
@@ -94,4 +93,5 @@ class Clones(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    LAUNCHER = pathlib.Path(sys.argv.pop(1), "cmake", "cached_compiler").resolve()
     unittest.main(verbosity=2)

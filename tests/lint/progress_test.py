@@ -7,7 +7,6 @@ import sys
 import tempfile
 import unittest
 
-LIBRARY = pathlib.Path(sys.argv.pop(1), "scripts", "lib.sh").resolve()
 SOURCE_BYTES = {"small": 0, "medium": 40_000, "large": 100_000}
 RULE = "rule compile\n  command = touch $out\n  description = Building CXX object $out\n"
 
@@ -48,4 +47,5 @@ class Progress(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    LIBRARY = pathlib.Path(sys.argv.pop(1), "scripts", "lib.sh").resolve()
     unittest.main()

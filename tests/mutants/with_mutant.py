@@ -15,12 +15,13 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-program, module, *tests = sys.argv[1:]
-with tempfile.TemporaryDirectory() as folder:
-    started = pathlib.Path(folder, "duckduckgoose")
-    started.write_text(f"""#!/bin/sh
+if __name__ == "__main__":
+    program, module, *tests = sys.argv[1:]
+    with tempfile.TemporaryDirectory() as folder:
+        started = pathlib.Path(folder, "duckduckgoose")
+        started.write_text(f"""#!/bin/sh
 DUCK_MUTANT={os.environ.get("DUCK_MUTANT", "")} exec {shlex.quote(program)} "$@"
 """, encoding="utf-8")
-    started.chmod(0o755)
-    sys.exit(subprocess.run([sys.executable, "-B", "-m", module, started, *tests],
-                            env=os.environ | {"PYTHONPATH": str(ROOT)}, check=False).returncode)
+        started.chmod(0o755)
+        sys.exit(subprocess.run([sys.executable, "-B", "-m", module, started, *tests],
+                                env=os.environ | {"PYTHONPATH": str(ROOT)}, check=False).returncode)

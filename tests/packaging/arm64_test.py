@@ -12,11 +12,10 @@ import subprocess
 
 from tests.support import harness
 
-BUILD = pathlib.Path(harness.PROGRAM).resolve()  # This test's first argument is a directory.
 # The sysroot has Debian's arm64 libc and OpenSSL at the paths where the packaged binary expects
 # them.
-EMULATOR = f"""#!/bin/sh
-exec qemu-aarch64 -L '{BUILD}/sysroot' '%s' "$@"
+EMULATOR = """#!/bin/sh
+exec qemu-aarch64 -L '%s/sysroot' '%s' "$@"
 """
 
 
@@ -32,7 +31,7 @@ class Arm64(harness.ClusterTest):
         program, = (it for it in pathlib.Path(self.folder).rglob("duckduckgoose")
                     if it.is_file() and not it.is_symlink() and os.access(it, os.X_OK))
         emulated = pathlib.Path(harness.PROGRAM)
-        emulated.write_text(EMULATOR % program)
+        emulated.write_text(EMULATOR % (BUILD, program))
         emulated.chmod(0o755)
 
     def check(self):
@@ -66,4 +65,5 @@ class Arm64(harness.ClusterTest):
 
 
 if __name__ == "__main__":
+    BUILD = pathlib.Path(harness.path_argument(1)).resolve()
     harness.main()

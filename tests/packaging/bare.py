@@ -26,7 +26,6 @@ import unittest
 from tests.support import debian
 from tests.support.processes import output_of
 
-README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 NOT_COPIED = shutil.ignore_patterns("build", ".git", "__pycache__")
 BLOCK = re.compile(r"<!-- not run: tests/packaging/bare\.py [^\n]*-->\n```sh\n(.*?)```", re.DOTALL)
 # There is nobody to answer apt's prompt.
@@ -128,4 +127,5 @@ class Bare(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    README, FOLDER = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
     unittest.main()

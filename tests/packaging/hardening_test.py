@@ -10,8 +10,6 @@ import sys
 import tempfile
 import unittest
 
-STATIC, PACKAGES = (pathlib.Path(sys.argv.pop(1)) for _ in range(2))
-
 
 def readelf(path):
     words = "readelf", "--wide", "--program-headers", "--dynamic", "--symbols", "--file-header"
@@ -56,5 +54,6 @@ class Hardening(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    STATIC, PACKAGES = (pathlib.Path(sys.argv.pop(1)) for _ in range(2))
     unittest.TestCase.longMessage = False
     unittest.main()

@@ -15,7 +15,6 @@ import unittest
 
 from tests.support import ROOT
 
-BUILD, PACKAGES = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 DOC = "share/doc/duckduckgoose"
 ONLY_IN_THE_PACKAGE = {f"{DOC}/changelog.gz", "share/zsh/vendor-completions/_duckduckgoose"}
 ONLY_INSTALLED = {"share/zsh/site-functions/_duckduckgoose"}
@@ -63,4 +62,5 @@ class Install(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    BUILD, PACKAGES = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
     unittest.main(verbosity=2)

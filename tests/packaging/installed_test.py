@@ -15,9 +15,6 @@ import unittest
 from tests.lint import tree
 from tests.support import help_text
 
-PROGRAM = sys.argv.pop(1)
-PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
-
 
 class Installed(unittest.TestCase):
     @classmethod
@@ -43,4 +40,6 @@ class Installed(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PROGRAM = sys.argv.pop(1)
+    PACKAGE, = pathlib.Path(sys.argv.pop(1)).glob("*.deb")
     unittest.main()

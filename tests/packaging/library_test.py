@@ -12,7 +12,6 @@ import unittest
 
 from tests.support import ROOT
 
-PACKAGES = sorted(pathlib.Path(sys.argv.pop(1), "library").glob("*.deb"))
 EXAMPLES = ROOT / "examples/library"
 IN_PYTHON = """
 import duckduckgoose
@@ -47,4 +46,5 @@ class Packages(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PACKAGES = sorted(pathlib.Path(sys.argv.pop(1), "library").glob("*.deb"))
     unittest.main(verbosity=2)

@@ -15,9 +15,6 @@ import unittest
 from tests.support import ROOT, help_text
 from tests.support.processes import output_of
 
-PROGRAM = os.path.abspath(sys.argv.pop(1))
-COMMANDS = [(), *((it,) for it in help_text.commands_of(PROGRAM))]
-
 
 def file_name(command):
     return "-".join(("duckduckgoose", *command)) + ".1.gz"
@@ -53,4 +50,6 @@ class ManualPages(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PROGRAM = os.path.abspath(sys.argv.pop(1))
+    COMMANDS = [(), *((it,) for it in help_text.commands_of(PROGRAM))]
     unittest.main()

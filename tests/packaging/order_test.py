@@ -17,7 +17,6 @@ import unittest
 
 from tests.support import skips
 
-ROOT = pathlib.Path(sys.argv.pop(1)).resolve()
 COPIED = ("scripts", "cmake", "library", "packaging", "docs", ".clang-tidy", "CMakeLists.txt",
           "CMakePresets.json", "LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md", "examples")
 TINY = {
@@ -218,4 +217,5 @@ class Clone(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    ROOT = pathlib.Path(sys.argv.pop(1)).resolve()
     skips.main()

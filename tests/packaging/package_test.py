@@ -9,8 +9,6 @@ import subprocess
 
 from tests.support import harness
 
-PACKAGE, = pathlib.Path(harness.path_argument(2)).glob("*.deb")
-
 
 def output_of(line):
     return subprocess.run(line, shell=True, check=True, stdout=subprocess.PIPE, text=True).stdout
@@ -53,4 +51,5 @@ class Package(harness.ClusterTest):
 
 
 if __name__ == "__main__":
+    PACKAGE, = pathlib.Path(harness.path_argument(2)).glob("*.deb")
     harness.main()

@@ -16,10 +16,6 @@ import unittest
 from tests.support import ROOT
 from tests.support.processes import output_of
 
-PACKAGES = pathlib.Path(sys.argv.pop(1))
-RPM, = PACKAGES.glob("*.rpm")
-DEB, = PACKAGES.glob("*.deb")
-ARCHIVE, = PACKAGES.glob("*.tar.gz")
 CPUS = {"amd64": ("x86_64", "X86-64"), "arm64": ("aarch64", "AArch64")}
 
 
@@ -81,4 +77,8 @@ class Contents(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PACKAGES = pathlib.Path(sys.argv.pop(1))
+    RPM, = PACKAGES.glob("*.rpm")
+    DEB, = PACKAGES.glob("*.deb")
+    ARCHIVE, = PACKAGES.glob("*.tar.gz")
     unittest.main()

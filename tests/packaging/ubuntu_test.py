@@ -12,7 +12,6 @@ import unittest
 
 from tests.support.processes import output_of
 
-PACKAGES = pathlib.Path(sys.argv.pop(1))
 PACKAGE_VERSIONS = {"libc6": "2.35", "libssl3": "3.0.2"}
 SYMBOL_VERSIONS = {"GLIBC": "2.35", "OPENSSL": "3.0.2"}
 BINARIES = {"duckduckgoose": "usr/bin/duckduckgoose",
@@ -52,4 +51,5 @@ class Ubuntu2204(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PACKAGES = pathlib.Path(sys.argv.pop(1))
     unittest.main()

@@ -14,7 +14,6 @@ import unittest
 from tests.support import ROOT, help_text
 from tests.support.processes import output_of
 
-PROGRAM = sys.argv.pop(1)
 PAGE = ROOT / "docs/commands.md"
 COMMON = {"-h, --help"}
 # These options belong to `run --name`, which starts a runner rather than a node.
@@ -139,6 +138,7 @@ class Page(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PROGRAM = sys.argv.pop(1)
     if sys.argv[1:] == ["--write"]:
         write()
     else:

@@ -8,8 +8,6 @@ from tests.support import harness
 from tests.support.processes import alive
 from tests.support.run_fixture import RunTest
 
-PRELOAD = harness.preloading(harness.path_argument(2))
-
 
 class EndlessLoop(RunTest):
     def test_keeper_kills_a_spinning_goose_and_all_its_processes(self):
@@ -30,4 +28,5 @@ class EndlessLoop(RunTest):
 
 
 if __name__ == "__main__":
+    PRELOAD = harness.preloading(harness.path_argument(2))
     harness.main()

@@ -4,9 +4,6 @@ import unittest
 
 from tests.support import harness, help_text
 
-NAMES = help_text.commands_of(harness.PROGRAM)
-COMMANDS = [(), *((it,) for it in NAMES)]
-
 
 class Help(unittest.TestCase):
     def output(self, *words):
@@ -62,4 +59,6 @@ class Help(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    NAMES = help_text.commands_of(harness.path_argument(1))
+    COMMANDS = [(), *((it,) for it in NAMES)]
     harness.main()

@@ -15,8 +15,6 @@ import sys
 
 from tests.support import harness
 
-UNIT = pathlib.Path(harness.path_argument(2))
-
 
 class Unit(configparser.ConfigParser):
     def __init__(self):
@@ -218,4 +216,5 @@ class Service(harness.ClusterTest):
 
 
 if __name__ == "__main__":
+    UNIT = pathlib.Path(harness.path_argument(2))
     harness.main()

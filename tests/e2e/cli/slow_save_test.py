@@ -8,8 +8,6 @@ from tests.support import harness
 from tests.support.processes import alive, kill
 from tests.support.run_fixture import RunTest
 
-PRELOAD = harness.preloading(harness.path_argument(2))
-
 
 class SlowSave(harness.ClusterTest):
     def setUp(self):
@@ -98,4 +96,5 @@ class SlowSaveOfRun(RunTest):
 
 
 if __name__ == "__main__":
+    PRELOAD = harness.preloading(harness.path_argument(2))
     harness.main()

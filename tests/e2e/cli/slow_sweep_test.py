@@ -8,8 +8,6 @@ from tests.support import harness
 from tests.support.processes import alive
 from tests.support.run_fixture import RunTest
 
-PRELOAD = harness.preloading(harness.path_argument(2))
-
 
 class SlowSweep(RunTest):
     def test_kills_all_processes_before_another_node_becomes_the_goose(self):
@@ -30,4 +28,5 @@ class SlowSweep(RunTest):
 
 
 if __name__ == "__main__":
+    PRELOAD = harness.preloading(harness.path_argument(2))
     harness.main()

@@ -12,7 +12,6 @@ import unittest
 
 from tests.support import ROOT
 
-PACKAGES = pathlib.Path(sys.argv.pop(1))
 SCRIPTS = ROOT / "examples"
 NAMES = "electors/etcd.sh", "electors/postgresql.sh", "electors/s3.sh", "floating-ip.sh"
 
@@ -37,4 +36,5 @@ class Packaged(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    PACKAGES = pathlib.Path(sys.argv.pop(1))
     unittest.main()

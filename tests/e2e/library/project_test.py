@@ -14,7 +14,6 @@ import unittest
 
 from tests.support import ROOT
 
-LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
 FUNCTIONS = ["fd", "goes_on", "goose", "join", "leave", "left_ms", "memory_lose", "memory_move",
              "stopped", "wait", "wake", "why"]
 PROJECT = """
@@ -104,4 +103,5 @@ FetchContent_MakeAvailable(duckduckgoose)""", compilers=["g++"])
 
 
 if __name__ == "__main__":
+    LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
     unittest.main(verbosity=2)

@@ -21,11 +21,8 @@ import unittest
 from tests.support import ROOT, skips
 from tests.support.fake_socket_node import FakeSocketNode
 
-LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
 MODULES = ROOT / "library"
 LIMIT = 50  # Seconds. Only a failing test waits this long.
-ctypes.CDLL(str(LIBRARY))  # Preloaded, so that the module can load it by name.
-from library import duckduckgoose  # noqa: E402
 
 
 class MemoryTest(unittest.TestCase):
@@ -253,4 +250,7 @@ class Errors(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    LIBRARY = pathlib.Path(sys.argv.pop(1)).resolve()
+    ctypes.CDLL(str(LIBRARY))  # Preloaded, so that the module can load it by name.
+    from library import duckduckgoose
     skips.main()

@@ -102,4 +102,5 @@ def main(path):
 
 
 if __name__ == "__main__":
+    harness.PROGRAM = harness.path_argument(1)
     main(*sys.argv[2:])

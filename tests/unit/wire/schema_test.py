@@ -16,9 +16,6 @@ import unittest
 
 import jsonschema
 
-TOOL, DOCS = sys.argv[1], pathlib.Path(sys.argv[2])
-SCHEMA = json.loads((DOCS / "protocol.schema.json").read_text(encoding="utf-8"))
-
 
 def tool(what, lines=()):
     done = subprocess.run([TOOL, what], input="".join(line + "\n" for line in lines),
@@ -146,4 +143,6 @@ class Schema(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    TOOL, DOCS = sys.argv[1], pathlib.Path(sys.argv[2])
+    SCHEMA = json.loads((DOCS / "protocol.schema.json").read_text(encoding="utf-8"))
     unittest.main(argv=sys.argv[:1])
