@@ -7,7 +7,7 @@ import os
 import subprocess
 import sys
 
-from . import skips
+from . import scratch, skips
 
 INSIDE = "ROUNDS_INSIDE"
 PORT = 4001
@@ -27,12 +27,9 @@ def enter(count=3):
         skips.need_namespaces()
         os.environ[INSIDE] = "yes"
         os.execvp("unshare", ["unshare", "--net", "--mount", *sys.orig_argv])
-    # The /run/duckduckgoose* directories hold the runners' sockets and state. They must be private,
-    # because a node in another test might use the same port and would grant services to our
-    # runners.
-    for folder in "/run/netns", "/run/duckduckgoose", "/run/duckduckgoose-names":
-        os.makedirs(folder, exist_ok=True)
-        do(f"mount -t tmpfs none {folder}")
+    scratch.isolate_run_directories()
+    os.makedirs("/run/netns", exist_ok=True)
+    do("mount -t tmpfs none /run/netns")
     do("ip link set lo up")
     # Unless a bridge has a fixed MAC address, its address changes as hosts are added and removed.
     for bridge, hardware in ("net0", "02:00:0a:00:00:fe"), ("away", "02:00:0a:00:00:ff"):

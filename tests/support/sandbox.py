@@ -3,9 +3,8 @@
 import os
 import sys
 
-from . import harness, skips
+from . import harness, scratch, skips
 
-INSIDE = "OWN_MACHINE_INSIDE"
 SETUP = """
 ip link set lo up && mount -t tmpfs -o mode=755 none /run &&
 mount -t tmpfs -o mode=755 none /mnt && cp -a /etc/. /mnt && mount --bind /mnt /etc &&
@@ -15,9 +14,9 @@ mkdir -p /etc/duckduckgoose/names.d && exec "$0" "$@"
 
 def main():
     """Runs the calling file's tests in the sandbox, or skips them if it cannot be created."""
-    if INSIDE not in os.environ:
+    if scratch.SANDBOXED not in os.environ:
         skips.need_namespaces()
         ways = ["unshare", "--net", "--mount", "--propagation", "private"]
-        os.environ[INSIDE] = "yes"
+        os.environ[scratch.SANDBOXED] = "yes"
         os.execvp(ways[0], [*ways, "sh", "-c", SETUP, *sys.orig_argv])
     harness.main()

@@ -5,12 +5,17 @@ The release binary only logs a transition that its state machine does not list
 """
 
 import contextlib
+import ctypes
+import functools
 import os
 import pathlib
 import re
+import subprocess
 import tempfile
 
 UNLISTED = re.compile(rb"\w+ changed from \S+ to \S+ unexpectedly")
+SANDBOXED = "OWN_MACHINE_INSIDE"  # This variable is set if all of /run is private already.
+CLONE_NEWNS = 0x20000
 
 
 def check_output(output, source):
@@ -37,3 +42,19 @@ def folder():
             yield path
         finally:
             check_logs(path)
+
+
+@functools.cache
+def isolate_run_directories():
+    """Gives this process and its children private directories for sockets and runners' state.
+
+    Their contents vanish with the test, even if it is killed, and parallel tests cannot see them.
+    Does nothing without the privilege to mount; an ordinary user cannot write to /run anyway.
+    """
+    if SANDBOXED in os.environ or ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
+        return
+    subprocess.run(["mount", "--make-rslave", "/"], check=True)
+    for path in "/run/duckduckgoose", "/run/duckduckgoose-names":
+        # Never remove these mount points, because that would unmount them in all other tests.
+        os.makedirs(path, exist_ok=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "none", path], check=True)

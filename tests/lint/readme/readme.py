@@ -27,7 +27,7 @@ import sys
 import tempfile
 import time
 
-from tests.support.scratch import check_logs
+from tests.support.scratch import check_logs, isolate_run_directories
 
 SECONDS = 60
 PAUSE = 0.2
@@ -202,6 +202,7 @@ def run(readme, folder, program):
 
 
 def main(path, program):
+    isolate_run_directories()
     readme = pathlib.Path(path)
     if not readme.exists():
         print(f"there is no {readme}")
