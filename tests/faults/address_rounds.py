@@ -9,20 +9,14 @@ an older build. The output ends with a table. The exit code is 1 if two hosts re
 time, or if no host responded for longer than the promise plus --late.
 """
 
-import argparse
-import collections
 import os
-import random
-import signal
 import subprocess
-import sys
 import time
 
 from tests.faults.cluster import Cluster, Host, restart_exited
-from tests.support import faults, harness, namespaces, scratch, vip_probe
+from tests.support import driver, faults, namespaces, vip_probe
 
 ADDRESSES = ("10.0.0.100", "fd00::100")
-ROUNDS_OF_ONE = 20  # Rounds per cluster. Each new cluster picks a promise at random.
 ALONE_S = 3  # The longest extra delay before a host's node is restarted.
 
 
@@ -58,112 +52,65 @@ class AddressFaults(faults.Faults):
         namespaces.do(f"nsenter --net=/run/netns/{victim.link} nft flush ruleset")
 
 
-class VipCluster(Cluster):
-    def __init__(self, folder: str, chance: random.Random, promise_ms: int,
-                 earlier: str | None) -> None:
-        super().__init__(folder, promise_ms)
-        self.faults = AddressFaults(chance, self.promise_ms / 1000)
-        self.earlier = set(chance.sample((1, 2, 3), chance.choice((1, 2)))) if earlier else set()
-        for host in self.hosts:
+class AddressRounds(driver.Rounds):
+    fault_names = faults.names(AddressFaults)
+    rounds_per_cluster = 20  # Each cluster picks a promise at random.
+    columns = {"no answer for at most": driver.longest, "rounds with two answers": sum}
+
+    def setUp(self) -> None:
+        super().setUp()
+        for _ in range(self.options.busy):
+            spinner = self.enterContext(subprocess.Popen(["sh", "-c", "while :; do :; done"]))
+            self.addCleanup(spinner.kill)
+        self.promise_ms = self.chance.choice(self.options.promises)
+        self.faults = AddressFaults(self.chance, self.promise_ms / 1000)
+        self.system = Cluster(self.folder, self.promise_ms)
+        self.nodes = self.system.hosts
+        count = self.chance.choice((1, 2)) if self.options.earlier else 0
+        self.earlier = self.chance.sample((1, 2, 3), count)
+        for host in self.nodes:
+            self.faults.rules_flushed(host)  # An older binary would keep the last cluster's rules.
             if host.number in self.earlier:
-                host.program = earlier
-        self.bootstrap(DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
-        self.watch = vip_probe.Watch(ADDRESSES)
+                host.program = self.options.earlier
+        self.system.bootstrap(DUCK_VIP=",".join(f"{it}@net0" for it in ADDRESSES))
+        self.probe = self.observe(vip_probe.Probe(ADDRESSES))
 
     def holder(self) -> Host | None:
-        """The host that responds on the virtual IPs, or None if several or none do."""
-        return next((it for it in self.hosts if self.watch.now() == {frozenset([it.number])}), None)
+        return self.probe.holder(self.nodes)
 
     def is_settled(self) -> bool:
-        restart_exited(self.hosts)
-        is_whole, holder = self.is_whole(), self.holder()
-        return is_whole and holder is not None and holder.is_goose()
+        restart_exited(self.nodes)
+        return self.system.is_whole() and (holder := self.holder()) and holder.is_goose()
 
-    def until_settled(self) -> None:
-        harness.until("three voters, and the goose alone answers", self.is_settled,
-                      faults.PATIENCE_S)
-
-    def play(self, fault: str, chance: random.Random) -> tuple[float, list[str]]:
-        """Injects a fault. Returns the longest downtime in seconds, and any duplicate responses."""
-        begin = time.monotonic()
-        holder = harness.until("a host answers", self.holder, faults.PATIENCE_S)
-        victim = holder if chance.random() < 0.9 else chance.choice(self.hosts)
+    def inject(self, fault: str) -> str:
+        holder = self.until("exactly one host answers", self.holder, self.probe.now)
+        victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
         if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
             # Losing both the node and the keeper right after a firewall flush is a known
             # limitation; see docs/safety.md.
-            harness.until("the goose has its firewall rules",
-                          lambda: not victim.is_goose() or has_rules(victim), faults.PATIENCE_S)
+            self.until("the goose has its firewall rules",
+                       lambda: not victim.is_goose() or has_rules(victim))
         getattr(self.faults, fault)(victim)
-        if chance.random() < 0.7:  # Usually, leave the node down for a while.
-            harness.until("a host answers", self.holder, faults.PATIENCE_S)
-            time.sleep(chance.random() * ALONE_S)
-        self.until_settled()
-        silent_s = max((seconds for _, seconds, machines in self.watch.spans(begin)
+        if self.chance.random() < 0.7:  # Usually, leave the node down for a while.
+            self.until("exactly one host answers", self.holder, self.probe.now)
+            time.sleep(self.chance.random() * ALONE_S)
+        return f"on host {victim.number}, promise {self.promise_ms} ms, earlier {self.earlier}"
+
+    def check(self, fault: str) -> list[str]:
+        problems = self.violations()
+        silent_s = max((seconds for _, seconds, machines in self.probe.spans(self.began)
                         if not machines), default=0)
-        return silent_s, self.watch.doubles(begin)
-
-    def end(self) -> None:
-        self.watch.end()
-        super().end()
-        for host in self.hosts:
-            self.faults.rules_flushed(host)  # An older binary would not clean up these rules.
-
-
-def play(options: argparse.Namespace) -> int:
-    """Runs all rounds and prints the table. Returns the number of failed rounds."""
-    chance = random.Random(options.seed)
-    deck = faults.deck(chance, options.faults.split(",") if options.faults
-                       else faults.names(AddressFaults))
-    rows = collections.defaultdict(list)
-    wrong = 0
-    for first in range(0, options.rounds, ROUNDS_OF_ONE):
-        with scratch.folder() as folder:
-            promise_ms = chance.choice([int(it) for it in options.promises.split(",")])
-            cluster = VipCluster(folder, chance, promise_ms, options.earlier)
-            try:
-                cluster.until_settled()
-                for number, fault in zip(range(first, min(first + ROUNDS_OF_ONE, options.rounds)),
-                                         deck):
-                    silent_s, doubles = cluster.play(fault, chance)
-                    is_late = silent_s > cluster.promise_ms / 1000 + options.late
-                    rows[fault, cluster.promise_ms].append((silent_s, bool(doubles)))
-                    wrong += bool(doubles) or is_late
-                    for it in doubles + [f"no answer for {silent_s:.2f} s"] * is_late:
-                        print(f"round {number}, {fault}, promise {cluster.promise_ms} ms, earlier "
-                              f"{sorted(cluster.earlier)}: {it}", flush=True)
-            except AssertionError:
-                cluster.print_logs()
-                raise
-            finally:
-                cluster.end()
-    print("| fault | promise | rounds | no answer for at most | rounds with two answers |\n"
-          "|---|---|---|---|---|")
-    for (fault, promise_ms), found in sorted(rows.items()):
-        print(f"| {fault.replace('_', ' ')} | {promise_ms} ms | {len(found)} | "
-              f"{max(it for it, _ in found):.2f} s | {sum(it for _, it in found)} |")
-    print(f"addresses: {options.rounds} rounds from seed {options.seed}, {wrong} wrong")
-    return wrong
-
-
-def main() -> int:
-    parser = harness.parser(__doc__)
-    parser.add_argument("--rounds", type=int, default=50)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--promises", default="250,1000", help="milliseconds")
-    parser.add_argument("--busy", type=int, default=0)
-    parser.add_argument("--late", type=float, default=0.35)
-    parser.add_argument("--earlier", type=os.path.abspath)
-    parser.add_argument("--faults", help="methods of AddressFaults, with commas between; else all")
-    options = parser.parse_args()
-    namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill child processes.
-    busy = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(options.busy)]
-    try:
-        return 1 if play(options) else 0
-    finally:
-        for it in busy:
-            it.kill()
+        self.record(f"{fault}, promise {self.promise_ms} ms", silent_s, bool(problems))
+        if silent_s > (limit_s := self.promise_ms / 1000 + self.options.late):
+            problems.append(f"expected an answer within {limit_s} s, but it took {silent_s:.2f} s")
+        return problems
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = driver.parser(__doc__, rounds=50, choose_faults=True)
+    parser.add_argument("--promises", type=driver.numbers, default=[250, 1000], help="milliseconds")
+    parser.add_argument("--busy", type=int, default=0)
+    parser.add_argument("--late", type=float, default=0.35)
+    parser.add_argument("--earlier", type=os.path.abspath)
+    namespaces.enter()
+    driver.main("addresses", AddressRounds, parser.parse_args())

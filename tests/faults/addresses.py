@@ -59,8 +59,7 @@ class Client(threading.Thread):
 class Addresses(AddressTest):
     def setUp(self):
         super().setUp()
-        self.watch = vip_probe.Watch(SHARED)
-        self.addCleanup(self.watch.end)
+        self.probe = self.enterContext(vip_probe.Probe(SHARED))
         for host in self.nodes:
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
                        DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
@@ -70,7 +69,7 @@ class Addresses(AddressTest):
         """Waits until only the goose responds on the virtual IPs, and returns the goose."""
         return harness.until("the goose alone answers", lambda: next((
             it for it in self.nodes if it is not other_than
-            and self.watch.now() == {frozenset([it.number])} and it.is_goose()), None))
+            and it is self.probe.holder(self.nodes) and it.is_goose()), None))
 
     def test_handover_does_not_leave_a_busy_client_hanging(self):
         """When the virtual IP moves, connected clients must see their connections close."""

@@ -16,14 +16,12 @@ import contextlib
 import json
 import os
 import pathlib
-import random
 import signal
 import subprocess
-import sys
 import time
 
 from tests.faults import commands, hosts
-from tests.support import faults, harness, namespaces, processes, scratch, vip_probe
+from tests.support import driver, faults, harness, namespaces, processes, vip_probe
 
 WORK, WATCH, MORE = "abc", "de", 25
 ADDRESS = "10.0.0.100"
@@ -84,11 +82,9 @@ class Checker:
 
     def __init__(self, folder, machines, run):
         self.machines, self.commands = machines, run
-        self.watch = vip_probe.Watch([ADDRESS])
         self.diary = pathlib.Path(folder, "diary").open("w", encoding="utf-8", buffering=1)
         self.begun_at = self.looked_at = self.event_at = self.beat_at = self.now()
         self.longest_s = self.silent_s = self.restarts = 0
-        self.wrong = []
 
     @staticmethod
     def now():
@@ -117,7 +113,7 @@ class Checker:
                     self.restarts += 1
                     self.event(f"{it.name} had ended by itself ({it.process.returncode})")
                     it.begin()
-        self.commands.read()
+        self.commands.assert_no_violations()
         beat_at = max((it.at for it in self.commands.kept), default=0) / 1e9
         if beat_at > self.beat_at + BEAT_S:
             silent_s = beat_at - self.beat_at
@@ -125,15 +121,11 @@ class Checker:
             self.silent_s += silent_s
             self.longest_s = max(self.longest_s, silent_s)
         self.beat_at = max(self.beat_at, beat_at)
-        self.wrong += map(str, self.commands.contradictions())
         late_s = now - max(self.beat_at, self.event_at) - SOON_S
         if late_s > 0:
-            self.wrong += [
-                f"{name} reaches a majority{'' if has_vote else ' and has no vote'}, but the "
-                f"worker has not run for {now - self.beat_at:.1f} s"
-                for name, has_vote in self.able() if late_s > (0 if has_vote else VOTE_S)]
-        if self.wrong:
-            raise AssertionError("\n".join(self.wrong))
+            able = [name for name, has_vote in self.able() if has_vote or late_s > VOTE_S]
+            assert not able, (f"expected the worker to run, because {able} can reach a quorum, "
+                              f"but it has been down for {now - self.beat_at:.1f} s")
 
     def able(self):
         """Returns (name, is a voter) for each host that can run the worker and reach a quorum."""
@@ -161,21 +153,20 @@ class Events:
         self._refused = []  # Commands to retry once the cluster has recovered.
         self.count = 0
 
-    def _play(self):
+    def _play(self, event):
         self.count += 1
         self._depth += 1
-        getattr(self, self._chance.choice(EVENTS))()
+        getattr(self, event)()
         self._depth -= 1
 
-    def play(self, count):
-        while self.count < count:
-            self._play()
-            while self._refused:
-                self._do(self._refused.pop(0))
-                self._wait(PROMISE_S)
-            while self._checker.is_silent():
-                self._wait(PAUSE_S)
-            self._wait(self._chance.random() * PROMISE_S)
+    def play(self, event):
+        self._play(event)
+        while self._refused:
+            self._do(self._refused.pop(0))
+            self._wait(PROMISE_S)
+        while self._checker.is_silent():
+            self._wait(PAUSE_S)
+        self._wait(self._chance.random() * PROMISE_S)
 
     def _wait(self, seconds):
         end = time.monotonic() + seconds
@@ -185,7 +176,7 @@ class Events:
 
     def _meanwhile(self):
         if self._depth < DEPTH_MAX and self._chance.random() < 0.4:
-            self._play()
+            self._play(self._chance.choice(EVENTS))
         self._wait(self._chance.random() * self._chance.choice((PROMISE_S, 3 * REPLACE_AFTER_S)))
 
     def _type(self, host, *words):
@@ -330,59 +321,49 @@ def machines_in(folder, words):
     return machines
 
 
-def play(options, folder):
-    """Runs one afternoon. Returns the checker and the Events object."""
-    run = commands.Commands(folder, options.worker)
-    machines = machines_in(folder, run.words)
-    first = machines[0]
-    harness.call("secret", first.secret)
-    for it in machines[:len(WORK)]:
-        it.begin()
-    harness.until("there is a goose", lambda: first.type("wait", "--quiet").wait() == 0)
-    for it in machines[len(WORK):]:
-        it.begin()
-    for setting in "replace-after", "shrink-after":
-        harness.until(f"{setting} is set", lambda setting=setting: first.has_set(
-               setting, f"{REPLACE_AFTER_S}s"))
-    checker = Checker(folder, machines, run)
-    events = Events(checker, random.Random(options.seed))
-    try:
-        events.play(options.events)
-        checker.wrong += checker.watch.doubles()
-    except AssertionError as why:
-        checker.wrong = checker.wrong or [str(why)]
-    finally:
-        checker.watch.end()
-    return checker, events
+class Afternoon(driver.Rounds):
+    def setUp(self):
+        super().setUp()
+        run = self.observe(commands.Commands(self.folder, self.options.worker))
+        machines = machines_in(self.folder, run.words)
+        first = machines[0]
+        harness.call("secret", first.secret)
+        for it in machines[:len(WORK)]:
+            it.begin()
+        self.until("there is a goose", lambda: first.type("wait", "--quiet").wait() == 0)
+        for it in machines[len(WORK):]:
+            it.begin()
+        for setting in "replace-after", "shrink-after":
+            self.until(f"{setting} is set", lambda: first.has_set(setting, f"{REPLACE_AFTER_S}s"))
+        self.until("the worker has started", run.look)
+        self.observe(vip_probe.Probe([ADDRESS]))
+        self.checker = Checker(self.folder, machines, run)
+        self.events = Events(self.checker, self.chance)
 
+    def is_settled(self):
+        self.checker.look()
+        return not self.checker.is_silent()
 
-def main():
-    parser = harness.parser(__doc__)
-    parser.add_argument("worker", type=os.path.abspath)
-    parser.add_argument("--events", type=int, default=150)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
-    with scratch.folder() as folder:
-        if options.logs:
-            options.logs.mkdir(exist_ok=True)
-        place = str(options.logs or folder)
-        try:
-            checker, events = play(options, place)
-        finally:
-            processes.kill_all(lambda: processes.marked(place))
-        if checker.wrong:
-            print(pathlib.Path(checker.diary.name).read_text()[-8000:])
-    for it in checker.wrong:
-        print(it)
-    print(f"afternoon: {events.count} events from seed {options.seed} in {checker.lasted_s():.0f} "
-          f"s; the worker ran for {100 - 100 * checker.silent_s / checker.lasted_s():.1f} % of "
-          f"them, the longest pause took {checker.longest_s:.1f} s; {checker.restarts} nodes ended "
-          f"by themselves; {len(checker.wrong)} wrong")
-    return 1 if checker.wrong else 0
+    def schedule(self):
+        while self.events.count < self.options.events:
+            yield self.chance.choice(EVENTS)
+
+    def inject(self, fault):
+        self.events.play(fault)
+
+    def finish(self):
+        checker = self.checker
+        print(f"the worker ran for {1 - checker.silent_s / checker.lasted_s():.1%} of "
+              f"{checker.lasted_s():.0f} s, and its longest pause was {checker.longest_s:.1f} s")
+        self.totals.update({"events": self.events.count, "unprompted exits": checker.restarts})
+
+    def logs(self):
+        return pathlib.Path(self.checker.diary.name).read_text()[-8000:]
 
 
 if __name__ == "__main__":
+    parser = driver.parser(__doc__, "worker")
+    parser.add_argument("--events", type=int, default=150)
+    parser.add_argument("--logs", help="an empty directory in which to keep the nodes' logs")
     namespaces.enter(len(WORK + WATCH) + MORE)
-    sys.exit(main())
+    driver.main("afternoon", Afternoon, parser.parse_args())

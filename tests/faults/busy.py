@@ -9,17 +9,12 @@ must be killed and the goose must not change. The last line of output is a summa
 """
 
 import os
-import signal
 import subprocess
-import sys
 import tempfile
-import time
-import unittest
 
-from tests.support import harness
+from tests.support import driver, status_client
 
 PROCESSES_PER_CORE = 10
-SETTLE_S = 120  # The time allowed for all nodes to respond again once the load has stopped.
 
 
 def stress(folder, seconds, memory):
@@ -31,35 +26,30 @@ def stress(folder, seconds, memory):
             "--hdd", "2", "--hdd-bytes", "1g", "--hdd-opts", "wr-seq,fsync"]
 
 
-class Busy(harness.ClusterTest):
-    """Uses ClusterTest to run the nodes, and to print their logs after a failure."""
+class Busy(driver.Rounds):
+    fault_names = ["overload"]
+    patience_s = 120
 
-    options = None
+    def setUp(self):
+        super().setUp()
+        self.goose, *_ = self.cluster(3, DUCK_PROMISE="1s")
+        self.token, self.pids = self.goose.status()["token"], [it.pid() for it in self.nodes]
 
-    def runTest(self):  # pylint: disable=invalid-name
-        nodes = self.cluster(3, DUCK_PROMISE="1s")
-        before = {node: (node.status(), node.pid()) for node in nodes}
-        goose = next(node for node, (status, _) in before.items() if status["mode"] == "goose")
-        began = time.monotonic()
+    def is_settled(self):
+        self.assertEqual([it.pid() for it in self.nodes], self.pids, "expected no node to exit")
+        return all(it.status(status_client.ATTEMPT_S) for it in self.nodes)
+
+    def inject(self, _fault):
         with tempfile.TemporaryDirectory(prefix="ddg-stress-", dir=self.folder) as folder:
             subprocess.run(stress(folder, self.options.seconds, self.options.memory), check=True)
-        took = time.monotonic() - began
-        killed = [node.address for node in nodes if node.pid() != before[node][1]]
-        self.assertEqual(killed, [], "these were killed, or ended")
-        harness.until("all answer", lambda: all(node.status() for node in nodes), SETTLE_S)
-        tokens = [status["token"] for status in (before[goose][0], goose.status())]
-        self.assertEqual(tokens[0], tokens[1], "the goose has changed")
-        print(f"busy: one goose and no kill in {took:.0f} s")
 
-
-def main():
-    parser = harness.parser(__doc__)
-    parser.add_argument("--seconds", type=int, default=60)
-    parser.add_argument("--memory", type=int, default=90, help="percent of what is free")
-    Busy.options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
-    return 0 if unittest.TextTestRunner(verbosity=0).run(Busy()).wasSuccessful() else 1
+    def finish(self):
+        self.assertEqual(self.goose.status()["token"], self.token, "expected no change of goose")
+        self.totals.update(seconds=self.options.seconds)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = driver.parser(__doc__, seed=False)
+    parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--memory", type=int, default=90, help="percent of what is free")
+    driver.main("busy", Busy, parser.parse_args())

@@ -19,13 +19,12 @@ can exceed 1% of the time, so it is allowed.
 
 import dataclasses
 import pathlib
-import random
 import shutil
 import signal
 import sys
 import time
 
-from tests.support import faults, harness, scratch, watch
+from tests.support import driver, faults, harness, watch
 
 PROMISE_S = 0.4
 UNPROVEN_S = 1.5 * PROMISE_S  # The failover time if there is no proof of death.
@@ -52,8 +51,8 @@ class Member:
 class Group:
     """Maintains the target number of nodes, and stops each one at the end of its lifetime."""
 
-    def __init__(self, folder, seed):
-        self.folder, self.random = folder, random.Random(seed)
+    def __init__(self, folder, chance):
+        self.folder, self.random = folder, chance
         self.faults = faults.Faults(self.random, PROMISE_S)
         self.ends = faults.deck(self.random, ENDS)
         self.members = []
@@ -154,58 +153,36 @@ class Group:
         shutil.rmtree(member.node.data)
 
 
-def is_too_little(client, percent):
-    """Whether there was no goose for too long. A short run is allowed one slow failover."""
-    missing_s = (1 - client.share()) * client.watched_s()
-    return missing_s > max((1 - percent / 100) * client.watched_s(), UNPROVEN_S)
+class Churn(driver.Rounds):
+    fault_names = ["churn"]
 
+    def setUp(self):
+        super().setUp()
+        self.group = Group(self.folder, self.chance)
+        self.group.begin()
+        self.client = self.observe(watch.Watch(self.group.living, self.options.seed))
 
-def play(options, folder):
-    """Runs one group. Returns the group and the client that watched it."""
-    group = Group(folder, options.seed)
-    try:
-        group.begin()
-        client = watch.Watch(group.living, options.seed)
-        client.start()
-        end = time.monotonic() + options.seconds
-        try:
-            while time.monotonic() < end:
-                group.look()
-                time.sleep(PAUSE_S)
-        except AssertionError as why:
-            client.wrong.append(str(why))
-        client.end()
-        if is_too_little(client, options.share) or client.contradictions():
-            for node in group.living():
-                print(f"--- {node.address}: {node.status()}\n{node.words()[-4000:]}")
-    finally:
-        for node in group.living():
-            node.kill()
-    return group, client
+    def inject(self, _fault):
+        while time.monotonic() < self.began + self.options.seconds:
+            self.group.look()
+            self.nodes = self.group.living()
+            time.sleep(PAUSE_S)
 
-
-def main():
-    parser = harness.parser(__doc__)
-    parser.add_argument("--seconds", type=int, default=60)
-    parser.add_argument("--share", type=float, default=99, metavar="PERCENT")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--logs", type=pathlib.Path, help="an empty folder for those of the nodes")
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
-    with scratch.folder() as folder:
-        if options.logs:
-            options.logs.mkdir(exist_ok=True)
-        group, client = play(options, str(options.logs or folder))
-    for since, to in client.gaps:
-        at = time.gmtime(time.time() - time.monotonic() + since)
-        print(f"no goose for {1000 * (to - since):.0f} ms, from {time.strftime('%H:%M:%S', at)}",
-              file=sys.stderr)
-    wrong = client.contradictions()
-    for it in wrong[:20]:
-        print(it)
-    print(f"churn: from seed {options.seed}, {client}; {group}; {len(wrong)} contradictions")
-    return 1 if wrong or is_too_little(client, options.share) else 0
+    def finish(self):
+        self.client.stop()
+        for since, to in self.client.gaps:
+            at = time.strftime("%H:%M:%S", time.gmtime(time.time() - time.monotonic() + since))
+            print(f"no goose for {1000 * (to - since):.0f} ms, from {at}", file=sys.stderr)
+        print(f"{self.client}; {self.group}")
+        watched_s = self.client.watched_s()
+        allowed_s = max((1 - self.options.share / 100) * watched_s, UNPROVEN_S)
+        self.assertLessEqual((1 - self.client.share()) * watched_s, allowed_s,
+                             "expected fewer seconds without a goose")
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = driver.parser(__doc__)
+    parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--share", type=float, default=99, metavar="PERCENT")
+    parser.add_argument("--logs", help="an empty directory in which to keep the nodes' logs")
+    driver.main("churn", Churn, parser.parse_args())

@@ -2,7 +2,7 @@
 
 import pathlib
 
-from tests.support import faults, harness, namespaces
+from tests.support import faults, harness, namespaces, status_client
 
 
 class Host(faults.Kept):
@@ -39,6 +39,13 @@ def three_hosts(folder, promise_ms, name="node", arguments=()):
     return hosts
 
 
+def three_local_nodes(folder, promise_ms):
+    """Starts a cluster on loopback, which needs no namespaces."""
+    first, *others = (faults.Kept(folder, harness.free_port()) for _ in range(3))
+    first.start(DUCK_PROMISE=f"{promise_ms}ms")
+    return [first, *(it.start(DUCK_JOIN=first.address) for it in others)]
+
+
 def restart_exited(hosts):
     """Starts each node or runner that is not running, as its service manager would."""
     for host in hosts:
@@ -62,13 +69,4 @@ class Cluster:
 
     def is_whole(self):
         """Whether every node sees a goose and three connected voters."""
-        statuses = [host.status() for host in self.hosts]
-        return all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
-
-    def print_logs(self):
-        for host in self.hosts:
-            print(f"--- {host.ip}: {host.status()}\n{host.words()[-4000:]}")
-
-    def end(self):
-        for host in self.hosts:
-            host.kill()
+        return status_client.are_connected(host.status() for host in self.hosts)

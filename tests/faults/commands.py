@@ -4,14 +4,18 @@ import os
 import pathlib
 
 from tests.support import overlap, processes
+from tests.support.observer import Observer
 
 # The behaviours in worker.cpp, except the one for jobs.
 BEHAVIOURS = ("plain", "ignores_term", "forks", "daemonizes", "closes_descriptors", "new_group",
               "executes", "executes_bare", "zombie_parent", "wanders", "combined")
 
 
-class Commands:
+class Commands(Observer):
+    """Needs no thread, because the commands write the log themselves."""
+
     def __init__(self, folder, worker):
+        super().__init__()
         self.log = pathlib.Path(folder, "commands.log")
         self.log.touch()
         self.behaviour = pathlib.Path(folder, "behaviour")
@@ -22,7 +26,6 @@ class Commands:
         self.newest = 0  # The highest token that any command has started with.
         self.word = ""   # The behaviour of the command with the highest token.
         self.starts = self.beats = 0
-        self.told = set()
 
     def be(self, word):
         """Sets the behaviour of the next command that starts."""
@@ -30,7 +33,7 @@ class Commands:
         new.write_text(word)
         os.replace(new, self.behaviour)
 
-    def read(self):
+    def look(self):
         """Reads the new lines of the log."""
         with open(self.log, encoding="ascii") as log:
             log.seek(self.offset)
@@ -45,17 +48,23 @@ class Commands:
                     self.newest, self.word = line.token, line.word
         self.beats += len(lines)
         self.kept = overlap.ends([*self.kept, *lines])
+        return bool(lines)
 
-    def contradictions(self):
-        """Returns the contradictions found since the last call."""
-        new = {(it.token, it.lines[0]): it for it in overlap.check(self.kept)}
-        found = [it for key, it in new.items() if key not in self.told]
-        self.told |= new.keys()
-        return found
+    def tasks(self):
+        return []
+
+    def is_seeing(self, _since):
+        """Whether the log is growing, or at least knows the live commands, which can be frozen."""
+        return self.look() or (self.starts > 0
+                               and all(it <= self.newest for it in self.living().values()))
+
+    def violations(self):
+        self.look()
+        return overlap.check(self.kept)
 
     def owners(self):
         """Returns sorted pairs of a token and the node that ran its commands."""
-        self.read()
+        self.look()
         return sorted({(line.token, line.owner) for line in self.kept})
 
     def living(self):
@@ -81,14 +90,17 @@ class Commands:
 
     def pids(self):
         """The PIDs of the processes with the highest token, with the main process first."""
-        self.read()
+        self.look()
         mine = [pid for pid, token in self.living().items() if token == self.newest]
         return sorted(mine, key=lambda pid: (processes.started(pid), pid))
 
-    def outlived(self):
-        """Maps the PID of each live process with an outdated token to that token."""
-        self.read()
-        return {pid: token for pid, token in self.living().items() if token < self.newest}
+    def kill_leaks(self):
+        """Kills all processes with an outdated token, and describes each of them."""
+        self.look()
+        leaks = [f"process {pid} of token {token} outlived the start of token {self.newest}"
+                 for pid, token in self.living().items() if token < self.newest]
+        self.kill_up_to(self.newest - 1)
+        return leaks
 
     def kill_up_to(self, token):
         """Kills all processes with this token or an older one."""

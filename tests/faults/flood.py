@@ -85,9 +85,7 @@ class Flood(harness.ClusterTest):
         secret = self.with_secret()
         nodes = self.cluster(3, **secret)
         token = self.goose_of(nodes).status()["token"]
-        asker = watch.Watch(lambda: nodes[:3], seed=1)
-        asker.start()
-        self.addCleanup(asker.end)
+        asker = self.enterContext(watch.Watch(lambda: nodes[:3], seed=1))
         self.attack_in_all_ways(nodes)
         since = self.status_of_goose(nodes)["since_ms"]
         nodes += [self.joined(nodes[1], **secret), self.joined(nodes[2], **secret)]
@@ -95,8 +93,7 @@ class Flood(harness.ClusterTest):
         harness.until("a lease that was not renewed would be over", lambda: (
                self.status_of_goose(nodes)["since_ms"] > since + 4000))
         self.assertEqual(self.status_of_goose(nodes)["token"], token)
-        asker.end()
-        self.assertEqual(asker.contradictions(), [])
+        asker.verify()
 
     def test_idle_peer_connections_do_not_block_new_voters(self):
         nodes = self.cluster(3)

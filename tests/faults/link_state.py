@@ -70,7 +70,7 @@ class LinkState(harness.ClusterTest):
         self.set_link(self.a, "down")
         harness.until("a finding says so", lambda: any(
             it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]
-            for it in json.loads(self.c.command("status", "--all", "--json")[1])["findings"]))
+            for it in self.c.survey()["findings"]))
         for runner in self.nodes[3:]:
             harness.until("the runner warns", lambda it=runner: re.search(
                 "level=warn.*side is down", it.words()))

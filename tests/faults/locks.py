@@ -7,6 +7,7 @@ import time
 import urllib.error
 import urllib.request
 
+from tests.faults.cluster import restart_exited
 from tests.support import harness, processes
 
 TTL_S = 1  # The shortest time that etcd allows.
@@ -108,13 +109,8 @@ class Locks:
         for pid in self.commands.pids()[:1]:
             processes.send(pid, signal.SIGKILL)
 
-    def until_settled(self):
-        harness.until("three members, three clients and a command", self.is_settled, PATIENCE_S)
-
     def is_settled(self):
-        for process in (*self.members, *self.clients):
-            if not process.runs():
-                process.start()
+        restart_exited(self.members + self.clients)
         return bool(self.commands.pids()) and all(map(self.is_healthy, range(3)))
 
     def stop(self):

@@ -11,17 +11,14 @@ service did not come back. Needs root.
 """
 
 import argparse
-import os
 import pathlib
 import random
 import signal
-import sys
 import time
-from collections.abc import Callable
 
 from tests.faults import commands, runs
 from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
-from tests.support import faults, harness, namespaces, processes, scratch
+from tests.support import driver, faults, harness, namespaces, processes
 
 PROMISE_S = 1
 BEHAVIOURS = ("plain", "ignores_term", "forks", "daemonizes", "new_group", "executes")
@@ -55,7 +52,7 @@ class Service:
 class Hosts:
     """Each public method is one fault, except for the HELPERS."""
 
-    HELPERS = ("all", "services", "is_settled", "words", "stop")
+    HELPERS = ("all", "services", "is_settled", "stop")
 
     def __init__(self, folder: str, options: argparse.Namespace, chance: random.Random) -> None:
         self._chance = chance
@@ -173,10 +170,6 @@ class Hosts:
                 process.wait(faults.PATIENCE_S)
         self._wait(4)
 
-    def words(self) -> str:
-        return "\n".join(f"--- {it.log}\n{it.words()[-3000:]}" for it in self.all()
-                         if it.log.exists())
-
     def stop(self) -> None:
         """Stops everything as an operator would, the runners first."""
         for process in reversed(self.all()):
@@ -184,75 +177,45 @@ class Hosts:
                 processes.send(process.keeper(), signal.SIGTERM)
 
 
-def play_one(hosts: Hosts, fault: str, word: str) -> list[str]:
-    """Injects one fault and returns the violations found."""
-    for service in hosts.services():
-        service.commands.be(word)
-    hosts.is_claimed = True
-    getattr(hosts, fault)()
-    harness.until("each name has a command", hosts.is_settled, faults.PATIENCE_S)
-    wrong = []
-    for service in hosts.services():
-        outlived = service.commands.outlived()
-        found = [str(it) for it in service.commands.contradictions()]
-        found += [f"left behind: {pid} of token {token}" for pid, token in outlived.items()]
-        wrong += [f"{service.name}: {it}" for it in found]
-        service.commands.kill_up_to(service.commands.newest - 1)
-    return wrong
+class NameRounds(driver.Rounds):
+    fault_names = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
 
+    def setUp(self) -> None:
+        super().setUp()
+        self.hosts = Hosts(self.folder, self.options, self.chance)
+        self.nodes = self.hosts.all()
+        self.commands = {it.name: self.observe(it.commands) for it in self.hosts.services()}
 
-def play(options: argparse.Namespace, folder: str) -> int:
-    """Runs all rounds. Returns the number of violations of documented guarantees."""
-    chance = random.Random(options.seed)
-    hosts = Hosts(folder, options, chance)
-    all_faults = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
-    deck = faults.deck(chance, options.faults.split(",") if options.faults else all_faults)
-    wrong = 0
-    try:
-        harness.until("each name has a command", hosts.is_settled, faults.PATIENCE_S)
-        for number, fault in zip(range(options.rounds), deck):
-            word = chance.choice(BEHAVIOURS)
-            found = play_one(hosts, fault, word)
-            for it in found:
-                print(f"round {number}, {fault}, {word}"
-                      f"{'' if hosts.is_claimed else ' (not claimed)'}: {it}", flush=True)
-            wrong += len(found) if hosts.is_claimed else 0
-            if found and hosts.is_claimed:
-                print(hosts.words())
-        hosts.stop()
-        harness.until("nothing is left", lambda: not any(processes.marked(folder)))
-    except AssertionError:
-        print(hosts.words())
-        raise
-    starts = sum(it.commands.starts for it in hosts.services())
-    print(f"names: {options.rounds} rounds from seed {options.seed} with {options.names} names, "
-          f"{starts} starts, {wrong} wrong")
-    return wrong
+    def is_settled(self) -> bool:
+        return self.hosts.is_settled()
 
+    def inject(self, fault: str) -> str:
+        behaviour = self.chance.choice(BEHAVIOURS)
+        for it in self.commands.values():
+            it.be(behaviour)
+        self.hosts.is_claimed = True
+        getattr(self.hosts, fault)()
+        return f"with the next behaviour {behaviour}"
 
-def play_as_told(parser: argparse.ArgumentParser,
-                 play_all: Callable[[argparse.Namespace, str], int]) -> int:
-    """Parses the common options and runs `play_all` in namespaces. Returns the exit code."""
-    parser.add_argument("--rounds", type=int, default=50)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--faults", help="methods of Hosts, with commas between; else all")
-    options = parser.parse_args()
-    namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill child processes.
-    with scratch.folder() as folder:
-        try:
-            return 1 if play_all(options, folder) else 0
-        finally:
-            processes.kill_all(lambda: processes.marked(folder))
+    def check(self, fault: str) -> list[str]:
+        problems = [f"{name}: {problem}" for name, it in self.commands.items()
+                    for problem in it.kill_leaks() + it.new_violations()]
+        if self.hosts.is_claimed:
+            return problems
+        for it in problems:
+            print(f"{fault} (not claimed): {it}")
+        return []
 
-
-def main() -> int:
-    parser = harness.parser(__doc__)
-    parser.add_argument("worker", type=os.path.abspath)
-    parser.add_argument("--names", type=int, default=len(NAMES))
-    parser.add_argument("--contain", choices=("pidns", "cgroup", "pid1", "sweep"))
-    return play_as_told(parser, play)
+    def finish(self) -> None:
+        self.hosts.stop()
+        self.until_nothing_is_left()
+        self.totals.update(services=len(self.commands),
+                           starts=sum(it.starts for it in self.commands.values()))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = driver.parser(__doc__, "worker", rounds=50, choose_faults=True)
+    parser.add_argument("--names", type=int, default=len(NAMES))
+    parser.add_argument("--contain", choices=runs.LEVELS)
+    namespaces.enter()
+    driver.main("names", NameRounds, parser.parse_args())

@@ -11,29 +11,22 @@ wrong on any machine.
 
 import argparse
 import concurrent.futures
-import itertools
-import json
-import os
 import pathlib
 import random
 import shutil
-import signal
 import subprocess
-import sys
 import time
 from typing import Any
 
 from tests.faults import nat
 from tests.faults.cluster import Host, restart_exited
-from tests.faults.service_address_rounds import ServiceCluster
-from tests.support import faults, harness, namespaces, processes, scratch
+from tests.faults.service_address_rounds import ServiceCluster, ServiceRounds
+from tests.support import driver, faults, harness, namespaces, processes, status_client
 
 # The HARMLESS faults must not interrupt the service.
 HARMLESS = ("table_lost", "witness_killed", "address_changed", "uplink_down", "witness_reinstalled")
 ALL_FAULTS = (*HARMLESS, "pair_separated", "power_cut", "partition", "table_lost_and_power_cut",
               "cold_start")
-# These findings are ignored, because a busy test machine or the uplink's delay can cause them.
-SLOWNESS = {"busy", "slow_disk", "slow_answers", "short_lease"}
 WITH_NAMES = 'mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"'
 
 
@@ -77,45 +70,28 @@ class NatCluster(ServiceCluster):
             time.sleep(self.chance.uniform(0, 2))
 
     @staticmethod
-    def ask(host: Host, *words: str) -> dict[str, Any]:
-        """What `status --json` prints on the host."""
+    def status_output(host: Host, *words: str) -> str:
+        """Runs `status --json` on the host, because the test cannot connect through the NAT."""
         variables = harness.environment(DUCK_PORT=host.port, DUCK_DATA=host.data, **host.variables)
-        done = subprocess.run([*host.wrapper, host.program, "status", "--json", *words],
-                              env=variables, capture_output=True, timeout=harness.LIMIT)
-        answer: dict[str, Any] = json.loads(done.stdout or "{}")
-        return answer
+        return subprocess.run([*host.wrapper, host.program, "status", "--json", *words], text=True,
+                              env=variables, capture_output=True, timeout=harness.LIMIT).stdout
+
+    def ask(self, host: Host, *words: str) -> dict[str, Any]:
+        return status_client.printed_by(lambda: self.status_output(host, *words))
 
     def is_whole(self) -> bool:
-        ids = set()
-        for host in self.hosts:
-            status = self.ask(host)
-            if not status.get("goose") or status.get("voters_connected") != 3:
-                return False
-            ids.add(status["cluster_id"])
-        assert len(ids) == 1, f"there are several clusters: {ids}"
+        statuses = [status_client.parse(self.status_output(it)) for it in self.hosts]
+        if not status_client.are_connected(statuses):
+            return False
+        ids = {it["cluster_id"] for it in statuses}
+        assert len(ids) == 1, f"expected one cluster, but found {ids}"
         return True
-
-    def repair(self) -> Host:
-        """Waits for three voters, an active machine and a spare. Returns the active machine."""
-        def repaired() -> Host | None:
-            restart_exited(self.hosts + self.runners)
-            time.sleep(0.3)  # Each poll starts several processes.
-            if not self.is_whole():
-                return None
-            names = harness.ClusterTest.ask(self.hosts[0], "/names")["names"]
-            has_spare = any(it.get("waiting") for it in names)
-            return self.active() if has_spare and self.commands.owners() else None
-        active: Host = harness.until("the cluster is whole", repaired, faults.PATIENCE_S)
-        return active
 
     def expect_findings(self, hosts: list[Host], expected: set[str]) -> None:
         def expect_on(host: Host) -> None:
-            deadline = time.monotonic() + faults.PATIENCE_S
-            while True:
-                findings = self.ask(host, "--all")["findings"]
-                if {it["code"] for it in findings} - SLOWNESS == expected:
-                    return
-                assert time.monotonic() < deadline, f"host {host.number} reports {findings}"
+            harness.until(f"the findings of host {host.number} are {sorted(expected)}",
+                          lambda: status_client.problem_codes(self.ask(host, "--all")) == expected,
+                          faults.PATIENCE_S, lambda: self.ask(host, "--all")["findings"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(expect_on, hosts))
 
@@ -145,6 +121,9 @@ class NatCluster(ServiceCluster):
         self.router.uplink.is_up = False
         time.sleep(seconds or self.chance.uniform(0, 5))
         self.router.uplink.is_up = True
+
+    def witness_away(self, active: Host) -> None:
+        self.uplink_down(active, self.options.away_s)
 
     def witness_killed(self, _active: Host) -> None:
         self.witness.kill()
@@ -184,55 +163,53 @@ class NatCluster(ServiceCluster):
         self.router.change_address()
         self.start_in_any_order()
 
-    def play(self, fault: str, *arguments: float) -> None:
-        begin = time.monotonic()
-        active = self.repair()
-        owners = self.commands.owners()
-        getattr(self, fault)(active, *arguments)
-        self.repair()
-        assert not (found := self.violations(begin)), found
-        if fault in HARMLESS:
-            assert self.commands.owners() == owners, f"{fault} interrupted the service"
-        print(f"{fault}: {time.monotonic() - begin:.1f} s", file=sys.stderr)
+
+class NatRounds(ServiceRounds):
+    fault_names = ALL_FAULTS
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.use(NatCluster(self.folder, self.chance, self.options))
+
+    def is_settled(self) -> bool:
+        """Requires three voters, an active machine and a spare."""
+        restart_exited(self.nodes)
+        time.sleep(0.3)  # Each poll starts several processes.
+        return (self.system.is_whole() and self.system.active()
+                and any(it.get("waiting") for it in self.ask(self.nodes[0], "/names")["names"]))
+
+    def begin(self) -> None:
+        self.system.expect_findings(self.system.hosts, set())
+        relayed = f"/peers/{self.system.ask(self.system.witness)['id']}/status?node=a:4001"
+        self.assertEqual(harness.code_of(self.nodes[0], "GET", relayed), 403,
+                         "expected the relay to refuse a client without the secret")
+
+    def schedule(self) -> list[str]:
+        chosen = [*ALL_FAULTS, *super().schedule()][:self.options.rounds]
+        return [*chosen, "witness_away"] if self.options.away_s else chosen
+
+    def inject(self, fault: str) -> None:
+        active = self.until("exactly one host answers", self.system.active, self.system.probe.now)
+        self.owners = self.system.commands.owners()
+        getattr(self.system, fault)(active)
+
+    def check(self, fault: str) -> list[str]:
+        if fault in (*HARMLESS, "witness_away"):
+            self.assertEqual(self.system.commands.owners(), self.owners,
+                             f"expected {fault} not to interrupt the service")
+        return self.violations()
+
+    def finish(self) -> None:
+        self.system.expect_findings(self.system.hosts, set())
 
 
-def play(cluster: NatCluster, options: argparse.Namespace) -> None:
-    cluster.repair()
-    cluster.expect_findings(cluster.hosts, set())
-    relayed = f"/peers/{cluster.ask(cluster.witness)['id']}/status?node=a:4001"
-    assert harness.code_of(cluster.hosts[0], "GET", relayed) == 403, "a stranger used the relay"
-    deck = itertools.chain(ALL_FAULTS, faults.deck(cluster.chance, ALL_FAULTS))
-    for fault in itertools.islice(deck, options.rounds):
-        cluster.play(fault)
-    if options.away_s:
-        cluster.play("uplink_down", options.away_s)
-    cluster.expect_findings(cluster.hosts, set())
-
-
-def main() -> None:
-    parser = harness.parser(__doc__)
-    parser.add_argument("worker", type=os.path.abspath)
+if __name__ == "__main__":
+    parser = driver.parser(__doc__, "worker", rounds=50)
     parser.add_argument("--behind", choices=("witness", "pair"), required=True)
-    parser.add_argument("--rounds", type=int, default=50)
-    parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--promise-ms", type=int, default=1000)
     parser.add_argument("--delay-ms", type=int, default=50, help="in each direction")
     parser.add_argument("--away-s", type=int, default=0)
     parser.set_defaults(earlier=None)
     options = parser.parse_args()
     namespaces.enter(4)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Stops the nodes and runners, too.
-    with scratch.folder() as folder:
-        cluster = NatCluster(folder, random.Random(options.seed), options)
-        try:
-            play(cluster, options)
-        except AssertionError:
-            cluster.print_logs()
-            raise
-        finally:
-            cluster.end()
-    print(f"{options.behind} behind NAT: {options.rounds} rounds from seed {options.seed}, 0 wrong")
-
-
-if __name__ == "__main__":
-    main()
+    driver.main(f"{options.behind} behind NAT", NatRounds, options)

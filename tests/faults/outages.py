@@ -11,12 +11,10 @@ two promises plus --late.
 
 import dataclasses
 import itertools
-import signal
-import sys
 import time
 
 from tests.faults.cluster import Cluster
-from tests.support import harness, namespaces, scratch
+from tests.support import driver, harness, namespaces, status_client
 
 NUMBERS = (1, 2, 3)
 BLOCKED, FORWARDING = 0, 3  # bridge(8): the state of a port.
@@ -45,25 +43,42 @@ class Outage:
     all_follow_s: float = 0
 
 
-class OutageCluster(Cluster):
-    def __init__(self, folder, promise_ms):
-        super().__init__(folder, promise_ms)
-        self.patience_s = 60 + 3 * promise_ms / 1000
-        for host in self.hosts:
+def text(seconds):
+    return "never" if seconds is None else f"{seconds:.2f} s"
+
+
+class Outages(driver.Rounds):
+    @classmethod
+    def clusters(cls, session):
+        return [cls(session, index) for index in range(len(session.options.promises))]
+
+    def setUp(self):
+        super().setUp()
+        self.promise_ms = self.options.promises[self.index]
+        self.patience_s += 3 * self.promise_ms / 1000
+        self.system = Cluster(self.folder, self.promise_ms)
+        self.nodes = self.system.hosts
+        for host in self.nodes:
             host.address = f"10.0.{host.number}.2:{host.port}"  # Use the second link.
+        # Disable the keepers, because on a busy machine they would kill slow nodes.
+        self.system.bootstrap(DUCK_LISTEN="0.0.0.0", DUCK_NO_KEEPER="yes")
 
-    def until_whole(self):
-        harness.until("three voters, linked, that know a goose", self.is_whole, self.patience_s)
+    def is_settled(self):
+        return self.system.is_whole()
 
-    def lose(self, who, seconds):
+    def schedule(self):
+        return [it for it in itertools.product(self.options.seconds, self.options.cut)
+                for _ in range(self.options.rounds)]
+
+    def inject(self, fault):
         """Partitions all hosts, the goose or a duck for a while, and measures the recovery."""
-        self.until_whole()
-        hosts = self.hosts if who == "all" else [
-            next(it for it in self.hosts if it.is_goose() == (who == "goose"))]
+        seconds, who = fault
+        hosts = self.nodes if who == "all" else [
+            next(it for it in self.nodes if it.is_goose() == (who == "goose"))]
         cut_at = time.monotonic()
         set_switch_ports(hosts, BLOCKED)
         unaware = list(hosts)
-        outage = Outage()
+        outage = self.outage = Outage()
         while time.monotonic() < cut_at + seconds:
             unaware = [it for it in unaware if not self.knows_that_it_is_alone(it)]
             if not unaware and outage.known_s is None:
@@ -73,7 +88,7 @@ class OutageCluster(Cluster):
         back_at = time.monotonic()
 
         def follow():
-            statuses = [host.status() for host in self.hosts]
+            statuses = [host.status() for host in self.nodes]
             since_s = time.monotonic() - back_at
             geese = {it["id"] for it in statuses if it and it["mode"] == "goose"}
             if geese and outage.goose_s is None:
@@ -81,75 +96,35 @@ class OutageCluster(Cluster):
             return len(geese) == 1 and all(
                 it and it["goose"] and it["goose"]["id"] in geese and
                 it["goose"]["heard_ms"] < 1000 * since_s for it in statuses)
-        harness.until("all hosts hear one goose", follow, self.patience_s)
+        self.until("all hosts hear one goose", follow, lambda: status_client.describe(self.nodes))
         outage.all_follow_s = time.monotonic() - back_at
-        return outage
 
     @staticmethod
     def knows_that_it_is_alone(host):
         status = host.status()
         return bool(status) and status["voters_connected"] == 1 and status["tolerates"] == 0
 
-
-def text(seconds):
-    return "never" if seconds is None else f"{seconds:.2f} s"
-
-
-def is_late(outage, seconds, promise_ms, late_s):
-    known_by_s = 2 * promise_ms / 1000 + late_s
-    is_unaware = (outage.known_s or seconds) > known_by_s
-    return is_unaware or outage.all_follow_s > promise_ms / 1000 + late_s
-
-
-def play(folder, promise_ms, options):
-    """Runs all outages on one cluster. Returns the number that exceeded a time limit."""
-    cluster = OutageCluster(folder, promise_ms)
-    late = 0
-    try:
-        # Disable the keepers, because on a busy machine they would kill slow nodes.
-        cluster.bootstrap(DUCK_LISTEN="0.0.0.0", DUCK_NO_KEEPER="yes")
-        cluster.until_whole()
-        for seconds, who, _ in itertools.product(options.seconds, options.cut,
-                                                 range(options.rounds)):
-            outage = cluster.lose(who, seconds)
-            was_late = is_late(outage, seconds, promise_ms, options.late)
-            late += was_late
-            print(f"| {promise_ms} ms | {who} | {seconds} s | {text(outage.known_s)} | "
-                  f"{text(outage.goose_s)} | {text(outage.all_follow_s)} |"
-                  f"{' late' if was_late else ''}", flush=True)
-    except AssertionError:
-        cluster.print_logs()
-        raise
-    finally:
-        cluster.end()
-    return late
-
-
-def numbers(words):
-    return [int(it) for it in words.split(",")]
-
-
-def main():
-    parser = harness.parser(__doc__)
-    parser.add_argument("--promises", type=numbers, default=[1000], help="milliseconds")
-    parser.add_argument("--seconds", type=numbers, default=[8], help="of the outages")
-    parser.add_argument("--cut", type=lambda it: it.split(","), default=["all"],
-                        help="of all, goose, duck")
-    parser.add_argument("--rounds", type=int, default=1, help="of each")
-    parser.add_argument("--late", type=float, default=0.2, help="seconds beyond each promise")
-    options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the cleanup kill the nodes.
-    open_doors()
-    late = 0
-    print("| promise | cut off | for | known there after | a goose after | all follow it after |")
-    print("|---|---|---|---|---|---|")
-    for promise_ms in options.promises:
-        with scratch.folder() as folder:
-            late += play(folder, promise_ms, options)
-    print(f"outages: {late} too late")
-    return 1 if late else 0
+    def check(self, fault):
+        (seconds, who), outage = fault, self.outage
+        driver.print_row(f"{self.promise_ms} ms", who, f"{seconds} s",
+                         *map(text, dataclasses.astuple(outage)))
+        promise_s, late_s = self.promise_ms / 1000, self.options.late
+        steps = [("detection", outage.known_s or seconds, 2 * promise_s + late_s),
+                 ("recovery", outage.all_follow_s, promise_s + late_s)]
+        return [f"expected {step} within {text(limit_s)}, but it took {text(took_s)}"
+                for step, took_s, limit_s in steps if took_s > limit_s]
 
 
 if __name__ == "__main__":
+    parser = driver.parser(__doc__, rounds=1, seed=False)
+    parser.add_argument("--promises", type=driver.numbers, default=[1000], help="milliseconds")
+    parser.add_argument("--seconds", type=driver.numbers, default=[8], help="of the outages")
+    parser.add_argument("--cut", type=driver.comma_separated, default=["all"],
+                        help="any of all, goose, duck")
+    parser.add_argument("--late", type=float, default=0.2, help="seconds beyond each promise")
+    options = parser.parse_args()
     namespaces.enter()
-    sys.exit(main())
+    open_doors()
+    driver.print_heading("promise", "cut off", "for", "known there after", "a goose after",
+                         "all follow it after")
+    driver.main("outages", Outages, options)

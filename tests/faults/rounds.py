@@ -8,89 +8,39 @@ requests holds continuously. The last line of output is a summary. The exit code
 responses contradict each other.
 """
 
-import random
-import sys
-
-from tests.support import faults, harness, history, pollers, scratch
-
-PATIENCE_S = 60  # The time allowed for all nodes to reconnect.
+from tests.faults.cluster import restart_exited, three_local_nodes
+from tests.support import driver, faults, pollers, status_client
 
 
-class Rounds:
-    def __init__(self, folder, seed):
-        self.random = random.Random(seed)
-        self.promise_ms = self.random.randrange(100, 301)
-        self.faults = faults.Faults(self.random, self.promise_ms / 1000)
-        first = self.node(folder).start(DUCK_PROMISE=f"{self.promise_ms}ms")
-        others = [self.node(folder).start(DUCK_JOIN=first.address) for _ in range(2)]
-        self.nodes = [first, *others]
-        try:
-            self.until_whole()
-        except BaseException:
-            self.kill_all()  # The caller has no object to clean up yet.
-            raise
-        self.pollers = pollers.Pollers(self.nodes, self.promise_ms, seed)
+class HoldRounds(driver.Rounds):
+    fault_names = faults.names(faults.Faults)
+    rounds_per_cluster = 20  # Each cluster has a different promise.
 
-    @staticmethod
-    def node(folder):
-        return faults.Kept(folder, harness.free_port())
+    def setUp(self):
+        super().setUp()
+        self.promise_ms = self.chance.randrange(100, 301)
+        self.faults = faults.Faults(self.chance, self.promise_ms / 1000)
+        self.nodes = three_local_nodes(self.folder, self.promise_ms)
 
-    def until_whole(self):
-        def is_whole():
-            for it in self.nodes:
-                if not it.runs():
-                    it.start()  # as its service manager would
-            statuses = [node.status() for node in self.nodes]
-            return all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses)
-        try:
-            harness.until("three voters, linked, that know a goose", is_whole, PATIENCE_S)
-        except AssertionError:
-            for node in self.nodes:
-                print(f"--- {node.address}: {node.status()}\n{node.words()[-4000:]}")
-            raise
+    def begin(self):
+        self.pollers = self.observe(
+            pollers.Pollers(self.nodes, self.promise_ms, self.chance.random()))
 
-    def play(self):
-        geese = [node for node in self.nodes if node.is_goose()]
-        is_goose = bool(geese) and self.random.random() < 0.8
-        victim = geese[0] if is_goose else self.random.choice(self.nodes)
-        getattr(self.faults, self.random.choice(faults.names(self.faults)))(victim)
-        self.until_whole()
+    def is_settled(self):
+        restart_exited(self.nodes)
+        return status_client.are_connected(it.status() for it in self.nodes)
 
-    def kill_all(self):
-        for node in self.nodes:
-            node.kill()
+    def inject(self, fault):
+        geese = [it for it in self.nodes if it.is_goose()]
+        victim = self.chance.choice(geese if geese and self.chance.random() < 0.8 else self.nodes)
+        getattr(self.faults, fault)(victim)
+        return f"on {victim.address}, promise {self.promise_ms} ms"
 
-
-def main():
-    parser = harness.parser(__doc__)
-    parser.add_argument("--rounds", type=int, default=100)
-    parser.add_argument("--seed", type=int, default=1)
-    options = parser.parse_args()
-    # Start a new cluster regularly, to vary the promise.
-    rounds_of_one = 20
-    answers, wrong, played = 0, [], 0
-    holds = geese = 0
-    while played < options.rounds and not wrong:
-        seed = options.seed + played
-        with scratch.folder() as folder:
-            rounds = Rounds(folder, seed)
-            try:
-                for _ in range(min(rounds_of_one, options.rounds - played)):
-                    rounds.play()
-                    played += 1
-            finally:
-                heard = rounds.pollers.end()
-                rounds.kill_all()
-        answers += len(heard)
-        holds += sum(1 for it in heard if it.held)
-        geese += len({it.token for it in heard if it.is_goose})
-        wrong = history.check(heard)
-    for it in wrong[:20]:
-        print(f"seed {seed}, promise {rounds.promise_ms} ms: {it}")
-    print(f"outside: {played} rounds, {answers} answers, {holds} holds, {geese} tenures, "
-          f"{len(wrong)} contradictions")
-    return 1 if wrong else 0
+    def finish(self):
+        answers = self.pollers.answers
+        self.totals.update(answers=len(answers), holds=sum(it.held > 0 for it in answers),
+                           tenures=len(self.pollers.tokens()))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    driver.main("outside", HoldRounds, driver.parser(__doc__, rounds=100).parse_args())

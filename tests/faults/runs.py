@@ -1,10 +1,13 @@
 """`duckduckgoose run` on three nodes, for run_rounds.py."""
 
 import signal
+import unittest
 
-from tests.support import faults, harness
+from tests.faults.cluster import restart_exited
+from tests.support import faults, harness, status_client
 from tests.support.processes import send
 
+LEVELS = ("pidns", "cgroup", "pid1", "sweep")
 # At these containment levels, the kernel kills all processes when the keeper dies.
 KERNEL_KILLS = ("pidns", "pid1")
 # Processes with these behaviours cannot be identified by their environment, or exit before it can
@@ -25,10 +28,6 @@ class Runner(faults.Kept):
     def start(self, **variables):
         self.variables |= variables
         return super().start(*self.run_words, **self.variables)
-
-
-class NotHere(Exception):
-    """The requested containment is not available on this machine or to this user."""
 
 
 class Runs:
@@ -52,7 +51,7 @@ class Runs:
         self.start_first(first, f"{promise_ms}ms")
         status = harness.until("the first node runs", lambda: first.status() or not first.runs())
         if not first.runs() and any(why in first.words() for why in REFUSALS):
-            raise NotHere(first.words())
+            raise unittest.SkipTest(first.words())
         if not first.runs():
             raise AssertionError(f"the first node has ended: {first.words()}")
         self.containment = status["containment"]
@@ -90,22 +89,13 @@ class Runs:
         self.about = (f"{self.setting}, victim {victim.address}, waited "
                       f"{1000 * self.faults.waited_s:.1f} ms")
 
-    def until_settled(self):
-        """Restarts nodes that have exited, and waits until the goose is running its command."""
-        harness.until("three voters, linked, and a command where their goose is", self.is_settled,
-                      faults.PATIENCE_S)
-
     def is_settled(self):
-        for node in self.nodes:
-            if not node.runs():
-                node.start()  # as its service manager would
+        """Restarts nodes that have exited, and returns whether the goose is running its command."""
+        restart_exited(self.nodes)
         statuses = [node.status() for node in self.nodes]
-        if not all(it and it["goose"] and it.get("voters_connected") == 3 for it in statuses):
-            return False
-        geese = [it for it in statuses if it["mode"] == "goose"]
-        if len(geese) != 1 or {it["goose"]["id"] for it in statuses} != {geese[0]["id"]}:
-            return False
-        return bool(self.commands.pids()) and self.commands.newest == geese[0]["token"]
+        goose = status_client.agreed_goose(statuses)
+        return (goose and status_client.are_connected(statuses)
+                and self.commands.pids() and self.commands.newest == goose["token"])
 
     def stop(self):
         """Stops the nodes as an operator would."""
@@ -120,5 +110,5 @@ class Runs:
         """
 
     def words(self):
-        return "\n".join(f"--- {node.address}: {node.status()}\n{node.words()[-4000:]}"
+        return "\n".join(f"--- {node.address}: {node.status(1)}\n{node.words()[-4000:]}"
                          for node in self.nodes)

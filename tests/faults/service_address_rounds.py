@@ -10,20 +10,17 @@ is 1 if two commands overlapped, if two hosts answered the same packet, or if no
 """
 
 import argparse
-import collections
 import itertools
 import os
 import random
 import shutil
-import signal
 import statistics
-import sys
 import time
 
 from tests.faults import commands
-from tests.faults.address_rounds import ADDRESSES, ROUNDS_OF_ONE
+from tests.faults.address_rounds import ADDRESSES
 from tests.faults.cluster import Cluster, Host, restart_exited, three_hosts
-from tests.support import faults, harness, namespaces, processes, scratch, vip_probe
+from tests.support import driver, faults, harness, namespaces, processes, vip_probe
 
 NAME = "web"
 PROMISE_MS = 1000
@@ -48,11 +45,10 @@ class ServiceCluster(Cluster):
                 for it in chance.sample(group, chance.choice((1, 2))):
                     it.program = options.earlier
         self.bootstrap()
-        self.watch = vip_probe.Watch(ADDRESSES)
+        self.probe = vip_probe.Probe(ADDRESSES)
 
     def active(self) -> Host | None:
-        """The host that responds on the virtual IPs, or None if several or none do."""
-        return next((it for it in self.hosts if self.watch.now() == {frozenset([it.number])}), None)
+        return self.probe.holder(self.hosts)
 
     def goose(self) -> Host | None:
         return next((it for it in self.hosts if it.is_goose()), None)
@@ -122,72 +118,49 @@ class ServiceCluster(Cluster):
         namespaces.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
         shutil.rmtree(f"/run/duckduckgoose-names/{NAME}/{host.port}", ignore_errors=True)
 
-    def violations(self, since: float) -> list[str]:
-        self.commands.read()
-        return [*map(str, self.commands.contradictions()), *self.watch.doubles(since)]
 
-    def print_logs(self) -> None:
-        for it in self.hosts + self.runners:
-            print(f"--- {it.log.name}, {it.program}\n{it.words()[-4000:]}")
+class ServiceRounds(driver.Rounds):
+    """Rounds in which both the commands and the virtual IPs of a service are observed."""
 
-    def end(self) -> None:
-        self.watch.end()
-        processes.kill_all(lambda: processes.marked(self.folder))
-        for it in self.hosts + self.runners:
-            it.wait()
-        for host in self.hosts:
-            self.wipe(host)
+    def use(self, system: ServiceCluster) -> None:
+        self.system, self.nodes = system, system.hosts + system.runners
+        self.observe(system.commands)
+        self.observe(system.probe)
+
+    def end_all(self) -> None:
+        super().end_all()
+        for host in self.nodes[:3]:
+            ServiceCluster.wipe(host)
 
 
-def play(options: argparse.Namespace) -> int:
-    """Runs all rounds and prints the table. Returns the number of rounds with a violation."""
-    chance = random.Random(options.seed)
-    cases = faults.deck(chance, list(itertools.product(FAILURES, (True, False))))
-    preludes = faults.deck(chance, PRELUDES)
-    downtimes = collections.defaultdict(list)
-    wrong = 0
-    for first in range(0, options.rounds, ROUNDS_OF_ONE):
-        with scratch.folder() as folder:
-            cluster = ServiceCluster(folder, chance, options)
-            try:
-                for number in range(first, min(first + ROUNDS_OF_ONE, options.rounds)):
-                    (fault, on_goose), prelude = next(cases), next(preludes)
-                    begin = time.monotonic()
-                    victim = harness.until(prelude, lambda: cluster.prepare(prelude, on_goose),
-                                           faults.PATIENCE_S)
-                    downtimes[fault, on_goose].append(cluster.fail(victim, fault))
-                    found = cluster.violations(begin)
-                    print(f"round {number}, {fault}, {'goose' if on_goose else 'duck'}, after "
-                          f"{prelude}: {downtimes[fault, on_goose][-1]:.2f} s", *found, sep="\n",
-                          file=sys.stderr)
-                    if found:
-                        wrong += 1
-                        cluster.print_logs()
-            except AssertionError:
-                cluster.print_logs()
-                raise
-            finally:
-                cluster.end()
-    print("| fault | the active machine was | rounds | median downtime | worst |\n"
-          "|---|---|---|---|---|")
-    for (fault, on_goose), times in sorted(downtimes.items()):
-        print(f"| {fault} | {'the goose' if on_goose else 'a duck'} | {len(times)} | "
-              f"{statistics.median(times):.2f} s | {max(times):.2f} s |")
-    print(f"service addresses: {options.rounds} rounds from seed {options.seed}, {wrong} wrong")
-    return wrong
+class FailoverRounds(ServiceRounds):
+    fault_names = list(itertools.product(FAILURES, ("the goose", "a duck")))
+    rounds_per_cluster = 20
+    columns = {"median downtime": lambda it: f"{statistics.median(it):.2f} s",
+               "worst": driver.longest}
 
+    def setUp(self) -> None:
+        super().setUp()
+        self.use(ServiceCluster(self.folder, self.chance, self.options))
+        self.preludes = faults.deck(self.chance, PRELUDES)
 
-def main() -> int:
-    parser = harness.parser(__doc__)
-    parser.add_argument("worker", type=os.path.abspath)
-    parser.add_argument("--rounds", type=int, default=50)
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--earlier", type=os.path.abspath)
-    options = parser.parse_args()
-    namespaces.enter()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Stops the nodes and runners, too.
-    return 1 if play(options) else 0
+    def is_settled(self) -> bool:
+        """Does not wait for a full recovery, because the next fault is meant to come early."""
+        restart_exited(self.nodes)
+        return bool(self.system.active())
+
+    def inject(self, fault: tuple[str, str]) -> str:
+        (failure, role), prelude = fault, next(self.preludes)
+        victim = self.until(f"{role} is active after {prelude}",
+                            lambda: self.system.prepare(prelude, role == "the goose"))
+        downtime_s = self.system.fail(victim, failure)
+        self.record(f"{failure} on {role}", downtime_s, downtime_s)
+        earlier = [it.log.stem for it in self.nodes if it.program == self.options.earlier]
+        return f"after {prelude}, down for {downtime_s:.2f} s, earlier {earlier}"
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = driver.parser(__doc__, "worker", rounds=50)
+    parser.add_argument("--earlier", type=os.path.abspath)
+    namespaces.enter()
+    driver.main("service addresses", FailoverRounds, parser.parse_args())

@@ -19,9 +19,8 @@ class Sizes(harness.ClusterTest):
         super().setUp()
         self.living = [self.first(DUCK_LEAVE_ON_STOP=1)]
         self.token = 0
-        self.watch = watch.Watch(lambda: [it for it in list(self.nodes) if it.runs()], seed=1)
-        self.watch.start()
-        self.addCleanup(self.watch.end)
+        self.watch = self.enterContext(
+            watch.Watch(lambda: [it for it in list(self.nodes) if it.runs()], seed=1))
 
     def settle(self):
         """Waits for one goose and the expected number of voters. The token must not decrease."""
@@ -86,8 +85,7 @@ class Sizes(harness.ClusterTest):
             node.kill()
 
     def assert_true(self):
-        self.watch.end()
-        self.assertEqual(self.watch.contradictions(), [])
+        self.watch.verify()
         self.assertGreater(self.watch.tenures(), 2, "the goose was removed")
 
     def test_grows_and_shrinks_one_node_at_a_time(self):

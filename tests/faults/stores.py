@@ -3,8 +3,10 @@ store. Each machine gets its own hostname in a UTS namespace, so this needs root
 """
 
 import os
+import unittest
 
 from tests.faults import runs
+from tests.faults.cluster import restart_exited
 from tests.support import fake_store, faults, harness, processes
 
 LEASE_S = 5
@@ -18,7 +20,7 @@ class StoreRunner(runs.Runner):
         self.name, self.store = f"m{number}", store
         self.wrapper = ("unshare", "--uts", "sh", "-c", f'hostname {self.name} && exec "$0" "$@"')
 
-    def status(self):
+    def status(self, _limit=None):
         return self.store.record
 
     def is_goose(self):
@@ -60,7 +62,7 @@ class StoreRuns(runs.Runs):
 
     def __init__(self, folder, commands, chance, contain):
         if os.geteuid() != 0:
-            raise runs.NotHere("this needs root")
+            raise unittest.SkipTest("this needs root")
         self.commands, self.containment = commands, contain or "sweep"
         self.faults = StoreFaults(chance, LEASE_S, commands)
         self.store = self.faults.store = fake_store.FakeStore(folder)
@@ -73,7 +75,5 @@ class StoreRuns(runs.Runs):
             node.start(DUCK_ELECTOR=self.store.elector, DUCK_LEASE=f"{LEASE_S}s", DUCK_ID=node.port)
 
     def is_settled(self):
-        for node in self.nodes:
-            if not node.runs():
-                node.start()
+        restart_exited(self.nodes)
         return bool(self.commands.pids()) and f"token={self.commands.newest}," in self.store.record

@@ -12,7 +12,7 @@ class Told(Watch):
     def __init__(self, *rounds):
         super().__init__(lambda: list(range(3)), seed=1)
         for self.heard in rounds:
-            self.ask_all()
+            self.look()
 
     def ask(self, node):
         return dict(self.heard).get(node)
@@ -37,20 +37,20 @@ class Gaps(unittest.TestCase):
 
     def test_gap_that_is_still_open_at_the_end_is_counted(self):
         watch = Told({0: 1.0}, {})
-        watch.end()
+        watch.stop()
         self.assertEqual(len(watch.gaps), 1)
         self.assertLess(watch.share(), 0.01)
 
     def test_availability_is_zero_if_there_never_was_a_goose(self):
         watch = Told({}, {})
-        watch.end()
+        watch.stop()
         self.assertEqual(watch.share(), 0)
 
     def test_old_goose_responding_after_its_successor_is_a_contradiction(self):
         watch = Told()
         watch.answers += [history.Answer("a", 0, 1, True, 7), history.Answer("b", 2, 3, True, 8),
                           history.Answer("a", 4, 5, True, 7)]
-        self.assertTrue(watch.contradictions())
+        self.assertTrue(watch.violations())
 
 
 if __name__ == "__main__":

@@ -9,8 +9,8 @@ import time
 
 import yaml
 
-from tests.packaging import machines, upgrade_test
-from tests.support import ROOT, debian, harness, pages
+from tests.packaging import machines, observers, upgrade_test
+from tests.support import ROOT, debian, pages
 
 ROLE = ROOT / "packaging/ansible/duckduckgoose"
 PLAY_LIMIT_S = 900
@@ -46,8 +46,7 @@ class AnsibleTest(machines.MachinesTest):
     programs = "openssh-server", "rpm", "sudo"
 
     def setUp(self):
-        self.beats = upgrade_test.Beats()
-        self.addCleanup(self.beats.close)
+        self.beats = self.enterContext(observers.Recorder())
         super().setUp()
         files = self.shared / "package"
         (files / "service").write_text(upgrade_test.SERVICE)
@@ -139,11 +138,10 @@ class AnsibleTest(machines.MachinesTest):
     def starts(self):
         """Waits until both services are running, and returns all starts observed so far."""
         since = time.time()
-        harness.until("the observer hears both services", lambda: all(
-            self.beats.heard.get(it, [(0,)])[-1][0] > since for it in ("mailer", "nginx")))
+        for service in "mailer", "nginx":
+            self.beats.until_heard(service, since)
         return self.beats.all_starts()
 
     def assert_no_overlap(self):
-        """If two instances overlapped, their heartbeats would interleave and repeat a start."""
-        for service, starts in self.starts().items():
-            self.assertEqual(len(set(starts)), len(starts), f"{service} ran twice: {starts}")
+        self.starts()
+        self.beats.verify()

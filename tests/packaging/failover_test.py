@@ -49,7 +49,7 @@ class Failover(machines.MachinesTest):
         self.reboot_the_machine()
         self.type(blocks("Clean up"))
         self.assertEqual(self.copies(), [])
-        harness.until("nothing is wrong", lambda: not machines.faults_in(self.b.status("--all")))
+        self.b.until_healthy()
 
     def kill_the_process(self) -> None:
         killed = self.until_only_on("a")

@@ -31,8 +31,8 @@ printf 'FROM scratch\nCOPY sh sleep worker /bin/\n' >Containerfile
 class Image(machines.MachinesTest):
     package_files = "*.image.tar"
     programs = "podman", "runc", "busybox-static"
-    options = ("--capability=all", "--system-call-filter=@keyring bpf",
-               "--tmpfs=/var/lib/containers")
+    nspawn_options = ("--capability=all", "--system-call-filter=@keyring bpf",
+                      "--tmpfs=/var/lib/containers")
 
     def setUp(self):
         super().setUp()

@@ -13,24 +13,23 @@ Its writes stay in memory. The only host directory that it sees is the test's, a
 """
 
 import concurrent.futures
-import json
 import os
 import pathlib
 import re
 import shutil
 import signal
 import subprocess
+import time
 
 from tests.lint.readme import readme
-from tests.support import debian, harness, namespaces, pages, processes, scratch, skips
+from tests.support import (debian, driver, harness, namespaces, pages, processes, scratch, skips,
+                           status_client)
 
-PACKAGES = pathlib.Path(harness.PROGRAM).resolve()  # These tests' first argument is a directory.
 # The disks are mounted here, in the test's mount namespace. They are not under the test's
 # directory, because an interrupted test deletes that directory along with anything still mounted in
 # it.
 DISKS = pathlib.Path("/mnt")
 IPS = {name: f"10.0.0.{number}" for number, name in enumerate("abc", 1)}
-FINDINGS_OF_A_BUSY_MACHINE = {"busy", "short_lease", "slow_answers", "slow_disk"}
 SCP = """#!/bin/sh
 # scp -p FILE MACHINE:FOLDER
 to="$(dirname "$0")/../${3%%:*}${3#*:}"
@@ -49,9 +48,9 @@ IPv6AcceptRA=no
 """
 
 
-def faults_in(survey):
-    """The findings of `status --all`, apart from those that a busy test host can cause."""
-    return [it for it in survey["findings"] if it["code"] not in FINDINGS_OF_A_BUSY_MACHINE]
+def current_packages():
+    """The directory of the packages under test, which these tests take in place of the binary."""
+    return pathlib.Path(harness.PROGRAM).resolve()
 
 
 class Machine:
@@ -118,6 +117,11 @@ class Machine:
     def first_process(self):
         return processes.child_named(self.process.pid, "systemd")
 
+    def proc(self):
+        """The machine's own /proc, which does not exist while the machine is down."""
+        first = self.first_process() or processes.child_named(self.process.pid, "systemd-shutdow")
+        return f"/proc/{first}/root/proc"
+
     def is_up(self):
         assert self.process.poll() is None, (self.shared / f"{self.name}.console").read_text()
         return self.first_process() and self.call("systemctl is-active multi-user.target")[0] == 0
@@ -150,13 +154,20 @@ class Machine:
         return output
 
     def status(self, options):
-        """Returns the parsed output of `duckduckgoose status`. On a busy machine, a request can
-        time out, so this polls until there is a response.
-        """
-        def response():
-            output = self.call(f"duckduckgoose status {options} --json")[1]
-            return output.startswith("{") and json.loads(output.partition("\n")[0])
-        return harness.until(f"{self.name} responds to status {options}", response)
+        """Returns the parsed output of `duckduckgoose status`."""
+        command = f"duckduckgoose status {options} --json"
+        return status_client.printed_by(lambda: self.call(command)[1])
+
+    def until_connected(self):
+        self.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
+
+    def is_healthy(self):
+        """Whether `status --all` finds no problem, other than a busy test host."""
+        return not status_client.problems(self.status("--all"))
+
+    def until_healthy(self):
+        harness.until(f"`status --all` on {self.name} finds no problem", self.is_healthy,
+                      show=lambda: self.status("--all")["findings"])
 
     def why_units_failed(self, output):
         """systemctl reports that a job failed, but only the journal has the cause."""
@@ -165,7 +176,8 @@ class Machine:
 
     def until_printed(self, lines, text):
         harness.until(f"{self.name} prints {lines}",
-                      lambda: readme.is_printed(lines, self.call(text)[1]))
+                      lambda: readme.is_printed(lines, self.call(text)[1]),
+                      show=lambda: self.call(text)[1])
 
     def cut_power(self):
         if self.first_process():
@@ -187,10 +199,10 @@ class Machine:
 class MachinesTest(harness.ClusterTest):
     """A test that has the machines a, b and c."""
 
-    packages = PACKAGES
+    packages = None  # The directory from which to install. The default is current_packages().
     package_files = "*.deb"  # The pattern for the package file that the test installs.
     programs = ()  # Extra Debian packages to preinstall on the machines.
-    options = ()  # Extra arguments for systemd-nspawn.
+    nspawn_options = ()  # Extra arguments for systemd-nspawn.
 
     def setUp(self):
         super().setUp()
@@ -199,6 +211,7 @@ class MachinesTest(harness.ClusterTest):
             (self.shared / name).mkdir()
         (self.shared / "bin/scp").write_text(SCP)
         (self.shared / "bin/scp").chmod(0o755)
+        self.packages = self.packages or current_packages()
         package, = self.packages.glob(self.package_files)
         self.package = shutil.copy(package, self.shared / "package")
         root = debian.root_with(*self.programs)
@@ -210,7 +223,7 @@ class MachinesTest(harness.ClusterTest):
             machine.until_up()
 
     def make_machine(self, name, root):
-        return Machine(name, self.shared, root, self.options)
+        return Machine(name, self.shared, root, self.nspawn_options)
 
     def tearDown(self):
         logs = self.on_each("journalctl --identifier=duckduckgoose --output=cat")
@@ -255,7 +268,7 @@ class MachinesTest(harness.ClusterTest):
         self.type([install])
         for machine in self.machines.values():
             machine.run(restart.text)
-            machine.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
+            machine.until_connected()
 
 
 class Machines(MachinesTest):
@@ -306,7 +319,7 @@ class Machines(MachinesTest):
                         "duckduckgoose status")
         for machine in others:
             machine.run("systemctl start duckduckgoose && duckduckgoose wait")
-        a.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
+        a.until_connected()
 
 
 # A stand-in service that puts its own name in its command line.
@@ -433,8 +446,7 @@ class Services(NamesTest):
                 "rm -rf /run/duckduckgoose; systemctl start duckduckgoose")
         self.restart_one_after_the_other()
         self.machines["b"].run(KILL_NODE)
-        self.machines["b"].until_printed(["... 3 of 3 voters, survives 1 failure"],
-                                         "duckduckgoose status")
+        self.machines["b"].until_connected()
         for service, place in self.all_run().items():
             if place != before[service]:
                 self.fail(f"a node's restart stopped {service}:\n{self.warnings()}")
@@ -503,12 +515,32 @@ class Services(NamesTest):
         self.all_run()
 
 
-def main(test=MachinesTest):
-    """Runs the calling file's tests, on machines with the packages in `test.programs`."""
+class Rounds(driver.Rounds, MachinesTest):
+    """Rounds of faults on machines that have been set up as docs/install.md describes."""
+
+    patience_s = 120  # After three failures on a machine, a service is retried a minute later.
+
+    def setUp(self):
+        super().setUp()
+        self.follow(pages.section("install.md", "Set up three machines"))
+
+    def logs(self):
+        seconds = time.monotonic() - self.began + 2
+        script = (f"journalctl --since=-{seconds:.0f}s --output=short-precise; set +e; "
+                  "systemctl list-jobs; systemctl --failed; duckduckgoose status --all")
+        return "\n".join(f"--- {name}\n{it.call(script)[1]}" for name, it in self.machines.items())
+
+
+def prepare(test):
+    """Enters the namespaces for machines with the packages in `test.programs`."""
     skips.need_namespaces()
     debian.root_with(*test.programs)  # apt has no network access in the test's namespaces.
     namespaces.enter()
     namespaces.do(f"mount -t tmpfs none {DISKS}")
+
+
+def main(test=MachinesTest):
+    prepare(test)
     harness.main()
 
 

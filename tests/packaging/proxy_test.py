@@ -38,7 +38,7 @@ class Proxy(machines.MachinesTest):
 
     def until_well(self):
         """Waits until the service is healthy. Returns the active machine and the spare."""
-        harness.until("status is green", lambda: self.witness.call(STATUS)[0] == 0)
+        self.witness.until_healthy()
         harness.until("clients are served", is_served)
         holder, = self.holders()
         return holder, self.machines["b" if holder.name == "a" else "a"]

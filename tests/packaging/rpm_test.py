@@ -104,9 +104,9 @@ class Rpm(upgrade_test.Upgrade):
         self.install_command = INSTALL.text.replace("--upgrade", "--upgrade --oldpackage")
         self.replace(earlier)
         self.install_command = INSTALL.text
-        self.replace(machines.PACKAGES)
+        self.replace(machines.current_packages())
         self.install_command = INSTALL.text.replace("--upgrade", "--reinstall")
-        self.install(machines.PACKAGES)
+        self.install(machines.current_packages())
         self.assertEqual(self.on_each(
             f"systemctl is-active duckduckgoose duckduckgoose@mail; tail -n 1 {NEEDRESTART}; "
             "stat --format='%a %G' /etc/duckduckgoose/names.d"),

@@ -33,10 +33,10 @@ def cut_off(*victims):
 class Faults:
     """Each public method injects one fault and repairs it."""
 
-    def __init__(self, chance, watch, delay_s):
-        self._chance, self._watch, self._delay_s = chance, watch, delay_s
-        self._services = watch.services
-        self._for_one = unit_faults.Faults(chance, watch.machines)
+    def __init__(self, chance, machines, services, delay_s):
+        self._chance, self._machines = chance, machines
+        self._services, self._delay_s = services, delay_s
+        self._for_one = unit_faults.Faults(chance, machines)
 
     def _wait(self, least_s, most_s):
         """Sleeps for a random time, so that the next step happens at an arbitrary moment."""
@@ -46,11 +46,12 @@ class Faults:
         self._wait(2, self._delay_s)
 
     def _other(self, *these):
-        return self._chance.choice([it for it in self._watch.machines if it not in these])
+        return self._chance.choice([it for it in self._machines if it not in these])
 
     def _until_elsewhere(self, victim):
+        others = [it for it in self._machines if it is not victim]
         harness.until(f"all services run without {victim.name}", lambda: all(
-            self._watch.home(it, victim) for it in self._services), PATIENCE_S)
+            takeover_services.home(it, others) for it in self._services), PATIENCE_S)
 
     @staticmethod
     def _make_goose(machine):
@@ -206,6 +207,3 @@ class Faults:
 
     def stop_fails_then_killed(self, victim):
         self.stop_fails(victim, lambda: self._kill_in_any_way(victim))
-
-
-NAMES = [it for it in vars(Faults) if not it.startswith("_")]

@@ -16,59 +16,53 @@ container on two machines.
 """
 
 import collections
-import random
 import time
 
-from tests.packaging import round_options
-
-PARSER = round_options.parser(__doc__)
-PARSER.add_argument("--services", default="db,group,oneshot", help="with commas between")
-OPTIONS = round_options.parse(PARSER)
-
-from tests.packaging import machines, takeover_faults, takeover_services, unit_faults  # noqa: E402
-from tests.support import faults, harness, pages  # noqa: E402
+from tests.packaging import machines, observers, takeover_faults, takeover_services
+from tests.support import driver, faults
 
 # The takeover delay. The --on-duck hook gets a quarter of it, which leaves the database 2.5 s more
 # than it needs to stop.
 DELAY_S = 10
-SERVICES = [it for it in takeover_services.SERVICES if it.name in OPTIONS.services.split(",")]
-Result = collections.namedtuple("Result", "overlaps killed seconds")
 
 
-class Rounds(machines.MachinesTest):
-    def share(self, services, delay):
-        self.follow(pages.section("install.md", "Set up three machines"))
-        for it in self.machines.values():
-            unit_faults.find_groups(it)
-        self.watch = takeover_services.Watch(list(self.machines.values()), services)
-        self.watch.start()
-        self.on_each(takeover_services.set_up(services, delay))
-        self.chance = random.Random(OPTIONS.seed)
-        self.faults = takeover_faults.Faults(self.chance, self.watch, DELAY_S)
-        self.until_well("the start")
+class TakeoverRounds(machines.Rounds):
+    fault_names = faults.names(takeover_faults.Faults)
+    columns = {"overlaps": sum, "database killed": sum, "well after": driver.longest}
+    delay = f"{DELAY_S}s"
 
-    def is_well(self):
+    @classmethod
+    def clusters(cls, session):
+        return [cls(session), DelayTooShort(session)]
+
+    def setUp(self):
+        super().setUp()
+        self.services = [it for it in takeover_services.SERVICES
+                         if it.name in self.options.services]
+        # `cache` on a and `shop` on b at the same time is also an overlap.
+        self.scanner = self.observe(observers.Scanner(
+            self.machines.values(), {it.name: "|".join(it.programs) for it in self.services}))
+        self.on_each(takeover_services.set_up(self.services, self.delay))
+        self.faults = takeover_faults.Faults(self.chance, self.scanner.machines, self.services,
+                                             DELAY_S)
+
+    def home(self, service):
+        return takeover_services.home(service, self.machines.values())
+
+    def is_settled(self):
         time.sleep(0.2)  # Each check starts processes, so polling faster would keep a core busy.
-        return (all(map(self.watch.home, self.watch.services))
-                and self.machines["a"].call("duckduckgoose status --all")[0] == 0)
-
-    def until_well(self, after):
-        try:
-            harness.until(f"all is well after {after}", self.is_well, takeover_faults.PATIENCE_S)
-        except AssertionError:
-            print(*self.on_each("systemctl list-jobs; duckduckgoose status --all || true"))
-            raise
+        return all(map(self.home, self.services)) and self.machines["a"].is_healthy()
 
     def gather(self):
         """Moves all services to one machine, and returns that machine."""
         def is_gathered():
-            victim = self.watch.home(self.watch.services[0])
-            away = [it for it in self.watch.services if self.watch.home(it) is not victim]
+            victim = self.home(self.services[0])
+            away = [it for it in self.services if self.home(it) is not victim]
             if victim:
                 takeover_faults.at_once(lambda it: victim.call(
                     f"duckduckgoose handover --name {it.name} --to {victim.name}"), away)
-            return self.is_well() and not away and victim
-        return harness.until("one machine has all", is_gathered, takeover_faults.PATIENCE_S)
+            return self.is_settled() and not away and victim
+        return self.until("one machine runs all services", is_gathered)
 
     def unfinished(self):
         """Counts, for each program, the starts that have no matching clean shutdown."""
@@ -78,47 +72,42 @@ class Rounds(machines.MachinesTest):
             counts[program] += 1 if event == "started" else -1
         return counts
 
-    def play(self, fault):
+    def inject(self, fault):
         victim = self.gather()
-        begun, seen, unfinished = time.time(), len(self.watch.overlaps), self.unfinished()
+        self.began, self.unfinished_before = time.monotonic(), self.unfinished()
         getattr(self.faults, fault)(victim)
-        self.until_well(f"{fault} on {victim.name}")
-        result = Result(sorted({name for name, _ in self.watch.overlaps[seen:]}),
-                        sorted(self.unfinished() - unfinished), time.time() - begun)
-        print(f"{fault} on {victim.name}: well after {result.seconds:.1f} s, twice: "
-              f"{result.overlaps}, killed: {result.killed}", flush=True)
-        return result, begun
+        return f"on {victim.name}"
 
-    def test_slow_stopping_services_never_run_on_two_machines(self):
-        self.share(SERVICES, f"{DELAY_S}s")
-        deck = faults.deck(self.chance, OPTIONS.faults.split(",") if OPTIONS.faults
-                           else takeover_faults.NAMES)
-        rows, wrong = collections.defaultdict(list), []
-        for _ in range(OPTIONS.rounds):
-            fault = next(deck)
-            result, begun = self.play(fault)
-            rows[fault].append(result)
-            if result.overlaps or (result.killed and fault in takeover_faults.GENTLE):
-                wrong.append((fault, result))
-                print(*self.on_each(f"journalctl --since=@{begun - 1:.0f} -o short-precise"))
-        print("| fault | rounds | overlaps | database killed | well after |",
-              "|---|---|---|---|---|", sep="\n")
-        for fault, results in sorted(rows.items()):
-            print(f"| {fault.replace('_', ' ')} | {len(results)} "
-                  f"| {sum(bool(it.overlaps) for it in results)} "
-                  f"| {sum('database' in it.killed for it in results)} "
-                  f"| {max(it.seconds for it in results):.0f} s |")
-        print(f"{self.watch.looks} looks at all machines", flush=True)
-        self.assertEqual(wrong, [])
-        self.assertFalse(self.watch.overlaps[:1], "also between the rounds")
+    def killed(self):
+        return sorted(self.unfinished() - self.unfinished_before)
 
-    def test_observer_detects_the_overlap_if_the_delay_is_too_short(self):
-        self.share(SERVICES, "100ms")
-        result, _ = self.play("cut_without_the_goose")
-        names = [it.name for it in SERVICES]
-        self.assertEqual("oneshot" in result.overlaps, "oneshot" in names)
-        self.assertEqual("database" in result.killed, "db" in names)
+    def check(self, fault):
+        problems, killed = self.violations(), self.killed()
+        self.record(fault, bool(problems), "database" in killed, time.monotonic() - self.began)
+        if killed and fault in takeover_faults.GENTLE:
+            problems.append(f"expected a clean shutdown, but {killed} were killed")
+        return problems
+
+
+class DelayTooShort(TakeoverRounds):
+    delay = "100ms"
+
+    def schedule(self):
+        return ["cut_without_the_goose"]
+
+    def check(self, _fault):
+        self.scanner.stop()
+        twice, killed = {it.service for it in self.violations()}, self.killed()
+        self.assertEqual("oneshot" in twice, "oneshot" in self.options.services,
+                         f"expected the container to run twice, and saw overlaps of {twice}")
+        self.assertEqual("database" in killed, "db" in self.options.services,
+                         f"expected the database to be killed, and saw kills of {killed}")
+        return []
 
 
 if __name__ == "__main__":
-    machines.main(Rounds)
+    parser = driver.parser(__doc__, rounds=50, choose_faults=True)
+    parser.add_argument("--services", type=driver.comma_separated, default="db,group,oneshot")
+    options = parser.parse_args()
+    machines.prepare(TakeoverRounds)
+    driver.main("takeover", TakeoverRounds, options)

@@ -1,8 +1,8 @@
-"""The three slow-stopping services that takeover_rounds.py uses, and their observer."""
+"""The three slow-stopping services that takeover_rounds.py uses."""
 
 import collections
 
-from tests.packaging import unit_faults
+from tests.packaging import observers
 
 # A stand-in server. Its first argument is how many seconds it takes to stop, and its process name
 # is the name of the file that it is installed as.
@@ -60,21 +60,7 @@ def runners(services):
     return " ".join(f"duckduckgoose@{it.name}" for it in services)
 
 
-class Watch(unit_faults.Watch):
-    """Treats a service as running wherever any of its programs is running.
-
-    So `cache` on a and `shop` on b at the same time is also an overlap.
-    """
-
-    @staticmethod
-    def processes_of(machine, program):
-        return unit_faults.Watch.processes(machine, unit_faults.Service(
-            program, program, f"system.slice/{program}.service", program))
-
-    def processes(self, machine, service):
-        return set().union(*(self.processes_of(machine, it) for it in service.programs))
-
-    def home(self, service, without=None):
-        """Returns a machine that is running all of the service's programs, or None."""
-        return next((machine for machine in self.machines if machine is not without and all(
-            self.processes_of(machine, it) for it in service.programs)), None)
+def home(service, machines):
+    """Returns a machine that is running all of the service's programs, or None."""
+    return next((machine for machine in machines if set(service.programs) <= {
+        it.name for it in observers.processes_on(machine)}), None)

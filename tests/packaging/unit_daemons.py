@@ -12,12 +12,10 @@ The output ends with a table that shows how each daemon stopped.
 
 import collections
 import concurrent.futures
-import contextlib
-import os
 import re
 import time
 
-from tests.packaging import machines, takeover_faults, unit_faults
+from tests.packaging import machines, observers, takeover_faults
 from tests.support import debian, harness, pages
 
 IS_DEBIAN_12 = debian.SUITE == "bookworm"
@@ -49,42 +47,6 @@ printf 'frontend test\\n  bind :8404\\n' >>/etc/haproxy/haproxy.cfg
 PATIENCE_S = 120
 
 
-class Watch(unit_faults.Watch):
-    """Reads each machine's own /proc, so it also finds a process that has left its unit."""
-
-    def __init__(self, all_machines):
-        super().__init__(all_machines, DAEMONS)
-        self.tables = {it.name: os.path.join(f"/proc/{it.first_process()}", "root", "proc")
-                       for it in all_machines}
-
-    def scan(self):
-        """Returns the machine, PID and name of each live process."""
-        found = set()
-        for machine, table in self.tables.items():
-            for pid in filter(str.isdigit, os.listdir(table)):
-                with contextlib.suppress(OSError), open(f"{table}/{pid}/stat", "rb", 0) as file:
-                    if match := re.match(rb"\d+ \((.*)\) [^ZX]", file.read(128)):
-                        found.add((machine, pid, match[1].decode()))
-        return found
-
-    @staticmethod
-    def machines_of(daemon, processes):
-        return sorted({machine for machine, _, name in processes if name in daemon.processes})
-
-    def run(self):
-        """Processes that appear in two successive scans were all alive between those scans."""
-        previous = set()
-        with contextlib.suppress(OSError):  # The machines are gone.
-            while True:
-                current = self.scan()
-                for daemon in DAEMONS:
-                    if len(places := self.machines_of(daemon, previous & current)) > 1:
-                        self.overlaps.append((daemon.name, *places))
-                previous = current
-                self.looks += 1
-                time.sleep(0.01)
-
-
 class Daemons(machines.MachinesTest):
     programs = ("apache2", "bind9", "dnsmasq", "mariadb-server", "mosquitto", "openvpn", "postfix",
                 "tomcat10")
@@ -95,8 +57,8 @@ class Daemons(machines.MachinesTest):
         self.on_each(CONFIGURE)
         self.follow(pages.section("install.md", "Set up three machines"))
         self.a.run("duckduckgoose set promise 3s")  # The machines are busy.
-        self.watch = Watch(list(self.machines.values()))
-        self.watch.start()
+        self.scanner = self.enterContext(observers.Scanner(
+            self.machines.values(), {it.name: "|".join(it.processes) for it in DAEMONS}))
 
     def for_each(self, step):
         with concurrent.futures.ThreadPoolExecutor(len(DAEMONS)) as pool:
@@ -109,17 +71,20 @@ class Daemons(machines.MachinesTest):
                                f"systemctl is-active {daemon.unit}")[0] == 0 for it in places)
         harness.until(f"{daemon.name} runs on {' or '.join(it.name for it in places)}",
                       is_running, PATIENCE_S)
+        self.assertTrue(self.scanner.places(daemon.name),
+                        f"expected the observer to see {daemon.name}, which is running")
 
     def check_observer(self):
         """Starts an unmanaged daemon on all machines, to check that the observer detects overlaps.
         """
         self.on_each("systemctl start mosquitto")
         harness.until("the observer sees the planted overlap",
-                      lambda: ("mosquitto", "a", "b", "c") in self.watch.overlaps)
+                      lambda: ("mosquitto", ("a", "b", "c")) in (
+                          it[:2] for it in self.scanner.new_violations()))
         self.on_each("systemctl stop mosquitto")
-        looks = self.watch.looks
-        harness.until("the observer has looked again", lambda: self.watch.looks > looks + 1)
-        self.watch.overlaps.clear()
+        looks = self.scanner.looks
+        harness.until("the observer has looked again", lambda: self.scanner.looks > looks + 1)
+        self.scanner.overlaps.clear()
 
     def check_refusals(self):
         for unit in UMBRELLAS:
@@ -147,7 +112,8 @@ class Daemons(machines.MachinesTest):
 
     def outcome(self, daemon, machine):
         """Describes how the daemon stopped on its previous machine."""
-        self.assertNotIn(machine.name, self.watch.machines_of(daemon, self.watch.scan()), daemon)
+        self.assertNotIn(machine.name, [it.name for it in self.scanner.places(daemon.name)],
+                         f"expected {daemon.name} to have stopped on its previous machine")
         journal = machine.run(f"journalctl --boot _PID=1 UNIT={daemon.unit}.service -o cat")
         last_run = journal.rpartition(f"Started {daemon.unit}.service")[2]
         problems = re.findall(r"\w+ process exited, .*|Failed with result .*", last_run)
@@ -167,14 +133,9 @@ class Daemons(machines.MachinesTest):
               sep="\n")
         for daemon, handover, partition in zip(DAEMONS, handovers, partitions):
             print(f"| {daemon.unit} | {daemon.settings} | {handover} | {partition} |")
-        try:
-            harness.until("`status --all` finds no problem",
-                          lambda: self.a.call("duckduckgoose status --all")[0] == 0)
-        finally:
-            print(self.a.call("duckduckgoose status --all")[1])
-        print(f"{self.watch.looks} looks at all machines", flush=True)
-        self.assertTrue(self.watch.is_alive(), "the observer has kept running")
-        self.assertEqual(set(self.watch.overlaps), set())
+        self.a.until_healthy()
+        print(f"{self.scanner.looks} scans of all machines", flush=True)
+        self.scanner.verify()
 
 
 if __name__ == "__main__":

@@ -1,54 +1,26 @@
-"""The observer and the faults for unit_rounds.py. takeover_rounds.py builds on both."""
+"""The faults for unit_rounds.py. takeover_rounds.py builds on them."""
 
 import collections
+import contextlib
 import os
 import pathlib
 import signal
-import threading
 import time
 
-from tests.packaging import machines
+from tests.packaging import observers
 from tests.support import harness, namespaces
 
-# A service's name, unit, control group directory and process name.
-Service = collections.namedtuple("Service", "name unit group process")
+Service = collections.namedtuple("Service", "name unit process")
 
 
-class Watch(threading.Thread):
-    """Continuously scans all machines for the services' processes, and records overlaps."""
-
-    def __init__(self, all_machines, services):
-        super().__init__(daemon=True)
-        self.machines, self.services, self.overlaps, self.looks = all_machines, services, [], 0
-
-    @staticmethod
-    def processes(machine, service, wanted=None):
-        """Returns the service's live PIDs, ignoring processes that systemd has not yet exec'd."""
-        try:
-            path = machine.groups_of_systemd / service.group / "cgroup.procs"
-            found = set()
-            for pid in path.read_text().split():
-                _, name, fields = pathlib.Path(f"/proc/{pid}/stat").read_text().replace(
-                    ")", "(").split("(", 2)
-                if name == (wanted or service.process) and fields.split()[0] not in "ZX":
-                    found.add(pid)
-            return found
-        except OSError:  # The unit or the process has just exited.
-            return set()
-
-    def places(self, service):
-        """Returns the machines on which the same process was alive in two successive scans."""
-        first, second = ([self.processes(it, service) for it in self.machines] for _ in range(2))
-        return [it for it, a, b in zip(self.machines, first, second) if a & b]
-
-    def run(self):
-        while True:
-            for service in self.services:
-                found = self.places(service)
-                if len(found) > 1:
-                    self.overlaps.append((service.name, [it.name for it in found]))
-            self.looks += 1
-            time.sleep(0.005)
+def is_checking_start(machine, unit):
+    """Whether systemd is running the check that guards the start of this unit."""
+    for it in observers.processes_on(machine):
+        if it.name == "duckduckgoose":
+            with contextlib.suppress(OSError):
+                if f"/{unit}" in pathlib.Path(machine.proc(), it.pid, "cgroup").read_text():
+                    return True
+    return False
 
 
 class Faults:
@@ -123,7 +95,7 @@ class Faults:
             victim.call(f"systemctl --no-block restart {service.unit}")
             end = time.monotonic() + 2
             while time.monotonic() < end:
-                if Watch.processes(victim, service, "duckduckgoose"):
+                if is_checking_start(victim, service.unit):
                     return True
             return False
         harness.until("systemd asks", is_asking)
@@ -143,11 +115,3 @@ class Faults:
         self._wait(3)
         victim.start()
         victim.until_up()
-        find_groups(victim)
-
-
-def find_groups(machine):
-    mounted = next(it for it in machines.GROUPS if (it / "cgroup.controllers").exists())
-    line = next(it for it in pathlib.Path(f"/proc/{machine.first_process()}/cgroup").read_text()
-                .splitlines() if it.startswith("0::"))
-    machine.groups_of_systemd = mounted / line.removeprefix("0::/").removesuffix("/init.scope")

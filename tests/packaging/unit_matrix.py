@@ -15,48 +15,43 @@ two ways. The units' own processes detect overlaps (see unit_matrix_work.py). A 
 The output has the journals of the failed rows, and then one line for each of them.
 """
 
-import argparse
 import concurrent.futures
 import contextlib
-import json
+import math
 import os
 import shutil
 import signal
 import sys
 import threading
 import time
+import unittest
 
-from tests.packaging import round_options, unit_matrix_rows
+from tests.packaging import machines, takeover_faults, unit_matrix_rows
 from tests.packaging import unit_matrix_work as work
-
-PARSER = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-PARSER.add_argument("folder")
-PARSER.add_argument("--rows", help="comma-separated names of the rows to run (default: all)")
-PARSER.add_argument("--batch", type=int, default=21, help="maximum number of rows at a time")
-PARSER.add_argument("--list", action="store_true", help="print the rows and exit")
-OPTIONS = round_options.parse(PARSER)
-
-from tests.packaging import machines, takeover_faults  # noqa: E402
-from tests.support import harness, pages  # noqa: E402
+from tests.support import driver, harness, pages
+from tests.support.observer import Observer
 
 PATIENCE_S = 60  # A service can take up to 30 s to resume after `systemctl reset-failed`.
 SURVEY_INTERVAL_S = 1
 
 
-class Observer:
+class WorkLog(Observer):
     """Reads what the processes of one row have recorded, without querying systemd or a runner."""
 
     def __init__(self, directory, name):
+        super().__init__()
         self.log, self.locks = directory / f"{name}.log", directory / f"{name}.lock"
         for path in self.log, self.locks:
             path.touch()
             path.chmod(0o666)
 
-    def events(self):
+    def look(self):
+        """Returns all events. A trial waits for each start here, so it fails if none arrive."""
         return self.log.read_text().splitlines()
 
-    def overlaps(self, since=0):
-        return [it for it in self.events()[since:] if "overlaps" in it]
+    def violations(self):
+        return [f"event {number}: {it}" for number, it in enumerate(self.look())
+                if "overlaps" in it]
 
     def processes(self, machine, roles=work.ROLES):
         with self.locks.open() as file:
@@ -64,7 +59,7 @@ class Observer:
 
     def has_started(self, machine, since):
         """True if a running daemon started after both event number `since` and the last failure."""
-        events = self.events()[since:]
+        events = self.look()[since:]
         last = [it for it in events if it.endswith("failure") or it == f"{machine.name} daemon"]
         return last[-1:] == [f"{machine.name} daemon"] and self.processes(machine, ["daemon"])
 
@@ -88,9 +83,7 @@ class Survey:
         with self.lock:
             if time.monotonic() > self.taken + SURVEY_INTERVAL_S:
                 self.taken = time.monotonic()
-                output = self.machine.call("duckduckgoose status --all --json 2>/dev/null")[1]
-                self.findings = [it["what"] for it in json.loads(output or "{}").get(
-                    "findings", [])]
+                self.findings = [it["what"] for it in self.machine.status("--all")["findings"]]
             return [it for it in self.findings if text in it and self.taken > since]
 
 
@@ -100,7 +93,7 @@ class Trial:
     def __init__(self, test, row):
         self.row, self.name, self.survey = row, row.name, test.survey
         self.machines = self.a, self.b, self.c = list(test.machines.values())
-        self.observer = Observer(test.shared / "matrix", row.name)
+        self.observer = WorkLog(test.shared / "matrix", row.name)
         self.runner = f"duckduckgoose@{row.name}"
         self.home = self.a
         self.failure = None
@@ -110,7 +103,7 @@ class Trial:
         for step in steps:
             if self.failure or (self.row.refusal and step is not Trial.start):
                 return
-            self.first_event, self.began = len(self.observer.events()), time.monotonic()
+            self.first_event, self.began = len(self.observer.look()), time.monotonic()
             try:
                 step(self)
                 self.check_overlaps()
@@ -118,8 +111,10 @@ class Trial:
                 self.failure = f"{step.__name__}: {' '.join(str(error).split())}"
 
     def check_overlaps(self):
-        overlaps = self.observer.overlaps(self.first_event)
-        assert self.may_overlap or not overlaps, f"ran on two machines: {overlaps[0]}"
+        if self.may_overlap:
+            self.observer.new_violations()
+        else:
+            self.observer.assert_no_violations()
 
     def until(self, what, check):
         return harness.until(what, lambda: self.check_overlaps() or check(), PATIENCE_S)
@@ -165,7 +160,7 @@ class Trial:
             return
         assert not self.row.refusal, "the runner did not refuse the unit"
         if self.row.start_fails:
-            self.until("the first start fails", lambda: "a failure" in self.observer.events())
+            self.until("the first start fails", lambda: "a failure" in self.observer.look())
         self.until_running(may_block=self.row.start_fails and self.row.remains)
         for machine in self.b, self.c:
             machine.run(f"systemctl start {self.runner}")
@@ -191,6 +186,7 @@ class Trial:
                         "; systemctl daemon-reload")
 
     def rejoin(self):
+        self.check_overlaps()
         self.may_overlap = False
         if self.row.settings["neighbour"] == "upholder":
             self.remove_upholder()
@@ -206,7 +202,7 @@ class Trial:
         def has_begun():
             """Requests the handover, which is refused until the target machine is a spare."""
             old.call(f"duckduckgoose handover --name {self.name} --to {new.name} --timeout 1s")
-            status = json.loads(old.call(f"duckduckgoose status --name {self.name} --json")[1])
+            status = old.status(f"--name {self.name}")
             return status["mode"] != "goose" or status.get("state") == "stopping"
         self.start_neighbour(old)
         self.until("the handover begins", has_begun)
@@ -261,14 +257,14 @@ class Batch(machines.MachinesTest):
 
     def check_observer(self):
         """Checks that the observer reports a deliberate overlap, but not an orderly move."""
-        observer = Observer(self.shared / "matrix", "planted")
+        observer = WorkLog(self.shared / "matrix", "planted")
         a, b, c = self.machines.values()
         start = "systemd-run -p Type=notify work planted start foreground 0 none"
         a.run(f"{start}; work planted stop")
         b.run(start)
-        self.assertEqual(observer.overlaps(), [])
+        observer.assert_no_violations()
         c.run(start)
-        self.assertEqual(observer.overlaps(), ["c daemon overlaps the daemon on b"])
+        self.assertEqual(observer.violations(), ["event 2: c daemon overlaps the daemon on b"])
         for machine in b, c:
             observer.kill(machine)
 
@@ -292,41 +288,42 @@ class Batch(machines.MachinesTest):
         self.play(Trial.handover, Trial.kill_runner, Trial.kill_runner_and_keeper)
         failed = [it for it in self.trials if it.failure]
         for trial in failed:
-            print(f"--- {trial.name}: {trial.observer.events()}\n{trial.journal()}", flush=True)
+            print(f"--- {trial.name}: {trial.observer.look()}\n{trial.journal()}", flush=True)
         self.assertFalse([it.name for it in failed], "these rows failed")
 
 
-def chosen_rows():
-    rows = {it.name: it for it in unit_matrix_rows.all_rows()}
-    names = OPTIONS.rows.split(",") if OPTIONS.rows else list(rows)
-    if unknown := set(names) - set(rows):
-        PARSER.error(f"unknown rows {sorted(unknown)}; see --list")
-    return [rows[it] for it in names]
-
-
-def load_tests(loader, _tests, _pattern):
-    return loader.suiteClass(BATCHES)
-
-
-def summarize():
-    trials = [trial for batch in BATCHES for trial in batch.trials]
+def summarize(batches):
+    trials = [trial for batch in batches for trial in batch.trials]
     failed = [it for it in trials if it.failure]
     for trial in failed:
         print(f"FAILED {trial.name} in {trial.failure} | {trial.row}")
-    if trials:
-        print(f"{len(trials)} of {len(ROWS)} rows ran, {len(failed)} failed; the full matrix has "
-              f"{len(unit_matrix_rows.FACTORS)} factors and "
-              f"{len(unit_matrix_rows.all_pairs())} pairs of settings")
+    print(f"{len(trials)} of {sum(len(it.rows) for it in batches)} rows ran, {len(failed)} failed; "
+          f"the full matrix has {len(unit_matrix_rows.FACTORS)} factors and "
+          f"{len(unit_matrix_rows.all_pairs())} pairs of settings")
+
+
+def main():
+    known = {it.name: it for it in unit_matrix_rows.all_rows()}
+    parser = driver.parser(__doc__, seed=False)
+    parser.add_argument("--rows", type=driver.comma_separated, default=list(known),
+                        help="comma-separated names of the rows to run (default: all)")
+    parser.add_argument("--batch", type=int, default=21, help="maximum number of rows at a time")
+    parser.add_argument("--list", action="store_true", help="print the rows and exit")
+    options = parser.parse_args()
+    if unknown := set(options.rows) - set(known):
+        parser.error(f"unknown rows {sorted(unknown)}; see --list")
+    rows = [known[it] for it in options.rows]
+    if options.list:
+        print(*(f"{it.name}: {it}" for it in rows), sep="\n")
+        return 0
+    count = math.ceil(len(rows) / options.batch)
+    batches = [Batch(rows[it::count]) for it in range(count)]
+    machines.prepare(Batch)
+    with harness.testing(options.program):
+        result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(batches))
+    summarize(batches)
+    return 0 if result.wasSuccessful() else 1
 
 
 if __name__ == "__main__":
-    ROWS = chosen_rows()
-    if OPTIONS.list:
-        print(*(f"{it.name}: {it}" for it in ROWS), sep="\n")
-        sys.exit()
-    COUNT = -(-len(ROWS) // OPTIONS.batch)
-    BATCHES = [Batch(ROWS[it::COUNT]) for it in range(COUNT)]
-    try:
-        machines.main()
-    finally:
-        summarize()
+    sys.exit(main())

@@ -7,7 +7,7 @@ usage: unit_recipes.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 The test provides what the recipes assume: an application and an image.
 """
 
-from tests.packaging import machines
+from tests.packaging import machines, observers
 from tests.support import harness, namespaces, pages
 
 # A web application that responds with its host name, and exits at startup if Redis is not running.
@@ -47,7 +47,7 @@ tar -C /tmp/image -c . |
 
 class UnitRecipes(machines.MachinesTest):
     programs = "redis-server", "podman", "runc", "busybox-static"
-    options = "--system-call-filter=@keyring bpf",  # runc needs these system calls.
+    nspawn_options = "--system-call-filter=@keyring bpf",  # runc needs these system calls.
 
     def setUp(self) -> None:
         super().setUp()
@@ -68,27 +68,22 @@ class UnitRecipes(machines.MachinesTest):
         self.follow(pages.section("systemd.md", "Example: a Podman container"))
         self.survives_faults("wiki", "10.0.0.9", "busybox")
 
-    def processes(self, pattern: str) -> set[tuple[str, str]]:
-        """Returns the machine and PID of each process whose name matches."""
-        return {(name, process) for name, it in self.machines.items() for process in
-                it.call(f"pgrep --runstates=R,S,D --exact '{pattern}'")[1].split()}
-
-    def holder(self, name: str, address: str, pattern: str) -> machines.Machine:
+    def holder(self, name: str, address: str) -> machines.Machine:
         """Waits until the service responds, and returns its machine. Fails on any overlap."""
-        def answer() -> str:
-            lasting = self.processes(pattern) & self.processes(pattern)
-            places = {machine for machine, _ in lasting}
-            self.assertLessEqual(len(places), 1, lasting)
-            return next((it for it in places if self.machines[it].call(
+        def answer() -> machines.Machine | None:
+            self.scanner.assert_no_violations()
+            return next((it for it in self.scanner.places(name) if (0, it.name) == it.call(
                 f"curl -fs --max-time 1 {address}:8080 && "
-                f"duckduckgoose status | grep -q '{name} .*{it}:4001  running'") == (0, it)), "")
-        return self.machines[harness.until(f"{name} answers", answer, 2 * harness.LIMIT)]
+                f"duckduckgoose status | grep -q '{name} .*{it.name}:4001  running'")), None)
+        return harness.until(f"{name} answers", answer, 2 * harness.LIMIT)
 
     def survives_faults(self, name: str, address: str, pattern: str) -> None:
+        self.scanner = self.enterContext(observers.Scanner(self.machines.values(), {name: pattern}))
+
         def cut(victim: machines.Machine) -> None:
             namespaces.do(f"ip link set {victim.link} down")
             harness.until("another machine has it",
-                          lambda: self.holder(name, address, pattern) is not victim)
+                          lambda: self.holder(name, address) is not victim)
             namespaces.do(f"ip link set {victim.link} up")
 
         def cut_power(victim: machines.Machine) -> None:
@@ -101,19 +96,19 @@ class UnitRecipes(machines.MachinesTest):
                   lambda it: it.run(f"systemctl kill --signal=KILL duckduckgoose@{name}"),
                   cut_power, machines.Machine.reboot)
         for fault in faults:
-            harness.until("status is green",
-                          lambda: self.a.call("duckduckgoose status --all")[0] == 0)
-            victim = self.holder(name, address, pattern)
-            before = self.processes(pattern)
+            self.a.until_healthy()
+            victim = self.holder(name, address)
+            before = self.scanner.processes(name)
             fault(victim)
             harness.until("the old processes are dead", lambda old=before: (
-                self.holder(name, address, pattern) and not old & self.processes(pattern)))
+                self.holder(name, address) and not old & self.scanner.processes(name)))
         # A machine where the service was killed must be able to start it again.
         for it in self.machines.values():
             harness.until(f"{it.name} has it", lambda to=it: (
                 self.a.call(f"duckduckgoose handover --name {name} --to {to.name}")
-                and self.holder(name, address, pattern) is to))
+                and self.holder(name, address) is to))
             self.assertNotIn("Failed to start", it.run(f"journalctl --unit={name} --output=cat"))
+        self.scanner.verify()
 
 
 if __name__ == "__main__":

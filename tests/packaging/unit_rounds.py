@@ -8,62 +8,41 @@ with a summary table. The exit code is 1 if a service ran on two machines, or if
 fully stopped on a spare.
 """
 
-import collections
-import random
+import itertools
 import re
 import time
 
-from tests.packaging import round_options
+from tests.packaging import machines, observers
+from tests.packaging.unit_faults import Faults, Service
+from tests.support import driver, faults
 
-OPTIONS = round_options.parse(round_options.parser(__doc__))
-
-from tests.packaging import machines  # noqa: E402
-from tests.packaging.unit_faults import Faults, Service, Watch, find_groups  # noqa: E402
-from tests.support import faults, harness, pages  # noqa: E402
-
-SERVICES = [
-    Service("web", "nginx.service", "system.slice/nginx.service", "nginx"),
-    Service("db", "postgresql@15-main.service",
-            "system.slice/system-postgresql.slice/postgresql@15-main.service", "postgres")]
-UNITS = " ".join(it.unit for it in SERVICES)
+SERVICES = [Service("web", "nginx.service", "nginx"),
+            Service("db", "postgresql@15-main.service", "postgres")]
 RUNNERS = " ".join(f"duckduckgoose@{it.name}" for it in SERVICES)
 LEFT_S = 10  # How long a spare's unit can take to stop, because a service might still be moving.
-PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
 
 
-class Rounds(machines.MachinesTest):
+class UnitRounds(machines.Rounds):
     programs = "nginx", "postgresql"  # Their units stay enabled, so each boot tries to start them.
+    fault_names = faults.names(Faults)
+    columns = {"overlaps": sum, "left behind": sum}
 
     def setUp(self):
         super().setUp()
-        self.follow(pages.section("install.md", "Set up three machines"))
         for it in self.machines.values():
-            find_groups(it)
             for service in SERVICES:
                 it.run(f"echo UNIT={service.unit} >/etc/duckduckgoose/names.d/{service.name}")
             it.run(f"systemctl enable --now {RUNNERS}")
-        self.watch = Watch(list(self.machines.values()), SERVICES)
-        self.watch.start()
-
-    def settle(self, after):
-        """Waits until the cluster is healthy. Returns the units that are not stopped on spares."""
-        try:
-            harness.until("all is well", self.is_settled, PATIENCE_S)
-        except AssertionError:
-            print(f"not well after {after}", *self.on_each(
-                f"systemctl --no-pager --full status {UNITS} {RUNNERS} || true; "
-                "systemctl list-jobs; duckduckgoose status"), sep="\n")
-            raise
-        end = time.monotonic() + LEFT_S
-        while (left := self.leftovers()) and time.monotonic() < end:
-            pass
-        return left
+        self.scanner = self.observe(
+            observers.Scanner(self.machines.values(), {it.name: it.process for it in SERVICES}))
+        self.faults = Faults(self.chance, self.scanner.machines)
+        self.services = itertools.cycle(SERVICES)
 
     def leftovers(self):
         """Describes each unit that is neither inactive nor failed on a spare."""
-        return [f"{service.unit} is {state} on {machine.name}"
+        return [f"expected {service.unit} to stop on {machine.name}, but it is {state}"
                 for service in SERVICES for machine in self.machines.values()
-                if machine not in self.watch.places(service)
+                if machine not in self.scanner.places(service.name)
                 for state in [machine.call(f"systemctl is-active {service.unit}")[1].strip()]
                 if state not in ("inactive", "failed")]
 
@@ -72,40 +51,34 @@ class Rounds(machines.MachinesTest):
         known = self.machines["a"].call("duckduckgoose status")[1]
         return ("3 of 3 voters" in known
                 and all(re.search(f"(?m)^ *{it.name} .* 3$", known) for it in SERVICES)
-                and all(len(self.watch.places(it)) == 1 for it in SERVICES))
+                and all(len(self.scanner.places(it.name)) == 1 for it in SERVICES))
 
-    def test_units_never_run_on_two_machines(self):
-        chance = random.Random(OPTIONS.seed)
-        all_faults = Faults(chance, list(self.machines.values()))
-        names = OPTIONS.faults.split(",") if OPTIONS.faults else [
-            it for it in vars(Faults) if not it.startswith("_")]
-        rows = collections.defaultdict(lambda: [0, 0, 0])
-        deck = faults.deck(chance, names)
-        self.settle("the start")
-        for number in range(OPTIONS.rounds * len(SERVICES)):
-            service, fault = SERVICES[number % len(SERVICES)], next(deck)
-            # If a runner was killed, its unit keeps running until the next runner kills it.
-            victim, *_ = harness.until("it runs", lambda it=service: self.watch.places(it),
-                                       PATIENCE_S)
-            begun, before = time.time(), len(self.watch.overlaps)
-            getattr(all_faults, fault)(victim, service)
-            left = self.settle(f"{number} {fault} of {service.name} on {victim.name}")
-            overlaps = self.watch.overlaps[before:]
-            for column, value in enumerate((1, bool(overlaps), bool(left))):
-                rows[fault][column] += value
-            print(f"{number} {fault} of {service.name} on {victim.name}: "
-                  f"{time.time() - begun:.1f} s {overlaps[:3]} {left}", flush=True)
-            if overlaps or left:
-                print("\n".join(self.on_each(f"journalctl --since=@{begun:.0f} -o short-precise")))
-        print("| fault | rounds | overlaps | left behind |", "|---|---|---|---|", sep="\n")
-        for fault, row in sorted(rows.items()):
-            print(f"| {fault.replace('_', ' ')} |", " | ".join(map(str, row)), "|")
-        print(f"{self.watch.looks} looks at all machines")
+    def schedule(self):
+        return itertools.islice(self.session.deck, self.options.rounds * len(SERVICES))
+
+    def inject(self, fault):
+        service = next(self.services)
+        # If a runner was killed, its unit keeps running until the next runner kills it.
+        victim, *_ = self.until(f"{service.name} runs", lambda: self.scanner.places(service.name))
+        getattr(self.faults, fault)(victim, service)
+        return f"for {service.name} on {victim.name}"
+
+    def check(self, fault):
+        end = time.monotonic() + LEFT_S
+        while (left := self.leftovers()) and time.monotonic() < end:
+            pass
+        overlaps = self.violations()
+        self.record(fault, bool(overlaps), bool(left))
+        return left + overlaps
+
+    def finish(self):
         self.on_each(f"systemctl stop {RUNNERS}")
-        self.assertFalse(any(self.watch.places(it) for it in SERVICES), "nothing is left")
-        self.assertEqual(self.watch.overlaps, [], "also between the rounds")
-        self.assertFalse([it for it in rows.values() if it[2]], "something was left behind")
+        self.assertEqual([it.name for it in SERVICES if self.scanner.places(it.name)], [],
+                         "expected all services to stop with their runners")
+        self.totals.update(scans=self.scanner.looks)
 
 
 if __name__ == "__main__":
-    machines.main(Rounds)
+    options = driver.parser(__doc__, rounds=50, choose_faults=True).parse_args()
+    machines.prepare(UnitRounds)
+    driver.main("units", UnitRounds, options)

@@ -6,7 +6,7 @@ usage: units_test.py FOLDER-OF-THE-PACKAGE; needs what machines.py needs
 import json
 
 from tests.packaging import machines
-from tests.support import harness, namespaces, pages
+from tests.support import harness, namespaces, pages, status_client
 
 SLEEP = "ExecStart=/bin/sleep infinity"
 ENABLED = "[Install]\nWantedBy=multi-user.target"
@@ -47,7 +47,7 @@ class Units(machines.MachinesTest):
         def is_so() -> bool:
             survey = self.a.status("--all")
             has_note = part in json.dumps(survey["notes"])
-            return not machines.faults_in(survey) and has_note == is_there
+            return not status_client.problems(survey) and has_note == is_there
         harness.until(f"status has no fault, and {'a' if is_there else 'no'} note: {part}", is_so)
 
     def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:

@@ -1,13 +1,12 @@
 """Runs nodes as real processes on loopback, and kills them all after each test.
 
-A test's first argument is the path of the binary. Read further paths with path_argument(), and
-options with parser(). Tests must not depend on the speed of the machine, so they wait for events
-and use long election timeouts.
+A test's first argument is the path of the binary. Read further paths with path_argument(). Tests
+must not depend on the speed of the machine, so they wait for events and use long election timeouts.
 """
 
-import argparse
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -16,27 +15,16 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 import unittest
 import urllib.request
 import uuid
 
-from . import processes, scratch, skips
+from . import processes, scratch, skips, status_client
+from .waiting import LIMIT, PAUSE, until  # noqa: F401  # Tests use them through this module.
 
-PATH_POSITIONS = set()  # The positions in sys.argv that main() does not pass on to unittest.
-
-
-def path_argument(position):
-    """The absolute path at this position of the command line, or None if there is no argument."""
-    PATH_POSITIONS.add(position)
-    return os.path.abspath(sys.argv[position]) if position < len(sys.argv) else None
-
-
-PROGRAM = path_argument(1)
-# LIMIT is how many seconds a test waits for an event; only a failing test waits that long. It is
-# shorter than the election timeout LONG, so a test that uses LONG cannot pass merely because the
-# election timeout has expired.
-LIMIT, LONG = 50, "60s"
+PROGRAM = None  # The path of the binary, once testing() has begun.
+# This election timeout exceeds LIMIT, so a test that uses it cannot pass merely because it expires.
+LONG = "60s"
 # The election timeouts that most tests use. PROMISE is the default, and is long enough that no
 # lease is lost on a busy machine. SHORT_PROMISE is only for a test that waits for something to
 # expire.
@@ -47,7 +35,6 @@ PROMISE, SHORT_PROMISE = f"{PROMISE_S}s", f"{SHORT_PROMISE_S}s"
 PORTS = range(10081, 30000)
 RANDOM = random.SystemRandom()
 RESERVED = []  # The sockets that reserve the ports returned by free_port().
-PAUSE = 0.01  # The shortest polling interval, in seconds.
 
 # A shell starts background jobs with these signals ignored, and the programs under test would
 # inherit that.
@@ -71,20 +58,6 @@ def call(*words, env=None, timeout=LIMIT, typed="", **more):
                           input=typed, capture_output=True, timeout=timeout, **more)
     scratch.check_output(done.stderr.encode(errors="replace"), words)
     return done.returncode, done.stdout, done.stderr
-
-
-def until(what, check, seconds=LIMIT):
-    """Polls `check` until it returns a true value, and returns that value. Fails on timeout."""
-    began = time.monotonic()
-    while True:
-        answer = check()
-        if answer:
-            return answer
-        waited = time.monotonic() - began
-        if waited > seconds:
-            raise AssertionError(f"not in {seconds} s: {what}")
-        # Back off, because many checks start a process and would keep the machine busy.
-        time.sleep(min(max(PAUSE, waited / 10), 5 * PAUSE))
 
 
 def free_port():
@@ -180,17 +153,15 @@ class Node:
     def runs(self):
         return self.process is not None and self.process.poll() is None
 
-    def status(self, limit=5, query=""):
-        """Returns the parsed body of GET /status, or None if the request fails."""
-        url = f"http://{self.address}/status{query}"
-        try:
-            with urllib.request.urlopen(url, timeout=limit) as answer:
-                return json.load(answer)
-        except (OSError, ValueError, http.client.HTTPException):
-            return None
+    def status(self, limit=None, query=""):
+        return status_client.get(self.address, query, limit)
 
-    def is_goose(self):
-        status = self.status()
+    def survey(self):
+        """Returns the parsed output of `status --all`."""
+        return status_client.printed_by(lambda: self.command("status", "--all", "--json")[1])
+
+    def is_goose(self, limit=None):
+        status = self.status(limit)
         return bool(status) and status["mode"] == "goose"
 
     def command(self, *words):
@@ -213,9 +184,7 @@ class ClusterTest(unittest.TestCase):
     def end_all(self):
         for node in self.nodes:
             node.kill()
-            # A killed node leaves its runner socket behind. For root, that socket is outside the
-            # test's directory.
-            with contextlib.suppress(OSError):
+            with contextlib.suppress(OSError):  # The next test must not find a dead node's socket.
                 os.unlink(f"/run/duckduckgoose/{node.port}.sock")
 
     def run(self, result=None):
@@ -280,33 +249,27 @@ class ClusterTest(unittest.TestCase):
         """
         def settled():
             statuses = [node.status() for node in nodes]
-            if not all(statuses):
-                return False
-            geese = [status for status in statuses if status["mode"] == "goose"]
-            if len(geese) != 1:
-                return False
-            counts = geese[0].get("voters"), geese[0].get("voters_connected")
-            return counts == (count, count) and all(
-                status["goose"] and status["goose"]["id"] == geese[0]["id"]
-                and status.get("voters") == count for status in statuses
-            ) and nodes[statuses.index(geese[0])]
-        return until(f"{count} voters among {[node.address for node in nodes]}", settled)
+            goose = status_client.agreed_goose(statuses)
+            return (status_client.are_connected([goose], count)
+                    and all(it.get("voters") == count for it in statuses)
+                    and nodes[statuses.index(goose)])
+        return until(f"{count} voters are connected", settled,
+                     show=lambda: status_client.describe(nodes))
 
     def goose_of(self, nodes):
-        """Waits for a goose among the nodes, and returns it."""
-        return until(f"a goose among {[node.address for node in nodes]}",
-                     lambda: next((node for node in nodes if node.is_goose()), None))
+        """Waits for a goose among the nodes, and returns it. Other nodes can be unresponsive."""
+        def goose():
+            return next((it for it in nodes if it.is_goose(status_client.ATTEMPT_S)), None)
+        return until("there is a goose", goose, show=lambda: status_client.describe(nodes))
 
     def until_one_goose(self, nodes):
         """Waits until all nodes agree that one of them is the goose, and returns that node."""
         def agreed():
-            statuses = {node: node.status() for node in nodes}
-            if not all(s and s["goose"] for s in statuses.values()):
-                return None
-            geese = [node for node, s in statuses.items() if s["mode"] == "goose"]
-            known = {s["goose"]["id"] for s in statuses.values()}
-            return geese[0] if len(geese) == 1 and known == {statuses[geese[0]]["id"]} else None
-        return until(f"{[node.address for node in nodes]} agree on one goose", agreed)
+            statuses = [node.status() for node in nodes]
+            goose = status_client.agreed_goose(statuses)
+            return goose and nodes[statuses.index(goose)]
+        return until("all nodes agree on one goose", agreed,
+                     show=lambda: status_client.describe(nodes))
 
     def hand_over_to(self, to, through):
         """Makes `to` the goose by sending `handover` to the node `through`.
@@ -343,7 +306,7 @@ class ClusterTest(unittest.TestCase):
         def has_said():
             count = node.words().count(part)
             return count > 0 if times is None else count == times
-        until(f"{node.address} says {part!r}", has_said)
+        until(f"{node.address} logs {part!r}", has_said, show=lambda: node.words()[-1000:])
 
     def assert_ends(self, node, exit_code, *parts):
         """Asserts the node's exit code, and that its last log line contains all `parts`."""
@@ -353,15 +316,15 @@ class ClusterTest(unittest.TestCase):
             self.assertIn(str(part), last)
 
 
-def parser(docstring):
-    """An argument parser for a script whose first argument is the binary."""
-    def first_argument(word):
-        if word != sys.argv[1]:
-            raise argparse.ArgumentTypeError("must be the first argument")
-        return word
-    made = argparse.ArgumentParser(description=docstring.splitlines()[0])
-    made.add_argument("program", type=first_argument)
-    return made
+def path_arguments():
+    """The paths at the start of the command line. The remaining arguments are for unittest."""
+    paths = itertools.takewhile(lambda it: "/" in it or os.path.exists(it), sys.argv[1:])
+    return [os.path.abspath(it) for it in paths]
+
+
+def path_argument(position):
+    """The absolute path at this position of the command line, or None if there is none."""
+    return dict(enumerate(path_arguments(), 1)).get(position)
 
 
 def fail_if_left_behind(mark):
@@ -381,12 +344,22 @@ def fail_if_left_behind(mark):
     sys.exit(1)
 
 
-def main():
+@contextlib.contextmanager
+def testing(program):
+    """The context in which tests run `program`. They leave no processes, and nothing in /run."""
+    global PROGRAM
+    PROGRAM = program
+    scratch.isolate_run_directories()
     # Exit through the cleanup handlers when ctest terminates the test, so that its nodes are
     # killed.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     mark = os.environ["DDG_TEST_RUN"] = uuid.uuid4().hex
     try:
-        skips.main([it for at, it in enumerate(sys.argv) if at not in PATH_POSITIONS])
+        yield
     finally:
         fail_if_left_behind(mark)
+
+
+def main():
+    with testing(path_argument(1)):
+        skips.main([sys.argv[0], *sys.argv[1 + len(path_arguments()):]])

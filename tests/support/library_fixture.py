@@ -4,8 +4,11 @@ import pathlib
 
 from . import ROOT, harness
 
-FOLDER = pathlib.Path(harness.path_argument(2)).resolve().parent  # Contains the shared library.
 SOURCES = ROOT / "tests/e2e/library"
+
+
+def library_folder():
+    return pathlib.Path(harness.path_argument(2)).resolve().parent
 
 
 class Worker(harness.Node):
@@ -14,15 +17,15 @@ class Worker(harness.Node):
     def start_at(self, node, *command, wrapper=()):
         self.wrapper = wrapper
         return self.start_as([str(it) for it in command], DUCK_PORT=node.port, DUCK_DATA=node.data,
-                             LD_LIBRARY_PATH=FOLDER, PYTHONPATH=ROOT / "library")
+                             LD_LIBRARY_PATH=library_folder(), PYTHONPATH=ROOT / "library")
 
     def lines(self, start):
         return [it for it in self.words().splitlines() if it.startswith(start)]
 
     def until_line(self, start, times=1):
         """Waits until `times` lines begin with `start`, and returns the last such line."""
-        return harness.until(f"{times} lines {start!r}", lambda: (
-            len(self.lines(start)) >= times and self.lines(start)))[-1]
+        return harness.until(f"{times} lines start with {start!r}", lambda: (
+            len(self.lines(start)) >= times and self.lines(start)), show=self.words)[-1]
 
     def kill(self):
         if self.runs():

@@ -28,6 +28,13 @@ class Contradiction:
     token: int
     lines: tuple
 
+    def __eq__(self, other):
+        """An overlap that continues is still the same overlap."""
+        return (self.token, self.lines[0]) == (other.token, other.lines[0])
+
+    def __hash__(self):
+        return hash(self.token)
+
     def __str__(self):
         return "\n  ".join([self.what, *map(str, self.lines)])
 

@@ -29,7 +29,8 @@ def kill(pid):
 def words_of(path):
     """Returns the NUL-terminated strings in a /proc file, or [] if the process has exited."""
     try:
-        return pathlib.Path(path).read_bytes().decode(errors="replace").split("\0")[:-1]
+        with open(path, "rb", buffering=0) as file:
+            return file.read().decode(errors="replace").split("\0")[:-1]
     except OSError:
         return []
 

@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import signal
 
-from . import harness, processes
+from . import harness, processes, status_client
 from .processes import alive, kill
 from .run_fixture import RunTest
 
@@ -52,10 +52,7 @@ class RunnersTest(RunTest):
 
     def remove_notes(self):
         """Removes the runners' state, which is outside the test's directory when run as root."""
-        notes = pathlib.Path("/run/duckduckgoose-names", self.name)
-        shutil.rmtree(notes, ignore_errors=True)
-        with contextlib.suppress(OSError):
-            notes.parent.rmdir()
+        shutil.rmtree(f"/run/duckduckgoose-names/{self.name}", ignore_errors=True)
 
     def run_at(self, port, *words, cmd=None, **variables):
         """Starts a runner that uses the node on this port."""
@@ -90,17 +87,20 @@ class ServiceTest(RunnersTest):
                     {})
 
     def until_state(self, state, why=""):
-        harness.until(f"it is {state}: {why}", lambda: (
-            (it := self.entry()).get("state") == state and why in it.get("why", "")))
+        harness.until(f"the service is {state}: {why}", lambda: (
+            (it := self.entry()).get("state") == state and why in it.get("why", "")),
+            show=self.entry)
 
     def until_machines(self, *states):
-        harness.until(f"its machines are {states}", lambda: sorted(states) == sorted(
-            it["state"] for it in self.entry().get("machines", [])))
+        harness.until(f"the service's machines are {states}", lambda: sorted(states) == sorted(
+            it["state"] for it in self.entry().get("machines", [])), show=self.entry)
 
     def until_findings(self, *codes):
         """Waits for exactly these service findings, and returns the output of `status --all`."""
         def survey():
-            text = self.c.command("status", "--all", "--json")[1]
-            found = {it["code"] for it in json.loads(text)["findings"]}
-            return {it for it in found if it.startswith(("name", "runner"))} == set(codes) and text
-        return harness.until(f"status --all finds {codes}", survey)
+            found = self.c.survey()
+            ours = {it for it in status_client.problem_codes(found)
+                    if it.startswith(("name", "runner"))}
+            return ours == set(codes) and json.dumps(found)
+        return harness.until(f"status --all finds {codes}", survey,
+                             show=lambda: self.c.survey()["findings"])

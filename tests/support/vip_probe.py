@@ -13,12 +13,12 @@ import collections
 import contextlib
 import socket
 import struct
-import threading
 import time
 from collections.abc import Iterable, Iterator, Sequence
 
+from .observer import Observer
+
 ALL = b"\xff" * 6  # The broadcast MAC address.
-PAUSE_S = 0.001
 PING, PING_6, SOLICIT, ICMP, ICMP_6 = 8, 128, 135, 1, 58
 ANSWERS = {0: ICMP, 129: ICMP_6, 136: ICMP_6}
 
@@ -110,28 +110,31 @@ class Answers:
                 if end > since:
                     yield address, end - max(begin, since), machines
 
-    def doubles(self, since: float = 0) -> list[str]:
-        """Describes each period in which several machines held the same address."""
-        return [f"{sorted(machines)} answered at {address} for {1000 * seconds:.0f} ms"
-                for address, seconds, machines in self.spans(since) if len(machines) > 1]
 
+class Probe(Answers, Observer):
+    """Probes continuously from both bridges of namespaces.py."""
 
-class Watch(Answers, threading.Thread):
-    """Probes continuously in a background thread."""
+    interval_s = 0.001
 
     def __init__(self, addresses: Iterable[str]) -> None:
-        threading.Thread.__init__(self, daemon=True)
+        Observer.__init__(self)
         Answers.__init__(self, ("net0", "away"), addresses)
-        self.is_over = False
-        self.start()
 
-    def run(self) -> None:
-        while not self.is_over:
-            self.ask()
-            time.sleep(PAUSE_S)
+    def look(self) -> bool:
+        self.ask()
+        return all(self.now())
 
-    def end(self) -> None:
-        self.is_over = True
-        self.join()
+    def holder(self, hosts):
+        """The host that responds on all addresses, or None if several or none do."""
+        self.assert_alive()
+        return next((it for it in hosts if self.now() == {frozenset([it.number])}), None)
+
+    def violations(self) -> list[str]:
+        return [f"hosts {sorted(machines)} answered the same packet for {address} [{at:.4f}]"
+                for address, changes in self.changes.items()
+                for at, machines in changes if len(machines) > 1]
+
+    def stop(self) -> None:
+        super().stop()
         for link, *_ in self.questions:
             link.close()

@@ -1,54 +1,43 @@
 """Measures availability by polling all running nodes in turn to find the goose."""
 
-import http.client
-import json
 import random
-import threading
 import time
 
-from . import history
+from . import history, pollers
+from .observer import Observer
 
 PAUSE_S = 0.002  # The interval between two polling rounds.
 HOLD_MS = 40     # The longest hold that a request asks for.
 HOLDS = 0.03     # The fraction of requests with a hold. A hold delays a keeper's death report.
 
 
-class Watch(threading.Thread):
+class Watch(Observer):
     """Polls the nodes in `living()` in rounds. Records goose responses and gaps without a goose.
 
     If a round finds no goose, the gap lasts from the last response from a goose before that round
     to the first one after it. A client cannot measure it more precisely.
     """
 
+    interval_s = PAUSE_S
+
     def __init__(self, living, seed):
-        super().__init__(daemon=True)
+        super().__init__()
         self.living, self.random = living, random.Random(seed)
         self.answers = []     # The responses from geese, for history.check().
         self.gaps = []        # (start, end) in seconds, on the same clock as the responses.
-        self.rounds = self.asked = 0
+        self.asked = 0
         self.longest_round_s = 0
         self.longest_pause_s = 0  # If far above PAUSE_S, this machine was overloaded.
-        self.wrong = []       # Exceptions raised in this thread. There should be none.
-        self._connections = {}
-        self._is_over = threading.Event()
+        self._clients = {}
+        self._paused_at = None
         self._began = self._seen = None  # The times of the first and last response from a goose.
         self._missed = False  # True if a round has found no goose since `_seen`.
 
-    def run(self):
-        try:
-            while not self._is_over.is_set():
-                self.ask_all()
-                paused = time.monotonic()
-                time.sleep(PAUSE_S)
-                self.longest_pause_s = max(self.longest_pause_s, time.monotonic() - paused)
-        except Exception as why:  # pylint: disable=broad-except
-            self.wrong.append(repr(why))
-            raise
-
-    def ask_all(self):
+    def look(self):
         began, nodes = time.monotonic(), self.living()
-        for node in set(self._connections) - set(nodes):
-            self._connections.pop(node).close()
+        self.longest_pause_s = max(self.longest_pause_s, began - (self._paused_at or began))
+        for node in set(self._clients) - set(nodes):
+            self._clients.pop(node).connection.close()
         heard = [at for at in map(self.ask, nodes) if at is not None]
         if self._seen is not None and not heard:
             self._missed = True
@@ -57,44 +46,31 @@ class Watch(threading.Thread):
                 self.gaps.append((self._seen, heard[0]))
             self._began = self._began or heard[0]
             self._seen, self._missed = heard[-1], False
-        self.rounds += 1
-        self.longest_round_s = max(self.longest_round_s, time.monotonic() - began)
+        self._paused_at = time.monotonic()
+        self.longest_round_s = max(self.longest_round_s, self._paused_at - began)
+        return bool(heard)
 
     def ask(self, node):
         """Polls one node. Returns the time of the response if it is the goose, otherwise None."""
         hold = self.random.randrange(HOLD_MS) if self.random.random() < HOLDS else 0
-        try:
-            if node not in self._connections:
-                self._connections[node] = http.client.HTTPConnection("127.0.0.1", node.port,
-                                                                     timeout=2)
-            connection = self._connections[node]
-            sent = time.monotonic()
-            connection.request("GET", f"/status?hold={hold}")
-            status = json.loads(connection.getresponse().read())
-            heard = time.monotonic()
-        except (OSError, ValueError, http.client.HTTPException):
-            self._connections.pop(node).close()
+        if node not in self._clients:
+            self._clients[node] = pollers.Client(node)
+        if not (answer := self._clients[node].ask(hold)):
             return None
         self.asked += 1
-        answer = history.Answer(status["id"], sent, heard, status["mode"] == "goose",
-                                status.get("token", 0), status["held_for_ms"] / 1000)
         if answer.is_goose or answer.held:
             self.answers.append(answer)
-        return heard if answer.is_goose else None
+        return answer.heard if answer.is_goose else None
 
-    def end(self):
+    def stop(self):
         """Stops polling. If there is currently no goose, the last gap ends now."""
-        if self._is_over.is_set():
-            return
-        self._is_over.set()
-        if self.is_alive():
-            self.join(30)
+        super().stop()
         now = time.monotonic()
         if self._missed:
             self.gaps.append((self._seen, now))
-        self._seen = now
-        for connection in self._connections.values():
-            connection.close()
+        self._seen, self._missed = now, False
+        for it in self._clients.values():
+            it.connection.close()
 
     def watched_s(self):
         return self._seen - self._began if self._began else 0
@@ -117,5 +93,5 @@ class Watch(threading.Thread):
     def tenures(self):
         return len({it.token for it in self.answers})
 
-    def contradictions(self):
-        return [*history.check(self.answers), *self.wrong]
+    def violations(self):
+        return history.check(list(self.answers))

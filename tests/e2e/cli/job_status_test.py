@@ -19,7 +19,7 @@ class Status(JobTest):
                                          "true"), harness.TRY_AGAIN, "is a scheduled job")
         self.assertEqual(self.ask(node, "/names")["names"], [])
         self.assertEqual(node.command("spread")[1], "there are no services\n")
-        survey = json.loads(node.command("status", "--all", "--json")[1])
+        survey = node.survey()
         self.assertEqual([it for it in survey["findings"] if self.name in it["what"]], [])
         with urllib.request.urlopen(f"http://{node.address}/metrics") as page:
             self.assertNotIn("duckduckgoose_name_", page.read().decode())

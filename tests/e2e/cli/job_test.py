@@ -88,7 +88,7 @@ class JobTest(RunnersTest):
         return next((it for it in jobs if it["name"] == self.name), {})
 
     def notes(self) -> list[str]:
-        notes = json.loads(self.a.command("status", "--all", "--json")[1])["notes"]
+        notes = self.a.survey()["notes"]
         return [f"{it['code']} {it['what']}" for it in notes if self.name in it["what"]]
 
 

@@ -1,6 +1,5 @@
 """--kill-mode selects which of a command's processes receive SIGTERM."""
 
-import json
 import pathlib
 import signal
 import sys
@@ -80,7 +79,7 @@ class KillMode(RunnersTest):
         self.assertEqual(code, 0, out)
         self.assertIn("nothing is wrong\n"
                       f"note: {node.address} reports for service {self.name}: with", out)
-        note, = json.loads(node.command("status", "--all", "--json")[1])["notes"]
+        note, = node.survey()["notes"]
         self.assertEqual((note["code"], note["nodes"]), ("settings", [node.address]))
         self.assertIn("put `exec` before", note["what"])
 

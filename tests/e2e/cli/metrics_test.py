@@ -9,7 +9,7 @@ import time
 import unittest
 import urllib.request
 
-from tests.support import ROOT, harness, openmetrics
+from tests.support import ROOT, harness, openmetrics, status_client
 from tests.support.run_fixture import RunTest
 
 PREFIX = "duckduckgoose_"
@@ -163,7 +163,8 @@ class Tables(unittest.TestCase):
 class Figures(harness.ClusterTest):
     def test_metrics_match_the_values_in_status(self):
         for node in self.cluster(3):
-            harness.until("it has its links", lambda it=node: it.status()["voters_connected"] == 3)
+            harness.until("three voters are connected",
+                          lambda it=node: status_client.are_connected([it.status()]))
             status, told = node.status(), figures(node)
             self.assertEqual(told["is_goose"], status["mode"] == "goose")
             self.assertEqual(told["has_goose"], 1)

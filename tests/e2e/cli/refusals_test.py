@@ -146,8 +146,8 @@ class Start(harness.ClusterTest):
         shutil.copytree(backup, duck.data, dirs_exist_ok=True)
         duck.start()
         harness.until("status --all names the cause", lambda: [duck.address] in [
-            it["nodes"] for it in json.loads(goose.command("status", "--all", "--json")[1])[
-                "findings"] if it["code"] == "old_copy" and "reset" in it["command"]])
+            it["nodes"] for it in goose.survey()["findings"]
+            if it["code"] == "old_copy" and "reset" in it["command"]])
 
     def test_is_refused_if_the_state_file_is_corrupt(self):
         node = self.first()

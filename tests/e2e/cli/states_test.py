@@ -301,7 +301,7 @@ class IgnoredVariables(StatesTest):
     def warnings_of(self, runner):
         """Checks that the log and `status --all` have the same warnings, and returns them."""
         self.until_state("running")
-        notes = json.loads(self.c.command("status", "--all", "--json")[1])["notes"]
+        notes = self.c.survey()["notes"]
         warnings = [it["what"].partition("ignoring ")[2] for it in notes
                     if "ignoring " in it["what"]]
         self.assert_says(runner, "is on this machine")

@@ -11,7 +11,7 @@ import socket
 import threading
 import time
 
-from tests.support import harness
+from tests.support import harness, status_client
 from tests.support.secret_fixture import SecretTest
 
 WRONG = 1  # The exit code if the cluster has a goose, but also at least one finding.
@@ -31,9 +31,11 @@ class SurveyTest(SecretTest):
     def until_found(self, node, *codes):
         """Waits until there are exactly these findings, and returns the parsed output."""
         def found():
-            code, present, answer = self.survey(node)
+            code, _, answer = self.survey(node)
+            present = status_client.problem_codes(answer)
             return answer if (code, present) == (WRONG, set(codes)) else None
-        return harness.until(f"{codes} are found", found)
+        return harness.until(f"{codes} are found", found,
+                             show=lambda: self.survey(node)[2]["findings"])
 
 
 class Survey(SurveyTest):

@@ -15,7 +15,7 @@ import record
 import rules
 import websockets  # noqa: F401  # duck.py needs it
 
-from tests.support import ROOT, harness, history, pollers
+from tests.support import ROOT, harness, pollers
 
 EXAMPLES = ROOT / "examples"
 DUCK = EXAMPLES / "duck.py"
@@ -179,7 +179,7 @@ class Duck(harness.ClusterTest):
     def test_agrees_with_the_others_whichever_node_is_killed(self):
         chance = random.Random(7)
         nodes = self.whole()
-        askers = pollers.Pollers(nodes, HOLD_MS_MAX)
+        askers = self.enterContext(pollers.Pollers(nodes, HOLD_MS_MAX))
         for kills_goose in 4 * [False, True]:
             goose = self.until_one_goose(nodes)
             ducks = [it for it in nodes if it is not goose]
@@ -188,9 +188,8 @@ class Duck(harness.ClusterTest):
             self.until_one_goose([it for it in nodes if it is not victim])
             victim.start()
             self.until_three_vote(nodes)
-        heard = askers.end()
-        self.assertEqual(history.check(heard), [])
-        self.assertGreater(len({it.token for it in heard if it.is_goose}), 3)
+        askers.verify()
+        self.assertGreater(len(askers.tokens()), 3)
 
 
 if __name__ == "__main__":

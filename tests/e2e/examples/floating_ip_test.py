@@ -74,7 +74,7 @@ class FloatingIp(RunnersTest):
 
     def until_findings(self, *codes):
         def matches():
-            findings = json.loads(self.c.command("status", "--all", "--json")[1])["findings"]
+            findings = self.c.survey()["findings"]
             ours = [it for it in findings if self.name in json.dumps(it)]
             return ([it["code"] for it in ours] == list(codes)
                     and all(f"{self.name}-route" in json.dumps(it) for it in ours))

@@ -54,7 +54,7 @@ class Examples(machines.MachinesTest):
         command = re.search(r"(?m)^CMD=HOME=/root (.*floating-ip.*)", ADDRESS)[1]
         self.start("mail", f"CMD=POLL_INTERVAL=0.2 REPORT_AFTER=1 {command}")
         self.follow(pages.section("services.md", "Run a service as another user"))
-        harness.until("status is green", lambda: self.a.call("duckduckgoose status --all")[0] == 0)
+        self.a.until_healthy()
         self.assertNotIn("CMD", self.a.run("duckduckgoose status --all"))
         target = "b" if (api / "route").read_text() == "a\n" else "a"
         self.a.run(f"duckduckgoose handover --name mail --to {target}")

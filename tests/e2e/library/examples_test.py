@@ -9,7 +9,7 @@ import sys
 import unittest
 
 from tests.support import ROOT, harness
-from tests.support.library_fixture import FOLDER, WorkersTest
+from tests.support.library_fixture import WorkersTest, library_folder
 
 EXAMPLES = ROOT / "examples/library"
 PAGE = (ROOT / "docs/library.md").read_text(encoding="utf-8")
@@ -19,7 +19,8 @@ class Examples(WorkersTest):
     def compiled(self, name):
         program = pathlib.Path(self.folder, name)
         subprocess.run(["g++", "-std=c++17", "-Wall", "-Wextra", "-Werror", f"-I{ROOT / 'library'}",
-                        EXAMPLES / f"{name}.cpp", "-o", program, f"-L{FOLDER}", "-lduckduckgoose"],
+                        EXAMPLES / f"{name}.cpp", "-o", program, f"-L{library_folder()}",
+                        "-lduckduckgoose"],
                        check=True)
         return [program]
 
