@@ -1,0 +1,122 @@
+"""Checks that each kind of observer fails if it is killed, is blind, or is shown an overlap.
+
+usage: observers_test.py PROGRAM WORKER; needs root
+"""
+
+import os
+import pathlib
+import subprocess
+import sys
+
+from tests.faults import commands, sabotage
+from tests.packaging import observers
+from tests.support import harness, namespaces, pollers, vip_probe, watch
+
+
+class Checks:
+    """A subclass defines observer(), which starts one instance and returns an observer for it."""
+
+    def start(self, *words, **variables):
+        process = self.enterContext(subprocess.Popen(words, env=os.environ | variables))
+        self.addCleanup(process.kill)
+        return process
+
+    def plant(self, observer):
+        sabotage.overlap(observer)
+
+    def test_fails_if_it_is_killed(self):
+        sabotage.kill(observer := self.observer())
+        with self.assertRaisesRegex(Exception, "sabotage"), observer:
+            observer.verify()
+
+    def test_fails_if_it_is_blind(self):
+        sabotage.blind(observer := self.observer())
+        with self.assertRaisesRegex(AssertionError, "sees something running"), observer:
+            observer.verify(seconds=0.1)
+
+    def test_passes_until_there_is_an_overlap(self):
+        with self.observer() as observer:
+            observer.verify()
+            self.plant(observer)
+            self.assertRaisesRegex(AssertionError, "expected no violations", observer.verify)
+
+
+class Pollers(Checks, harness.ClusterTest):
+    def observer(self):
+        self.first()
+        self.node()
+        return pollers.Pollers(self.nodes, hold_ms_max=10)
+
+    def plant(self, observer):
+        self.nodes[1].start()  # It becomes the goose of its own cluster, with the same token.
+        sabotage.until_noticed(observer)
+
+
+class Watch(Checks, harness.ClusterTest):
+    def observer(self):
+        self.first()
+        return watch.Watch(lambda: self.nodes, seed=1)
+
+
+class Commands(Checks, harness.ClusterTest):
+    def observer(self):
+        observer = commands.Commands(self.folder, harness.path_argument(2))
+        self.start(*observer.words, DUCK_TOKEN="1")
+        return observer
+
+
+class Probe(Checks, harness.ClusterTest):
+    def observer(self):
+        namespaces.do("ip -n duck1 address replace 10.0.0.100/32 dev net0")
+        return vip_probe.Probe(["10.0.0.100"])
+
+
+class Recorder(Checks, harness.ClusterTest):
+    def observer(self):
+        self.start(sys.executable, "-Sc", f"""import socket, time
+while not time.sleep(0.02):
+    socket.socket(type=socket.SOCK_DGRAM).sendto(b"web a", ("127.0.0.1", {observers.RECORDER_PORT}))
+""")
+        return observers.Recorder()
+
+
+class FakeMachine:
+    """Its /proc has links to real processes, and to many that have exited since it was listed."""
+
+    def __init__(self, folder, name):
+        self.name, self.table = name, pathlib.Path(folder, name)
+        for pid in range(10):
+            (self.table / f"0{pid}").mkdir(parents=True)
+
+    def proc(self):
+        return self.table
+
+    def add(self, process):
+        (self.table / str(process.pid)).symlink_to(f"/proc/{process.pid}")
+
+
+class Scanner(Checks, harness.ClusterTest):
+    def observer(self):
+        machines = [FakeMachine(self.folder, it) for it in "ab"]
+        machines[0].add(self.start("sleep", "1000"))
+        return observers.Scanner(machines, {"web": "sleep"})
+
+    def plant(self, observer):
+        observer.machines[1].add(self.start("sleep", "1000"))
+        sabotage.until_noticed(observer)
+
+
+class Driver(harness.ClusterTest):
+    def test_exits_with_1_if_an_observer_dies_or_sees_an_overlap(self):
+        for how, reason in ("kill", "died of"), ("overlap", "two nodes have one token"):
+            done = subprocess.run(
+                [sys.executable, "-Bm", "tests.faults.sabotage", how, "Pollers",
+                 "tests.faults.rounds", harness.PROGRAM, "--rounds", "1"],
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+            self.assertIn(reason, done.stdout)
+            self.assertEqual(done.returncode, 1, f"expected a failure, but got:\n{done.stdout}")
+
+
+if __name__ == "__main__":
+    namespaces.enter(1)
+    harness.main()

@@ -1,0 +1,109 @@
+"""Runs a test with one kind of observer sabotaged. The test must then fail.
+
+usage: sabotage.py kill|blind|overlap OBSERVER MODULE [ARGUMENT...]
+
+OBSERVER is the name of a class, such as Pollers. `kill` makes its look() raise an exception, and
+`blind` makes it see nothing. `overlap` plants an overlap when the test first asks for violations.
+"""
+
+import dataclasses
+import runpy
+import socket
+import subprocess
+import sys
+import time
+
+from tests.support import harness, namespaces
+from tests.support.observer import Observer
+
+
+def until_noticed(observer):
+    harness.until(f"{observer.name} sees the planted overlap", observer.violations)
+
+
+def second_goose(observer):
+    answer = next(it for it in observer.answers if it.is_goose)
+    observer.answers.append(dataclasses.replace(answer, node="planted"))
+
+
+def second_command(commands):
+    with subprocess.Popen([*commands.words, "0", "planted"]) as worker:
+        try:
+            until_noticed(commands)
+        finally:
+            worker.kill()
+
+
+def second_address(probe):
+    for line in ("netns add planted",
+                 "link add planted type veth peer net0 address 02:00:0a:00:00:63 netns planted",
+                 "link set planted master net0 up", "-n planted link set net0 up",
+                 f"-n planted address add {next(iter(probe.changes))}/24 dev net0"):
+        namespaces.do(f"ip {line}")
+    until_noticed(probe)
+    namespaces.do("ip link delete planted")
+
+
+def second_process(observer):
+    scanner = getattr(observer, "outages", observer)
+    *_, service = scanner.services
+    name = harness.until(f"{service} runs", lambda: scanner.processes(service)).pop().name
+    spare = next(it for it in scanner.machines if it not in scanner.places(service))
+    pid = spare.run(f"ln -s /bin/sleep /tmp/{name}; /tmp/{name} 60 &>/dev/null & echo $!")
+    until_noticed(observer)
+    spare.run(f"kill {pid}")
+
+
+def second_heartbeat(recorder):
+    service = next(iter(recorder.heard))
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for at in 0, time.time():
+            sender.sendto(f"{service} planted 1 0 {at}".encode(),
+                          ("127.0.0.1", recorder.socket.getsockname()[1]))
+    until_noticed(recorder)
+
+
+def second_work(work_log):
+    if work_log.log.stem != "planted":  # The test plants its own overlap there.
+        with work_log.log.open("a") as log:
+            print("c daemon overlaps the daemon on a", file=log)
+
+
+PLANTS = {"Pollers": second_goose, "Watch": second_goose, "Commands": second_command,
+          "Probe": second_address, "Scanner": second_process, "Recorder": second_heartbeat,
+          "Operator": second_process, "WorkLog": second_work}
+
+
+def kill(observer):
+    def look(*_):
+        raise RuntimeError("sabotage")
+    observer.look = look
+
+
+def blind(observer):
+    observer.look = lambda *_: time.sleep(harness.PAUSE)
+
+
+def overlap(observer):
+    def violations():
+        del observer.violations
+        PLANTS[type(observer).__name__](observer)
+        return observer.violations()
+    observer.violations = violations
+
+
+def main(how, kind, module, *arguments):
+    sabotage = {"kill": kill, "blind": blind, "overlap": overlap}[how]
+    initialize = Observer.__init__
+
+    def initialize_and_sabotage(observer):
+        initialize(observer)
+        if type(observer).__name__ == kind:
+            sabotage(observer)
+    Observer.__init__ = initialize_and_sabotage
+    sys.argv[1:] = arguments
+    runpy.run_module(module, run_name="__main__", alter_sys=True)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
