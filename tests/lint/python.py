@@ -2,11 +2,15 @@
 
     python.py ROOT
 
+It also checks that no module reads the command line when it is imported.
+
 The files in python_unchecked.txt predate this check and are skipped. That list must only shrink.
 """
 
+import ast
 import collections
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -14,6 +18,7 @@ FOLDERS = ["bench", "examples", "library", "packaging", "scripts", "tests"]
 # Tests do not need type annotations.
 WITH_TYPES = {"bench", "examples", "library", "scripts"}
 LIST = pathlib.Path("tests/lint/python_unchecked.txt")
+ARGUMENTS = re.compile(r"\b(argv|parse_args|path_arguments?|harness\.PROGRAM)$")
 
 
 def is_python(path: pathlib.Path) -> bool:
@@ -36,6 +41,19 @@ def is_clean(root: pathlib.Path, folder: pathlib.Path, tool: list[str],
     return subprocess.run([*tool, *names], cwd=root / folder, check=False).returncode == 0
 
 
+def argument_reads(node: ast.AST) -> list[int]:
+    """The lines below `node` that depend on the command line and run on import."""
+    if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
+        children = [node.args, *getattr(node, "decorator_list", [])]
+    elif isinstance(node, ast.If) and ast.unparse(node.test) == "__name__ == '__main__'":
+        children = node.orelse
+    elif isinstance(node, (ast.Attribute, ast.Name)) and ARGUMENTS.search(ast.unparse(node)):
+        return [node.lineno] if isinstance(node.ctx, ast.Load) else []
+    else:
+        children = list(ast.iter_child_nodes(node))
+    return [line for child in children for line in argument_reads(child)]
+
+
 def main(root: pathlib.Path) -> int:
     files = python_files(root)
     unchecked = {pathlib.Path(line) for line in (root / LIST).read_text().splitlines()}
@@ -43,7 +61,11 @@ def main(root: pathlib.Path) -> int:
     for path in gone:
         print(f"{LIST}: {path} does not exist any more: take it out")
     new = [path for path in files if path not in unchecked]
-    results = [not gone]
+    reads = [f"{path}:{line}" for path in new
+             for line in argument_reads(ast.parse((root / path).read_bytes()))]
+    for place in reads:
+        print(f"{place}: reads the command line on import; move this into main()")
+    results = [not gone, not reads]
     if new:
         flake8 = ["flake8", "--isolated", "--max-line-length=100"]
         results.append(is_clean(root, pathlib.Path("."), flake8, new))

@@ -38,6 +38,12 @@ class Python(unittest.TestCase):
     def test_flake8_also_checks_files_in_the_tests_directory(self):
         self.assertFalse(is_clean({"tests/it.py": UNUSED}))
 
+    def test_command_line_must_not_be_read_on_import(self):
+        read = "print(sys.argv[1])\n"
+        self.assertFalse(is_clean({"tests/it.py": UNUSED + read}))
+        guarded = f"if __name__ == '__main__':\n    {read}"
+        self.assertTrue(is_clean({"tests/it.py": UNUSED + guarded}))
+
     def test_files_on_the_unchecked_list_are_skipped(self):
         self.assertTrue(is_clean({"bench/it.py": UNUSED + UNTYPED}, "bench/it.py\n"))
 
