@@ -107,6 +107,13 @@ class History(SecretTest):
         for certificate, expected in ((self.certificate("operator"), True), (None, False)):
             status, body = self.caller(first.port, certificate).ask("GET", "/history")
             self.assertEqual((status, "kernel update" in body), (200, expected))
+        path = f"/peers/{first.status()['id']}/history"
+
+        def relayed_history():
+            status, body = self.caller(goose.port, None).ask("GET", path)
+            return status == 200 and body
+        self.assertNotIn("kernel update", harness.until(f"GET {path} succeeds", relayed_history),
+                         "expected a relayed history to hide the reason without the secret")
 
     def test_handover_refuses_an_empty_overlong_or_unprintable_reason(self):
         node = self.first()

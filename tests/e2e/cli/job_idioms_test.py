@@ -168,14 +168,15 @@ class Invocation:
 class Idioms(harness.ClusterTest):
     maxDiff = 4000
 
-    def invocations(self, node: harness.Node, job: str, name: str) -> list[Invocation]:
+    def invocations(self, node: harness.Node, job: str, idiom: Idiom,
+                    difference: Difference | None = None) -> list[Invocation]:
         """Returns two invocations of the idiom: one under flock, and one under `only`."""
-        idiom, home = IDIOMS[name], pathlib.Path(self.folder, job).resolve()
+        home = pathlib.Path(self.folder, job).resolve()
         flock = ["flock", "-n", str(home / "flock/lock")]
         only = [harness.PROGRAM, "only", "--job", job, "--every", "1h",
                 "--node", node.address, "--"]
         self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{job}", ignore_errors=True)
-        dialogue = DIFFERENCES[name].dialogue if name in DIFFERENCES else None
+        dialogue = difference and difference.dialogue
         changed = dataclasses.replace(idiom, dialogue=dialogue or idiom.dialogue)
         return [Invocation(home / "flock", idiom, flock, self.folder),
                 Invocation(home / "only", changed, only, self.folder)]
@@ -197,9 +198,11 @@ class Idioms(harness.ClusterTest):
         self.assertLessEqual(len(cases), 128, "a cluster has at most 128 jobs")
         # All scripts are written first. A file cannot be executed while another thread's child
         # still has it open for writing.
-        pairs = [self.invocations(node, f"idiom-{node.port}-{number}", name)
+        pairs = [self.invocations(node, f"idiom-{node.port}-{number}", IDIOMS[name],
+                                  DIFFERENCES.get(name))
                  for number, (name, _) in enumerate(cases)]
         pool = concurrent.futures.ThreadPoolExecutor(PARALLEL)
+        self.addCleanup(CANCELLED.clear)
         self.addCleanup(pool.shutdown, cancel_futures=True)
         self.addCleanup(CANCELLED.set)
         runs = [[pool.submit(it.start, place) for it in pair]
@@ -215,6 +218,18 @@ class Idioms(harness.ClusterTest):
                     self.assert_differs(flock, only, DIFFERENCES[name])
                 else:
                     self.assertEqual(vars(only), vars(flock))
+
+    def test_echo_is_restored_after_a_job_is_killed_at_a_password_prompt(self) -> None:
+        node = self.first(XDG_RUNTIME_DIR=self.folder, DUCK_PROMISE="")
+        harness.until("the election timeout is set",
+                      lambda: node.command("set", "promise", harness.PROMISE)[0] == 0)
+        # bash itself restores the terminal if its own child is killed, so sh runs in between.
+        idiom = Idiom("stty -echo && echo Password:; kill $$", "Password:",
+                      "sh -c 'guard ./job; true'")
+        result = self.invocations(node, f"prompt-{node.port}", idiom)[1].from_terminal()
+        self.assertIn(idiom.shows, result.output, "expected the job to reach its prompt")
+        self.assertTrue(result.terminal[3] & termios.ECHO,
+                        f"expected the terminal's echo to be on again, but it is off: {result}")
 
 
 class Manual(unittest.TestCase):

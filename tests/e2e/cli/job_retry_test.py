@@ -104,6 +104,15 @@ class BesideService(JobTest):
         processes.kill(processes.child_named(service.process.pid, "sleep"))
         self.assert_ends(job, 0, "interrupted because service")
 
+    def test_failure_after_an_interrupted_attempt_is_not_retried(self) -> None:
+        service = self.service_on(self.b)
+        job = self.beside(self.b, "[ $DUCK_ATTEMPT != 1 ] || exec sleep infinity; exit 4")
+        self.until_starts(1)
+        self.stop(service)
+        self.service_on(self.b)
+        self.assertEqual((job.wait(), len(self.starts())), (4, 2),
+                         f"expected exit code 4 after two attempts; the log is:\n{job.words()}")
+
     def test_job_run_is_missed_if_the_service_is_not_running_anywhere(self) -> None:
         self.assert_refused(self.call(self.a, options="--now --name db"), harness.TRY_AGAIN,
                             "service db is not running on this machine")

@@ -56,13 +56,22 @@ class OldKernel(RunnersTest):
         self.started(2)
         self.assertFalse(alive(daemon))
 
-    def test_a_job_dies_when_the_only_command_is_killed(self):
-        node = self.first()
+    def start_job(self, node):
         only = self.node().start("only", "--node", node.address, "--contain", "sweep", "--",
                                  *self.stays())
-        processes = self.started()
-        only.process.kill()
+        return only.process, self.started()
+
+    def test_a_job_dies_when_the_only_command_is_killed(self):
+        only, processes = self.start_job(self.first())
+        only.kill()
         self.until_dead(*processes)
+
+    def test_a_job_dies_promptly_when_the_only_command_is_killed_and_reaped(self):
+        only, processes = self.start_job(self.first(DUCK_PROMISE=harness.LONG))
+        only.kill()
+        only.wait()
+        harness.until(f"the job's processes {processes} are killed long before its hold expires",
+                      lambda: not any(map(alive, processes)), seconds=20)
 
     def test_a_pid_namespace_starts_and_dies_with_its_keeper(self):
         self.need("pidns")

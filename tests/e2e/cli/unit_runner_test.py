@@ -43,6 +43,28 @@ class Restart(UnitRunnerTest):
         self.until_state("starting")
 
 
+class JobBesideUnit(UnitRunnerTest):
+    def test_is_retried_if_it_fails_before_the_runner_sees_the_unit_stopping(self) -> None:
+        self.unit_is("inactive")
+        self.on("start", "sed -i s/=inactive/=active/ unit; echo 7 >group/cgroup.procs; "
+                         "echo populated 1 >group/cgroup.events")
+        self.runner(self.goose.port)
+        self.until_state("running")
+        # The runner has just polled the unit, and will do so again in 10 s. The first attempt fails
+        # well away from both polls, so that a late poll on a busy machine does not matter.
+        self.unit_is("deactivating", "stopping", Job=17)
+        script = f"[ $DUCK_ATTEMPT = 2 ] || {{ cd {self.home}; mv stopping unit; sleep 3; false; }}"
+        job = Runner(self.folder, self.goose.port)
+        self.nodes.append(job)
+        job.start_as([harness.PROGRAM, "only", "--job", "dump", "--every", "1h", "--name", "web",
+                      "--node", self.goose.address, "--", "sh", "-c", script], **self.variables)
+        harness.until("the job reports an interruption or exits",
+                      lambda: "interrupted" in job.words() or not job.runs())
+        self.unit_is("active")
+        self.assertEqual(job.wait(), 0,
+                         f"expected a second attempt to succeed; the log is:\n{job.words()}")
+
+
 class Disabled(UnitRunnerTest):
     def test_guard_reports_that_the_service_is_disabled(self) -> None:
         runner = self.runs(self.goose)
@@ -81,18 +103,32 @@ class FailedStop(UnitRunnerTest):
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
         self.assertEqual(hook.read_text(), "ran\n", "only at the start of the runner")
 
-    def test_is_assumed_if_a_oneshot_unit_fails_before_the_runner_sees_it_start(self) -> None:
+    def runner_with_queued_start(self) -> Runner:
         self.unit_is("inactive", **ONESHOT)
         self.unit_is("inactive", "queued", Job=17, **ONESHOT)
         self.on("start", "cp queued unit")
         runner = self.runner(self.goose.port, DELAY)
         self.until_job("start --no-block web.service")
         self.on("start", ":")
+        return runner
+
+    def test_is_assumed_if_a_oneshot_unit_fails_before_the_runner_sees_it_start(self) -> None:
+        runner = self.runner_with_queued_start()
         self.assertEqual(ask_guard(self.home, "web.service"), 0)
         self.assertTrue((RUN / "oneshot/web.service.started").exists())
         self.unit_is("failed", Result="exit-code", **ONESHOT)
         runner.process.terminate()
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
+
+    def test_guard_fails_a_oneshot_unit_whose_start_it_cannot_record(self) -> None:
+        self.runner_with_queued_start()
+        markers = RUN / "oneshot"
+        subprocess.run(["mount", "--bind", "--read-only", markers, markers], check=True)
+        try:
+            code = ask_guard(self.home, "web.service")
+        finally:
+            subprocess.run(["umount", "--lazy", markers], check=True)
+        self.assertEqual(code, 255, f"expected the guard to fail because {markers} is read-only")
 
     def test_masked_unit_keeps_blocking_the_service_after_a_runner_restart(self) -> None:
         runner = self.runs(self.goose, DELAY, **ONESHOT)

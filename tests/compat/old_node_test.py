@@ -1,0 +1,32 @@
+"""Tests a runner whose local node, like 0.2.0, never says whether it sees a goose.
+
+usage: old_node_test.py PROGRAM
+"""
+
+from tests.e2e.cli import runner_test
+from tests.support import harness
+
+
+class WithoutNotices(runner_test.RunnerTest):
+    def spare(self, label, **hello):
+        """Starts a spare with its own fake node, and returns that node."""
+        self.port = harness.free_port()
+        self.path = self.path.with_stem(str(self.port))
+        node = self.fake_node(**hello)
+        self.runner("--on-change", self.hook(f"echo {label} $DUCK_STATE >>$BOOK"))
+        self.until_asked(node)
+        return node
+
+    def test_healthy_spare_is_not_reported_as_unready(self):
+        old = self.spare("old")
+        # The second spare really has no goose. Once it says so, the first has had time to as well.
+        self.spare("current", notices=True)
+        self.until_line("current unready")
+        old.give(7)
+        self.until_line("old running")
+        self.assertEqual([it for it in self.lines() if it.startswith("old")], ["old running"],
+                         "expected the on-change hook to report nothing before the takeover")
+
+
+if __name__ == "__main__":
+    harness.main()
