@@ -17,7 +17,7 @@ jobs:
     steps:
       # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       - run: git config --system --add safe.directory "$PWD" && .ci/run

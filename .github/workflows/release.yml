@@ -19,14 +19,14 @@ jobs:
     steps:
       # The upgrade tests build earlier releases from the history. Without git, checkout omits it.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0
       - run: echo "VERSION=${GITHUB_REF_NAME#v}" >>"$GITHUB_ENV"
       - run: git config --system --add safe.directory "$PWD" && scripts/release "$VERSION"
       # After a failure, notes.md and errors.log show which test failed.
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: release
           path: build/release-${{ env.VERSION }}
@@ -38,7 +38,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - env:
