@@ -1,7 +1,9 @@
 """Killing commands and waiting for hooks works without the system calls that Linux 4.4 lacks."""
 
 import json
+import os
 import platform
+import signal
 import subprocess
 import sys
 import unittest
@@ -68,8 +70,12 @@ class OldKernel(RunnersTest):
 
     def test_a_job_dies_promptly_when_the_only_command_is_killed_and_reaped(self):
         only, processes = self.start_job(self.first(DUCK_PROMISE=harness.LONG))
+        # Suspend the watchdog, so that it cannot see `only` as a zombie.
+        watchdog = harness.until("the watchdog starts", lambda: child_named(only.pid, "ddg-standby"))
+        os.kill(watchdog, signal.SIGSTOP)
         only.kill()
         only.wait()
+        os.kill(watchdog, signal.SIGCONT)
         harness.until(f"the job's processes {processes} are killed long before its hold expires",
                       lambda: not any(map(alive, processes)), seconds=20)
 
