@@ -1,18 +1,32 @@
 """Builds the binary or the package of an earlier commit from this repository's history.
 
-When run as a script, it builds the 0.1.0 package that `scripts/test --all` needs, unless that is
-already cached.
+When run as a script, it builds the previous release's package, which `scripts/test --all` needs,
+unless that is already cached.
 """
 
 import fcntl
+import hashlib
 import os
+import re
 import shutil
 import subprocess
 
 from tests.support import CACHE, ROOT, debian, skips
 
 RELEASE_0_1_0 = "63b6baf8e0fed97cf3c9e33016fe88bbce20d6ff"
-RELEASE_0_2_0 = "9637d986168ab6f70d8e350a72652f5075a487a8"
+SAMPLES = ROOT / "tests/released"
+# Maps each numbered release to its commit. All but the first have samples.
+RELEASES = {"0.1.0": RELEASE_0_1_0} | {it.parent.name: it.read_text(encoding="ascii").strip()
+                                       for it in SAMPLES.glob("*.*.*/commit")}
+
+
+def numbers_of(version):
+    return [int(it) for it in version.split(".")]
+
+
+def digest_of(example):
+    """Hashes an example without its version number, which changes in every release."""
+    return hashlib.sha256(re.sub(rb"(?m)^VERSION = .*", b"", example.read_bytes())).hexdigest()
 
 
 def git(*words, **more):
@@ -68,5 +82,10 @@ def packaged(commit):
         return partial.rename(done)
 
 
+def packaged_program(commit):
+    """Returns the binary that the commit's Debian package installs."""
+    return packaged(commit) / "package/root/usr/bin/duckduckgoose"
+
+
 if __name__ == "__main__":
-    print(packaged(RELEASE_0_1_0))
+    print(packaged(RELEASES[max(RELEASES, key=numbers_of)]))

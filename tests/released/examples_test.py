@@ -3,12 +3,12 @@
 usage: examples_test.py PROGRAM; needs examples/ in PYTHONPATH
 """
 
-import hashlib
 import pathlib
 import tempfile
 import unittest
 
 from tests.e2e.examples import duck_test
+from tests.released import building
 from tests.support import ROOT, harness
 
 CASES = ("test_joins_a_cluster_with_a_secret_by_a_certificate", "test_votes",
@@ -25,10 +25,13 @@ class Released(unittest.TestCase):
                 (folder / it.name).write_bytes(it.read_bytes())
             for line in (sample / "unchanged").read_text(encoding="ascii").splitlines():
                 digest, name = line.split()
-                text = (duck_test.EXAMPLES / name).read_bytes()
-                self.assertEqual(hashlib.sha256(text).hexdigest(), digest, f"examples/{name} has "
-                                 f"changed: put the released one into {sample}")
-                (folder / name).write_bytes(text)
+                present = duck_test.EXAMPLES / name
+                self.assertEqual(building.digest_of(present), digest, f"expected examples/{name} "
+                                 f"to be unchanged; copy the released file into {sample}, and "
+                                 "remove its line from `unchanged`")
+                (folder / name).write_bytes(present.read_bytes())
+            if not any(sample.glob("*.py")):
+                continue  # duck_test.py already tests the same code.
             duck_test.DUCK = folder / "duck.py"
             for case in CASES:
                 with self.subTest(release=sample.parent.name, case=case):

@@ -1,31 +1,25 @@
 """Generates the compatibility samples for a release.
 
-    python3 -m tests.released.make COMMIT
+    python3 -m tests.released.make VERSION COMMIT
 
-Builds the binary of that commit and writes tests/released/COMMIT/, which README.md explains. Run
+Builds the binary of that commit and writes tests/released/VERSION/, which README.md explains. Run
 this as root, because the nodes in the sample data directories listen on ports 1 to 3. Those ports
 ensure that a test that restarts the nodes cannot reach an unrelated node.
 """
 
-import hashlib
 import json
 import os
-import pathlib
+import re
 import shutil
 import signal
 import sys
 
-from tests.released import building
-from tests.support import ROOT
+from tests.released import building, options, uses
+from tests.support import ROOT, harness, skips
 
-COMMIT = building.full_name_of(sys.argv[1] if len(sys.argv) == 2 else sys.exit(__doc__))
-BUILT = building.built(COMMIT, "duckduckgoose", "wire_frames_tool")
-sys.argv[1:] = [str(BUILT / "duckduckgoose")]  # harness.py reads the binary's path from here.
-
-from tests.released import options, uses  # noqa: E402
-from tests.support import harness  # noqa: E402
-
-FOLDER = pathlib.Path(__file__).resolve().parent / COMMIT[:7]
+# These metrics exist only if a request happened to be retried.
+TIMING_DEPENDENT = re.compile('code="[45]')
+FOLDER = None  # The directory of the new samples, which is named after the release.
 
 
 def write(name, entries):
@@ -51,14 +45,19 @@ class Make(uses.Scene):
     def test_answers(self):
         self.build(FOLDER / "secret")
         answers = []
-        for code, use in uses.USES:
+        for code, use in uses.supported_by(FOLDER.name):
             def answered(line=use, wanted=code):
                 self.last = self.answer(line)
                 return self.last["code"] == wanted
             with self.subTest(use):
-                harness.until(f"the answer {code}", answered, seconds=10)
-            answers.append({"use": use} | self.last)
+                harness.until(f"the use returns {code}", answered)
+            if "/metrics" in use:
+                self.last["answer"] = {name: it for name, it in self.last["answer"].items()
+                                       if not TIMING_DEPENDENT.search(name)}
+            portable = json.dumps(self.last).replace(self.folder, "<folder>")
+            answers.append({"use": use} | json.loads(portable))
         write("uses.json", answers)
+        (FOLDER / "lease").write_text(self.store.record, encoding="ascii")
         write("events.json", self.events.seen)
 
     def test_data(self):
@@ -81,31 +80,38 @@ class Make(uses.Scene):
                 shutil.copyfile(node.data / name, FOLDER / "data" / str(number) / name)
 
 
-def make():
+def make(commit):
+    built = building.built(commit, "wire_frames_tool")
     shutil.rmtree(FOLDER, ignore_errors=True)
     FOLDER.mkdir()
-    (FOLDER / "commit").write_text(COMMIT + "\n", encoding="ascii")
+    (FOLDER / "commit").write_text(commit + "\n", encoding="ascii")
     write("options.json", options.offered_by(harness.PROGRAM))
-    frames = options.asked(BUILT / "tests/unit/wire/wire_frames_tool", "print")
+    frames = options.asked(built / "tests/unit/wire/wire_frames_tool", "print")
     (FOLDER / "frames").write_text(frames, encoding="utf-8")
     command("secret", FOLDER / "secret")
     os.chmod(FOLDER / "secret", 0o644)
     for role in ("operator", "node"):
         pem = command("secret", "--for", role, "--secret-file", FOLDER / "secret")
         (FOLDER / f"{role}.pem").write_text(pem, encoding="ascii")
-    source = ROOT / "build" / "released" / COMMIT[:7]
+    source = building.sources_of(commit)
     shutil.copyfile(source / "docs/protocol.schema.json", FOLDER / "protocol.schema.json")
     (FOLDER / "examples").mkdir()
     unchanged = ""
     for it in sorted((source / "examples").glob("*.py")):
         present = ROOT / "examples" / it.name
-        if present.exists() and present.read_bytes() == it.read_bytes():
-            unchanged += f"{hashlib.sha256(it.read_bytes()).hexdigest()}  {it.name}\n"
+        if present.exists() and building.digest_of(present) == building.digest_of(it):
+            unchanged += f"{building.digest_of(it)}  {it.name}\n"
         else:
             shutil.copyfile(it, FOLDER / "examples" / it.name)
     (FOLDER / "examples" / "unchanged").write_text(unchanged, encoding="ascii")
 
 
 if __name__ == "__main__":
-    make()
-    harness.main()
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    FOLDER, COMMIT = building.SAMPLES / sys.argv[1], building.full_name_of(sys.argv[2])
+    if not re.fullmatch(r"\d+\.\d+\.\d+", sys.argv[1]):
+        sys.exit(f'invalid version "{sys.argv[1]}": expected three numbers, such as 0.3.0')
+    harness.PROGRAM = str(building.packaged_program(COMMIT))
+    make(COMMIT)
+    skips.main(sys.argv[:1])

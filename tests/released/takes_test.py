@@ -2,10 +2,10 @@
 
 This covers commands, options, variables, exit codes, paths, keys, events, metrics and frames.
 
-    takes_test.py PROGRAM TOOL [CLIENT]
+    takes_test.py PROGRAM TOOL [CLIENT [RELEASE]]
 
 TOOL is built from tests/unit/wire/frames_tool.cpp. CLIENT is another binary to run the commands
-with.
+with. RELEASE is a directory of samples, and limits the test to those.
 """
 
 import json
@@ -18,7 +18,6 @@ import jsonschema
 from tests.released import options, shape, uses
 from tests.support import harness
 
-TOOL, uses.CLIENT = harness.path_argument(2), harness.path_argument(3)
 RELEASES = sorted(it.parent for it in pathlib.Path(__file__).resolve().parent.glob("*/uses.json"))
 
 
@@ -68,6 +67,8 @@ class Uses(uses.Scene):
 
     def check(self, release):
         self.build(release / "secret")
+        if (release / "lease").exists():
+            self.store.record = (release / "lease").read_text(encoding="ascii")
         for released in sample(release, "uses.json"):
             needs_cgroup = "--contain cgroup" in released["use"]
             if needs_cgroup and self.answer(released["use"])["code"] == NO_CONTAINMENT:
@@ -102,8 +103,9 @@ def test_of(release):
     return lambda self: self.check(release)
 
 
-for folder in RELEASES:
-    setattr(Uses, f"test_those_of_{folder.name}", test_of(folder))
-
 if __name__ == "__main__":
+    TOOL, uses.CLIENT, chosen = map(harness.path_argument, (2, 3, 4))
+    RELEASES = [pathlib.Path(chosen)] if chosen else RELEASES
+    for folder in RELEASES:
+        setattr(Uses, f"test_those_of_{folder.name}", test_of(folder))
     harness.main()

@@ -1,7 +1,9 @@
 """The ways in which users invoke a released binary, and the nodes to run them against.
 
 Each use is one line: a command (`status --json --node <n1>`, optionally preceded by variables), a
-request (`GET n1/status`, optionally with a body and headers), or `stop n1`, which sends SIGTERM.
+request (`GET n1/status`, optionally with a body and headers), `start r1 COMMAND`, which starts a
+runner in the background, or `stop n1`, which sends SIGTERM.
+
 Placeholders in <> are looked up in Scene.names. make.py saves the uses with their results, so a
 test can replay each release's uses even after they have been removed from this file.
 """
@@ -13,19 +15,23 @@ import json
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import threading
 
-from tests.support import harness
+from tests.released import building
+from tests.support import fake_store, harness, runner_fixture
 
 CLIENT = None  # The binary that runs the commands. If None, the nodes' binary is used.
 PROMISE = "2s"  # A handover to a new node waits one election timeout. No request waits longer.
 METHODS = ("GET", "HEAD", "OPTIONS", "POST", "DELETE")
 HEADERS = ("Allow", "Cache-Control", "Content-Type", "Location", "Retry-After")
+SERVICE_FILE = "CMD=sleep infinity\nDUCK_HEALTH=true\nDUCK_READY=true\nDUCK_TAKEOVER_DELAY=5s\n"
 
 # Pairs of an expected exit code or HTTP status and an invocation. make.py retries each invocation
-# until it gets that code, and then saves the result.
+# until it gets that code, and then saves the result. A third value names the first release that
+# supports the invocation.
 USES = [
     # Requests to the goose, to a duck, and to a node that is not in a cluster.
     (200, "GET n1/status"),
@@ -170,12 +176,57 @@ USES = [
     (0, "completion fish"),
     (0, "version"),
     (2, "--nonsense"),
+    # A service. Any user can have sweep containment, so the results do not depend on the machine.
+    (0, "validate <folder>/service"),
+    (0, "run --once --name <service> --port <n1.port> -- env"),
+    (0, "start r1 run --name <service> --port <n1.port> --contain sweep -- sleep infinity"),
+    (0, "status --quiet --name <service> --node <n1>"),
+    (0, "start r2 run --name <service> --port <n2.port> --contain sweep -- sleep infinity"),
+    (0, "handover --name <service> --to <n2> --because upgrade --json --node <n1>"),
+    (1, "status --quiet --name <service> --node <n1>"),
+    (0, "wait --name <service> --quiet --node <n2>"),
+    (7, "only --name <service> --node <n2> -- sh -c 'exit 7'"),
+    (9, "only -E 9 --name <service> --node <n1> -- true"),
+    (0, "status --json --name <service> --node <n2>"),
+    (0, "history --name <service> --node <n1>"),
+    (200, "GET n1/names"),
+    (200, "GET n2/names/<service>/status"),
+    (200, "GET n1/names/<service>/history"),
+    (0, "spread --quiet --node <n1>"),
+    (0, "cordon --json --node <n3>"),
+    (200, "POST n3/uncordon '{}'"),
+    # A scheduled job. The second machine joins the run of the first.
+    (0, "only --job <job> --every 1d --node <n1> -- env"),
+    (9, "only --job <job> --every 1d -E 9 --node <n2> -- false"),
+    (7, "only --job <job> --every 1w --now --name <service> --node <n2> -- sh -c 'exit 7'",
+     "0.3.0"),
+    (2, "only --job <job> --node <n1> -- true"),
+    (200, "GET n1/jobs"),
+    (200, "GET n1/metrics"),
+    (0, "disable <service> --because restore --json --node <n1>"),
+    (0, "stop r1"),
+    (0, "stop r2"),
+    (0, "enable <service> --quiet --node <n1>"),
+    # A service with an external store.
+    (0, "run --once --name <stored> --elector <store> -- env"),
+    (5, "DUCK_ELECTOR=<store> DUCK_LEASE=30s run --once --name <stored> -- sh -c 'exit 5'"),
+    (75, "status --name <stored> --elector <store>"),
+    (0, "start r3 run --name <stored> --elector <store> --lease 30s -- sleep infinity"),
+    (0, "status --name <stored> --elector <store>"),
+    (0, "stop r3"),
+    (2, "run --name <stored> --elector nonsense -- true"),
     # Finally, n2 is left alone without a quorum.
     (0, "stop n1"),
     (0, "stop n3"),
     (75, "status --json --node <n2>"),
     (200, "GET n2/status"),
 ]
+
+
+def supported_by(version):
+    """Returns the code and the invocation of each entry in USES that this release supports."""
+    return [(code, use) for code, use, *since in USES
+            if not since or building.numbers_of(*since) <= building.numbers_of(version)]
 
 
 def parsed(text):
@@ -194,7 +245,7 @@ def samples_of(metrics):
     types = dict(re.findall(r"^# TYPE (\S+) (\S+)$", metrics, re.MULTILINE))
     samples = {}
     for name, labels in re.findall(r"^([a-z_]+)(?:\{(.*)\})? \S+$", metrics, re.MULTILINE):
-        labels = re.sub('(peer|version)="[^"]*"', r"\1", labels)
+        labels = re.sub('(peer|version|name|node)="[^"]*"', r"\1", labels)
         base = next((it for it in (name, re.sub("_[a-z]+$", "", name)) if it in types), name)
         samples[f"{name} {labels}".strip()] = {"type": types.get(base, "none")}
     return samples
@@ -235,16 +286,31 @@ class Scene(harness.ClusterTest):
         self.names = {"silent": silent, "stranger": f"127.0.0.1:{web.server_port}",
                       "folder": self.folder, "damaged": damaged, "secret": secret,
                       "long": 9000 * "x", "proof": 64 * "0"}
+        self.prepare_services()
         for name, node in nodes.items():
             harness.until(f"{name} answers", node.status)
             self.names |= {name: node.address, f"{name}.port": node.port,
                            f"{name}.data": node.data, f"{name}.id": node.status()["id"]}
         self.events = Events(nodes["n2"])
 
+    def prepare_services(self):
+        pathlib.Path(self.folder, "service").write_text(SERVICE_FILE, encoding="ascii")
+        self.store = fake_store.FakeStore(self.folder)
+        self.addCleanup(self.store.server_close)
+        self.addCleanup(self.store.shutdown)
+        self.names["store"] = self.store.elector
+        for kind in "service", "job", "stored":
+            name = self.names[kind] = f"{kind}-{self.scene['n1'].port}"
+            self.addCleanup(shutil.rmtree, f"/run/duckduckgoose-names/{name}", ignore_errors=True)
+
     def answer(self, use):
         """Runs one entry of USES. Returns a dict with its `code` and machine-readable output."""
         words = [re.sub("<([a-z0-9.]+)>", lambda it: str(self.names[it[1]]), word)
                  for word in shlex.split(use)]
+        if words[0] == "start":
+            runner = self.scene[words[1]] = self.node(runner_fixture.Runner)
+            self.addCleanup(runner.start_as([CLIENT or harness.PROGRAM, *words[2:]]).crash)
+            return {"code": 0}
         if words[0] == "stop":
             node = self.scene[words[1]]
             if node.runs():

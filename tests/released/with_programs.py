@@ -6,26 +6,26 @@ TOOL is built from tests/unit/wire/frames_tool.cpp. A shallow clone fetches the 
 `origin`.
 """
 
-import pathlib
 import subprocess
 import sys
 
 from tests.released import building
 
-HERE = pathlib.Path(__file__).resolve().parent
-
 
 def main(present, tool):
     failed = []
-    for file in sorted(HERE.glob("*/commit")):
+    for file in sorted(building.SAMPLES.glob("*/commit")):
         commit = building.full_name_of(file.read_text(encoding="ascii").strip())
-        released = building.built(commit, "duckduckgoose") / "duckduckgoose"
-        for words in (["compat.released_test", present, released],
-                      ["compat.released_names_test", present, released],
-                      ["faults.address_rounds", present, "--earlier", released,
-                       "--late", "6"],
-                      ["released.takes_test", present, tool, released],  # Old client, new nodes.
-                      ["released.takes_test", released, tool, present]):
+        is_numbered = file.parent.name in building.RELEASES
+        released = building.packaged_program(commit) if is_numbered else \
+            building.built(commit, "duckduckgoose") / "duckduckgoose"
+        tests = [["compat.released_test", present, released],
+                 ["faults.address_rounds", present, "--earlier", released, "--late", "6"],
+                 ["released.takes_test", present, tool, released, file.parent],  # An old client.
+                 ["released.takes_test", released, tool, present, file.parent]]  # Old nodes.
+        if not is_numbered:  # It predates services.
+            tests.append(["compat.released_names_test", present, released])
+        for words in tests:
             name = " ".join(map(str, words))
             print(f"--- {name}", flush=True)
             # Use Debian's Python, because only it can import Debian's module packages.
