@@ -72,30 +72,6 @@ function(ddg_add_python_test name script)
     SKIP_RETURN_CODE 77 ENVIRONMENT "PYTHONPATH=${path}")
 endfunction()
 
-# ddg_add_process_test(NAME SCRIPT [LONG] [TIMED] ...), with the arguments of ddg_add_python_test
-#
-# A Python test that starts programs and mostly waits for them, so many can run at once. Its TIMEOUT
-# is 900 s by default. A LONG test starts before the others. A TIMED test needs a quiet machine, so
-# scripts/test --all runs it when nothing is being built or simulated.
-function(ddg_add_process_test name script)
-  cmake_parse_arguments(arg "LONG;TIMED" "" "" ${ARGN})
-  ddg_add_python_test(${name} ${script} TIMEOUT 900 ${arg_UNPARSED_ARGUMENTS})
-  if(arg_LONG)
-    set_tests_properties(${name} PROPERTIES COST 200)
-  else()
-    set_tests_properties(${name} PROPERTIES COST 100)
-  endif()
-  get_test_property(${name} LABELS label)
-  if(label STREQUAL "slow" AND NOT DDG_ALL_TESTS)
-    set_tests_properties(${name} PROPERTIES DISABLED TRUE)
-  endif()
-  if(arg_TIMED)
-    set_property(TEST ${name} APPEND PROPERTY LABELS timed)
-  else()
-    set_property(TEST ${name} APPEND PROPERTY LABELS process)
-  endif()
-endfunction()
-
 # ddg_add_fuzzer(NAME SOURCE LIB...)
 #
 # Adds a fuzz target, and a test `fuzz.NAME` that runs it for FUZZ_SECONDS (an environment variable,

@@ -20,7 +20,8 @@ else()
 endif()
 
 if(NOT DDG_ALL_TESTS)
-  list(REMOVE_ITEM present compat e2e/page fuzz lint mutants packaging)
+  set(ddg_omitted_tests compat e2e/page fuzz lint mutants packaging)
+  list(REMOVE_ITEM present ${ddg_omitted_tests})
 endif()
 
 # The mutants rebuild the tests from other directories.
@@ -32,3 +33,7 @@ endif()
 foreach(folder IN LISTS present)
   ddg_add_folder(${folder})
 endforeach()
+
+if(NOT DDG_SANITIZE STREQUAL "thread")
+  include(process_tests)
+endif()

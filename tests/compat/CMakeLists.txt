@@ -20,11 +20,3 @@ target_link_libraries(next_release PRIVATE ddg_version ddg_cli)
 set_source_files_properties(${woven}
   PROPERTIES COMPILE_OPTIONS -Wno-unused-parameter)  # the changes leave some unused
 set_target_properties(next_release PROPERTIES EXPORT_COMPILE_COMMANDS OFF)  # some are in two targets
-
-foreach(name disable mixed rolling strange)
-  ddg_add_process_test(compat.${name} ${name}_test.py LABEL slow
-    ARGS $<TARGET_FILE:duckduckgoose> $<TARGET_FILE:next_release>)
-endforeach()
-
-# scripts/test builds the earlier package before it starts the tests.
-ddg_add_process_test(compat.old_jobs old_jobs_test.py LABEL slow ARGS $<TARGET_FILE:duckduckgoose>)

@@ -4,7 +4,7 @@ The machines are set up as that commit's documentation describes, including all 
 keeps running during the upgrade to the current package and during the rollback.
 
 usage: upgrade_test.py FOLDER-OF-THE-PACKAGE CLASS; needs what machines.py needs, and the commit of
-that class. ctest runs the classes that start from release 0.1.0, and scripts/nightly the rest.
+that class. Each release has two classes, such as ServicesFrom030 and GroupFrom030.
 
 Every service sends the test 50 heartbeats a second, so the test knows where each one ran and how
 long it was down.
@@ -429,25 +429,9 @@ class WithTakeoverDelay(Upgrade):
         self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
-class FromRelease:
-    """Mixin for upgrades from a numbered release, whose docs have the current headings."""
-
-    install_heading = machines.NamesTest.install_heading
-    last_heading = machines.NamesTest.last_heading
-
-
-class ServicesFrom010(FromRelease, WithEachKindOfService):
-    commit = building.RELEASE_0_1_0
-
-
-class GroupFrom010(FromRelease, WithTakeoverDelay):
-    commit = building.RELEASE_0_1_0
-
-
-class ServicesFrom020(FromRelease, WithEachKindOfService):
+class WithJob(WithEachKindOfService):
     """Also checks that the record of a job's run survives the upgrade and the rollback."""
 
-    commit = building.RELEASE_0_2_0
     job = "duckduckgoose only --job backup --every 1d --"
 
     def setUp(self):
@@ -461,11 +445,18 @@ class ServicesFrom020(FromRelease, WithEachKindOfService):
         self.not_invoked.pop().run(f"{self.job} false")  # Fails if the finished run is repeated.
 
 
-class GroupFrom020(FromRelease, WithTakeoverDelay):
-    commit = building.RELEASE_0_2_0
+def upgrades_from_releases():
+    """Yields the classes for the numbered releases, whose docs have the current headings."""
+    for version, commit in building.RELEASES.items():
+        services = WithEachKindOfService if version == "0.1.0" else WithJob
+        for name, base in ("Services", services), ("Group", WithTakeoverDelay):
+            yield type(f"{name}From{version.replace('.', '')}", (base,), {
+                "commit": commit, "install_heading": machines.NamesTest.install_heading,
+                "last_heading": machines.NamesTest.last_heading})
 
 
 if __name__ == "__main__":
+    globals().update({it.__name__: it for it in upgrades_from_releases()})
     chosen = globals()[sys.argv[2]]
     skips.need_namespaces()
     earlier = building.packaged(chosen.commit)

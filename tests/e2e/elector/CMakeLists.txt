@@ -1,5 +1,0 @@
-ddg_add_process_test(elector.s3 s3_test.py)
-if(NOT DDG_SANITIZE)
-  ddg_add_process_test(elector.packaged packaged_test.py LABEL slow ARGS ${PROJECT_BINARY_DIR}/package)
-  set_tests_properties(elector.packaged PROPERTIES FIXTURES_REQUIRED packages)
-endif()
