@@ -34,7 +34,6 @@ PROMISE, SHORT_PROMISE = f"{PROMISE_S}s", f"{SHORT_PROMISE_S}s"
 # in parallel. They are above port 10080, because Chromium refuses to connect to that port.
 PORTS = range(10081, 30000)
 RANDOM = random.SystemRandom()
-RESERVED = []  # The sockets that reserve the ports returned by free_port().
 
 # A shell starts background jobs with these signals ignored, and the programs under test would
 # inherit that.
@@ -68,10 +67,10 @@ def free_port():
     """
     while True:
         port = RANDOM.choice(PORTS)
-        name = socket.socket(socket.AF_UNIX)
-        with contextlib.suppress(OSError), socket.socket() as v4:
+        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as name, \
+                socket.socket() as v4:
             name.bind(f"\0duckduckgoose-test-port-{port}")
-            RESERVED.append(name)
+            name.detach()  # It stays bound until this process exits.
             v4.bind(("127.0.0.1", port))
             if not socket.has_ipv6:
                 return port
