@@ -3,7 +3,7 @@
     disable_test.py PROGRAM NEXT_RELEASE
 """
 
-from tests.support import harness
+from tests.support import harness, status_client
 from tests.support.release_fixture import NOW, PREVIOUS, ReleasesTest
 from tests.support.runner_fixture import RunnersTest
 
@@ -26,7 +26,8 @@ class OlderNodes(ReleasesTest, RunnersTest):
         late.restart_as(PREVIOUS)
         harness.until("the goose asks for an upgrade",
                       lambda: f"upgrade {late.address}" in first.status()["cause"])
-        harness.until("all voters are connected", lambda: first.status()["voters_connected"] == 3)
+        harness.until("all voters are connected",
+                      lambda: status_client.are_connected([first.status()]))
         self.assertEqual(first.status()["tolerates"], 0)
         self.assertEqual(second.command("enable", self.name)[0], 0)
         harness.until("the older voter counts again", lambda: first.status()["tolerates"] == 1)

@@ -14,13 +14,13 @@ import urllib.request
 from tests.e2e.cli.run_name_test import NO_OTHER
 from tests.support import harness
 from tests.support.processes import alive
-from tests.support.release_fixture import EARLIER, NOW, OTHER_PROGRAM, ReleasesTest
+from tests.support.release_fixture import EARLIER, NOW, ReleasesTest, other_program
 from tests.support.runner_fixture import RunnersTest
 
 
 def call_released(*words):
     """Runs a command with the released binary. Returns its exit code and output."""
-    done = subprocess.run([OTHER_PROGRAM, *map(str, words)], env=harness.environment(), text=True,
+    done = subprocess.run([other_program(), *map(str, words)], env=harness.environment(), text=True,
                           capture_output=True, timeout=harness.LIMIT, check=False)
     return done.returncode, done.stdout + done.stderr
 

@@ -7,7 +7,7 @@ tests/released/with_programs.py builds the released binaries and runs this test 
 
 import json
 
-from tests.support import harness
+from tests.support import harness, status_client
 from tests.support.release_fixture import EARLIER, NOW, ReleasesTest
 
 
@@ -52,11 +52,11 @@ class Released(ReleasesTest):
     def test_status_all_queries_both_old_and_new_nodes(self):
         nodes = self.cluster_of(NOW, EARLIER, NOW)
         harness.until("the ducks have a link too",
-                      lambda: all(it.status()["voters_connected"] == 3 for it in nodes))
+                      lambda: status_client.are_connected(it.status() for it in nodes))
         for node in nodes:
             _, out, err = harness.call("status", "--all", "--json", "--node", node.address)
             answer = json.loads(out)
-            self.assertLessEqual({it["code"] for it in answer["findings"]}, {"other_version"})
+            self.assertLessEqual(status_client.problem_codes(answer), {"other_version"})
             self.assertEqual(sorted(it["status"]["id"] for it in answer["nodes"]),
                              sorted(it.status()["id"] for it in nodes), err)
 

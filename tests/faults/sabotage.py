@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 
+from tests.packaging import observers
 from tests.support import harness, namespaces
 from tests.support.observer import Observer
 
@@ -59,7 +60,7 @@ def second_heartbeat(recorder):
     with socket.socket(type=socket.SOCK_DGRAM) as sender:
         for at in 0, time.time():
             sender.sendto(f"{service} planted 1 0 {at}".encode(),
-                          ("127.0.0.1", recorder.socket.getsockname()[1]))
+                          ("127.0.0.1", observers.RECORDER_PORT))
     until_noticed(recorder)
 
 

@@ -139,7 +139,7 @@ class AnsibleTest(machines.MachinesTest):
         """Waits until both services are running, and returns all starts observed so far."""
         since = time.time()
         for service in "mailer", "nginx":
-            self.beats.until_heard(service, since)
+            self.beats.until_heard(service, self.machines, since)
         return self.beats.all_starts()
 
     def assert_no_overlap(self):

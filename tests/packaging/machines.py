@@ -120,7 +120,7 @@ class Machine:
     def proc(self):
         """The machine's own /proc, which does not exist while the machine is down."""
         first = self.first_process() or processes.child_named(self.process.pid, "systemd-shutdow")
-        return f"/proc/{first}/root/proc"
+        return os.path.join("/proc", str(first), "root", "proc")
 
     def is_up(self):
         assert self.process.poll() is None, (self.shared / f"{self.name}.console").read_text()

@@ -73,13 +73,13 @@ class Recorder(Observer):
 
     interval_s = 0
 
-    def __init__(self, port=RECORDER_PORT):
+    def __init__(self):
         super().__init__()
         self.heard = {}  # Maps each service to a list of (time, Instance).
         self.socket = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
         self.socket.settimeout(0.1)
-        self.socket.bind(("::", port))
+        self.socket.bind(("::", RECORDER_PORT))
 
     def look(self):
         try:
@@ -99,13 +99,13 @@ class Recorder(Observer):
         self.assert_alive()
         return sorted(self.heard.get(service, []))
 
-    def times(self, service, since, machines="abc"):
+    def times(self, service, machines, since):
         return [at for at, it in self.beats(service) if at >= since and it.machine in machines]
 
-    def until_heard(self, service, since, machines="abc", seconds=harness.LIMIT):
+    def until_heard(self, service, machines, since):
         """Waits for a heartbeat from one of these machines, and returns the time of the first."""
         return harness.until(f"{service} is heard from {' or '.join(machines)}",
-                             lambda: self.times(service, since, machines), seconds,
+                             lambda: self.times(service, machines, since), 2 * harness.LIMIT,
                              show=lambda: self.beats(service)[-1:])[0]
 
     def starts(self, service):
@@ -117,6 +117,7 @@ class Recorder(Observer):
         return starts
 
     def all_starts(self):
+        self.assert_alive()
         return {service: [it[0] for it in self.starts(service)] for service in list(self.heard)}
 
     def away(self, service):

@@ -55,7 +55,7 @@ class Priority(machines.MachinesTest):
                              lambda: self.machine.call(f"pgrep -P {parent} {name}")[1].strip())
 
     def priority(self, pid: str) -> tuple[int, int]:
-        return priority_of(pathlib.Path(f"/proc/{self.machine.first_process()}", "root", "proc", pid))
+        return priority_of(pathlib.Path(self.machine.proc(), pid))
 
 
 if __name__ == "__main__":

@@ -80,7 +80,7 @@ class Daemons(machines.MachinesTest):
         self.on_each("systemctl start mosquitto")
         harness.until("the observer sees the planted overlap",
                       lambda: ("mosquitto", ("a", "b", "c")) in (
-                          it[:2] for it in self.scanner.new_violations()))
+                          it[:2] for it in self.scanner.overlaps))
         self.on_each("systemctl stop mosquitto")
         looks = self.scanner.looks
         harness.until("the observer has looked again", lambda: self.scanner.looks > looks + 1)

@@ -14,16 +14,14 @@ import itertools
 import json
 import re
 import shutil
-import socket
 import sys
-import threading
 import time
 
-from tests.packaging import machines
+from tests.packaging import machines, observers
 from tests.released import building
 from tests.support import harness, pages, skips
 
-HOME = "10.0.0.254", 4000  # The address on which the test receives the heartbeats.
+HOME = "10.0.0.254", observers.RECORDER_PORT
 SERVICE = f"""#!/bin/bash
 exec 3>/dev/udp/{HOME[0]}/{HOME[1]} 4<> <(:)
 while true; do
@@ -113,47 +111,6 @@ systemctl enable --now duckduckgoose@group
 """
 
 
-class Beats(threading.Thread):
-    """Receives and records the services' heartbeats."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.heard = {}
-        self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
-        self.socket.bind(HOME)
-        self.start()
-
-    def run(self):
-        while beat := self.socket.recv(500):
-            service, machine, process, token, at = beat.decode().split()
-            self.heard.setdefault(service, []).append(
-                (float(at), (machine, int(process), int(token))))
-
-    def close(self):
-        """Frees the port. Closing the socket is not enough while the thread is receiving."""
-        self.socket.sendto(b"", HOME)
-        self.join(harness.LIMIT)
-        self.socket.close()
-
-    def starts(self, service):
-        """Returns ((machine, PID, token), first heartbeat, last heartbeat) for each start."""
-        starts = []
-        for start, beats in itertools.groupby(sorted(self.heard.get(service, [])),
-                                              lambda it: it[1]):
-            times = [at for at, _ in beats]
-            starts.append((start, times[0], times[-1]))
-        return starts
-
-    def all_starts(self):
-        return {service: [it[0] for it in self.starts(service)] for service in list(self.heard)}
-
-    def away(self, service):
-        """Returns the service's downtime during its last move, in seconds."""
-        before, after = self.starts(service)[-2:]
-        return after[1] - before[2]
-
-
 class Upgrade(machines.NamesTest):
     """The steps of an upgrade. The machines start with the package and docs of `commit`."""
 
@@ -170,18 +127,19 @@ class Upgrade(machines.NamesTest):
     version_command = "dpkg-query --show --showformat='${Version}' duckduckgoose"
 
     def setUp(self):
-        self.beats = Beats()
+        self.beats = self.enterContext(observers.Recorder())
         super().setUp()
 
     def until_all_run(self, count):
         self.beats.heard.clear()  # Before the setup, nginx was running on all machines.
-        harness.until("all services run", lambda: len(self.beats.heard) == count)
+        harness.until("all services run", lambda: len(self.beats.all_starts()) == count,
+                      show=self.beats.all_starts)
 
     def until_each_beats_again(self):
         """Waits for the first heartbeat of any service that has just moved."""
         since = time.time()
-        harness.until("all services run", lambda: all(
-               it[-1][0] > since for it in self.beats.heard.values()))
+        for service in list(self.beats.heard):
+            self.beats.until_heard(service, self.machines, since)
 
     def restart_each(self, unit):
         """Restarts the nodes of a cluster one at a time, the goose last."""
@@ -245,11 +203,10 @@ class Upgrade(machines.NamesTest):
         self.assertEqual(self.on_each("systemctl --failed --no-legend"), [""] * 3)
 
     def assert_none_ran_twice(self):
-        for service in self.beats.heard:
-            starts = self.beats.starts(service)
-            self.assertEqual(len({it for it, *_ in starts}), len(starts), f"{service} ran twice")
-            tokens = [token for (_, _, token), *_ in starts]
-            self.assertEqual(tokens, sorted(tokens), service)
+        self.beats.verify()
+        for service, starts in self.beats.all_starts().items():
+            tokens = [it.token for it in starts]
+            self.assertEqual(tokens, sorted(tokens), f"expected the tokens of {service} to grow")
 
 
 class WithDropIns(Upgrade):
@@ -293,7 +250,7 @@ class WithDropIns(Upgrade):
 
     def test_upgrade_and_rollback_cause_no_overlap_slowdown_or_new_warning(self):
         speed, complaints = self.measure(), self.complaints()
-        self.replace(machines.PACKAGES)
+        self.replace(machines.current_packages())
         present = self.measure()
         print(f"seconds without the service, earlier: {speed}\nand now: {present}")
         for what, seconds in speed.items():
@@ -351,7 +308,7 @@ class WithEachKindOfService(Upgrade):
         self.until_each_beats_again()
 
     def test_upgrade_and_rollback_keep_each_service_on_one_machine(self):
-        for folder in machines.PACKAGES, self.packages:
+        for folder in machines.current_packages(), self.packages:
             self.copy_library(folder)
             self.replace(folder)
         self.assert_none_ran_twice()
@@ -418,7 +375,7 @@ class WithTakeoverDelay(Upgrade):
         self.until_each_beats_again()
 
     def test_upgrade_and_rollback_keep_the_group_on_one_ready_machine(self):
-        for folder in machines.PACKAGES, self.packages:
+        for folder in machines.current_packages(), self.packages:
             self.replace(folder)
             self.check_readiness_and_confirmed_stop()
         self.assert_none_ran_twice()

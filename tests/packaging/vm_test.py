@@ -5,21 +5,17 @@ usage: vm_test.py DIRECTORY-OF-THE-PACKAGE; needs x86-64, qemu and what machines
 Machine a is the virtual machine. The results depend only on the packets that the services send.
 """
 
-import collections
 import contextlib
 import platform
-import select
 import shutil
-import socket
-import threading
 import time
 
-from tests.packaging import machines, virtual_machine
+from tests.packaging import machines, observers, virtual_machine
 from tests.support import debian, harness, namespaces, skips
 
 SERVICES = "mail", "web"
 VIPS = "10.0.0.7", "fd00::7"  # They belong to mail.
-OBSERVER_PORT, MAIL_PORT = 9000, 9001
+MAIL_PORT = 9001
 INTERVAL_S = 0.1
 # Reports to the observer and answers clients. Only SIGKILL stops it, and it needs no disk.
 WORKER = f"""#!/usr/bin/python3 -S
@@ -34,7 +30,7 @@ def send(label, to):
     except OSError:
         pass
 while True:
-    send(sys.argv[1].encode(), ("::ffff:10.0.0.254", {OBSERVER_PORT}))
+    send(sys.argv[1].encode(), ("::ffff:10.0.0.254", {observers.RECORDER_PORT}))
     if select.select([link], [], [], {INTERVAL_S})[0]:
         send(*link.recvfrom(100))
 """
@@ -56,38 +52,18 @@ systemctl start duckduckgoose duckduckgoose@mail duckduckgoose@web
 OUR_PROCESSES = "$(pgrep 'duckduckgoose|ddg-')"
 
 
-class Observer(threading.Thread):
-    """Records where each service works. It is also a client of the virtual IPs."""
+class Client(observers.Recorder):
+    """Also sends requests to the virtual IPs, and records the responses as their heartbeats."""
 
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.heard = collections.defaultdict(list)  # Service or virtual IP: [(time, machine)].
-        self.is_over = False
+    def tasks(self):
+        return [self.look, self.ask]
 
-    def run(self):
-        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as link:
-            link.bind(("::", OBSERVER_PORT))
-            while not self.is_over:
-                for vip in VIPS:
-                    with contextlib.suppress(OSError):
-                        link.sendto(vip.encode(), socket.MSG_DONTWAIT,
-                                    (vip if ":" in vip else f"::ffff:{vip}", MAIL_PORT))
-                end = time.monotonic() + INTERVAL_S
-                while select.select([link], [], [], max(0, end - time.monotonic()))[0]:
-                    label, machine = link.recv(100).decode().split()
-                    self.heard[label].append((time.monotonic(), machine))
-
-    def end(self):
-        self.is_over = True
-        self.join()
-
-    def times(self, label, names, since):
-        return [at for at, machine in self.heard[label] if machine in names and at >= since]
-
-    def until_heard(self, label, names, since):
-        """Waits for a packet from one of these machines, and returns the time of the first one."""
-        return harness.until(f"{label} is heard from {' or '.join(names)}",
-                             lambda: self.times(label, names, since), 2 * harness.LIMIT)[0]
+    def ask(self):
+        for vip in VIPS:
+            with contextlib.suppress(OSError):
+                self.socket.sendto(vip.encode(),
+                                   (vip if ":" in vip else f"::ffff:{vip}", MAIL_PORT))
+        time.sleep(INTERVAL_S)
 
 
 class OnVirtualMachine(machines.MachinesTest):
@@ -100,9 +76,7 @@ class OnVirtualMachine(machines.MachinesTest):
     def setUp(self):
         super().setUp()
         self.a, self.b, self.c = self.machines.values()
-        self.observer = Observer()
-        self.observer.start()
-        self.addCleanup(self.observer.end)
+        self.observer = self.enterContext(Client())
         self.on_each("dpkg --install *.deb")
         secret = self.b.run("duckduckgoose secret /tmp/secret &>/dev/null; cat /tmp/secret")
         for number, machine in enumerate(self.machines.values(), 1):
@@ -125,13 +99,13 @@ class OnVirtualMachine(machines.MachinesTest):
         self.until_all_on("a")
 
     def until_all_on(self, names):
-        since = time.monotonic()
+        since = time.time()
         for label in SERVICES + VIPS:
             self.observer.until_heard(label, names, since)
 
     def watch(self, seconds):
         """Waits until the services have worked on the other machines for this much longer."""
-        end = time.monotonic() + seconds
+        end = time.time() + seconds
         for service in SERVICES:
             self.observer.until_heard(service, "bc", end)
 
@@ -144,7 +118,7 @@ class OnVirtualMachine(machines.MachinesTest):
     def short_pause(self):
         with self.a.paused():
             self.until_all_on("bc")
-            resumed = time.monotonic()
+            resumed = time.time()
         self.watch(3 * harness.PROMISE_S)
         for service in SERVICES:
             overlap = max(self.observer.times(service, "a", resumed), default=resumed) - resumed
@@ -157,10 +131,10 @@ class OnVirtualMachine(machines.MachinesTest):
             namespaces.do("ip neighbour flush dev net0")
             self.until_all_on("bc")
             self.watch(12)  # By now, the new machine has sent its first series of announcements.
-            resumed = time.monotonic()
+            resumed = time.time()
         self.watch(15)
         for vip in VIPS:
-            times = [resumed, *self.observer.times(vip, "bc", resumed), time.monotonic()]
+            times = [resumed, *self.observer.times(vip, "bc", resumed), time.time()]
             back = max((to for at, to in zip(times, times[1:]) if to - at > 1), default=resumed)
             print(f"the client of {vip} was back {back - resumed:.2f} s after the pause")
             self.assertLess(back - resumed, 5, vip)
@@ -172,7 +146,7 @@ class OnVirtualMachine(machines.MachinesTest):
             [ $(swapon --show=USED --bytes --noheadings) -gt 0 ]""")
         swapped = self.a.run(f"for it in {OUR_PROCESSES}; do grep VmSwap /proc/$it/status; done")
         with self.a.stalled_disk():
-            began = time.monotonic()
+            began = time.time()
             for service in SERVICES:
                 self.observer.until_heard(service, "a", began)
             for machine in self.b, self.c:

@@ -112,6 +112,6 @@ if __name__ == "__main__":
     FOLDER, COMMIT = building.SAMPLES / sys.argv[1], building.full_name_of(sys.argv[2])
     if not re.fullmatch(r"\d+\.\d+\.\d+", sys.argv[1]):
         sys.exit(f'invalid version "{sys.argv[1]}": expected three numbers, such as 0.3.0')
-    harness.PROGRAM = str(building.packaged_program(COMMIT))
-    make(COMMIT)
-    skips.main(sys.argv[:1])
+    with harness.testing(str(building.packaged_program(COMMIT))):
+        make(COMMIT)
+        skips.main(sys.argv[:1])

@@ -9,21 +9,23 @@ import signal
 import urllib.error
 import urllib.request
 
-from . import harness, history, pollers
-
-OTHER_PROGRAM = harness.path_argument(2)
+from . import harness, pollers
 
 NOW = None
 NEXT = {"NEXT_PROTOCOL": "2-3"}
 RUDE_NEXT = NEXT | {"NEXT_GOSSIP": "all"}  # Sends its new frame type even to older nodes.
 AFTER_NEXT = {"NEXT_PROTOCOL": "3-4"}
 PREVIOUS = {"NEXT_PROTOCOL": "1-1"}  # Announces the previous release's protocol version.
-EARLIER = {}  # OTHER_PROGRAM is a real earlier release.
+EARLIER = {}  # The other program is a real earlier release.
 HOLD_MS_MAX = 300  # Kept short, because a handover has to wait for a hold to expire.
 
 
 def others(nodes, node):
     return [it for it in nodes if it is not node]
+
+
+def other_program():
+    return harness.path_argument(2)
 
 
 class UpgradableNode(harness.Node):
@@ -36,7 +38,7 @@ class UpgradableNode(harness.Node):
             return super().start(*words, **variables)
         variables = {"DUCK_PORT": self.port, "DUCK_DATA": self.data,
                      "DUCK_PROMISE": harness.PROMISE} | self.release | variables
-        return self.start_as([OTHER_PROGRAM, *words], **variables)
+        return self.start_as([other_program(), *words], **variables)
 
     def stop(self):
         """Stops the node with SIGTERM, as a service manager would."""
@@ -78,14 +80,13 @@ class ReleasesTest(harness.ClusterTest):
 
     def ask_all_the_time(self, nodes):
         """Starts polling each node, with occasional holds, until tokens_told() is called."""
-        self.pollers = pollers.Pollers(nodes, HOLD_MS_MAX)
-        self.addCleanup(self.pollers.end)
+        self.pollers = self.enterContext(pollers.Pollers(nodes, HOLD_MS_MAX))
 
     def tokens_told(self):
         """Stops polling and returns the tokens of all geese seen. Fails if two geese overlapped."""
-        answers = self.pollers.end()
-        self.assertEqual(history.check(answers), [])
-        return sorted({answer.token for answer in answers if answer.is_goose})
+        self.pollers.verify()
+        self.pollers.stop()
+        return self.pollers.tokens()
 
     def hand_over(self, nodes, to, through):
         """Makes `to` the goose by sending `handover` to `through`, which can be a duck."""

@@ -1,13 +1,12 @@
 """Commands in a cluster in which some nodes accept no new connections, as behind NAT."""
 
 import contextlib
-import json
 import select
 import signal
 import socket
 import threading
 
-from tests.support import harness
+from tests.support import harness, status_client
 from tests.support.runner_fixture import RunnersTest
 
 
@@ -48,13 +47,13 @@ class Firewalls(RunnersTest):
             self.addCleanup(it.close)
             it.node.start(DUCK_JOIN=first.address, DUCK_ADVERTISE=it.address, **variables)
         self.until_voters(self.nodes, count + 1)
-        harness.until("all are connected", lambda: all(
-            (it.status() or {}).get("voters_connected") == count + 1 for it in self.nodes))
+        harness.until("all are connected", lambda: status_client.are_connected(
+            [it.status() for it in self.nodes], count + 1))
         return firewalls
 
     def test_status_reports_two_voters_that_could_not_reconnect(self):
         def closed_pairs():
-            findings = json.loads(first.command("status", "--all", "--json")[1])["findings"]
+            findings = first.survey()["findings"]
             return [it["what"] for it in findings if "cannot open a new connection" in it["what"]]
 
         first = self.first()

@@ -1,6 +1,5 @@
 """Killing commands and waiting for hooks works without the system calls that Linux 4.4 lacks."""
 
-import json
 import os
 import platform
 import signal
@@ -18,7 +17,7 @@ WARNING = "system calls of Linux 5.9 are unavailable"
 
 
 def notes_of(node):
-    return [it["what"] for it in json.loads(node.command("status", "--all", "--json")[1])["notes"]]
+    return [it["what"] for it in node.survey()["notes"]]
 
 
 @unittest.skipIf(platform.machine() != "x86_64", "needs the system call numbers of x86-64")
@@ -71,7 +70,8 @@ class OldKernel(RunnersTest):
     def test_a_job_dies_promptly_when_the_only_command_is_killed_and_reaped(self):
         only, processes = self.start_job(self.first(DUCK_PROMISE=harness.LONG))
         # Suspend the watchdog, so that it cannot see `only` as a zombie.
-        watchdog = harness.until("the watchdog starts", lambda: child_named(only.pid, "ddg-standby"))
+        watchdog = harness.until("the watchdog starts",
+                                 lambda: child_named(only.pid, "ddg-standby"))
         os.kill(watchdog, signal.SIGSTOP)
         only.kill()
         only.wait()

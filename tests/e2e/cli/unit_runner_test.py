@@ -31,7 +31,7 @@ class UnitRunnerTest(unit_test.WithRunner):
         """Waits until one of the `findings` or `notes` of `status --all` contains the text."""
         harness.until(f"the {key} mention {text}", lambda: any(
             text in it["what"]
-            for it in json.loads(self.goose.command("status", "--all", "--json")[1])[key]))
+            for it in self.goose.survey()[key]))
 
 
 class Restart(UnitRunnerTest):
