@@ -15,6 +15,7 @@
 #include "os/process/check_command.hpp"
 #include "os/process/shell_advice.hpp"
 #include "os/vip/address_guard.hpp"
+#include "os/vip/connection_reset.hpp"
 #include "wire/address.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
@@ -121,6 +122,13 @@ Expected<void> check_warm(const ParsedWorkload& settings, const Values& values) 
   return {};
 }
 
+/// The first reset of connections makes the kernel load modules from the disk. The keeper cannot
+/// wait for that while it has a command to kill, so this resets an address that no connection has.
+void load_reset_modules(os::VirtualAddress address) {
+  address.bytes.assign(address.bytes.size(), '\xff');
+  static_cast<void>(os::ConnectionReset{address}.resume(Duration{0}));
+}
+
 }  // namespace
 
 Expected<void> check_program(const std::string& program) {
@@ -194,6 +202,7 @@ Expected<supervise::WorkloadSettings> prepare_workload(const ParsedWorkload& wor
   os::Workload& workload = settings.programs;
   for (os::VirtualAddress& it : workload.addresses) {
     it.is_guarded = os::AddressGuard::is_supported(it);
+    load_reset_modules(it);
     if (!os::lacks_arp(it)) continue;
     settings.warnings.push_back(fmt::format(
         "{0} does not use ARP or NDP, so clients are not told when {1} moves; make sure that their "
