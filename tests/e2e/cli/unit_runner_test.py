@@ -205,6 +205,7 @@ class WithoutPidsController(unit_test.WithScript):
         self.assertTrue(self.is_killed())
         self.assertFalse(self.is_frozen())
         executor.unlink()
+        self.start("end")  # A process looks only once, because the disk might stall later.
         harness.until("it freezes the group of an older systemd", self.is_frozen)
 
 
