@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import pathlib
 import shlex
 import shutil
 import socket
@@ -36,7 +37,7 @@ class VirtualMachine(machines.Machine):
                      f"link set {self.link} master net0 up"):
             namespaces.do(f"ip {line}")
         self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig=KILL", "nice", "-n-10", QEMU, "-accel", "tcg", "-m", "768",
+            ["setpriv", "--pdeathsig=KILL", "nice", "-n-15", QEMU, "-accel", "tcg", "-m", "768",
              "-nodefaults", "-display", "none", "-serial", "stdio", "-device", "virtio-rng-pci",
              "-qmp", f"unix:{self.disk}.qmp,server=on,wait=off",
              "-kernel", self.disk / "vmlinuz", "-initrd", self.disk / "initrd.img",
@@ -44,7 +45,11 @@ class VirtualMachine(machines.Machine):
              "-drive", f"id=disk,if=virtio,format=raw,file={self.disk}.img",
              "-netdev", f"tap,id=net,ifname={self.link},script=no,downscript=no",
              "-device", "virtio-net-pci,netdev=net,romfile="],
-            stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console)
+            stdin=subprocess.DEVNULL, stdout=self.console, stderr=self.console,
+            start_new_session=True)
+        # If the kernel groups processes by session, only this nice value helps on a busy host.
+        with contextlib.suppress(OSError):
+            pathlib.Path(f"/proc/{self.process.pid}/autogroup").write_text("-15")
 
     def first_process(self):
         return self.process.pid if self.process.poll() is None else None

@@ -49,7 +49,7 @@ printf '%s\\n' DUCK_JOIN=a:4001,b:4001,c:4001 DUCK_EXPECT=3 DUCK_PROMISE={harnes
 systemctl daemon-reload
 systemctl start duckduckgoose duckduckgoose@mail duckduckgoose@web
 """
-OUR_PROCESSES = "$(pgrep 'duckduckgoose|ddg-')"
+OUR_PROCESSES = "$(pgrep 'duckduckgoose|ddg-node|ddg-runner')"
 
 
 class Client(observers.Recorder):
@@ -116,6 +116,7 @@ class OnVirtualMachine(machines.MachinesTest):
             self.assertEqual({" ".join(it.split()) for it in found}, {expected})
 
     def short_pause(self):
+        modules = self.a.run("ls /sys/module")
         with self.a.paused():
             self.until_all_on("bc")
             resumed = time.time()
@@ -124,6 +125,7 @@ class OnVirtualMachine(machines.MachinesTest):
             overlap = max(self.observer.times(service, "a", resumed), default=resumed) - resumed
             print(f"{service} ran twice for {overlap:.2f} s after the pause")
             self.assertLess(overlap, harness.PROMISE_S, service)
+        self.assertEqual(self.a.run("ls /sys/module"), modules, "the stop needed the disk")
 
     def long_pause(self):
         with self.a.paused():
@@ -140,11 +142,13 @@ class OnVirtualMachine(machines.MachinesTest):
             self.assertLess(back - resumed, 5, vip)
 
     def stalled_swap(self):
-        # memory.reclaim fails because it cannot free as much as requested.
+        # memory.reclaim fails because it cannot free as much as requested. cron shows that it works.
         self.a.run("""fallocate --length 256M /swap; chmod 600 /swap; mkswap /swap; swapon /swap
-            for _ in 1 2; do echo 1G >/sys/fs/cgroup/system.slice/memory.reclaim || true; done
+            cd /sys/fs/cgroup/system.slice
+            for it in cron.service *duckduckgoose*{,}; do echo 1G >$it/memory.reclaim || true; done
             [ $(swapon --show=USED --bytes --noheadings) -gt 0 ]""")
-        swapped = self.a.run(f"for it in {OUR_PROCESSES}; do grep VmSwap /proc/$it/status; done")
+        _, swapped = self.a.call(f"grep -hs VmSwap $(printf '/proc/%s/status ' {OUR_PROCESSES})")
+        self.move_services_to_a()
         with self.a.stalled_disk():
             began = time.time()
             for service in SERVICES:
