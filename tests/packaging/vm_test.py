@@ -142,7 +142,7 @@ class OnVirtualMachine(machines.MachinesTest):
             self.assertLess(back - resumed, 5, vip)
 
     def stalled_swap(self):
-        # memory.reclaim fails because it cannot free as much as requested. cron shows that it works.
+        # memory.reclaim fails if it frees less than requested. cron is sure to use some swap.
         self.a.run("""fallocate --length 256M /swap; chmod 600 /swap; mkswap /swap; swapon /swap
             cd /sys/fs/cgroup/system.slice
             for it in cron.service *duckduckgoose*{,}; do echo 1G >$it/memory.reclaim || true; done
