@@ -317,8 +317,8 @@ class Hold(OnlyTest):
         there = here | fake_node.status_of("", 1002, 2) | {"held_for_ms": 0}
         responses = [here, here, there | {"token": 1000}, there | {"cluster_id": "2" * 16},
                      here | {"token": 1002}, there | {"goose": None}, there]
-        node = fake_node.start(self, lambda *_: responses.pop(0))
-        self.assert_refused(self.only(node, cmd=["sleep", "600"]), harness.TRY_AGAIN,
+        node = fake_node.start(self, lambda *_: responses.pop(0) if responses else there)
+        self.assert_refused(self.only(node, cmd=["sleep", "15"]), harness.TRY_AGAIN,
                             "another machine has already taken over")
         self.assertEqual(responses, [], "expected the command to run until the last response")
 

@@ -94,6 +94,23 @@ TEST(Strangers, malformed_frame_closes_only_the_senders_link) {
   EXPECT_EQ(cluster.status("a").token, token);
 }
 
+// `recover` relies on this if the only node that it hears from is a witness behind NAT.
+TEST(Strangers, every_node_says_in_its_hello_whether_it_sees_a_goose) {
+  TestCluster cluster;
+  cluster.found({"a", "b", "c"}, 3);
+  const auto sees_goose = [&cluster](const std::string& name) {
+    Stranger stranger{cluster, name};
+    return stranger.has_heard("sees-goose");
+  };
+  for (const std::string& name : cluster.names()) {
+    EXPECT_TRUE(sees_goose(name)) << name;
+  }
+  cluster.kill("a");
+  cluster.kill("b");
+  cluster.run_for(10s);
+  EXPECT_FALSE(sees_goose("c"));
+}
+
 // Unknown frame types are counted and answered (docs/protocol.md, section 7).
 TEST(Strangers, unknown_frame_type_does_not_close_the_link) {
   TestCluster cluster;
