@@ -146,6 +146,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
   has_response_ = has_response_ || response.number == request_number_;
   if (response.number == request_number_) vip_refusal_ = response.vip_refused;
+  was_vip_refused_ = was_vip_refused_ || !vip_refusal_.empty();
   is_disabled_ = response.disabled;
   if (response.superseded) supersede();
   const bool had_lease = has_lease();
@@ -154,8 +155,10 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (has_lease() && !had_lease) {
     cluster_ = response.cluster_id;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
-    // in which case it keeps the VIP for longer.
-    schedule_vip_takeover(lease_state_.is_late(), std::min(promise_before, promise()));
+    // in which case it keeps the VIP for longer. A member that owns the VIP might only be
+    // restarting its node, so it gets the same time to come back.
+    schedule_vip_takeover(lease_state_.is_late() || was_vip_refused_,
+                          std::min(promise_before, promise()));
   }
   if (lease_state_.must_end()) offer_timer_.cancel();
   if (lease_state_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();

@@ -92,6 +92,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::uint64_t request_number_ = 0;  ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool has_response_ = false;         ///< The node has answered the last request.
+  bool was_vip_refused_ = false;      ///< `vip_refusal_` has been set at some time.
   bool is_disabled_ = false;
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
   Instant restart_at_;    ///< The command is not restarted before this time.

@@ -288,6 +288,9 @@ bool RunnerProcess::is_stop_confirmed() const {
 }
 
 void RunnerProcess::on_lease_changed() {
+  // The owner of the virtual IP can connect while the keeper is still waiting to add it.
+  if (driver_ && driver_->has_addresses() == false && !lease_source_->vip_refusal().empty())
+    lease_source_->give_back(ReleaseReason::handover, {});
   if (job_) job_->follow_lease();
   update_readiness();
   report_spare();

@@ -21,9 +21,8 @@ std::optional<std::string> NameExchange::attach(names::RunnerId who,
 /// this node might have to ask the goose for it.
 void NameExchange::on_request(names::RunnerId runner, names::RunnerRequest request) {
   const std::string name = runners_.name_of(runner);
-  const std::string vip_refused =
-      holds_name(request.is) ? "" : member_addresses_.why_refused(runners_.vips_of(runner));
-  if (!vip_refused.empty()) request.is = names::ClaimState::over;
+  const std::string vip_refused = member_addresses_.why_refused(runners_.vips_of(runner));
+  if (!vip_refused.empty() && !holds_name(request.is)) request.is = names::ClaimState::over;
   names::RunnerResponse first = agent_.on_request(net::Loop::now(), runner, request);
   first.disabled = is_disabled(name);
   first.vip_refused = vip_refused;

@@ -64,6 +64,17 @@ TEST_F(MemberAddress, is_taken_once_the_member_stops_responding_and_is_then_kept
   EXPECT_FALSE(was_dropped);
 }
 
+TEST_F(MemberAddress, is_not_taken_while_the_node_of_the_member_restarts) {
+  cluster.world.addresses.keep(1, "10.0.0.2", 1h);  // Its machine keeps answering ARP requests.
+  start_runner(0, "10.0.0.2");
+  cluster.stop(1);
+  cluster.run_for(4s);
+  EXPECT_THAT(log, HasSubstr("web is on this machine"));
+  cluster.start(1);
+  cluster.run_for(20s);
+  EXPECT_THAT(holders, ElementsAre(1));
+}
+
 TEST_F(MemberAddress, is_reported_by_a_spare_as_soon_as_the_member_connects) {
   cluster.kill(1);
   start_runner(2, "10.0.9.9");
