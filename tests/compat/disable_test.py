@@ -30,7 +30,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
                       lambda: status_client.are_connected([first.status()]))
         self.assertEqual(first.status()["tolerates"], 0)
         self.assertEqual(second.command("enable", self.name)[0], 0)
-        harness.until("the older voter counts again", lambda: first.status()["tolerates"] == 1)
+        harness.until("the older voter counts as a voter", lambda: first.status()["tolerates"] == 1)
 
     def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
         first = self.first_for_services()

@@ -64,9 +64,9 @@ class ReleasedNames(ReleasesTest, RunnersTest):
             self.assert_refused(old.command(*words), harness.PROTOCOL, old.address,
                                 "runs an older version that does not support this request")
         self.hand_over(nodes, old, first)
-        harness.until("the command has ended", lambda: not any(map(alive, pids)))
+        harness.until("the command has exited", lambda: not any(map(alive, pids)))
         self.assert_released_commands_work(old, nodes)
-        harness.until("the node that had the name says why it has gone", lambda: any(
+        harness.until("the active node logs why the service stopped", lambda: any(
             "the goose runs an older version that does not support services" in it.words()
             for it in nodes))
         for node in first, second:
@@ -86,7 +86,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                 self.assert_refused(node.command(*words), harness.TRY_AGAIN,
                                     f"The goose {old.address} runs an older version that does not "
                                     "support this request; upgrade it")
-        self.assertEqual(len(self.lines()), 2, "no other command has started")
+        self.assertEqual(len(self.lines()), 2, "expected no other command to start")
         words = shlex.split(remedy)[1:]  # Run the suggested command verbatim.
         harness.until(f"{second.address} leads", lambda: second.command(*words)[0] == 0)
         self.until_alone(2)
@@ -105,7 +105,7 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         self.until_alone(1)
         goose = self.until_one_goose(nodes)
         kept = goose.data / "history"
-        harness.until("the goose has noted where the name is",
+        harness.until("the goose's history file mentions the service",
                       lambda: self.name in kept.read_text(encoding="utf-8"))
         for runner in runners:
             runner.signal(signal.SIGTERM)

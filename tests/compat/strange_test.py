@@ -30,19 +30,19 @@ class Strange(ReleasesTest):
         self.ask_all_the_time(nodes)
         voter.stop()
         voter.restart_as(AFTER_NEXT)
-        status = harness.until("it says why", lambda: says(OLDER, voter))
+        status = harness.until("the voter reports older peers", lambda: says(OLDER, voter))
         self.assertEqual((status["mode"], status["cause_code"]), ("duck", "no_majority"))
         self.assertIn("2 of 3 voters are unreachable", status["cause"])
         for node in (goose, other):
-            harness.until(f"{node.address} says why", lambda it=node: NEWER in it.words())
+            harness.until(f"{node.address} logs a newer peer", lambda it=node: NEWER in it.words())
             why = f"{node.address}: no common protocol version: {OLDER}"
-            harness.until(f"{voter.address} says why", lambda it=why: it in voter.words())
+            harness.until(f"{voter.address} logs an older peer", lambda it=why: it in voter.words())
         self.assertEqual(goose.status()["voters_connected"], 2)
-        self.assertTrue(voter.runs(), "a node with a record does not end for what others say")
+        self.assertTrue(voter.runs(), "expected the incompatible voter to keep running")
         voter.stop()
         voter.restart_as(NEXT)
         self.until_voters(nodes, 3)
-        self.assertEqual(self.tokens_told(), [token], "nobody was deposed")
+        self.assertEqual(self.tokens_told(), [token], "expected no change of goose")
 
     def test_last_node_on_an_incompatible_old_release_reports_that_it_needs_an_upgrade(self):
         nodes = self.cluster_of(NOW, NOW, NOW)
@@ -53,7 +53,7 @@ class Strange(ReleasesTest):
             node.stop()
             node.restart_as(AFTER_NEXT)
         self.assertIn(self.until_one_goose(new), new)
-        status = harness.until("it says why", lambda: says(NEWER, goose))
+        status = harness.until("the old goose reports newer peers", lambda: says(NEWER, goose))
         self.assertEqual(status["mode"], "duck")
         goose.stop()
         goose.restart_as(AFTER_NEXT)
@@ -68,7 +68,7 @@ class Strange(ReleasesTest):
                 fresh = self.machine(comes).start(DUCK_JOIN=first.address)
                 self.assert_ends(fresh, harness.PROTOCOL, first.address, sentence)
                 other = NEWER if sentence is OLDER else OLDER
-                harness.until("the other one says why",
+                harness.until("the goose logs the version mismatch",
                               lambda it=first, why=other: why in it.words())
                 self.assertEqual(first.status()["observers"], 0)
 
@@ -77,10 +77,10 @@ class Strange(ReleasesTest):
         harness.until(f"{first.address} is the goose", first.is_goose)
         silent = self.machine(AFTER_NEXT)
         fresh = self.machine(AFTER_NEXT).start(DUCK_JOIN=f"{first.address},{silent.address}")
-        status = harness.until("it says why", lambda: says(OLDER, fresh))
+        status = harness.until("the new node reports an older peer", lambda: says(OLDER, fresh))
         self.assertEqual(status["role"], "waiting")
         silent.start()  # This node bootstraps a cluster that is compatible with `fresh`.
-        harness.until("it has joined", lambda: (s := fresh.status()) and s["goose"])
+        harness.until("the new node has joined", lambda: (s := fresh.status()) and s["goose"])
 
 
 if __name__ == "__main__":

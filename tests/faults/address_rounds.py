@@ -83,7 +83,7 @@ class AddressRounds(driver.Rounds):
         return self.system.is_whole() and (holder := self.holder()) and holder.is_goose()
 
     def inject(self, fault: str) -> str:
-        holder = self.until("exactly one host answers", self.holder, self.probe.now)
+        holder = self.until("exactly one host has the VIP", self.holder, self.probe.now)
         victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
         if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
             # Losing both the node and the keeper right after a firewall flush is a known
@@ -92,7 +92,7 @@ class AddressRounds(driver.Rounds):
                        lambda: not victim.is_goose() or has_rules(victim))
         getattr(self.faults, fault)(victim)
         if self.chance.random() < 0.7:  # Usually, leave the node down for a while.
-            self.until("exactly one host answers", self.holder, self.probe.now)
+            self.until("exactly one host has the VIP", self.holder, self.probe.now)
             time.sleep(self.chance.random() * ALONE_S)
         return f"on host {victim.number}, promise {self.promise_ms} ms, earlier {self.earlier}"
 

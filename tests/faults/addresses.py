@@ -67,7 +67,7 @@ class Addresses(AddressTest):
 
     def until_held_by_goose(self, other_than=None):
         """Waits until only the goose responds on the virtual IPs, and returns the goose."""
-        return harness.until("the goose alone answers", lambda: next((
+        return harness.until("only the goose responds on the VIP", lambda: next((
             it for it in self.nodes if it is not other_than
             and it is self.probe.holder(self.nodes) and it.is_goose()), None))
 
@@ -85,7 +85,7 @@ class Addresses(AddressTest):
             self.assertEqual(goose.command("handover")[0], 0)
             self.until_held_by_goose(other_than=goose)
             before = [it.answers for it in clients]
-            harness.until("each client has an answer", lambda before=before: all(
+            harness.until("each client gets a response or an error", lambda before=before: all(
                    it.trouble or it.answers > count
                    for it, count in zip(clients, before, strict=True)))
             self.assertEqual([it.trouble for it in clients], [None] * len(clients))
@@ -93,7 +93,7 @@ class Addresses(AddressTest):
         # Allow a few retransmissions: on a busy machine, the old goose might reset its connections
         # before the election has finished.
         slow = [first for first, then in zip(lost, lost[1:], strict=False) if then > first]
-        self.assertLess(len(slow), 4, f"clients dialled before the next goose was there: {lost}")
+        self.assertLess(len(slow), 4, f"expected few handovers to lose connection attempts: {lost}")
 
     def test_handover_disconnects_a_thousand_idle_clients(self):
         """The clients only wait for data, which the server never sends."""
@@ -115,7 +115,7 @@ class Addresses(AddressTest):
                 for key, _ in waiting.select(0):
                     waiting.unregister(key.fileobj)
                 return not waiting.get_map()
-            harness.until("each client is told that its connection has ended", are_told)
+            harness.until("each client sees its connection close", are_told)
 
 
 class Settings(hosts.HostsTest):
@@ -130,7 +130,7 @@ class Settings(hosts.HostsTest):
         self.until_voters(self.nodes, 3)
         for host in self.nodes:
             for part in f"{old.address} has --vip 10.0.0.99", f"has --vip {SHARED[0]}":
-                harness.until(f"{host.address} says {part}",
+                harness.until(f"the status of {host.address} contains {part}",
                               lambda it=host, part=part: part in it.command("status")[1])
             self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
         old.signal(signal.SIGTERM)
@@ -138,7 +138,7 @@ class Settings(hosts.HostsTest):
         start(old, SHARED[0])
         self.until_voters(self.nodes, 3)
         for host in self.nodes:
-            harness.until(f"{host.address} is content", lambda it=host:
+            harness.until(f"{host.address} no longer reports vip_trouble", lambda it=host:
                           "vip_trouble" not in it.status())
 
 
@@ -196,7 +196,7 @@ class OtherPrograms(hosts.HostsTest):
         harness.until("the duck is healthy", lambda: duck.status()["healthy"])
         self.assertNotIn("vip_trouble", duck.status())
         self.hand_over_to(duck, goose)
-        harness.until("the duck has the address", lambda: duck.status()["has_vip"])
+        harness.until("the former duck has the VIP", lambda: duck.status()["has_vip"])
 
 
 class Refusals(hosts.HostsTest):
@@ -222,7 +222,8 @@ class Refusals(hosts.HostsTest):
         host = self.nodes[0]
         host.wrapper = (*host.wrapper[:2], "unshare", "--user", "--map-root-user")
         self.first_alone(DUCK_VIP="10.0.0.100@net0")
-        harness.until("it says why", lambda: "cannot add 10.0.0.100 to net0" in host.words())
+        harness.until("the node logs that it cannot add the VIP",
+                      lambda: "cannot add 10.0.0.100 to net0" in host.words())
         host.signal(signal.SIGTERM)
         self.assertEqual(host.wait(), 0)
 

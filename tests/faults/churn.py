@@ -71,7 +71,7 @@ class Group:
         self.size = SIZES[0]
         while len(self.members) < self.size:
             self.come(DUCK_JOIN=first.address)
-        harness.until("all vote", lambda: (first.status() or {}).get("voters") == self.size)
+        harness.until("all nodes vote", lambda: (first.status() or {}).get("voters") == self.size)
         self.resizes_at = self.calm_at = time.monotonic()
 
     def come(self, **variables):
@@ -137,7 +137,7 @@ class Group:
             if HUNG in words:
                 self.forget(it, "hung")
                 continue
-            assert it.asked_at is not None, f"a node has ended by itself:\n{words}"
+            assert it.asked_at is not None, f"expected no node to exit on its own:\n{words}"
             assert it.node.wait() == 0, words
             self.refused += "left the cluster" not in words
             self.forget(it, "leave")

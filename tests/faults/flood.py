@@ -62,7 +62,7 @@ class Flood(harness.ClusterTest):
         self.addCleanup(attacker.kill)
         before = 0
         while not is_full.wait(harness.LIMIT):  # On two busy cores it takes minutes.
-            self.assertGreater(opened.value, before, "the attacker opens no connections")
+            self.assertGreater(opened.value, before, "expected the flood to open more connections")
             before = opened.value
 
     def with_secret(self):
@@ -78,7 +78,7 @@ class Flood(harness.ClusterTest):
 
     @staticmethod
     def status_of_goose(nodes):
-        return harness.until("a goose answers", lambda: next(
+        return harness.until("a node responds as the goose", lambda: next(
             (it for it in (node.status() for node in nodes) if it and it["mode"] == "goose"), None))
 
     def test_goose_keeps_its_lease_during_a_connection_flood(self):
@@ -90,7 +90,7 @@ class Flood(harness.ClusterTest):
         since = self.status_of_goose(nodes)["since_ms"]
         nodes += [self.joined(nodes[1], **secret), self.joined(nodes[2], **secret)]
         self.until_voters(nodes, 5)
-        harness.until("a lease that was not renewed would be over", lambda: (
+        harness.until("the goose has led for another 4 s", lambda: (
                self.status_of_goose(nodes)["since_ms"] > since + 4000))
         self.assertEqual(self.status_of_goose(nodes)["token"], token)
         asker.verify()

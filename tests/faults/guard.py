@@ -41,7 +41,7 @@ class Guard(AddressTest):
 
     def holder(self, addresses=BOTH):
         host = self.first_alone(DUCK_VIP=addresses)
-        harness.until("it has the addresses", lambda: host.status()["has_vip"])
+        harness.until("the host has the VIPs", lambda: host.status()["has_vip"])
         self.assertTrue(host.status()["frees_vip"])
         self.serve(host)
         return host
@@ -58,10 +58,10 @@ class Guard(AddressTest):
     def assert_closes(self, host, ways):
         """Checks that a freeze blocks `ways`, a list of (address, local interface) pairs."""
         for way in ways:
-            harness.until(f"{way} is open", lambda it=way: connects(*it))
+            harness.until(f"{way} accepts connections", lambda it=way: connects(*it))
         self.freeze(host)
         for way in ways:
-            harness.until(f"{way} is closed", lambda it=way: not connects(*it))
+            harness.until(f"connections to {way} are blocked", lambda it=way: not connects(*it))
         for ip, interface in ways:
             namespaces.do(f"ip neighbour flush {ip} dev {interface}")
             self.assertFalse(connects(ip, interface))
@@ -76,7 +76,7 @@ class Guard(AddressTest):
             namespaces.do(f"ip {where} link set side up")
         self.assert_closes(host, [(SHARED[0], "net0"), (SHARED[1], "net0"), (SHARED[0], "side")])
         for it in SHARED:
-            harness.until("another program may have it", lambda ip=it: connects(ip))
+            harness.until("the firewall stops blocking the VIP", lambda ip=it: connects(ip))
 
     def test_vip_of_a_frozen_node_is_blocked_on_a_host_with_300_interfaces(self):
         subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
@@ -98,7 +98,7 @@ class Guard(AddressTest):
         self.addCleanup(owner.communicate)
         print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin,
               flush=True)
-        harness.until("it is there", lambda: name in text_of(f"{NFT} list tables"))
+        harness.until("nft lists the new table", lambda: name in text_of(f"{NFT} list tables"))
 
     def test_is_reported_as_unavailable_if_the_kernel_rejects_the_trial_rules(self):
         self.own_table("trial")
@@ -115,7 +115,7 @@ class Guard(AddressTest):
     def test_lets_a_duck_reach_the_vip_on_another_machine(self):
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
-        harness.until("its rules are there", lambda: text_of(
+        harness.until("the duck has its firewall rules and responds", lambda: text_of(
                "nsenter --net=/run/netns/duck2 nft list tables").count("duckduckgoose_") >= 2
                and duck.status())
         places = [f"{it} dev net0" for it in SHARED]
@@ -126,9 +126,9 @@ class Guard(AddressTest):
         first.signal(signal.SIGTERM)
         first.wait()
         first.start(DUCK_LISTEN="0.0.0.0", DUCK_VIP=BOTH)
-        harness.until("it has the addresses again", lambda: (first.status() or {}).get("has_vip"))
+        harness.until("the goose regains the VIPs", lambda: (first.status() or {}).get("has_vip"))
         for place, ip in zip(places, SHARED, strict=True):
-            harness.until("the duck has heard the announcement", lambda it=place: "0a:00:00:01" in
+            harness.until("the duck learns the VIP's MAC address", lambda it=place: "0a:00:00:01" in
                           text_of(f"ip -n duck2 neighbour show {it}"))
             dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {harness.LIMIT})"
             self.assertEqual(start_in(duck, dial).wait(), 0)
@@ -138,9 +138,9 @@ class Guard(AddressTest):
         first = self.holder()
         duck = self.nodes[1].start(DUCK_JOIN=first.address, DUCK_VIP=BOTH)
         rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
-        harness.until("its rules are there",
+        harness.until("the duck has its firewall rules and responds",
                       lambda: "table ip6" in text_of(rules) and duck.status())
-        self.assertNotIn("elements", text_of(rules), "nothing is guarded there")
+        self.assertNotIn("elements", text_of(rules), "expected the duck to guard no address")
 
     def test_is_reported_as_unavailable_for_ipv6_if_lo_has_no_ipv6(self):
         switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
@@ -155,12 +155,12 @@ class Guard(AddressTest):
         self.assertEqual(host.command("set", "promise", "8s")[0], 0)
         self.assertIn("in_2000ms", saved)
         self.assertIn("timeout 2s", saved)
-        harness.until("the rules are new",
+        harness.until("the old firewall rules are replaced",
                       lambda: "in_2000ms" not in text_of(f"{NFT} list ruleset"))
         first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
         nft(first.replace("timeout 2s", "timeout 1h") + """table ip watch { chain in {
             type filter hook prerouting priority -502; ip protocol 254 counter; }; }""")
-        harness.until("the keeper has opened the address twice since", lambda: not re.search(
+        harness.until("the keeper has sent two more firewall renewals", lambda: not re.search(
                "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
@@ -173,7 +173,7 @@ class Guard(AddressTest):
                   type filter hook ingress device net0 priority 10
                   ip daddr {SHARED[0]} drop; }}; }}"""
         nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
-        harness.until("the rules are new", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
+        harness.until("old rules are gone", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
 

@@ -60,7 +60,7 @@ class HostsTest(harness.ClusterTest):
         return {it["address"] for it in goose.status()["members"]}
 
     def until_waits(self, host, *parts):
-        harness.until(f"host {host.number} says {parts}", lambda: all(
+        harness.until(f"host {host.number} logs {parts}", lambda: all(
                part in host.words() for part in parts))
 
 
@@ -194,7 +194,7 @@ class Pages(HostsTest):
             self.assertEqual(harness.code_of(first, "GET", target, **name), 421, target)
         self.assertEqual(harness.code_of(first, "POST", "/hold", '{"ms":400}', **page), 421)
         self.assertEqual(harness.code_of(first, "POST", "/hold", '{"ms":400}', **name), 403,
-                         "a program may use a name that the host does not know: it lacks a secret")
+                         "expected 403 (no secret) for a non-browser client with an unknown Host")
 
 
 class CutOff(HostsTest):
@@ -215,7 +215,7 @@ class CutOff(HostsTest):
         duck, other = (it for it in self.nodes if it is not goose)
 
         def until_found(code):
-            harness.until(f"{code} is found", lambda: (
+            harness.until(f"status --all finds {code}", lambda: (
                    f'"code":"{code}"' in other.command("status", "--all", "--json")[1]))
 
         self.part(duck, other)
@@ -235,7 +235,7 @@ class CutOff(HostsTest):
         self.until_waits(duck, "no goose for", f"{other.address} can still reach a goose")
         other.signal(signal.SIGSTOP)
         os.kill(other.pid(), signal.SIGSTOP)  # The goose now loses its quorum.
-        harness.until("the duck tells it", lambda: "none" in book.read_text().splitlines())
+        harness.until("the hook reports no goose", lambda: "none" in book.read_text().splitlines())
         for pid in other.pid(), other.process.pid:
             os.kill(pid, signal.SIGCONT)
 
@@ -244,7 +244,7 @@ class Removed(HostsTest):
     def test_node_logs_its_removal_when_restarted(self):
         first = self.first_alone()
         gone = self.nodes[1].start(DUCK_JOIN=first.address)
-        harness.until("it has joined", lambda: (gone.status() or {}).get("goose"))
+        harness.until("the second node has joined", lambda: (gone.status() or {}).get("goose"))
         self.assertEqual(first.command("remove", gone.address)[0], 0)
         gone.kill()
         gone.log.unlink()
@@ -267,7 +267,7 @@ class Addresses(HostsTest):
         moved.be_at("10.0.0.33")
         moved.start()
         self.until_voters(self.nodes, 3)
-        harness.until("the others know it", lambda: moved.address in self.addresses())
+        harness.until("the new address is listed", lambda: moved.address in self.addresses())
 
     def test_host_without_name_resolution_can_join_and_reach_the_goose(self):
         """The host joins through a duck that knows the goose's address."""

@@ -28,9 +28,9 @@ class LinkState(harness.ClusterTest):
             namespaces.do(f"ip -n {host.link} link set side up")
         self.set_link(self.a, "up")
         self.start_runners(self.a)
-        self.until_all("run on a", lambda it: it.get("state") == "running")
+        self.until_all("run on machine a", lambda it: it.get("state") == "running")
         self.start_runners(self.b)
-        self.until_all("know that b is unplugged",
+        self.until_all("report that the link of spare b is down",
                        lambda it: [spare.get("link_down") for spare in it["waiting"]] == [True])
 
     @staticmethod
@@ -68,11 +68,11 @@ class LinkState(harness.ClusterTest):
 
     def test_link_down_on_the_active_machine_is_reported_in_logs_and_status(self) -> None:
         self.set_link(self.a, "down")
-        harness.until("a finding says so", lambda: any(
+        harness.until("status --all finds vip_trouble on machine a", lambda: any(
             it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]
             for it in self.c.survey()["findings"]))
         for runner in self.nodes[3:]:
-            harness.until("the runner warns", lambda it=runner: re.search(
+            harness.until("the runner warns that the link is down", lambda it=runner: re.search(
                 "level=warn.*side is down", it.words()))
         out = self.c.command("status", "--name", "web")[1]
         self.assertIn("it is unreachable", out)
@@ -83,10 +83,10 @@ class LinkState(harness.ClusterTest):
         self.assertEqual(code, 0, error)
         self.assertIn(self.b.address, out)
         self.assertIn("warning", error)
-        self.until_all("are on a again",
+        self.until_all("are back on machine a",
                        lambda it: (it.get("goose") or {}).get("address") == self.a.address)
         cause = "the network interface for its virtual IP was down"
-        harness.until("the history names the link", lambda: cause in json.dumps(
+        harness.until("the history gives the link as the cause", lambda: cause in json.dumps(
             self.ask(self.c, "/names/web/history")))
 
 

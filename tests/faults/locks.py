@@ -81,7 +81,7 @@ class Locks:
                       if running & set(processes.children(client.process.pid)))
         getattr(self, fault)(self.clients[victim], self.members[victim])
         try:
-            harness.until("a newer command", lambda: self.commands.pids() and
+            harness.until("a command with a newer token runs", lambda: self.commands.pids() and
                           self.commands.newest > before, 3 * TTL_S)
         except AssertionError:
             self.commands.kill_up_to(before)  # The old command still holds the lock.

@@ -189,7 +189,7 @@ class NatRounds(ServiceRounds):
         return [*chosen, "witness_away"] if self.options.away_s else chosen
 
     def inject(self, fault: str) -> None:
-        active = self.until("exactly one host answers", self.system.active, self.system.probe.now)
+        active = self.until("only one host has the VIP", self.system.active, self.system.probe.now)
         self.owners = self.system.commands.owners()
         getattr(self.system, fault)(active)
 

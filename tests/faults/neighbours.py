@@ -58,7 +58,7 @@ class AddressTest(hosts.HostsTest):
             with contextlib.suppress(OSError), \
                     socket.create_connection((ip, PORT), harness.LIMIT / 10):
                 return True
-        harness.until(f"{ip} is reached", is_reached)
+        harness.until(f"{ip} is reachable", is_reached)
 
 
 class Neighbours(AddressTest):
@@ -103,7 +103,7 @@ class Neighbours(AddressTest):
         self.assertNotIn("cannot reach 10.0.0.100", self.nodes[0].words())
         self.assertIn("add the network's prefix", self.nodes[0].status()["vip_trouble"])
         namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
-        harness.until("it is content", lambda: "vip_trouble" not in self.nodes[0].status())
+        harness.until("vip_trouble is cleared", lambda: "vip_trouble" not in self.nodes[0].status())
 
     def test_log_explains_how_to_fix_a_vip_on_lo_or_outside_the_subnet(self):
         namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # Also covers 10.9.0.5.
@@ -138,12 +138,12 @@ class Neighbours(AddressTest):
             def heard(place=place):
                 seen = text_of(f"ip neighbour show {place}")
                 return "02:00:00:00:00:01" not in seen and seen
-            seen = harness.until("the neighbour has heard it", heard)
+            seen = harness.until("the neighbour cache has the VIP's new MAC address", heard)
             self.assertEqual("router" in seen, is_router, seen)
 
     def test_tls_certificate_is_valid_for_the_vip(self):
         host = self.first_alone(DUCK_VIP=f"{SHARED[0]}@net0")
-        harness.until("the host has the address", lambda: host.status()["has_vip"])
+        harness.until("the host has the VIP", lambda: host.status()["has_vip"])
         code, certificates, err = harness.call("secret", "--for", "operator", "--secret-file",
                                                host.secret)
         self.assertEqual(code, 0, err)
@@ -155,14 +155,14 @@ class Neighbours(AddressTest):
     def test_machine_address_is_preferred_to_the_vip_as_source_even_if_added_later(self):
         self.add_side()
         host = self.first_alone(DUCK_VIP="10.9.0.5/24@side")
-        harness.until("the host has the address", lambda: host.status()["has_vip"])
+        harness.until("the host has the VIP", lambda: host.status()["has_vip"])
         namespaces.do("ip -n duck1 route add 10.8.0.0/16 dev side")
 
         def way():
             return text_of("ip -n duck1 route get 10.8.0.1")
-        self.assertIn("src 10.9.0.5", way(), "there is no other one")
+        self.assertIn("src 10.9.0.5", way(), "expected the VIP, the only address, as the source")
         namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
-        harness.until("it is that of the machine", lambda: "src 10.9.0.8" in way())
+        harness.until("the source is the machine's own address", lambda: "src 10.9.0.8" in way())
         self.assertTrue(host.status()["has_vip"])
 
     def test_address_conflict_is_reported_until_it_is_resolved(self):
@@ -190,15 +190,15 @@ class Neighbours(AddressTest):
         self.assertIn(warning, host.command("status")[1])
         self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
         duck = self.nodes[1].start(DUCK_JOIN=host.address, **same)
-        harness.until("a duck asks the goose", lambda: f"{host.address}: another machine" in
+        harness.until("a duck shows the VIP conflict", lambda: f"{host.address}: another machine" in
                       duck.command("status")[1])
         watcher = self.nodes[2].start(DUCK_JOIN=host.address)
-        harness.until("a duck without --vip asks it, too",
+        harness.until("a duck without --vip also shows the VIP conflict",
                       lambda: f"{host.address}: another machine"
                       in watcher.command("status")[1])
         for address in SHARED:
-            harness.until(f"{address} is in trouble", lambda it=address: it in trouble())
+            harness.until(f"vip_trouble mentions {address}", lambda it=address: it in trouble())
             namespaces.do(f"ip address del {address}/{64 if ':' in address else 24} dev net0")
-        harness.until("the trouble is over", lambda: not trouble())
+        harness.until("vip_trouble is cleared", lambda: not trouble())
         self.assertNotIn("another machine", host.command("status")[1])
         self.assertIn("\nduckduckgoose_vip_trouble 0\n", metrics_of(host))

@@ -72,7 +72,7 @@ class Watched(RunnersTest):
     def until_firing(self, *alerts):
         """Waits until exactly these alerts about services fire."""
         wanted = {f"DuckDuckGoose{it}" for it in alerts}
-        harness.until(f"{wanted} fire", lambda: wanted == {
+        harness.until(f"the firing service alerts are {wanted}", lambda: wanted == {
             it for it in self.firing() if "Service" in it or "Name" in it})
 
     def test_service_alerts_fire_and_resolve(self):
@@ -97,8 +97,8 @@ class Watched(RunnersTest):
 
     def test_no_goose_alert_fires_until_there_is_a_goose_again(self):
         self.watch()
-        harness.until("Prometheus reads all nodes", lambda: self.read_nodes() == 3)
-        harness.until("it can follow all rules", lambda: self.rule_states() == {"ok"})
+        harness.until("Prometheus has scraped all nodes", lambda: self.read_nodes() == 3)
+        harness.until("all Prometheus rules are healthy", lambda: self.rule_states() == {"ok"})
         self.assertFalse(self.fires())
         goose = self.goose_of(self.ducks)
         victims = [goose, next(it for it in self.ducks if it is not goose)]
@@ -107,7 +107,7 @@ class Watched(RunnersTest):
         harness.until("the alert fires", self.fires)
         for node in victims:
             node.start(DUCK_PROMISE="1s")
-        harness.until("the alert is over", lambda: not self.fires())
+        harness.until("the alert stops firing", lambda: not self.fires())
         self.until_one_goose(self.ducks)
 
     def test_metrics_pass_promtool_check(self):

@@ -53,7 +53,7 @@ class Runs:
         if not first.runs() and any(why in first.words() for why in REFUSALS):
             raise unittest.SkipTest(first.words())
         if not first.runs():
-            raise AssertionError(f"the first node has ended: {first.words()}")
+            raise AssertionError(f"expected the first node to keep running: {first.words()}")
         self.containment = status["containment"]
         for node in others:
             node.start(DUCK_JOIN=first.address)

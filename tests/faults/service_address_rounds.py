@@ -66,7 +66,7 @@ class ServiceCluster(Cluster):
             to = self.chance.choice([it for it in self.hosts if (it is goose) == on_goose])
             goose.command("handover", "--name", NAME, "--to", to.address)
             return None
-        return harness.until("the service is in place", placed, faults.PATIENCE_S)
+        return harness.until("the service is on the chosen host", placed, faults.PATIENCE_S)
 
     def prepare(self, prelude: str, on_goose: bool) -> Host | None:
         """Runs the prelude and returns the victim, or None if the roles have changed meanwhile."""
@@ -102,7 +102,7 @@ class ServiceCluster(Cluster):
         harness.until("another host takes over", lambda: self.active() not in (None, victim),
                       faults.PATIENCE_S)
         downtime_s = time.monotonic() - begin
-        harness.until("its command runs", lambda: self.commands.owners()[-1][0] > token,
+        harness.until("a newer command runs", lambda: self.commands.owners()[-1][0] > token,
                       faults.PATIENCE_S)
         time.sleep(self.chance.random())
         if fault == "power cut":

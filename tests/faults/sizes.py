@@ -61,7 +61,7 @@ class Sizes(harness.ClusterTest):
         """
         self.living = left
         self.settle()
-        self.assertGreater(self.token, token, "another goose has another token")
+        self.assertGreater(self.token, token, "expected the new goose to have a higher token")
         self.assertLessEqual(self.token, token + len(gone))
 
     def remove_at_once(self, size):
@@ -81,12 +81,13 @@ class Sizes(harness.ClusterTest):
             self.assertEqual(command.returncode, 0, words)
         self.assert_handed_over(token, gone, left)
         for node in gone:
-            harness.until(f"{node.address} knows", lambda it=node: it.status()["role"] == "removed")
+            harness.until(f"{node.address} reports that it was removed",
+                          lambda it=node: it.status()["role"] == "removed")
             node.kill()
 
     def assert_true(self):
         self.watch.verify()
-        self.assertGreater(self.watch.tenures(), 2, "the goose was removed")
+        self.assertGreater(self.watch.tenures(), 2, "expected the goose to change at least twice")
 
     def test_grows_and_shrinks_one_node_at_a_time(self):
         for size in range(2, 10):

@@ -51,7 +51,7 @@ class StoreAddresses(AddressTest):
         away = self.store.parent.rename(self.store.parent.with_name("away"))
         self.assert_says(host, "told to end")  # The command is killed 3.7 s later.
         socket.create_connection((ADDRESS, PORT), 2).close()
-        harness.until("the address is gone", lambda: not self.has_address())
+        harness.until("the VIP is removed", lambda: not self.has_address())
         away.rename(self.store.parent)
         self.until_reached(ADDRESS)
 
@@ -60,7 +60,7 @@ class StoreAddresses(AddressTest):
         self.addCleanup(namespaces.do, f"ip -n duck2 address del {ADDRESS}/32 dev net0")
         began = time.monotonic()
         self.run_with("holder=duck2.1,wait_ms=100", "60s", "exec sleep 1000")
-        harness.until("it takes the address", self.has_address)
+        harness.until("the runner adds the VIP", self.has_address)
         self.assertGreater(time.monotonic() - began, 5.5)  # keeper::address_linger_max is 6 s.
 
 

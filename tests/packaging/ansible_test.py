@@ -79,7 +79,7 @@ class NewCluster(RoleTest):
         stamps = harness.until("cron runs the job", lambda: "".join(
             self.on_each("cat /tmp/stamps 2>/dev/null || true")).splitlines(), 120)
         self.assertRegex(stamps[0], r"^admin's \d\d:\d\d$")
-        self.assertEqual(len(set(stamps)), len(stamps), "one machine runs the job each minute")
+        self.assertEqual(len(set(stamps)), len(stamps), "expected at most one run per minute")
 
     def refuses_bad_input(self):
         bad = {"duckduckgoose_services": {"Web": {"HOLD": True}}, "duckduckgoose_jobs": {
@@ -175,7 +175,8 @@ class Upgrade(RoleTest):
         starts = self.starts()
         self.play("--extra-vars", "duckduckgoose_upgrade_runners=true")
         for service, after in self.starts().items():
-            self.assertEqual(len(after), len(starts[service]) + 1, f"{service} moves once")
+            self.assertEqual(len(after), len(starts[service]) + 1,
+                             f"expected {service} to move once")
         self.assert_healthy()
         self.assert_no_overlap()
 
@@ -200,7 +201,7 @@ class Upgrade(RoleTest):
         starts, before = self.starts(), self.invocations(NODE)
         self.play()
         self.assertEqual(self.restarted(NODE, before), ["b", "c", "a"])
-        self.assertEqual(self.starts(), starts, "no service was interrupted")
+        self.assertEqual(self.starts(), starts, "expected no service to restart")
 
 
 class Faults(RoleTest):
@@ -211,7 +212,7 @@ class Faults(RoleTest):
         self.stops_at_the_first_node_that_does_not_rejoin()
         starts = self.starts()
         self.restarts_nothing_while_a_member_is_down()
-        self.assertEqual(self.starts(), starts, "no service was interrupted")
+        self.assertEqual(self.starts(), starts, "expected no service to restart")
         self.replaced_machine_joins_the_cluster()
         self.assert_no_overlap()
 

@@ -52,7 +52,7 @@ class Arm64(harness.ClusterTest):
 
         os.kill(first.pid(), signal.SIGKILL)
         goose = self.until_one_goose(nodes[1:])
-        harness.until("the next goose runs it", lambda: len(tokens()) == 2)
+        harness.until("the next goose runs the command", lambda: len(tokens()) == 2)
         self.assertEqual(int(tokens()[1]), goose.status()["token"])
 
     def test_packaged_binary_runs_a_command_on_the_goose(self):

@@ -40,7 +40,7 @@ class Failover(machines.MachinesTest):
             machine.until_printed(["... 3 of 3 voters, survives 1 failure",
                                    f"drill ... {active[0]}:4001  running ... 3"],
                                   "duckduckgoose status")
-        self.assertEqual(self.copies(), [active], "there is no failback")
+        self.assertEqual(self.copies(), [active], "expected no failback")
 
     def test_service_survives_a_crash_a_partition_and_a_reboot(self) -> None:
         self.type(blocks("Create a test service"))
@@ -65,7 +65,7 @@ class Failover(machines.MachinesTest):
         before = self.a.run(rules)
         self.type([pull])
         harness.until("b or c starts the service", lambda: dict(self.copies()).keys() - {"a"})
-        self.assertNotIn("a", dict(self.copies()), "a stops before another machine starts")
+        self.assertNotIn("a", dict(self.copies()), "expected a to stop before b or c starts")
         self.type([status])
         active = self.until_only_on("b", "c")
         self.a.run("touch /run/plug")

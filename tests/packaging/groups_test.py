@@ -88,7 +88,7 @@ class Groups(machines.MachinesTest):
 
     def begin_move(self, holder: machines.Machine, has_begun: Callable[[], bool]) -> None:
         """Starts a handover that cannot finish yet. A busy machine might need several attempts."""
-        harness.until("the move begins", lambda: holder.call(
+        harness.until("the handover begins", lambda: holder.call(
             "duckduckgoose handover --name shop --timeout 1s") and has_begun())
 
     def test_units_start_and_stop_in_order_on_one_machine(self) -> None:
@@ -148,7 +148,7 @@ class Groups(machines.MachinesTest):
                 "stack.service failed, so whatever it started might still be running")
         (self.shared / "fail-stack-stop").touch()
         self.begin_move(holder, lambda: f"{holder.name} app stop begins" in self.steps())
-        harness.until("status says what to type", lambda: "systemctl reset-failed stack.service"
+        harness.until("status suggests the fix", lambda: "systemctl reset-failed stack.service"
                       in self.a.call("duckduckgoose status --all --json")[1])
         holder.run("! systemctl restart stack")
         count = failures()
@@ -171,7 +171,7 @@ class Groups(machines.MachinesTest):
         slow.run("install systemctl /usr/local/bin")
         slow.run("kill -KILL $(pgrep --parent $(systemctl show --value --property=MainPID "
                  "duckduckgoose@shop) ddg-runner)")
-        harness.until("the hook has seen the start, and asks again", lambda: (
+        harness.until("the hook polls the starting unit repeatedly", lambda: (
             self.shared / "calls").read_text().count(f"{slow.name} show stack.service\n") > 2)
         self.forget_steps()
         (self.shared / "hold-stack-start").unlink()

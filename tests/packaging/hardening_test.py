@@ -33,18 +33,20 @@ class Hardening(unittest.TestCase):
                 "the stack protector": "__stack_chk_fail",
                 "_FORTIFY_SOURCE": r"__(v?snprintf|memcpy|read|poll)_chk"}.items():
             with self.subTest(what):
-                self.assertRegex(found, pattern, f"{path.name} lacks {what}")
+                self.assertRegex(found, pattern, f"expected {path.name} to have {what}")
 
     def check_program(self, path):
         self.check(path)
         # The binary contains this string only if the assertions in std::optional are enabled.
-        self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(), "no _GLIBCXX_ASSERTIONS")
+        self.assertTrue(b"this->_M_is_engaged()" in path.read_bytes(),
+                        "expected a build with _GLIBCXX_ASSERTIONS")
 
     def test_packaged_binary_is_hardened_and_loads_only_libc_and_openssl(self):
         program = self.unpacked("duckduckgoose_*.deb", "usr/bin/duckduckgoose")
         self.check_program(program)
         needed = re.findall(r"Shared library: \[lib(\w+)", readelf(program))
-        self.assertEqual(sorted(needed), ["c", "crypto", "ssl"], f"it loads {needed}")
+        self.assertEqual(sorted(needed), ["c", "crypto", "ssl"],
+                         f"expected libc, OpenSSL: {needed}")
 
     def test_static_binary_is_hardened(self):
         self.check_program(STATIC)

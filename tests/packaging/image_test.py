@@ -88,7 +88,7 @@ class Image(machines.MachinesTest):
         goose = harness.until("there is a goose", self.goose)
         goose.run("podman stop duckduckgoose")
         how = "podman inspect --format '{{.State.ExitCode}}' duckduckgoose"
-        self.assertEqual(goose.run(how), "0\n", "it was killed, or failed")
+        self.assertEqual(goose.run(how), "0\n", "expected the container to exit with 0")
 
     def until_one_works(self):
         """Waits until the goose's machine, and no other, has the application and the virtual IP."""

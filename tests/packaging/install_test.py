@@ -23,7 +23,7 @@ ONLY_INSTALLED = {"share/zsh/site-functions/_duckduckgoose"}
 def run(*words, **more):
     done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           check=False, **more)
-    assert done.returncode == 0, f"{words}\n{done.stdout}"
+    assert done.returncode == 0, f"expected {words} to succeed:\n{done.stdout}"
     return done.stdout
 
 

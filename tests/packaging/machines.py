@@ -150,7 +150,8 @@ class Machine:
     def run(self, text):
         """Like call(), but the command must succeed. Returns only the output."""
         code, output = self.call(text)
-        assert code == 0, f"{self.name}: {text}\n{output}{self.why_units_failed(output)}"
+        assert code == 0, (
+            f"expected success on {self.name}: {text}\n{output}{self.why_units_failed(output)}")
         return output
 
     def status(self, options):
@@ -275,7 +276,7 @@ class Machines(MachinesTest):
     def test_documented_steps_run_a_command_recover_from_quorum_loss_and_uninstall(self):
         self.follow(pages.section("install.md", "Set up three machines"))
         for record in self.on_each("duckduckgoose record"):
-            self.assertIn("cluster.name", record, "it finds the node of the service")
+            self.assertIn("cluster.name", record, "expected `record` to find the state file")
 
         drop_in = (pages.DOCS.parent / "packaging/run.conf").read_text()
         (self.shared / "package/run.conf").write_text(
@@ -302,7 +303,7 @@ class Machines(MachinesTest):
                      "chmod +x /usr/sbin/policy-rc.d")
         self.follow(pages.section("install.md", "Uninstall"))
         self.assertEqual(self.on_each("pgrep --count 'duck|ddg|sleep' || true"),
-                         ["0\n"] * 3, "a removed package leaves no goose and no command")
+                         ["0\n"] * 3, "expected no process to remain after uninstalling")
         self.assertEqual(self.on_each("find /etc /usr /var -name '*duckduckgoose*'"), [""] * 3)
 
     def lose_the_majority(self):
@@ -358,12 +359,12 @@ class Address(MachinesTest):
         self.set_up_with_a_witness()
         self.follow((pages.DOCS / "virtual-ip.md").read_text(encoding="utf-8"))
         for _ in range(2):
-            holder, = harness.until("a machine has it", lambda: [
+            holder, = harness.until("a machine has the VIP", lambda: [
                 it for it in self.machines.values() if self.has_it(it)])
             self.assertNotEqual(holder.name, "c")
             holder.run("systemctl stop duckduckgoose")
             other = self.machines["b" if holder.name == "a" else "a"]
-            harness.until("the other machine has it", lambda it=other: self.has_it(it))
+            harness.until("the other machine has the VIP", lambda it=other: self.has_it(it))
             self.assertFalse(self.has_it(holder))
             holder.run("systemctl start duckduckgoose")
             other.until_printed(["GOOSE ... 3 of 3 voters, survives 1 failure"],
@@ -433,7 +434,8 @@ class Services(NamesTest):
 
     def test_are_spread_across_machines_and_survive_failures(self):
         before = self.all_run()
-        self.assertEqual(len({machine for machine, _ in before.values()}), 3, "they are spread")
+        self.assertEqual(len({machine for machine, _ in before.values()}), 3,
+                         "expected the services to be spread over three machines")
         machine, process = before["mailer"]
         self.assertEqual(machine.run(f"stat --format=%U /proc/{process}"), "worker\n")
 
@@ -449,13 +451,13 @@ class Services(NamesTest):
         self.machines["b"].until_connected()
         for service, place in self.all_run().items():
             if place != before[service]:
-                self.fail(f"a node's restart stopped {service}:\n{self.warnings()}")
+                self.fail(f"expected {service} to survive a node restart:\n{self.warnings()}")
 
         self.moves("mailer", "systemctl stop duckduckgoose@mail").run(
             "systemctl start duckduckgoose@mail")
         has_address = "ip address show eth0 | grep --quiet 10.0.0.7"
         self.moves("nginx", f"{has_address}; duckduckgoose handover --name web")
-        harness.until("the address follows",
+        harness.until("the VIP is on the machine that runs nginx",
                       lambda: self.look()["nginx"][0].call(has_address)[0] == 0)
         self.systemd_starts_its_service_only_with_the_name()
         self.warm_command_moves_without_a_restart()
@@ -475,7 +477,7 @@ class Services(NamesTest):
         self.assertIs(self.all_run()["nginx"][0], here)
         _, process = self.look()["nginx"]
         here.run("systemctl kill --signal=KILL duckduckgoose@web")
-        harness.until("its next runner kills it", lambda: here.call(f"kill -0 {process}")[0])
+        harness.until("the new runner kills old nginx", lambda: here.call(f"kill -0 {process}")[0])
         broken = self.moves("nginx", "chmod -x /usr/local/bin/nginx; systemctl restart nginx")
         broken.run("chmod +x /usr/local/bin/nginx")
 
@@ -487,10 +489,10 @@ class Services(NamesTest):
 
     def warm_command_moves_without_a_restart(self):
         self.machines["a"].until_printed(["render ... 3"], "duckduckgoose status")
-        before, = harness.until("a renderer works", lambda: self.renderers()[0])
+        before, = harness.until("a renderer is active", lambda: self.renderers()[0])
         _, pids = self.renderers()
         self.machines[before].run("duckduckgoose handover --name render")
-        after, = harness.until("a renderer works again", lambda: self.renderers()[0])
+        after, = harness.until("a renderer is active again", lambda: self.renderers()[0])
         self.assertNotEqual(after, before)
         self.assertEqual(self.renderers()[1], pids)
 

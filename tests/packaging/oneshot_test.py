@@ -101,11 +101,11 @@ class Case:
             with self.test.starting[machine]:
                 machine.run(f"printf 'UNIT={self.name}{instance}\\n{lines}' >{file}; "
                             f"systemctl enable --now duckduckgoose@{self.name}")
-            harness.until(f"{self.name} is on a", lambda: self.status().get("mode") == "goose"
+            harness.until(f"{self.name} runs on a", lambda: self.status().get("mode") == "goose"
                           or self.lines(), 2 * harness.LIMIT)
 
     def until_lines(self, expected: list[str]) -> None:
-        harness.until(f"{self.name} has {expected}", lambda: len(self.lines()) >= len(expected),
+        harness.until(f"{self.name} logs {expected}", lambda: len(self.lines()) >= len(expected),
                       2 * harness.LIMIT)
         self.test.assertEqual(self.lines(), expected, self.name)
 
@@ -122,7 +122,7 @@ class Case:
             self.a.call(f"duckduckgoose handover --name {self.name} --to b --timeout 1s")
             status = self.status()
             return status["mode"] != "goose" or status.get("state") == "stopping"
-        harness.until(f"{self.name} leaves a", has_begun)
+        harness.until(f"{self.name} begins to leave machine a", has_begun)
 
     def busy(self) -> None:
         """The runner tolerates a slow systemd, even while checking a backup of its service file."""
@@ -229,7 +229,7 @@ class Case:
         self.start("DUCK_TAKEOVER_DELAY=60s")
         self.until_lines(MOVED[:1])
         self.begin_move()
-        harness.until("ExecStop= waits", (self.test.shared / "vm-was-polled").exists)
+        harness.until("ExecStop= polls the VM", (self.test.shared / "vm-was-polled").exists)
         self.switch("hold", "end", False)
         self.until_lines(MOVED)
 

@@ -43,7 +43,7 @@ class Package(harness.ClusterTest):
         node = self.node()
         node.wrapper = "chroot", str(self.root)
         node.start_as(["duckduckgoose"], DUCK_PORT=node.port, DUCK_DATA="/data")
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         node.kill()
         self.dpkg("--purge", "duckduckgoose")
         files = {it for it in self.root.rglob("*") if "duckduckgoose" in it.name}

@@ -47,10 +47,10 @@ class Proxy(machines.MachinesTest):
         def is_red():
             code, text = self.witness.call(STATUS)
             return code != 0 and all(it in " ".join(text.split()) for it in parts)
-        harness.until(f"status is not green, and says {parts}", is_red)
+        harness.until(f"status reports a problem with {parts}", is_red)
 
     def until_only_on(self, machine):
-        harness.until(f"{machine.name} has the address", lambda: self.holders() == [machine])
+        harness.until(f"only {machine.name} has the VIP", lambda: self.holders() == [machine])
         harness.until("clients are served", is_served)
 
     def test_virtual_ip_stays_if_haproxy_stops_on_the_spare(self):

@@ -124,7 +124,7 @@ class Recipes(machines.MachinesTest):
         self.b.run(f"{LARGE_HEADERS} | curl -fsS --header @- localhost:8000")
 
     def hand_over(self, proxy):
-        harness.until("it passes requests on",
+        harness.until("the proxy forwards requests",
                       lambda: proxy.call("curl -fsS localhost:8000")[0] == 0)
         for _ in range(5):
             print(proxy.run("hand-over"), end="")
@@ -163,7 +163,7 @@ class Recipes(machines.MachinesTest):
         (self.shared / "package/crontab").write_text(crontab, encoding="utf-8")
         self.on_each("crontab crontab")
         # Debian has cron jobs of its own, so look for ours in the journal.
-        harness.until("the job of cron has ended on all machines", lambda: all(
+        harness.until("the cron job has finished on all machines", lambda: all(
                "bin/backup" in it and it.count("session opened") == it.count("session closed")
                for it in self.on_each("journalctl --identifier=CRON")), seconds=2 * harness.LIMIT)
         minutes = self.a.run("cat reports").split()

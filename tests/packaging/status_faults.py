@@ -89,7 +89,7 @@ class Faults:
         holder = self._holder()
         holder.call(f"echo DUCK_GRACE=3 >>{WEB}; kill -KILL $(systemctl show --value -p MainPID "
                     "duckduckgoose@web) $(pgrep --full '^ddg-runner run --name web')")
-        harness.until("nginx has ended", lambda: holder not in self._observer.places("nginx"), 5)
+        harness.until("nginx has exited", lambda: holder not in self._observer.places("nginx"), 5)
         self._last()
         yield f"{holder.name}:4001 has a failed runner for web"
         holder.call(f"{WRITE_WEB}; {RESTART}")
@@ -171,7 +171,7 @@ class Faults:
         self._last(3 * LASTS_S)
         yield "is the active machine for web, but the service is failing"
         self._hurt.call("duckduckgoose uncordon")
-        harness.until("it is back", self._observer.is_served, LASTS_S)
+        harness.until("the service is available again", self._observer.is_served, LASTS_S)
         for it in spares:
             it.call(f"{MEND_NGINX}; {RESTART}")
 

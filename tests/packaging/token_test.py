@@ -99,7 +99,7 @@ class Database(postgres.ServerTest):
         self.environment |= {"PGHOST": "127.0.0.1", "PGPORT": str(self.port)}
         self.start_as_user("postgres")
         self.addCleanup(self.run_as_user, "pg_ctl stop -m immediate")
-        harness.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
+        harness.until("PostgreSQL is ready", lambda: self.run_as_user("pg_isready").returncode == 0)
         self.admin = Client(self, NEW)
         for table in "bill", "outbox", "archive":
             self.apply(f"CREATE TABLE {table} (cents int)")
@@ -109,7 +109,7 @@ class Database(postgres.ServerTest):
 
     def until_waiting(self, client, what="Lock"):
         """Waits until the client's backend is blocked on this wait event."""
-        harness.until(f"it waits: {what}", lambda: self.admin.run(
+        harness.until(f"the client's backend is blocked on {what}", lambda: self.admin.run(
                f"SELECT concat(wait_event_type, wait_event) LIKE '%{what}%' FROM pg_stat_activity "
                f"WHERE pid = {client.connection}") == "t")
 
@@ -131,7 +131,7 @@ class Token(Database):
         late = Client(self, OLD)
         late.begin(WRITE)
         self.until_waiting(late)
-        self.assertEqual(self.old.run(WRITE, "COMMIT"), "", "it has begun before")
+        self.assertEqual(self.old.run(WRITE, "COMMIT"), "", "expected the old writer to commit")
         self.assertEqual(self.new.answer(), "")
         self.assert_refused(late.answer())
 
@@ -143,9 +143,9 @@ class Token(Database):
             "pgbench", "--no-vacuum", f"--client={MANY}", f"--file={script}", "--time=3600",
             env=self.environment | {"PGOPTIONS": f"-c duck.token={OLD}"})
         count = "SELECT count(*) FROM bill"
-        harness.until("they write", lambda: int(self.admin.run(count)) > 10 * MANY)
+        harness.until("pgbench has written rows", lambda: int(self.admin.run(count)) > 10 * MANY)
         at_once = self.new.run(WRITE, count)
-        self.assertNotEqual(writers.wait(harness.LIMIT), 0, "each of them is refused")
+        self.assertNotEqual(writers.wait(harness.LIMIT), 0, "expected stale writers to fail")
         self.assertEqual(self.admin.run(count), at_once)
 
     def test_frozen_clients_of_the_old_goose_do_not_block_the_new_goose(self):

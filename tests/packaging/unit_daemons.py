@@ -83,7 +83,7 @@ class Daemons(machines.MachinesTest):
                           it[:2] for it in self.scanner.overlaps))
         self.on_each("systemctl stop mosquitto")
         looks = self.scanner.looks
-        harness.until("the observer has looked again", lambda: self.scanner.looks > looks + 1)
+        harness.until("the observer has scanned again", lambda: self.scanner.looks > looks + 1)
         self.scanner.overlaps.clear()
 
     def check_refusals(self):

@@ -69,7 +69,7 @@ class WorkLog(Observer):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             return not pids
-        harness.until(f"the work on {machine.name} is dead", is_dead)
+        harness.until(f"the unit's processes on {machine.name} have exited", is_dead)
 
 
 class Survey:
@@ -137,7 +137,7 @@ class Trial:
                            lambda: self.new_home() or self.block())
         is_blocked = found not in self.machines
         if is_blocked:
-            assert may_block, f"blocked although no stop failed: {found[0]}"
+            assert may_block, f"expected no block, because no stop failed: {found[0]}"
             self.lift_block(self.home)
             found = self.until("the service resumes after reset-failed", self.new_home)
         self.home = found
@@ -145,7 +145,7 @@ class Trial:
 
     def until_restarted(self):
         was_blocked = self.until_running(self.row.stop_fails)
-        assert was_blocked or not self.row.stop_fails, "a failed stop did not block the service"
+        assert was_blocked or not self.row.stop_fails, "expected a failed stop to block the service"
 
     def start_neighbour(self, machine):
         if self.row.neighbour():
@@ -155,10 +155,11 @@ class Trial:
         self.a.call(f"systemctl start {self.runner}")
         if self.a.run(f"systemctl show -P ExecMainStatus {self.runner}") == "78\n":
             message = self.a.run(f"journalctl -u {self.runner} -t duckduckgoose -o cat").strip()
-            assert self.row.refusal and self.row.refusal in message, f"refused: {message}"
+            assert self.row.refusal and self.row.refusal in message, (
+                f"expected no refusal other than the row's own, but got: {message}")
             print(f"{self.name} is refused: {message}", flush=True)
             return
-        assert not self.row.refusal, "the runner did not refuse the unit"
+        assert not self.row.refusal, "expected the runner to refuse the unit"
         if self.row.start_fails:
             self.until("the first start fails", lambda: "a failure" in self.observer.look())
         self.until_running(may_block=self.row.start_fails and self.row.remains)
@@ -170,7 +171,7 @@ class Trial:
         self.until("the unit is stopped on the spare", lambda: self.c.call(
             f"systemctl is-active {self.name}")[1] in ("inactive\n", "failed\n"))
         may_fail = "1" in self.row.settings["success"].partition("=")[2].split()
-        assert code == 0 or may_fail, f"`systemctl start` exited with {code}: {output}"
+        assert code == 0 or may_fail, f"expected `systemctl start` to succeed, got {code}: {output}"
         for machine in self.machines:
             self.start_neighbour(machine)
 
@@ -194,7 +195,7 @@ class Trial:
             self.until("the failed stop is reported", self.block)
             self.lift_block(self.a)
             self.until("the failed stop is no longer reported", lambda: not self.block())
-        assert not self.observer.processes(self.a), "the work is still running on a"
+        assert not self.observer.processes(self.a), "expected no process of the unit on machine a"
 
     def handover(self):
         old, new = self.home, self.c if self.home is self.b else self.b
@@ -207,7 +208,8 @@ class Trial:
         self.start_neighbour(old)
         self.until("the handover begins", has_begun)
         self.until_restarted()
-        assert self.home is new or self.row.stop_fails, f"the service is on {self.home.name}"
+        assert self.home is new or self.row.stop_fails, (
+            f"expected a handover, but the service is on {self.home.name}")
 
     def kill_runner(self):
         self.start_neighbour(self.home)
@@ -289,7 +291,7 @@ class Batch(machines.MachinesTest):
         failed = [it for it in self.trials if it.failure]
         for trial in failed:
             print(f"--- {trial.name}: {trial.observer.look()}\n{trial.journal()}", flush=True)
-        self.assertFalse([it.name for it in failed], "these rows failed")
+        self.assertFalse([it.name for it in failed], "expected no row of the matrix to fail")
 
 
 def summarize(batches):

@@ -75,14 +75,14 @@ class UnitRecipes(machines.MachinesTest):
             return next((it for it in self.scanner.places(name) if (0, it.name) == it.call(
                 f"curl -fs --max-time 1 {address}:8080 && "
                 f"duckduckgoose status | grep -q '{name} .*{it.name}:4001  running'")), None)
-        return harness.until(f"{name} answers", answer, 2 * harness.LIMIT)
+        return harness.until(f"{name} responds and shows as running", answer, 2 * harness.LIMIT)
 
     def survives_faults(self, name: str, address: str, pattern: str) -> None:
         self.scanner = self.enterContext(observers.Scanner(self.machines.values(), {name: pattern}))
 
         def cut(victim: machines.Machine) -> None:
             namespaces.do(f"ip link set {victim.link} down")
-            harness.until("another machine has it",
+            harness.until("another machine runs the service",
                           lambda: self.holder(name, address) is not victim)
             namespaces.do(f"ip link set {victim.link} up")
 
@@ -104,7 +104,7 @@ class UnitRecipes(machines.MachinesTest):
                 self.holder(name, address) and not old & self.scanner.processes(name)))
         # A machine where the service was killed must be able to start it again.
         for it in self.machines.values():
-            harness.until(f"{it.name} has it", lambda to=it: (
+            harness.until(f"{it.name} runs the service", lambda to=it: (
                 self.a.call(f"duckduckgoose handover --name {name} --to {to.name}")
                 and self.holder(name, address) is to))
             self.assertNotIn("Failed to start", it.run(f"journalctl --unit={name} --output=cat"))

@@ -170,7 +170,7 @@ class Upgrade(machines.NamesTest):
         shutil.copy(next(folder.glob(self.package_files)), self.package)
         for output in self.on_each(self.install_command):
             self.assertIn("systemctl restart duckduckgoose && duckduckgoose wait", output)
-        self.assertEqual(self.beats.all_starts(), before, "the package restarts nothing")
+        self.assertEqual(self.beats.all_starts(), before, "expected no restart on installation")
 
     def restart_nodes(self):
         before = self.beats.all_starts()
@@ -181,7 +181,7 @@ class Upgrade(machines.NamesTest):
                        self.beats.starts(it)) > len(before[it]))
                 self.assertLess(self.beats.away(command), PROMISE_S)
                 before[command].append(self.beats.starts(command)[-1][0])
-        self.assertEqual(self.beats.all_starts(), before, "only the geese move, and only once")
+        self.assertEqual(self.beats.all_starts(), before, "expected only the geese to move, once")
 
     def restart_runners(self):
         for machine in self.machines.values():
@@ -286,7 +286,7 @@ class WithEachKindOfService(Upgrade):
         """Runs `text` on the service's active machine, and waits for the service to start again."""
         starts = self.beats.starts(service)
         self.machines[starts[-1][0][0]].run(text)
-        harness.until(f"{service} begins anew",
+        harness.until(f"{service} restarts",
                       lambda: len(self.beats.starts(service)) > len(starts))
 
     def move_each(self):

@@ -104,7 +104,7 @@ class VirtualMachine(machines.Machine):
             limit(1)
             harness.until("the disk has stalled", is_stalled)
             yield
-            assert is_stalled(), "the disk has responded"
+            assert is_stalled(), "expected the disk to remain stalled"
         finally:
             limit(0)
             self.run("systemctl stop reader")

@@ -125,7 +125,7 @@ class OnVirtualMachine(machines.MachinesTest):
             overlap = max(self.observer.times(service, "a", resumed), default=resumed) - resumed
             print(f"{service} ran twice for {overlap:.2f} s after the pause")
             self.assertLess(overlap, harness.PROMISE_S, service)
-        self.assertEqual(self.a.run("ls /sys/module"), modules, "the stop needed the disk")
+        self.assertEqual(self.a.run("ls /sys/module"), modules, "expected no kernel module to load")
 
     def long_pause(self):
         with self.a.paused():
@@ -160,7 +160,7 @@ class OnVirtualMachine(machines.MachinesTest):
         for service in SERVICES:
             taken_over = self.observer.until_heard(service, "bc", began)
             self.assertLess(self.observer.times(service, "a", began)[-1], taken_over,
-                            f"{service} ran twice")
+                            f"expected {service} to stop on machine a before the takeover")
         self.assertEqual(set(swapped.split()), {"VmSwap:", "0", "kB"})
 
 

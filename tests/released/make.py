@@ -50,7 +50,7 @@ class Make(uses.Scene):
                 self.last = self.answer(line)
                 return self.last["code"] == wanted
             with self.subTest(use):
-                harness.until(f"the use returns {code}", answered)
+                harness.until(f"the command or request returns {code}", answered)
             if "/metrics" in use:
                 self.last["answer"] = {name: it for name, it in self.last["answer"].items()
                                        if not TIMING_DEPENDENT.search(name)}
@@ -64,7 +64,7 @@ class Make(uses.Scene):
         nodes = [harness.Node(self.folder, port) for port in (1, 2, 3)]
         self.nodes += nodes
         nodes[0].start(DUCK_PROMISE="1s")
-        harness.until("it is the goose", nodes[0].is_goose)
+        harness.until("the first node is the goose", nodes[0].is_goose)
         for node in nodes[1:]:
             node.start(DUCK_JOIN=nodes[0].address)
         self.until_voters(nodes, 3)

@@ -93,7 +93,7 @@ class Uses(uses.Scene):
             self.left = [*shape.broken(wanted, present)]
             return not self.left
         try:
-            harness.until("the same answer", is_same, seconds=self.patience)
+            harness.until("the response matches the sample", is_same, seconds=self.patience)
         except AssertionError:
             self.patience = 0
             self.fail("\n".join(self.left))

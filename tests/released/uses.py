@@ -338,7 +338,7 @@ class Scene(harness.ClusterTest):
         if (method, path, answer.status) == ("POST", "members", 200):
             # Wait for the event, because events report only changes since the previous one. If the
             # new node left again immediately, there would be no event.
-            harness.until("n2 tells of the new node", lambda: "members" in self.events.seen)
+            harness.until("n2 sends a members event", lambda: "members" in self.events.seen)
         shown = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
         return {"code": answer.status, "headers": shown} | parsed(text)
 

@@ -70,7 +70,7 @@ class Browser:
                 return None
             data = os.read(self.input, 1 << 20)
             if not data:
-                raise AssertionError("chromium has ended")
+                raise AssertionError("expected chromium to keep running, but it closed the pipe")
             self.rest += data
         message, self.rest = self.rest.split(b"\0", 1)
         return json.loads(message)
@@ -87,7 +87,7 @@ class Browser:
         while True:
             answer = self.read(LIMIT)
             if answer is None:
-                raise AssertionError(f"{method}: no answer in {LIMIT} s")
+                raise AssertionError(f"expected a response to {method} within {LIMIT} s")
             if answer.get("id") == self.number:
                 if "error" in answer:
                     raise CommandError(f"{method}: {answer['error']['message']}")
@@ -104,7 +104,7 @@ class Browser:
                     return event["params"]
             event = self.read(max(0, end - time.monotonic()))
             if event is None:
-                raise AssertionError(f"no event {method} in {LIMIT} s")
+                raise AssertionError(f"expected the event {method} within {LIMIT} s")
             self.events.append(event)
 
     def open(self, url):

@@ -36,7 +36,7 @@ class Kept(harness.Node):
         if self.process is not None:
             self.process.wait()
         for pid in both:
-            harness.until(f"{pid} is gone", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
+            harness.until(f"pid {pid} exits", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
 
 
 class Faults:
@@ -73,7 +73,7 @@ class Faults:
     def _gone(victim, *pids):
         victim.wait(PATIENCE_S)
         for pid in pids:
-            harness.until(f"{pid} is gone", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
+            harness.until(f"pid {pid} exits", lambda pid=pid: not processes.exists(pid), PATIENCE_S)
 
     def node_killed(self, victim):
         send(victim.pid(), signal.SIGKILL)
@@ -148,7 +148,7 @@ class Faults:
         def has_ended():
             harness.call("handover", "--node", victim.address)
             return not victim.runs()
-        harness.until(f"{victim.address} ends", has_ended, PATIENCE_S)
+        harness.until(f"{victim.address} exits", has_ended, PATIENCE_S)
 
 
 class CommandFaults(Faults):
@@ -161,7 +161,7 @@ class CommandFaults(Faults):
     def command_killed(self, _victim):
         for pid in self._commands.pids()[:1]:
             send(pid, signal.SIGKILL)
-            harness.until(f"{pid} is gone", lambda: not processes.exists(pid), PATIENCE_S)
+            harness.until(f"pid {pid} exits", lambda: not processes.exists(pid), PATIENCE_S)
 
     def command_stopped(self, victim):
         """Suspends the command's processes so that they cannot handle SIGTERM, then hands over."""

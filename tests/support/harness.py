@@ -143,7 +143,7 @@ class Node:
             os.kill(node, signal.SIGKILL)
         self.process.kill()
         self.process.wait()
-        until(f"the node {node} is gone", lambda: not processes.exists(node))
+        until(f"node process {node} has exited", lambda: not processes.exists(node))
 
     def wait(self, seconds=LIMIT):
         """Waits for the node to exit, and returns its exit code."""
@@ -294,7 +294,7 @@ class ClusterTest(unittest.TestCase):
     def assert_refused(self, answer, exit_code, *parts):
         """Asserts this exit code, no stdout, and a one-line error that contains all `parts`."""
         code, out, err = answer
-        self.assertEqual(code, exit_code, f"{out}{err}")
+        self.assertEqual(code, exit_code, f"expected exit codes to match; output: {out}{err}")
         self.assertEqual(out, "")
         self.assertEqual(err.count("\n"), 1, err)
         for part in parts:

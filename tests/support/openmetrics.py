@@ -16,23 +16,25 @@ class Metric:
         self.name, self.about, self.samples = name, {}, {}
 
     def describe(self, what, text):
-        assert not self.samples, f"{self.name}: {what} comes after its samples"
-        assert what not in self.about, f"{self.name} has two lines {what}"
-        assert text, f"{self.name}: {what} is empty"
+        assert not self.samples, f"{self.name}: expected {what} before the samples"
+        assert what not in self.about, f"{self.name}: expected only one {what} line"
+        assert text, f"{self.name}: expected text after {what}"
         self.about[what] = text
 
     def add(self, name, labels, value):
         suffix = name.removeprefix(self.name)
-        assert suffix in SUFFIXES[self.about["TYPE"]], f"{name} is no name for {self.about}"
-        assert (suffix, labels) not in self.samples, f"{name}{labels} comes twice"
-        assert math.isfinite(value), f"{name} is {value}"
-        assert value >= 0 or self.about["TYPE"] == "gauge", f"{name} is {value}"
+        assert suffix in SUFFIXES[self.about["TYPE"]], f"expected {name} to match {self.about}"
+        assert (suffix, labels) not in self.samples, f"expected {name}{labels} only once"
+        assert math.isfinite(value), f"expected {name} to be finite, but it is {value}"
+        assert value >= 0 or self.about["TYPE"] == "gauge", f"expected {name} >= 0, got {value}"
         self.samples[suffix, labels] = value
 
     def check(self):
-        assert {"TYPE", "HELP"} <= set(self.about), f"{self.name} has only {self.about}"
+        assert {"TYPE", "HELP"} <= set(self.about), (
+            f"{self.name}: expected TYPE, HELP: {self.about}")
         unit = next((unit for unit in UNITS if self.name.endswith("_" + unit)), None)
-        assert self.about.get("UNIT") == unit, f"{self.name} has the unit {self.about.get('UNIT')}"
+        assert self.about.get("UNIT") == unit, (
+            f"expected the suffix of {self.name} to match its UNIT, {self.about.get('UNIT')}")
         if self.about["TYPE"] == "histogram":
             self.check_histogram()
 
@@ -42,16 +44,16 @@ class Metric:
                    if suffix == "_bucket"]
         bounds = [float(bound) for bound, _ in buckets]
         counts = [count for _, count in buckets]
-        assert bounds == sorted(set(bounds)), f"{self.name}: the bounds {bounds} do not ascend"
-        assert buckets[-1][0] == "+Inf", f"{self.name} ends with {buckets[-1]}"
-        assert counts == sorted(counts), f"{self.name}: {counts} do not ascend"
-        assert counts[-1] == self.samples["_count", ()], f"{self.name}: _count is not that of +Inf"
-        assert ("_sum", ()) in self.samples, f"{self.name} has no _sum"
+        assert bounds == sorted(set(bounds)), f"{self.name}: expected ascending bounds: {bounds}"
+        assert buckets[-1][0] == "+Inf", f"{self.name}: expected +Inf last, got {buckets[-1]}"
+        assert counts == sorted(counts), f"{self.name}: expected ascending counts: {counts}"
+        assert counts[-1] == self.samples["_count", ()], f"{self.name}: expected _count == +Inf"
+        assert ("_sum", ()) in self.samples, f"expected {self.name} to have a _sum"
 
 
 def parse(text):
     """Returns a dict of all metrics, keyed by name."""
-    assert text.endswith("\n# EOF\n"), f"the end is {text[-20:]!r}"
+    assert text.endswith("\n# EOF\n"), f"expected # EOF at the end, got {text[-20:]!r}"
     metrics = collections.OrderedDict()
     for line in text.splitlines()[:-1]:
         if line.startswith("# "):
@@ -60,12 +62,12 @@ def parse(text):
             assert re.fullmatch(NAME, name), line
             if name not in metrics:
                 metrics[name] = Metric(name)
-            assert name == next(reversed(metrics)), f"{name} comes in two places"
+            assert name == next(reversed(metrics)), f"expected the lines of {name} together"
             metrics[name].describe(what, words)
         else:
             name, labels, value = SAMPLE.fullmatch(line).groups()
             labels = re.findall(f'({NAME})="([^"]*)"', labels or "")
-            assert len(dict(labels)) == len(labels), f"a label comes twice: {line}"
+            assert len(dict(labels)) == len(labels), f"expected unique labels: {line}"
             next(reversed(metrics.values())).add(name, tuple(labels), float(value))
     for metric in metrics.values():
         metric.check()

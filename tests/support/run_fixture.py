@@ -83,7 +83,7 @@ class RunTest(BookTest):
         """Starts three nodes that run CMD. The first one is the goose."""
         cmd = cmd or self.stays()
         first = self.run_one(*options, cmd=cmd, **variables)
-        harness.until("it is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         rest = [self.run_one(*options, cmd=cmd, DUCK_JOIN=first.address, **variables)
                 for _ in range(2)]
         self.until_voters([first, *rest], 3)

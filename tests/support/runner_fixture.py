@@ -64,7 +64,7 @@ class RunnersTest(RunTest):
     @staticmethod
     def until_dead(*pids):
         for pid in pids:
-            harness.until(f"{pid} is dead", lambda it=pid: not alive(it))
+            harness.until(f"process {pid} has exited", lambda it=pid: not alive(it))
 
 
 class ServiceTest(RunnersTest):

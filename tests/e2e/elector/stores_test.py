@@ -170,7 +170,7 @@ class Postgresql(Store, postgres.ServerTest):
         self.port = str(harness.free_port())
         self.environment |= {"PGPORT": self.port}
         self.start_as_user("postgres")
-        harness.until("it answers", lambda: self.run_as_user("pg_isready").returncode == 0)
+        harness.until("PostgreSQL is ready", lambda: self.run_as_user("pg_isready").returncode == 0)
         lines = (SCRIPTS / self.script).read_text(encoding="utf-8").splitlines()
         table, = (line.split("'")[1] for line in lines if "CREATE TABLE" in line)
         self.sql(table)
@@ -214,7 +214,8 @@ class Postgresql(Store, postgres.ServerTest):
                         "statement_timeout = '2s'", "client_connection_check_interval = 100"):
             self.sql(f"ALTER SYSTEM SET {setting}")
         self.sql("SELECT pg_reload_conf()")
-        harness.until("it has reloaded", lambda: self.sql("SHOW synchronous_commit") == "local")
+        harness.until("PostgreSQL has reloaded its settings",
+                      lambda: self.sql("SHOW synchronous_commit") == "local")
         time.sleep(1)  # Synchronous replication starts once the checkpointer has reloaded too.
         for number in range(2, 7):
             done = self.call("swap", held_record("a", 1), held_record("a", number),
@@ -224,13 +225,13 @@ class Postgresql(Store, postgres.ServerTest):
         self.assertEqual(self.sessions("wait_event = 'SyncRep'"), 1)
         self.assert_fails(done, "the synchronous standby might be down")
         self.start_standby()
-        harness.until("the write arrives", lambda: self.read() == held_record("a", 2))
+        harness.until("the write is readable", lambda: self.read() == held_record("a", 2))
 
     def test_read_of_a_locked_table_fails_without_leaking_a_session(self):
         self.start_as_user("psql", "-c", "BEGIN; LOCK duckduckgoose; SELECT pg_sleep(100)")
-        harness.until("it is locked", lambda: self.sessions("wait_event = 'PgSleep'"))
+        harness.until("the table is locked", lambda: self.sessions("wait_event = 'PgSleep'"))
         self.assert_fails(self.call("read", DUCK_TIMEOUT_MS="6000"), "locked")
-        harness.until("its session is gone", lambda: self.sessions() == 1, 10)
+        harness.until("the failed read's session closes", lambda: self.sessions() == 1, 10)
 
     def test_finds_the_primary_after_an_unresponsive_server_and_a_standby(self):
         self.copy_for_standby()
@@ -268,7 +269,7 @@ class S3(Store, Server):
         self.start("weed", "server", f"-dir={folder}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
                    "-s3", f"-s3.port={port}", f"-s3.port.grpc={harness.free_port()}",
                    f"-s3.config={folder}/users", *ports)
-        harness.until("there is a bucket", lambda: self.put("", "") == "200")
+        harness.until("the bucket is created", lambda: self.put("", "") == "200")
 
     def put(self, name, text):
         return subprocess.run(

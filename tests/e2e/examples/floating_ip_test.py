@@ -69,7 +69,7 @@ class FloatingIp(RunnersTest):
     def until_more(self, name, count):
         """Waits for `count` more lookups or requests, and returns the machines that sent them."""
         seen = len(self.read(name))
-        harness.until(f"{count} more {name}", lambda: len(self.read(name)) >= seen + count)
+        harness.until(f"{count} more {name} arrive", lambda: len(self.read(name)) >= seen + count)
         return set(self.read(name)[seen:])
 
     def until_findings(self, *codes):
@@ -114,7 +114,7 @@ class FloatingIp(RunnersTest):
         self.until_findings()  # The finding about b must clear when b's script stops.
         (self.api / "slow").unlink()
         self.assertEqual(self.until_more("lookups", 3), {"a"})
-        self.assertEqual(self.read("requests").count("a"), 1, "the route was already right")
+        self.assertEqual(self.read("requests").count("a"), 1, "expected one route request from a")
         self.switch_to("b")
         self.until_routed("a")
 

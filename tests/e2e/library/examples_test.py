@@ -67,7 +67,7 @@ class Examples(WorkersTest):
         client.until_line("starting with token")
         other = self.worker(nodes[2], *self.script("worker.py"))
         for to, start, times in (other, "sending mail", 1), (client, "starting with token", 2):
-            harness.until("another one waits",
+            harness.until("the service has a spare",
                           lambda: self.ask(nodes[0], "/names")["names"][0]["waiting"])
             self.assertEqual(nodes[0].command("handover", "--name", "mail")[0], 0)
             to.until_line(start, times)

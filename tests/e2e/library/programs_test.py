@@ -42,9 +42,9 @@ class Capitals(WorkersTest):
         a, b, c = self.cluster_for_services()
         self.start(a, "sendMail").until_line("begin")
         second = self.start(b, "sendMail")
-        harness.until("b waits", lambda: self.ask(c, "/names")["names"][0]["waiting"])
+        harness.until("b is a spare", lambda: self.ask(c, "/names")["names"][0]["waiting"])
         self.assertEqual(self.ask(c, "/names/sendMail/status")["goose"]["address"], a.address)
-        harness.until("the goose has noted it",
+        harness.until("the service's history mentions machine a",
                       lambda: a.address in c.command("history", "--name", "sendMail")[1])
         for command in "status", "wait", "history":
             code, out, err = c.command(command, "--name", "sendMail")

@@ -32,7 +32,7 @@ def run(*command, **more):
     done = subprocess.run([str(it) for it in command], text=True, check=False,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **more)
     if done.returncode:
-        raise AssertionError(f"{command}\n{done.stdout}")
+        raise AssertionError(f"expected {command} to succeed:\n{done.stdout}")
     return done.stdout
 
 

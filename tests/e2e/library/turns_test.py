@@ -32,7 +32,7 @@ class Turns(WorkersTest):
         first = self.start(self.machines[1], *words, **options)
         first.until_line("begin")
         second = self.start(self.machines[2])
-        harness.until("the goose knows both", lambda: any(
+        harness.until("the goose sees both runners", lambda: any(
                it["runners"] == 2 for it in self.ask(self.machines[0], "/names")["names"]))
         return first, second
 
@@ -46,7 +46,7 @@ class Turns(WorkersTest):
         self.assertGreater(token_of(second), token_of(first))
         self.assertEqual(first.until_line("end"),
                          "end True the service is moving to another machine")
-        harness.until("the first one waits again",
+        harness.until("the first program is a spare again",
                       lambda: self.ask(self.machines[0], "/names")["names"][0]["waiting"])
         self.move()
         first.until_line("begin", 2)

@@ -46,14 +46,14 @@ class Warm(RunnersTest):
         return next((it for it in names if it["name"] == "mail"), {})
 
     def until_all_wait(self):
-        harness.until("all machines want the name", lambda: self.mail().get("runners") == 3)
+        harness.until("the service has three runners", lambda: self.mail().get("runners") == 3)
 
     def tokens(self):
         return [int(it.split()[-1]) for it in self.lines()]
 
     def turn(self, after=0):
         """Waits for a token above `after`. Returns the token, its runner and the worker's PID."""
-        harness.until("a turn begins", lambda: max(self.tokens(), default=0) > after)
+        harness.until("a new turn begins", lambda: max(self.tokens(), default=0) > after)
         port = int(self.mail()["goose"]["address"].split(":")[-1])
         runner = next(it for it in self.runners if it.port == port)
         return max(self.tokens()), runner, processes.child_named(runner.process.pid, "worker")

@@ -34,7 +34,7 @@ class Page(PageTest):
         node, second, third = (self.node() for _ in range(3))
         join = ",".join(it.address for it in (node, second, third))
         node.start(DUCK_EXPECT=3, DUCK_JOIN=join)
-        harness.until("it answers", node.status)
+        harness.until("the node responds", node.status)
         self.look_at(node)
         self.until_shown("There is no goose", f"{node.address} reports: ",
                          f"{second.address} (connection refused)", "This page is read-only",
@@ -75,7 +75,7 @@ class Page(PageTest):
         goose = self.until_one_goose(nodes)
         self.look_at(goose)
         self.until_shown(f"{goose.address} is the goose")
-        harness.until("it hands over", lambda: goose.command("handover", "--because", bad)[0] == 0)
+        harness.until("handover works", lambda: goose.command("handover", "--because", bad)[0] == 0)
         self.until_shown(f"\u201c{bad}\u201d")
         named = self.fake_node(cluster=bad)
         member = named.status["members"][0]
@@ -105,7 +105,7 @@ class Page(PageTest):
         self.until_shown("is the goose")
         asked = len(site.asked)
         self.assertEqual(self.run_in_page(read.format(site.address)), "TypeError")
-        self.assertEqual(len(site.asked), asked, "the page has asked another site")
+        self.assertEqual(len(site.asked), asked, "expected no request to another site")
 
     def test_never_replaces_a_newer_status_with_a_stale_one(self):
         old = self.fake_node()
@@ -202,7 +202,7 @@ class Page(PageTest):
         tree = self.browser.call("Accessibility.getFullAXTree")["nodes"]
         buttons = [it["name"]["value"] for it in tree
                    if it.get("role", {}).get("value") == "button"]
-        self.assertTrue(buttons and all(buttons), "a screen reader cannot name a button")
+        self.assertTrue(buttons and all(buttons), "expected buttons, all with accessible names")
 
     def test_explains_an_election_by_its_code_whatever_the_wording(self):
         node = self.fake_node()
