@@ -46,7 +46,7 @@ class AccessTest(SecretTest):
         code, _, err = harness.call("init", "--data", node.data, "--port", node.port, *words)
         self.assertEqual(code, 0, err)
         node.start(*words)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         return node
 
 
@@ -99,7 +99,8 @@ class Table(AccessTest):
             caller = self.caller(self.goose.port, certificate, host)
             self.assertEqual(caller.ask(*self.LEAVE)[0], 403)
         caller = self.caller(self.goose.port, pem)
-        self.assertEqual(caller.ask(*self.LEAVE)[0], 409, "it is the last node")
+        self.assertEqual(caller.ask(*self.LEAVE)[0], 409,
+                         "expected 409 because the last node cannot leave")
 
 
 class Poor(harness.Node):
@@ -116,7 +117,8 @@ class Crowd(AccessTest):
                      for _ in range(50)]
         for stranger in strangers:
             self.addCleanup(stranger.close)
-        self.assertEqual(strangers[0].recv(1), b"", "the one that has waited longest has to go")
+        self.assertEqual(strangers[0].recv(1), b"",
+                         "expected the node to close the oldest connection")
         self.assertEqual(voter.ask("GET", "/ping")[0], 200)
 
 
@@ -128,7 +130,8 @@ class File(AccessTest):
     def test_default_secret_is_used_only_if_other_machines_can_connect(self):
         self.machine_secret()
         self.assertTrue(self.reachable().status()["secure"])
-        self.assertFalse(self.first().status()["secure"], "it listens on loopback only")
+        self.assertFalse(self.first().status()["secure"],
+                         "expected no secret on a loopback-only node")
 
     def test_default_secret_that_the_node_does_not_use_does_not_block_the_only_command(self):
         self.machine_secret()
@@ -141,7 +144,7 @@ class File(AccessTest):
         node.wrapper = ["setpriv", "--reuid=65534", "--clear-groups"]
         os.chmod(self.folder, 0o777)
         node.start()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assert_refused(harness.call("only", "--node", node.address, "--", "echo", "ran"),
                             harness.PROTOCOL, "without TLS, use --insecure")
 
@@ -205,10 +208,10 @@ class Port(AccessTest):
         usual = harness.Node(self.folder, 4001)
         self.nodes.append(usual)
         usual.start()
-        harness.until("it is the goose", usual.is_goose)
+        harness.until("the node on port 4001 is the goose", usual.is_goose)
         self.assertIn("localhost:4001", harness.call("status")[1])
         self.assertEqual(harness.call("only", "--", "printenv", "DUCK_TOKEN")[1].strip(),
-                         str(node.status()["token"]), "a job asks the node of the service")
+                         str(node.status()["token"]), "expected `only` to use the configured port")
         node.kill()
         # Each cluster has its own goose, so a job that accepted either would run twice.
         self.assert_refused(harness.call("only", "--", "true"), harness.NOBODY, node.address)
@@ -293,7 +296,7 @@ class Misled(AccessTest):
         trap = ManInTheMiddle(self, duck.port)
         duck.start("--listen", "0.0.0.0", "--advertise", trap.address, "--secret-file", self.secret,
                    DUCK_JOIN=f"{ELSEWHERE}:{self.goose.port}")
-        harness.until("it has joined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
         trap.to = [self.goose.port, duck.port]
         leave = ["leave", "--node", trap.address, "--secret-file", self.secret]
         self.assert_refused(harness.call(*leave), harness.CONFIGURATION, trap.address)

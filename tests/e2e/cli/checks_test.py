@@ -152,10 +152,11 @@ class Checks(ServiceTest):
         self.started(2)
         self.assert_says(runner, " of 40")
         self.assert_says(runner, "HTTP status 503")
-        harness.until("the history has the cause", lambda: "unhealthy" == json.loads(self.c.command(
-            "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])
+        harness.until("the history blames the failed health check",
+                      lambda: "unhealthy" == json.loads(self.c.command(
+                          "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])
         goose = self.goose()
-        harness.until("the move is counted", lambda: (
+        harness.until("/metrics counts the move caused by the failed check", lambda: (
             f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(goose, "/metrics")))
         self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(goose, "/metrics"))
 
@@ -177,9 +178,10 @@ class Checks(ServiceTest):
         node = self.first(DUCK_HEALTH=url)
 
         def until_notes(at: harness.Node, *variables: str) -> None:
-            harness.until(f"the notes are about {variables}", lambda: list(variables) == re.findall(
-                r"(DUCK_\w+) responds with a redirect", json.dumps(
-                    self.ask(at, "/status?figures")["figures"].get("notes", []))))
+            harness.until(f"the redirect notes name exactly {variables}",
+                          lambda: list(variables) == re.findall(
+                              r"(DUCK_\w+) responds with a redirect", json.dumps(
+                                  self.ask(at, "/status?figures")["figures"].get("notes", []))))
         self.until_state("running")
         until_notes(self.a, "DUCK_HEALTH", "DUCK_READY")
         until_notes(node, "DUCK_HEALTH")
@@ -223,7 +225,7 @@ class Checks(ServiceTest):
         def assert_local(line: str) -> None:
             until_status(line)
             self.assert_says(runner, line)
-            harness.until("status says where the output is", lambda: (
+            harness.until("`status` refers to the machine's log for the check's output", lambda: (
                 "machine's log" in self.c.command("status", "--name", self.name)[1]))
             for target in "/names", f"/names/{self.name}/status", "/history?names", "/metrics":
                 self.assertNotIn("password", self.text_at(self.a, target))

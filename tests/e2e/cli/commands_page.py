@@ -114,6 +114,7 @@ class Page(unittest.TestCase):
         for title, text in made().items():
             with self.subTest(title):
                 self.assertEqual(first_table(section(self.page, title)), text,
+                                 "expected the table to match the help text; to update the page, "
                                  "run: python3 -m tests.e2e.cli.commands_page PROGRAM --write")
 
     def test_has_all_exit_codes(self):

@@ -39,8 +39,8 @@ class Cordon(fake_runner.FakeRunnersTest):
             return sum(it["runners"] for it in self.ask(node, "/names")["names"])
         before = runners()
         self.runners.append(kind(self.book, node, name))
-        harness.until("the goose knows it", lambda: runners() == before + 1 and
-                      self.book.holder(name))
+        harness.until("the goose lists the new runner and the service is active",
+                      lambda: runners() == before + 1 and self.book.holder(name))
         return self.runners[-1]
 
     def test_returns_only_after_the_command_has_stopped(self):
@@ -90,7 +90,8 @@ class Cordon(fake_runner.FakeRunnersTest):
     def test_drains_observers_and_witnesses(self):
         for setting in "DUCK_OBSERVER", "DUCK_WITNESS":
             node = self.joined(self.nodes[0], **{setting: "yes"})
-            harness.until("it knows the goose", lambda it=node: (it.status() or {}).get("goose"))
+            harness.until("the new node has joined",
+                          lambda it=node: (it.status() or {}).get("goose"))
             name = setting.lower()
             self.wait_for(name, node)
             self.wait_for(name, self.nodes[1])
@@ -99,7 +100,7 @@ class Cordon(fake_runner.FakeRunnersTest):
             holder = self.book.holder(name)
             self.assertTrue(holder is None or holder.node is self.nodes[1], out)
             self.assertEqual(node.command("uncordon")[0], 0)
-            harness.until("it waits again", lambda it=node, name=name: any(
+            harness.until("the uncordoned node is a spare again", lambda it=node, name=name: any(
                    waiting["address"] == it.address for known in self.ask(it, "/names")["names"]
                    if known["name"] == name for waiting in known["waiting"]))
 
@@ -116,8 +117,8 @@ class OlderRunner(fake_runner.FakeRunnersTest):
         first, second, _ = self.cluster_for_services()
         self.runners += [fake_runner.FakeRunner(self.book, first, "mail"),
                          DecliningRunner(self.book, second, "mail")]
-        harness.until("both are connected", lambda: self.book.holder("mail") and
-                      self.runners[1].hello)
+        harness.until("service mail is active and the spare's runner is connected",
+                      lambda: self.book.holder("mail") and self.runners[1].hello)
         code, _, err = first.command("cordon")
         self.assertEqual(code, 1, err)
         self.assertIn(f"{second.address} is not taking over", err)
@@ -133,7 +134,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
         code, out, err = self.c.command("cordon", self.a.address, *words)
         self.assertEqual(code, 1, out + err)
         self.assertIn(f"cannot move {self.name} to another machine: {cause}", err)
-        harness.until("the node stays cordoned", lambda: any(
+        harness.until("the node is listed as cordoned although `cordon` failed", lambda: any(
             it.get("cordoned") for it in self.a.status()["members"]
             if it["address"] == self.a.address))
         return out

@@ -46,7 +46,8 @@ class Death(RunTest):
                 self.assertEqual(first.status()["containment"], level)
                 self.started()
                 mine = self.marked(first)
-                self.assertGreaterEqual(len(mine), 2, "CMD and its daemon")
+                self.assertGreaterEqual(len(mine), 2,
+                                        "expected at least the command and its daemon to run")
                 os.kill(first.pid(), signal.SIGKILL)
                 new = self.until_one_goose(rest)
                 self.assert_dead(*mine)
@@ -66,7 +67,7 @@ class Death(RunTest):
             os.kill(pid, signal.SIGSTOP)
         self.until_one_goose(rest)
         self.assert_dead(*pids)
-        harness.until("the node has been woken and stops", lambda: not processes.exists(node))
+        harness.until("the frozen node is resumed and exits", lambda: not processes.exists(node))
 
     def test_hundreds_of_processes_die_before_failover_if_node_or_keeper_is_killed(self):
         many = self.script("""for _ in $(seq 300); do setsid sleep 1000 & done
@@ -79,7 +80,7 @@ class Death(RunTest):
                     first, *rest = self.cluster_of_three("--contain", level, cmd=many,
                                                          DUCK_PROMISE=TEN_SECONDS)
                     self.until_line("start")
-                    mine = harness.until("all can be seen", lambda: (
+                    mine = harness.until("the workload has more than 300 processes", lambda: (
                         len(them := self.marked(first)) > 300 and them))
                     os.kill(first.pid() if whom == "node" else first.process.pid, signal.SIGKILL)
                     self.until_one_goose(rest)
@@ -110,7 +111,7 @@ class Death(RunTest):
         self.assertIn(f"on-duck {cause}\n", self.book.read_text())
         self.assertEqual(new.status()["cause_code"], "unguarded")
         self.assertEqual(new.status()["cause"], f"{cause} and handed over to {new.address}")
-        harness.until("the node has stopped", lambda: not processes.exists(node))
+        harness.until("the node exits after its keeper dies", lambda: not processes.exists(node))
         self.assert_says(first, "this node killed all of the workload's processes")
 
     def test_workload_dies_before_failover_after_a_keeper_crash_even_with_zero_grace(self):
@@ -141,7 +142,7 @@ class Death(RunTest):
         new = self.until_one_goose(rest)
         self.assertIn("got no response from its keeper", new.status()["cause"])
         first.signal(signal.SIGCONT)
-        harness.until("it is guarded again", lambda: first.status()["guarded"])
+        harness.until("the node reports that its keeper is back", lambda: first.status()["guarded"])
         self.until_one_goose([first, *rest])
 
     def test_pid_namespace_dies_if_node_and_keeper_are_killed_together(self):
@@ -149,9 +150,9 @@ class Death(RunTest):
         first, *rest = self.cluster_of_three("--contain", "pidns", cmd=self.stays("trap '' TERM"))
         self.started()
         mine = self.marked(first)
-        self.assertGreaterEqual(len(mine), 2, "CMD and its daemon")
+        self.assertGreaterEqual(len(mine), 2, "expected at least the command and its daemon to run")
         first.kill()
-        harness.until("the kernel has killed them", lambda: not any(map(alive, mine)))
+        harness.until("the command and its daemon are dead", lambda: not any(map(alive, mine)))
         self.until_one_goose(rest)
 
     def test_late_kill_is_logged_when_a_frozen_node_and_keeper_resume(self):
@@ -172,8 +173,10 @@ class Death(RunTest):
         command, daemon = self.started()
         for node in rest:
             os.kill(node.pid(), signal.SIGSTOP)
-        harness.until("CMD is dead", lambda: not alive(command) and not alive(daemon))
-        harness.until("it says why", lambda: "could not renew its lease in time" in first.words())
+        harness.until("the command and its daemon die",
+                      lambda: not alive(command) and not alive(daemon))
+        harness.until("the goose logs that its lease expired",
+                      lambda: "could not renew its lease in time" in first.words())
         self.assert_says(first, "the lease was not renewed in time; stopping the command")
         for node in rest:
             os.kill(node.pid(), signal.SIGCONT)
@@ -186,10 +189,11 @@ class Death(RunTest):
         command, daemon = self.started()
         for node in rest:
             os.kill(node.pid(), signal.SIGSTOP)
-        harness.until("hardly any lease is left",
+        harness.until("less than 400 ms of the goose's lease remain",
                       lambda: ((first.status() or {}).get("lease_ms") or 0) < 400)
         first.signal(signal.SIGSTOP)
-        harness.until("CMD is dead", lambda: not alive(command) and not alive(daemon))
+        harness.until("the command and its daemon die",
+                      lambda: not alive(command) and not alive(daemon))
         first.signal(signal.SIGCONT)
         for node in rest:
             os.kill(node.pid(), signal.SIGCONT)

@@ -49,7 +49,7 @@ class Demo(unittest.TestCase):
         try:
             match = harness.until(pattern, look)
         except AssertionError:
-            self.fail(f"no {pattern!r} in:\n{self.printed}")
+            self.fail(f"expected the demo to print {pattern!r}, but the output is:\n{self.printed}")
         self.printed = self.printed[match.end():]
         return match
 
@@ -59,7 +59,7 @@ class Demo(unittest.TestCase):
 
     def assert_nothing_is_left(self, pids, folder_parent=None):
         harness.until(f"processes {pids} are gone", lambda: not any(map(processes.exists, pids)))
-        harness.until("the folder is gone",
+        harness.until("the demo's temporary directory is removed",
                       lambda: not list((folder_parent or self.folder).iterdir()))
 
     def pids_of_nodes(self, demo, count):

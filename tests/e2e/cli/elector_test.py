@@ -109,7 +109,7 @@ class ElectorTest(RunTest):
         first, _, _ = self.two(2 * LEASE)
         self.store.is_away = True
         kill(first.pid())
-        harness.until("the keeper has asked in vain", lambda: any(
+        harness.until("the keeper logs that it failed to read from the store", lambda: any(
             "event=keeper" in it and "failed to read" in it for it in first.words().splitlines()))
         self.store.is_away = False
         self.started(2)
@@ -133,7 +133,7 @@ class ElectorTest(RunTest):
         time.sleep(lease)
         self.assertTrue(all(map(alive, pids)))
         self.store.is_away = True
-        harness.until("the command ends", lambda: not any(map(alive, pids)))
+        harness.until("the store outage stops the command", lambda: not any(map(alive, pids)))
         self.assertEqual(len([it for it in self.lines() if it.startswith("start ")]), 1)
         self.store.is_away = False
         self.started(2)

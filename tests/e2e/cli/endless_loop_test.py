@@ -22,7 +22,8 @@ class EndlessLoop(RunTest):
         rest = [node for node in nodes if node is not old]
         status = self.until_one_goose(rest).status()
         self.assertEqual(status["cause_code"], "proof_of_death", status["cause"])
-        self.assertFalse(alive(command) or alive(daemon), "they live longer than the tenure")
+        self.assertFalse(alive(command) or alive(daemon),
+                         "expected the old goose's workload to be dead")
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "stopped responding and was killed")
 

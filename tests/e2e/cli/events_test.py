@@ -59,7 +59,7 @@ class Events(EventsTest):
         self.assertEqual(told["goose"], {"id": new["id"], "address": new["address"]})
         self.assertEqual(told["token"], new["token"])
         self.assertEqual(told["previous"], {"id": state["goose"]["id"], "token": state["token"]})
-        self.assertLess(told["gap_ms"], 4000, "a handover waits for no promise")
+        self.assertLess(told["gap_ms"], 4000, "expected a handover to skip the election timeout")
 
     def test_report_new_members_and_lost_connections(self):
         goose = self.first()
@@ -104,7 +104,7 @@ class Events(EventsTest):
         self.assertEqual(harness.code_of(node, "HEAD", "/events"), 200)
         self.assertTrue(node.is_goose())
         self.close_all()
-        harness.until("their places are free",
+        harness.until("/events accepts a subscriber again",
                       lambda: harness.code_of(node, "GET", "/events") == 200)
 
 
@@ -118,7 +118,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             self.assertIn("no machine is running mail or waiting to run it", state["cause"])
         for node in nodes[:2]:
             self.runners.append(fake_runner.FakeRunner(self.book, node, "mail"))
-            harness.until("mail has a machine", lambda: self.book.holder("mail"))
+            harness.until("service mail is active on a machine", lambda: self.book.holder("mail"))
         first, second = self.runners
         for runs in first, second:
             for node, events in zip(nodes, all_events):
@@ -128,7 +128,8 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
                 self.assertEqual(told["mode"], "goose" if node is runs.node else "duck")
             if runs is first:
                 first.end()
-                harness.until("mail has moved", lambda: self.book.holder("mail") is second)
+                harness.until("service mail moves to the spare",
+                              lambda: self.book.holder("mail") is second)
         second.end()
         for events in all_events:
             self.assertIsNone(self.until_event(events, "no_goose")["goose"])
@@ -138,7 +139,7 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
         goose = self.until_one_goose(nodes)
         asked, holder = (node for node in nodes if node is not goose)
         self.runners.append(fake_runner.FakeRunner(self.book, holder, "mail"))
-        harness.until("mail has a machine", lambda: self.book.holder("mail"))
+        harness.until("service mail is active on a machine", lambda: self.book.holder("mail"))
         events = self.events(asked, "/names/mail/events")
         self.assertEqual(next(events)[1]["goose"]["address"], holder.address)
         for node in goose, holder:
@@ -154,7 +155,8 @@ class EventsOfNames(EventsTest, fake_runner.FakeRunnersTest):
             self.assertEqual(next(self.events(node, "/names/mail/events"))[0], "state")
         self.assertEqual(harness.code_of(node, "GET", "/names/mail/events"), 503)
         self.assertEqual(harness.code_of(node, "HEAD", "/names/mail/events"), 200)
-        self.assertEqual(harness.code_of(node, "GET", "/events"), 200, "it has its own places")
+        self.assertEqual(harness.code_of(node, "GET", "/events"), 200,
+                         "expected /events to have its own subscriber limit")
 
 
 if __name__ == "__main__":

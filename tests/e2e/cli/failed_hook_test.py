@@ -20,11 +20,11 @@ class FailedHook(RunnersTest):
         """Returns the node that runs the service, and the spare."""
         first, second, _ = self.cluster_for_services()
         self.run_at(first.port, *self.hook_words, *options)
-        harness.until("the first has it", lambda: f"is on {first.address}" in
+        harness.until("the service is active on the first node", lambda: f"is on {first.address}" in
                       second.command("status", "--name", self.name)[1])
         self.started()
         self.run_at(second.port)
-        harness.until("the second waits", lambda: f"spare: {second.address}" in
+        harness.until("the second node is a spare", lambda: f"spare: {second.address}" in
                       second.command("status", "--name", self.name)[1])
         return first, second
 

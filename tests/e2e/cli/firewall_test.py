@@ -47,7 +47,7 @@ class Firewalls(RunnersTest):
             self.addCleanup(it.close)
             it.node.start(DUCK_JOIN=first.address, DUCK_ADVERTISE=it.address, **variables)
         self.until_voters(self.nodes, count + 1)
-        harness.until("all are connected", lambda: status_client.are_connected(
+        harness.until("all voters are connected", lambda: status_client.are_connected(
             [it.status() for it in self.nodes], count + 1))
         return firewalls
 
@@ -61,7 +61,7 @@ class Firewalls(RunnersTest):
         one.close()
         self.assertEqual(closed_pairs(), [])
         other.close()
-        finding, = harness.until("the pair is reported", closed_pairs)
+        finding, = harness.until("the two firewalled nodes are reported as a pair", closed_pairs)
         for part in (one.address, other.address, "firewall"):
             self.assertIn(part, finding)
 
@@ -73,7 +73,7 @@ class Firewalls(RunnersTest):
         self.end_all()
         hidden.close()
         hidden.node.start(DUCK_ADVERTISE=hidden.address, DUCK_SECRET_FILE=secret)
-        harness.until("it has restarted", hidden.node.status)
+        harness.until("the firewalled node responds after its restart", hidden.node.status)
         before = (first.data / "record").read_bytes()
         code, _, err = harness.call("recover", "--data", first.data, "--confirm", "default",
                                     env=harness.environment(DUCK_SECRET_FILE=secret))

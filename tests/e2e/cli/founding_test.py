@@ -25,7 +25,7 @@ class Founding(harness.ClusterTest):
         return nodes
 
     def until_waits(self, node, *parts):
-        harness.until(f"{node.address} waits for {parts}",
+        harness.until(f"{node.address} logs what it is waiting for: {parts}",
                       lambda: all(str(part) in node.words() for part in parts))
 
     def cluster_ids(self, nodes):
@@ -54,13 +54,13 @@ class Founding(harness.ClusterTest):
             time.sleep(7)  # Let the retry backoff of the two waiting nodes grow to 4 s.
             self.assertFalse(any(it.status()["goose"] for it in (first, second)))
             self.start(last)
-            harness.until("the last one is there", last.status)
+            harness.until("the last node responds", last.status)
             began = time.monotonic()
             self.until_one_goose(nodes)
             if time.monotonic() - began < 3:
                 return
             self.end_all()
-        self.fail("they did not hurry when the last one came")
+        self.fail("expected a goose within 3 s of the last node's start in one of five attempts")
 
     def test_hostnames_are_case_insensitive(self):
         nodes = self.slots(3)
@@ -98,7 +98,7 @@ class Founding(harness.ClusterTest):
         self.start(stranger, *slots[:2])
         self.start(slots[2])
         self.until_voters(slots, 3)
-        harness.until("the stranger joins",
+        harness.until("the node that is not in the join list has joined",
                       lambda: stranger.status() and stranger.status()["goose"] is not None)
         self.assertEqual(self.cluster_ids([*slots, stranger]), self.cluster_ids(slots[:1]))
         self.assertEqual(stranger.status()["role"], "observer")
@@ -119,11 +119,13 @@ class Founding(harness.ClusterTest):
         lost.kill()
         shutil.rmtree(lost.data)
         self.start(lost)
-        harness.until("it is back", lambda: lost.status() and lost.status()["goose"])
+        harness.until("the wiped node has rejoined",
+                      lambda: lost.status() and lost.status()["goose"])
         self.assertNotEqual(lost.status()["id"], before)
         self.assertEqual(self.cluster_ids(nodes), ids)
         # The node gets its vote back immediately, without the 30 s wait for an unreachable voter.
-        harness.until("it votes again", lambda: lost.status()["role"] == "follower")
+        harness.until("the wiped node is a voter again",
+                      lambda: lost.status()["role"] == "follower")
         self.until_voters(nodes, 3)
 
     def test_stopped_nodes_keep_their_identity_after_all_voters_are_replaced(self):
@@ -132,10 +134,12 @@ class Founding(harness.ClusterTest):
         self.assertEqual(nodes[0].command("set", "voters", 3)[0], 0)
         duck, removed = self.node(), self.node()
         self.start(duck, removed, DUCK_EXPECT="")
-        ids = [harness.until("it has joined", lambda: (it.status() or {}).get("role") == "observer"
+        ids = [harness.until("the new node has joined as an observer",
+                             lambda: (it.status() or {}).get("role") == "observer"
                              and it.status()["id"]) for it in (duck, removed)]
         self.assertEqual(nodes[0].command("remove", ids[1])[0], 0)
-        harness.until("it knows", lambda: removed.status()["role"] == "removed")
+        harness.until("the node learns of its removal",
+                      lambda: removed.status()["role"] == "removed")
         self.assert_refused(removed.command("wait"), 1, "removed from the cluster by an operator")
         for it in (duck, removed):
             it.kill()
@@ -145,8 +149,10 @@ class Founding(harness.ClusterTest):
             self.start(lost)
             self.until_voters(nodes, 3)
         self.start(duck, removed, DUCK_EXPECT="")
-        harness.until("it is back", lambda: duck.status() and duck.status()["goose"])
-        harness.until("it is out", lambda: (removed.status() or {}).get("role") == "removed")
+        harness.until("the restarted duck has rejoined",
+                      lambda: duck.status() and duck.status()["goose"])
+        harness.until("the removed node reports the role `removed` after its restart",
+                      lambda: (removed.status() or {}).get("role") == "removed")
         self.assertEqual([it.status()["id"] for it in (duck, removed)], ids)
 
     def test_cluster_name_can_change_until_the_cluster_exists(self):
@@ -180,7 +186,7 @@ class Founding(harness.ClusterTest):
         for node in others:
             shutil.rmtree(node.data)
         self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
-        harness.until("the others have joined again", lambda: all(
+        harness.until("the other nodes have rejoined the original cluster", lambda: all(
                (it.status() or {}).get("cluster_id") in ids for it in others))
         last.kill()
         shutil.rmtree(last.data)
@@ -223,12 +229,13 @@ class Founding(harness.ClusterTest):
         self.assertEqual(code, 0, err)
         self.until_voters(nodes, 1)
         duck = next(it for it in nodes if not it.is_goose())
-        harness.until("it knows", lambda: duck.status()["role"] == "observer")
+        harness.until("the demoted node is an observer",
+                      lambda: duck.status()["role"] == "observer")
         duck.signal(signal.SIGTERM)
         self.assertEqual(duck.wait(), 0)
         duck.start("--listen", "0.0.0.0", "--insecure", **self.setting)
-        back = harness.until("it is back", lambda: (duck.status() or {}).get("cluster_id")
-                             and duck.status())
+        back = harness.until("the restarted node reports a cluster ID",
+                             lambda: (duck.status() or {}).get("cluster_id") and duck.status())
         self.assertEqual((back["role"], back["address"]), ("observer", duck.address))
 
 

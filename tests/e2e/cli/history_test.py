@@ -40,7 +40,7 @@ class History(SecretTest):
         first.signal(signal.SIGTERM)
         first.wait()
         goose = self.until_one_goose(rest)
-        harness.until("its night is long",
+        harness.until("the new goose has led for longer than the election timeout",
                       lambda: goose.status()["since_ms"] > 1250 * harness.SHORT_PROMISE_S)
         for _ in range(2):  # The node might have seen the first tenure before it exited.
             self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
@@ -52,13 +52,14 @@ class History(SecretTest):
             return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
         first.start()
         self.until_one_goose([first, *rest])
-        harness.until("it knows all", lambda: seen_by(first) == seen_by(goose))
+        harness.until("the restarted node has the goose's history",
+                      lambda: seen_by(first) == seen_by(goose))
 
     def test_is_kept_when_all_nodes_restart(self):
         nodes = self.cluster(3)
         token = self.until_one_goose(nodes).status()["token"]
         for node in nodes:
-            harness.until("it is written", (node.data / "history").exists)
+            harness.until("the node has written its history file", (node.data / "history").exists)
         for node in nodes:
             node.signal(signal.SIGTERM)
         for node in nodes:
@@ -77,7 +78,7 @@ class History(SecretTest):
         nodes = self.cluster(3)
         old = self.until_one_goose(nodes)
         for node in nodes:
-            harness.until("it is written", (node.data / "history").exists)
+            harness.until("the node has written its history file", (node.data / "history").exists)
         old.kill()
         self.until_one_goose([node for node in nodes if node is not old])
         own = harness.environment(DUCK_PORT=old.port, DUCK_DATA=old.data)
@@ -96,14 +97,15 @@ class History(SecretTest):
     def test_shows_handover_reasons_only_to_operators(self):
         secret = ("--secret-file", self.secret)
         first = self.node().start(*secret)
-        harness.until("it is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         nodes = [first, *(self.node().start(*secret, DUCK_JOIN=first.address) for _ in range(2))]
         self.until_voters(nodes, 3)
         code, _, err = nodes[1].command("handover", "--because", "kernel update", *secret)
         self.assertEqual(code, 0, err)
         goose = self.until_one_goose(nodes)
         self.assertTrue(self.rows(goose, *secret)[0][0].endswith(": kernel update"))
-        self.assertNotIn("kernel update", "".join(self.rows(goose)[0]), "without the secret")
+        self.assertNotIn("kernel update", "".join(self.rows(goose)[0]),
+                         "expected `history` to hide the reason without the secret")
         for certificate, expected in ((self.certificate("operator"), True), (None, False)):
             status, body = self.caller(first.port, certificate).ask("GET", "/history")
             self.assertEqual((status, "kernel update" in body), (200, expected))

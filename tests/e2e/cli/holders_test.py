@@ -16,7 +16,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         return started
 
     def holder(self, name="mail", but=None):
-        return harness.until(f"{name} has a machine", lambda: next(
+        return harness.until(f"service {name} is active on a machine", lambda: next(
             (it for it in [self.book.holder(name)] if it and it != but), None))
 
     def test_service_runs_on_one_machine_and_moves_when_its_command_exits(self):
@@ -45,7 +45,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         heir.wait()
         heir.start()
         self.until_one_goose(nodes)
-        harness.until("the new goose has led for two promises",
+        harness.until("the new goose has led for two election timeouts",
                       lambda: self.goose_of(nodes).status()["since_ms"] > 2125 * harness.PROMISE_S)
         self.assertEqual([self.holder(name).token for name in names], tokens)
 

@@ -19,14 +19,14 @@ class Hooks(RunTest):
         hooks = ["--on-goose", self.hook('echo "up $DUCK_ID" >>$BOOK'),
                  "--on-duck", self.as_former_goose('echo "down $DUCK_ID" >>$BOOK')]
         first = self.node().start(*hooks)
-        harness.until("it is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         second = self.node().start(*hooks, DUCK_JOIN=first.address)
         third = self.node().start(*hooks, DUCK_JOIN=first.address)
         self.until_voters([first, second, third], 3)
         me = first.status()["id"]
         self.assertEqual(self.until_line("up"), f"up {me}")
         self.assertEqual(second.command("handover")[0], 0)
-        harness.until("another is up", lambda: len(self.lines()) == 3)
+        harness.until("the next goose has run its on-goose hook", lambda: len(self.lines()) == 3)
         self.assertEqual(self.lines()[1], f"down {me}")
         self.assertRegex(self.lines()[2], r"^up (?!%s)" % me)
 
@@ -90,7 +90,8 @@ class Hooks(RunTest):
         began = time.monotonic()
         os.kill(first.pid(), signal.SIGKILL)
         self.until_one_goose(rest)
-        self.assertGreater(time.monotonic() - began, 2, "nothing was released early")
+        self.assertGreater(time.monotonic() - began, 2,
+                           "expected the failed hook to delay failover")
         self.assert_says(first, "the on-duck hook failed (exit code 1), so the workload might not "
                                 "have stopped completely; check this machine")
 
@@ -103,19 +104,19 @@ class Hooks(RunTest):
         pathlib.Path(f"{self.book}.fail").touch()
         code, out, err = second.command("handover", "--to", third.address)
         self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
-        harness.until("the third one gives it up",
+        harness.until("the third node logs that its on-goose hook failed",
                       lambda: "its on-goose hook failed" in third.words())
 
     def test_health_check_does_not_fail_when_the_command_exits_during_it(self):
         node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
             "echo run >>$BOOK; while [ ! -e $BOOK.check ]; do sleep 0.02; done; rm $BOOK.check"))
-        harness.until("it has run three times", lambda: self.lines().count("run") == 3)
+        harness.until("the command has run three times", lambda: self.lines().count("run") == 3)
         self.assertNotIn("event=health", node.words())
 
     def test_hanging_on_goose_hook_is_killed_and_retried(self):
         hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
         node = self.run_one("--stop-timeout", "3s", "--start-timeout", "3s", "--on-goose", hook)
-        harness.until("it is tried again", lambda: self.lines().count("up") == 2)
+        harness.until("the on-goose hook is retried", lambda: self.lines().count("up") == 2)
         self.assert_says(node, "the on-goose hook failed: signal 9")
         pathlib.Path(f"{self.book}.well").touch()
         self.started()
@@ -123,7 +124,7 @@ class Hooks(RunTest):
     def test_hanging_health_check_is_killed_after_two_seconds(self):
         node = self.run_one("--health",
                             self.hook('echo "check $(date +%s.%N)" >>$BOOK; sleep 1000'))
-        harness.until("the next one begins when the last is killed",
+        harness.until("a health check starts about 2 s after the one that hangs",
                       lambda: any(1.5 < pause < 3.5 for pause in self.pauses()))
         self.assert_says(node, "it timed out and was killed after 2.0 s (DUCK_HEALTH_TIMEOUT)")
 
@@ -132,7 +133,7 @@ class Hooks(RunTest):
                                DUCK_HEALTH_TIMEOUT=harness.LONG)
         hasty = self.node().start("--health", "sleep 1000", "--health-timeout", "300ms")
         self.assert_says(hasty, "it timed out and was killed after 300 ms")
-        harness.until("two checks have ended", lambda: self.lines().count("well") >= 2)
+        harness.until("two health checks have finished", lambda: self.lines().count("well") >= 2)
         self.assertNotIn("event=health", patient.words())
         self.assert_ends(self.node().start("--health", "true", "--health-timeout", "0s"),
                          harness.USAGE, "--health-timeout")
@@ -146,24 +147,24 @@ class Hooks(RunTest):
         first, *rest = self.cluster_of_three("--health", self.hook('[ ! -e $BOOK.ill ]'))
         self.assertTrue(first.status()["healthy"])
         pathlib.Path(f"{self.book}.ill").touch()
-        harness.until("it is ill", lambda: not first.status()["healthy"])
+        harness.until("the goose is unhealthy", lambda: not first.status()["healthy"])
         pathlib.Path(f"{self.book}.ill").unlink()
-        harness.until("it recovers", lambda: first.status()["healthy"])
+        harness.until("the goose is healthy again", lambda: first.status()["healthy"])
         self.assertTrue(first.is_goose())
         pathlib.Path(f"{self.book}.ill").touch()
-        harness.until("it gives up", lambda: not first.is_goose())
+        harness.until("the unhealthy goose steps down", lambda: not first.is_goose())
         pathlib.Path(f"{self.book}.ill").unlink()
         self.assertEqual(self.until_one_goose([first, *rest]).status()["cause_code"], "unhealthy")
         self.assertFalse(first.status()["healthy"])
 
     def test_lone_goose_reports_a_failing_health_check_but_does_not_step_down(self):
         node = self.run_one("--start-timeout", "1s", "--health", self.hook("[ -e $BOOK.well ]"))
-        harness.until("it may not give up",
+        harness.until("the goose logs that no other node can take over",
                       lambda: "no other node can be the goose" in node.words())
         status = node.status()
         self.assertEqual((status["mode"], status["healthy"]), ("goose", False))
         pathlib.Path(f"{self.book}.well").touch()
-        harness.until("it recovers", lambda: node.status()["healthy"])
+        harness.until("the goose is healthy again", lambda: node.status()["healthy"])
 
 
 class OnDuck(RunTest):
@@ -182,7 +183,7 @@ class OnDuck(RunTest):
     def cluster_with(self, *options, **variables):
         """Starts three nodes. The first one is the goose."""
         first = self.node().start(*options, **variables)
-        harness.until("it is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         rest = [self.node().start(*options, DUCK_JOIN=first.address, **variables)
                 for _ in range(2)]
         nodes = [first, *rest]
@@ -213,7 +214,7 @@ class OnDuck(RunTest):
         node = self.node().start(*self.hooks(
             'echo "down begins" >>$BOOK; while [ ! -e $BOOK.go ]; do sleep 0.02; done'))
         self.until_line("down")
-        harness.until("it says so", lambda: self.code_of(node) == "cleaning_up")
+        harness.until("the node reports `cleaning_up`", lambda: self.code_of(node) == "cleaning_up")
         self.assertFalse(node.is_goose())
         pathlib.Path(f"{self.book}.go").touch()
         self.until_line("up")
@@ -222,7 +223,8 @@ class OnDuck(RunTest):
     def test_is_retried_until_it_succeeds(self):
         node = self.node().start(*self.hooks(
             'echo "down" >>$BOOK; [ -e $BOOK.well ] || exit 3'))
-        harness.until("three tries", lambda: self.lines().count("down") >= 3)
+        harness.until("the on-duck hook has run three times",
+                      lambda: self.lines().count("down") >= 3)
         self.assertEqual(self.code_of(node), "hook_failed")
         self.assertIn("exit code 3", node.status()["cause"])
         self.assertFalse(node.status()["healthy"])
@@ -258,7 +260,7 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(*self.hooks())
         with self.stopped(first):
             self.until_one_goose(rest)
-        harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+        harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose([first, *rest])
 
     def test_succeeds_and_lets_the_node_exit_after_node_and_keeper_were_frozen(self):
@@ -282,7 +284,7 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         with self.stopped(*rest):
-            harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+            harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
         self.assertNotIn("on-duck hook failed", first.words())  # The hook was not cut short.
         self.until_one_goose([first, *rest])
 
@@ -295,7 +297,7 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         first.process.kill()
-        harness.until("it has undone it", lambda: self.of(first)[-2:] == ["up", "down"])
+        harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose(rest)
 
     def test_times_out_if_it_hangs_after_the_keeper_dies(self):
@@ -313,7 +315,7 @@ class OnDuck(RunTest):
         self.until_line("up")
         node.kill()
         node.start(*self.hooks("echo down >>$BOOK"))
-        harness.until("up again", lambda: len(self.lines()) == 4)
+        harness.until("both hooks have run again after the restart", lambda: len(self.lines()) == 4)
         self.assertEqual([line.split()[0] for line in self.lines()], ["down", "up"] * 2)
 
 
@@ -352,7 +354,7 @@ class Leftovers(RunTest):
             node.kill()
             node.start("run", "--contain", "sweep", "--", *self.stays())
             self.started(run + 1)
-            self.assertFalse(alive(daemon), f"of run {run}")
+            self.assertFalse(alive(daemon), f"expected the restart to kill the daemon of run {run}")
 
     def test_are_killed_by_the_third_run_if_the_second_dies_before_cleaning_up(self):
         node = self.run_one("--contain", "sweep")
@@ -371,14 +373,14 @@ class Leftovers(RunTest):
         keeper.wait()
         self.assertTrue(alive(daemon))
         node.start()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertFalse(alive(daemon))
 
     def test_are_killed_even_if_the_node_restarts_without_a_command(self):
         node = self.run_one("--contain", "sweep")
         _, daemon = self.kill_both(node)
         node.start()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertFalse(alive(daemon))
 
     def test_of_another_node_are_not_killed(self):
@@ -390,8 +392,8 @@ class Leftovers(RunTest):
         for name in "record", "record.held", "run":
             (other.data / name).write_bytes((node.data / name).read_bytes())
         other.start("run", "--", "true")
-        harness.until("it has begun", lambda: other.status())
-        harness.until("it is the goose", other.is_goose)
+        harness.until("the other node responds", lambda: other.status())
+        harness.until("the other node is the goose", other.is_goose)
         self.assertTrue(alive(daemon))
 
 

@@ -106,8 +106,9 @@ class Invocation:
         os.close(unused)
         self.reader, out = os.pipe()
         with self.session(["sh", "-c", self.idiom.line], stdin, out) as shell:
-            self.read_until("the end", lambda: self.has_ended and shell.poll() is not None)
-            self.read_until("the background processes", self.is_unlocked)
+            self.read_until("the shell to exit",
+                            lambda: self.has_ended and shell.poll() is not None)
+            self.read_until("the background processes to release the lock", self.is_unlocked)
         code = shell.returncode
         return self.result(self.output, [code if code >= 0 else 128 - code])
 
@@ -127,7 +128,7 @@ class Invocation:
         prompts = 1
         self.until_prompts(prompts)
         os.write(self.reader, f"{self.idiom.line}\n".encode())
-        self.read_until("the echo", lambda: f"{self.idiom.line}\n" in self.output)
+        self.read_until("the command line's echo", lambda: f"{self.idiom.line}\n" in self.output)
         self.output = self.output.partition(f"{self.idiom.line}\n")[2]
         start = 0
         for cue, keys in self.idiom.dialogue:
@@ -152,10 +153,10 @@ class Invocation:
         bash = ["--ctty", "bash", "--norc", "--noediting", "-i"]
         with self.session(bash, theirs, theirs):
             self.converse()
-            self.read_until("the background processes", self.is_unlocked)
+            self.read_until("the background processes to release the lock", self.is_unlocked)
             settings = termios.tcgetattr(self.reader)[:4]
             os.write(self.reader, b"\x04")
-            self.read_until("the end", lambda: self.has_ended)
+            self.read_until("the terminal to close", lambda: self.has_ended)
         lines = NOT_FROM_THE_SCRIPT.sub("", self.output.removesuffix("exit\n")).split("\n")
         # The shell adds a newline after Ctrl-C.
         output = "".join(f"{it}\n" for it in lines if it)
@@ -182,7 +183,7 @@ class Idioms(harness.ClusterTest):
                 Invocation(home / "only", changed, only, self.folder)]
 
     def assert_differs(self, flock: Result, only: Result, difference: Difference) -> None:
-        self.assertNotEqual(only, flock, "the difference no longer exists")
+        self.assertNotEqual(only, flock, "expected the known difference between `only` and `flock`")
         expected = dataclasses.replace(flock, codes=difference.codes or flock.codes)
         if difference.output is not None:
             self.assertRegex(only.output, rf"\A{difference.output}\Z")
@@ -195,7 +196,7 @@ class Idioms(harness.ClusterTest):
     def test_behave_the_same_under_only_job_as_under_flock(self) -> None:
         node = self.first(XDG_RUNTIME_DIR=self.folder)
         cases = [(name, place) for name, idiom in IDIOMS.items() for place in idiom.places]
-        self.assertLessEqual(len(cases), 128, "a cluster has at most 128 jobs")
+        self.assertLessEqual(len(cases), 128, "expected the cases to fit the limit of 128 jobs")
         # All scripts are written first. A file cannot be executed while another thread's child
         # still has it open for writing.
         pairs = [self.invocations(node, f"idiom-{node.port}-{number}", IDIOMS[name],
@@ -212,7 +213,8 @@ class Idioms(harness.ClusterTest):
         for (name, place), (under_flock, under_only) in zip(cases, runs):
             with self.subTest(name, place=place):
                 flock = under_flock.result(0)
-                self.assertIn(IDIOMS[name].shows, flock.output, "the idiom fails under flock")
+                self.assertIn(IDIOMS[name].shows, flock.output,
+                              "expected the idiom to work under flock")
                 only = under_only.result(0)
                 if name in DIFFERENCES:
                     self.assert_differs(flock, only, DIFFERENCES[name])

@@ -34,7 +34,7 @@ class Retries(JobTest):
 
     def test_now_option_is_refused_on_a_cordoned_machine(self) -> None:
         self.addCleanup(self.c.command, "uncordon")
-        harness.until("c is cordoned", lambda: self.c.command("cordon")[0] == 0)
+        harness.until("node c is cordoned", lambda: self.c.command("cordon")[0] == 0)
         self.assert_refused(self.call(self.c, options="--now"), harness.CONFIGURATION, "cordoned")
         self.assertEqual(self.record(), {})
 
@@ -100,7 +100,8 @@ class BesideService(JobTest):
     def test_starts_another_attempt_if_the_job_failed_because_the_service_crashed(self) -> None:
         service = self.service_on(self.b)
         job = self.beside(self.b, "echo $$ >pid; [ $DUCK_ATTEMPT = 2 ]")
-        harness.until("the attempt has failed", lambda: not processes.exists(self.noted_pid()))
+        harness.until("the job's first attempt exits",
+                      lambda: not processes.exists(self.noted_pid()))
         processes.kill(processes.child_named(service.process.pid, "sleep"))
         self.assert_ends(job, 0, "interrupted because service")
 
@@ -153,7 +154,8 @@ class BesideService(JobTest):
 
     def until_reads(self, count: int) -> None:
         file = self.home / "has-read"
-        harness.until(f"{count} reads", lambda: file.exists() and len(file.read_text()) == count)
+        harness.until(f"the jobs have read their input {count} times",
+                      lambda: file.exists() and len(file.read_text()) == count)
 
 
 if __name__ == "__main__":

@@ -58,7 +58,7 @@ class Status(JobTest):
 
     def test_history_does_not_report_a_job_as_down_when_there_is_no_goose(self) -> None:
         lonely = self.node().start(DUCK_JOIN=f"localhost:{harness.free_port()}")
-        harness.until("it responds", lonely.status)
+        harness.until("the node responds", lonely.status)
         self.assertIn("no history of a service", lonely.command("history", "--name", self.name)[1])
 
     def test_json_lists_the_jobs(self) -> None:
@@ -90,7 +90,8 @@ class ElectionTimeout(JobTest):
         self.assertRegex(self.c.command("set", "promise", "6s")[2], f"warning: .* {self.name}\n")
         self.assertEqual(self.c.command("set", "promise", harness.PROMISE)[::2], (0, ""))
         self.a.kill()  # Otherwise it would report the job's last lease to the next goose.
-        harness.until("the timeout is set", lambda: self.c.command("set", "promise", "6s")[0] == 0)
+        harness.until("`set promise 6s` succeeds",
+                      lambda: self.c.command("set", "promise", "6s")[0] == 0)
         code, out, err = self.c.command("set", "promise", "7s", "--json")
         self.assertEqual(code, 0)
         self.assertIn("is 7s", json.loads(out)["detail"])

@@ -58,7 +58,7 @@ class JobTest(RunnersTest):
         return [list(map(int, it.split())) for it in lines]
 
     def until_starts(self, count: int) -> None:
-        harness.until(f"{count} starts", lambda: len(self.starts()) == count)
+        harness.until(f"the job has started {count} times", lambda: len(self.starts()) == count)
 
     def running(self, node: harness.Node) -> Runner:
         """Starts an attempt that lasts until finish() is called."""
@@ -71,14 +71,15 @@ class JobTest(RunnersTest):
         """Starts an invocation, and waits until it is competing for the lease."""
         it = self.invoke(node, UNTIL_DONE)
         jobs = node.data / "jobs"
-        harness.until("it has joined", lambda: jobs.exists() and any(
+        harness.until("the node lists the job as joined", lambda: jobs.exists() and any(
             joined["name"] == self.name for joined in json.loads(jobs.read_text())["joined"]))
         return it
 
     def noted_pid(self) -> int:
         """Waits until the command has written a process ID to the file `pid`."""
         file = self.home / "pid"
-        return int(harness.until("it writes its PID", lambda: file.exists() and file.read_text()))
+        return int(harness.until("the command writes its PID",
+                                 lambda: file.exists() and file.read_text()))
 
     def finish(self) -> None:
         (self.home / "done").touch()
@@ -148,7 +149,7 @@ class Runs(JobTest):
 class Interruptions(JobTest):
     def test_sigterm_causes_a_retry_even_if_the_command_exits_with_zero(self) -> None:
         first = self.invoke(self.a, f"trap 'exit 0' TERM; touch trapped; {UNTIL_DONE}")
-        harness.until("it runs", (self.home / "trapped").exists)
+        harness.until("the command has set its SIGTERM trap", (self.home / "trapped").exists)
         second = self.waiting(self.b)
         first.signal(signal.SIGTERM)
         self.assert_ends(first, 0, "was interrupted")
@@ -206,7 +207,8 @@ class Interruptions(JobTest):
         first = self.running(self.a)
         first.signal(signal.SIGTERM)
         self.assertEqual(first.wait(), 128 + signal.SIGTERM)
-        harness.until("the note", lambda: "was interrupted" in "".join(self.notes()))
+        harness.until("a note reports the interruption",
+                      lambda: "was interrupted" in "".join(self.notes()))
 
     def test_ctrl_c_ends_the_run_without_a_retry(self) -> None:
         first = self.running(self.a)
@@ -238,15 +240,16 @@ class Interruptions(JobTest):
         first = self.running(self.a)
         second = self.waiting(self.b)
         self.addCleanup(self.a.command, "uncordon")
-        harness.until("the cordon names the job", lambda: f"job {self.name} is still running" in
-                      self.a.command("cordon", "--timeout", "2s")[2])
+        harness.until("`cordon` reports that the job is still running", lambda: (
+            f"job {self.name} is still running" in self.a.command("cordon", "--timeout", "2s")[2]))
         self.finish()
         self.assertEqual(self.a.command("cordon")[0], 0)
         self.assertEqual((first.wait(), second.wait()), (0, ELSEWHERE))
         alone = self.invoke(self.a, "", "4s")
         self.assert_ends(alone, harness.TRY_AGAIN, "could not confirm", "cordoned")
         self.assertEqual(len(self.starts()), 1)
-        harness.until("the note", lambda: "was missed" in "".join(self.notes()))
+        harness.until("a note reports the missed run",
+                      lambda: "was missed" in "".join(self.notes()))
 
 
 class Refusals(JobTest):
@@ -288,7 +291,8 @@ class Refusals(JobTest):
                          "could not confirm the run", "there is no goose")
         nodes[1].start()
         self.until_one_goose(nodes[:2])
-        harness.until("the run is missed", lambda: self.record(nodes[1]).get("state") == "missed")
+        harness.until("the run is recorded as missed",
+                      lambda: self.record(nodes[1]).get("state") == "missed")
 
     def test_job_without_a_node_is_refused_even_with_an_external_store(self) -> None:
         self.assert_ends(self.invoke(self.node(), "", DUCK_ELECTOR="script:/bin/true"),

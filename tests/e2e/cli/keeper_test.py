@@ -60,7 +60,7 @@ class Keeper(harness.ClusterTest):
         nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
         old = self.goose_of(nodes)
         rest = [node for node in nodes if node is not old]
-        harness.until("the other voters have one link", lambda: len(links(*rest)) == 1)
+        harness.until("the two ducks share exactly one connection", lambda: len(links(*rest)) == 1)
         before = links(*rest)
         kill_node(old)
         self.cause_of(nodes, old)
@@ -124,7 +124,7 @@ class Keeper(harness.ClusterTest):
         old.signal(signal.SIGKILL)
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "unguarded", cause)
-        harness.until("the node has ended", lambda: not processes.exists(node))
+        harness.until("the node exits after its keeper dies", lambda: not processes.exists(node))
         self.assert_says(old, "the keeper (watchdog process) died")
 
     def test_goose_hands_over_if_its_keeper_freezes(self):
@@ -133,9 +133,10 @@ class Keeper(harness.ClusterTest):
         old.signal(signal.SIGSTOP)
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "unguarded", cause)
-        harness.until("it says that nobody guards it", lambda: not old.status()["guarded"])
+        harness.until("the old goose reports that it is unguarded",
+                      lambda: not old.status()["guarded"])
         old.signal(signal.SIGCONT)
-        harness.until("it is guarded again", lambda: old.status()["guarded"])
+        harness.until("the node reports that its keeper is back", lambda: old.status()["guarded"])
         self.assertTrue(old.runs())
 
     def test_failover_waits_for_the_election_timeout_if_keeper_and_node_both_die(self):
@@ -169,7 +170,7 @@ class Keeper(harness.ClusterTest):
         held = self.ask(old, "/hold", b'{"ms":5000}')["held_for_ms"]
         self.assertGreater(held, 4000)
         old.signal(signal.SIGTERM)
-        harness.until("it drains", lambda: (old.status() or {}).get("draining"))
+        harness.until("the goose starts draining", lambda: (old.status() or {}).get("draining"))
         self.assertEqual(self.ask(old, "/status?hold=1000")["held_for_ms"], 0)
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
@@ -180,7 +181,7 @@ class Keeper(harness.ClusterTest):
         began = time.monotonic()
         held = self.ask(old, "/status?hold=55000")["held_for_ms"]
         old.signal(signal.SIGINT)
-        harness.until("it drains", lambda: (old.status() or {}).get("draining"))
+        harness.until("the goose starts draining", lambda: (old.status() or {}).get("draining"))
         old.signal(signal.SIGINT)
         self.assertEqual(old.wait(), 128 + signal.SIGINT)
         self.assertLess(1000 * (time.monotonic() - began), held)
@@ -193,7 +194,7 @@ class Keeper(harness.ClusterTest):
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(handover.wait)
         # The node stops granting holds once the handover request has arrived.
-        harness.until("it gives no hold",
+        harness.until("the goose stops granting holds",
                       lambda: not self.ask(old, "/status?hold=9")["held_for_ms"])
         old.signal(signal.SIGTERM)
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
@@ -206,7 +207,7 @@ class Keeper(harness.ClusterTest):
             node.start(restore_signals=False)
         finally:
             signal.signal(signal.SIGCHLD, handler)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         kill_node(node)
         self.assertEqual(node.wait(), 128 + signal.SIGKILL)
 
@@ -220,7 +221,7 @@ class Keeper(harness.ClusterTest):
     def test_duck_does_not_grant_a_hold(self):
         node = self.first()
         duck = self.joined(node)
-        harness.until("it knows the goose", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the duck sees the goose", lambda: (duck.status() or {}).get("goose"))
         self.assertEqual(self.ask(duck, "/status?hold=1000")["held_for_ms"], 0)
 
     def test_exits_with_the_code_of_a_node_that_fails_to_start(self):
@@ -233,7 +234,7 @@ class Keeper(harness.ClusterTest):
         node = self.node()
         words = ["--log-level", "info", "--port", str(node.port), "--data", str(node.data)]
         node.start(*words)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertEqual(command_line(node.process.pid), [harness.PROGRAM, *words])
         self.assertEqual(command_line(node.pid()), ["ddg-node", *words])
 
@@ -244,7 +245,7 @@ class Keeper(harness.ClusterTest):
         words = ["--data", str(node.data)]
         with contextlib.chdir(self.folder):
             node.start_as(["./d", *words], DUCK_PORT=node.port)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         room = len("\0".join(["./d", *words]))
         self.assertEqual("\0".join(command_line(node.pid())),
                          "\0".join(["ddg-node", *words])[:room])

@@ -73,7 +73,7 @@ class KillMode(RunnersTest):
                              cmd=["/bin/sh", "-c", f"cd / && {self.line}; true"])
         self.until_line("idle")
         self.assert_says(runner, "put `exec` before")
-        harness.until("the goose knows that it runs",
+        harness.until("the goose reports the service as running",
                       lambda: self.ask(node, "/names")["names"][0].get("state") == "running")
         code, out, _ = node.command("status", "--all")
         self.assertEqual(code, 0, out)
@@ -85,7 +85,7 @@ class KillMode(RunnersTest):
 
     def test_nodes_warning_about_a_shell_in_mixed_mode_appears_as_a_status_note(self):
         node = self.run_one("--kill-mode", "mixed", cmd=["/bin/sh", "-c", "sleep 1000; true"])
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertIn(f"note: {node.address} reports: with", node.command("status", "--all")[1])
 
     def test_unknown_mode_is_refused(self):

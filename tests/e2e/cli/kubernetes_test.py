@@ -35,13 +35,13 @@ class PodTest(RunTest):
     def until_requests(self, method, path, count):
         """Waits for `count` more matching requests."""
         wanted = len(self.api.bodies(method, path)) + count
-        harness.until(f"{count} times {method}",
+        harness.until(f"the API server has received {count} more {method} requests",
                       lambda: len(self.api.bodies(method, path)) >= wanted)
 
     def fail_connections_until_request(self, status, path):
         """Responds with `status` on all existing connections, and waits for a new connection."""
         self.api.failing_ports = {it[0]: status for it in self.api.requests}
-        harness.until(f"it has reconnected after {status}", lambda: any(
+        harness.until(f"the runner has reconnected after HTTP status {status}", lambda: any(
             it[2] == path and it[0] not in self.api.failing_ports for it in self.api.requests))
 
 
@@ -61,7 +61,7 @@ class LeaseTest(PodTest):
         command, _ = self.started()
         with self.api.changed:
             del self.api.objects[LEASE]
-        harness.until("it has the Lease again", lambda: "." in self.api.objects.get(
+        harness.until("the runner has recreated the Lease", lambda: "." in self.api.objects.get(
             LEASE, {}).get("spec", {}).get("holderIdentity", ""))
         self.assertEqual(self.api.bodies("PUT", LEASE)[0]["spec"]["holderIdentity"], "nobody")
         self.assertTrue(alive(command))
@@ -86,7 +86,7 @@ class LeaseTest(PodTest):
         ports = {it[0] for it in self.api.requests}
         self.assertEqual(len(ports), 1)
         self.api.silent_ports = ports
-        harness.until("it gives up",
+        harness.until("the runner logs that its request timed out",
                       lambda: "did not send a complete response within 12000 ms" in runner.words())
         self.until_requests("PATCH", LEASE, 1)
         self.assertTrue(alive(command))
@@ -110,7 +110,8 @@ class LeaseTest(PodTest):
     def test_watch_reconnects_after_a_server_error(self):
         self.api.watches_fail = True
         self.pod()
-        harness.until("two connections were tried", lambda: len(set(self.api.failed_watches)) > 1)
+        harness.until("the runner retries the watch on a new connection",
+                      lambda: len(set(self.api.failed_watches)) > 1)
 
     def test_pod_trusts_a_rotated_certificate_authority(self):
         self.api.free_lease()
@@ -119,14 +120,14 @@ class LeaseTest(PodTest):
         self.api.rotate_certificate()
         ports = {it[0] for it in self.api.requests}
         self.api.hangs_up = True
-        harness.until("it has reconnected", lambda: self.api.requests[-1][0] not in ports)
+        harness.until("the runner has reconnected", lambda: self.api.requests[-1][0] not in ports)
 
     def start_spare_and_break_its_watch(self, lease):
         held = "holder=a.1,token=7,wait_ms=600000,nonce=0000000000000001"
         self.api.put(LEASE, {"metadata": {"annotations": {RECORD: held}},
                              "spec": {"holderIdentity": "a.1"}})
         self.pod(lease=lease)
-        harness.until("it has read the Lease after the first event",
+        harness.until("the spare has read the Lease after the first watch event",
                       lambda: self.api.watchers and len(self.api.bodies("GET", LEASE)) >= 2)
         self.api.watches_fail = True
         harness.until("the watch is closed", lambda: not self.api.watchers)
@@ -138,7 +139,7 @@ class LeaseTest(PodTest):
         def surplus():
             return len(self.api.bodies("GET", LEASE)) - len(self.api.failed_watches)
         before = surplus()
-        harness.until("reads outnumber watches", lambda: surplus() >= before + 4)
+        harness.until("Lease reads outnumber failed watches", lambda: surplus() >= before + 4)
         self.assertEqual(self.lines(), [])
 
     def test_spare_takes_over_promptly_after_its_watch_has_failed(self):
@@ -163,7 +164,7 @@ class LeaseTest(PodTest):
                 until_probe(runner, "/readyz", 503, why)
                 until_probe(runner, "/healthz", 503, why, 3 * harness.LIMIT)
                 self.assertIn(why, runner.words())
-                harness.until("the metric is 1", lambda it=runner: metrics_of(it)[
+                harness.until("the store_refuses metric is 1", lambda it=runner: metrics_of(it)[
                     "duckduckgoose_store_refuses{name=mail}"] == 1)
                 api.is_away = True
                 until_probe(runner, "/healthz", 200)
@@ -214,7 +215,7 @@ class ServiceTest(PodTest):
             it = self.api.objects.get(SLICE, {})
             has_token = it.get("metadata", {}).get("annotations") == {TOKEN: self.token()}
             return it if has_token and it.get("endpoints") == wanted else None
-        return harness.until("the EndpointSlice leads here", published)
+        return harness.until("the EndpointSlice points to this pod", published)
 
     def test_holder_creates_an_empty_slice_and_then_adds_its_endpoint(self):
         self.pod("--kubernetes-service", "mail:http=8080, dns=53/udp")
@@ -233,7 +234,7 @@ class ServiceTest(PodTest):
     def start_holder(self):
         runner = self.pod("--kubernetes-service", "mail:8080")
         self.started()
-        harness.until("it has settled",
+        harness.until("the runner logs that the Service points to its pod",
                       lambda: "shop/mail now points to this pod" in runner.words())
         return runner
 
@@ -247,7 +248,8 @@ class ServiceTest(PodTest):
         self.api.before_patch[SLICE] = lambda: holders.append(
             self.api.objects[LEASE]["spec"]["holderIdentity"])
         self.stop(runner)
-        harness.until("it is empty", lambda: self.api.objects[SLICE]["endpoints"] == [])
+        harness.until("the EndpointSlice is empty",
+                      lambda: self.api.objects[SLICE]["endpoints"] == [])
         self.assertEqual(holders, [""])
         self.assertEqual(self.api.objects[SLICE]["metadata"]["annotations"], {TOKEN: self.token()})
 
@@ -257,8 +259,10 @@ class ServiceTest(PodTest):
         self.until_published()
         stopped = time.monotonic()
         self.stop(node)
-        self.assertGreater(time.monotonic() - stopped, 0.9, "a successor gets time to write")
-        harness.until("it is empty", lambda: self.api.objects[SLICE]["endpoints"] == [])
+        self.assertGreater(time.monotonic() - stopped, 0.9,
+                           "expected the goose to give a successor time to write the EndpointSlice")
+        harness.until("the EndpointSlice is empty",
+                      lambda: self.api.objects[SLICE]["endpoints"] == [])
 
     def test_exiting_holder_keeps_the_endpoint_of_a_successor_that_writes_first(self):
         runner = self.start_holder()
@@ -266,7 +270,7 @@ class ServiceTest(PodTest):
                  "endpoints": [{"addresses": ["10.0.0.2"]}]}
         self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
         self.stop(runner)
-        harness.until("the successor stays",
+        harness.until("the EndpointSlice has the successor's endpoint",
                       lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"])
 
     def test_exiting_holder_retries_removing_its_endpoint_after_a_server_error(self):
@@ -296,7 +300,7 @@ class ServiceTest(PodTest):
         self.started()
         self.until_published(nodeName="n1.example",
                              targetRef={"kind": "Pod", "namespace": "shop", "name": "a-0"})
-        harness.until("it has settled",
+        harness.until("the runner logs that the Service points to its pod",
                       lambda: "shop/mail now points to this pod" in runner.words())
 
     def test_refuses_an_invalid_node_or_pod_name(self):
@@ -324,7 +328,8 @@ class ServiceTest(PodTest):
                  "--start-timeout", "10m")
         self.started()
         self.until_published(is_ready=False)
-        self.assertGreater(time.monotonic() - launched, 0.9, "a quick start needs only one write")
+        self.assertGreater(time.monotonic() - launched, 0.9,
+                           "expected the runner to wait before publishing an unready endpoint")
         up.touch()
         self.until_published()
 
@@ -342,7 +347,8 @@ class ServiceTest(PodTest):
         runner = self.pod("--kubernetes-service", "mail:8080")
         until_probe(runner, "/readyz", 503, "grants get, patch and create")
         self.api.forbidden = set()
-        harness.until("it says so", lambda: "shop/mail now points to this pod" in runner.words())
+        harness.until("the runner logs that the Service points to its pod",
+                      lambda: "shop/mail now points to this pod" in runner.words())
         self.api.token = "other"
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(probe(runner, "/readyz")[0], 200)
@@ -373,7 +379,8 @@ class NoShellTest(PodTest):
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", worker], check=True)
         runner = self.pod_without_shell("--warm", "--", worker)
-        harness.until("it has its turn", lambda: "on-goose hook succeeded" in runner.words())
+        harness.until("the runner logs that its on-goose hook succeeded",
+                      lambda: "on-goose hook succeeded" in runner.words())
 
     def test_url_check_needs_no_shell(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)
@@ -400,7 +407,7 @@ class CopyTest(harness.ClusterTest):
                          ([copy.name], 0o755))
         node = self.node()
         node.start_as([copy], DUCK_PORT=node.port, DUCK_DATA=node.data)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node that runs the copied binary is the goose", node.is_goose)
         subprocess.run([copy, "copy-to", self.folder], check=True, stdout=subprocess.DEVNULL)
         self.assertEqual(copy.read_bytes(), pathlib.Path(harness.PROGRAM).read_bytes())
 

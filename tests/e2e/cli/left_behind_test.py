@@ -51,7 +51,7 @@ class LeftBehindTest(RunnersTest):
         runner.signal(signal.SIGCONT)
         self.assertEqual(runner.wait(), 128 + signal.SIGKILL)
         self.assertLess(took, 2 * harness.SHORT_PROMISE_S,
-                        "without a goose another machine may have the name by then")
+                        "expected the leftover processes to die within two election timeouts")
 
     def test_service_is_not_released_if_the_node_cannot_kill_the_leftovers(self):
         program = pathlib.Path("/run/ddg")  # A path that OTHER_USER can read.
@@ -63,11 +63,12 @@ class LeftBehindTest(RunnersTest):
         node.wrapper = as_other
         node.start_as([program], DUCK_PORT=node.port, DUCK_DATA=node.data,
                       DUCK_PROMISE=harness.SHORT_PROMISE)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         runner = self.run_at(node.port, DUCK_DATA=node.data)
         _, daemon = self.started()
         runner.kill()
-        harness.until("it is named", lambda: f"({daemon})" in self.cause(node))
+        harness.until("the status names the leftover daemon",
+                      lambda: f"({daemon})" in self.cause(node))
         self.assertTrue(alive(daemon))
         # Anyone can read the run ID, but another service's runner must not be able to use it to
         # release this service.
@@ -103,7 +104,8 @@ class CommandTest(RunnersTest):
 
     def test_runs_without_a_shell_and_dies_with_its_keeper(self):
         runner = self.run_file("CMD=sleep '1000'")
-        pid = harness.until("it runs", lambda: processes.child_named(runner.process.pid, "sleep"))
+        pid = harness.until("the command is running",
+                            lambda: processes.child_named(runner.process.pid, "sleep"))
         self.machine.kill()  # Otherwise the node might be the one that kills the command.
         runner.kill()
         self.until_dead(pid)

@@ -13,7 +13,7 @@ class ListenAddress(harness.ClusterTest):
         self.goose = self.node()
         self.goose.address = f"127.0.0.9:{self.goose.port}"
         self.goose.start(DUCK_LISTEN="127.0.0.9")
-        harness.until("it is the goose", self.goose.is_goose)
+        harness.until("the node is the goose", self.goose.is_goose)
 
     def test_is_read_from_the_configuration_file(self):
         self.settings.write_text(f"DUCK_PORT={self.goose.port}\nDUCK_LISTEN=\"127.0.0.9\"\n")

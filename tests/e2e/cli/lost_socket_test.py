@@ -51,17 +51,17 @@ class LostSocketTest(RunnersTest):
                 ("replaced", lambda: self.replace(listens=False))):
             with self.subTest(name):
                 remove()
-                harness.until("it is there again", lambda: self.path.is_socket())
+                harness.until("the node recreates its socket", lambda: self.path.is_socket())
                 self.assert_found(name)
 
     def test_socket_moves_to_the_data_directory_while_another_program_uses_its_path(self):
         self.replace(listens=True)
         elsewhere = self.machine.data / "runners.sock"
-        harness.until("it is in the data directory", elsewhere.is_socket)
+        harness.until("the socket has moved to the data directory", elsewhere.is_socket)
         self.assert_found("mail")
         os.unlink(self.path)
-        harness.until("it is at its place again", self.path.is_socket)
-        harness.until("it has left the data directory", lambda: not elsewhere.exists())
+        harness.until("the socket is back at its usual path", self.path.is_socket)
+        harness.until("the socket in the data directory is removed", lambda: not elsewhere.exists())
         self.assert_found("web")
 
 

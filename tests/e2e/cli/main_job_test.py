@@ -58,7 +58,7 @@ class MainJob(harness.ClusterTest):
         nodes = nodes + [fourth, fifth]
         self.until_voters(nodes, 5)
         self.assertIs(self.until_one_goose(nodes), goose)
-        self.assertEqual(goose.status()["term"], term, "new members depose no goose")
+        self.assertEqual(goose.status()["term"], term, "expected no election when new members join")
         self.assertEqual(goose.status()["tolerates"], 2)
         return nodes
 
@@ -81,9 +81,9 @@ class MainJob(harness.ClusterTest):
         for node in nodes:
             if node is not goose:
                 node.kill()
-        harness.until("the lonely goose is a duck", lambda: not goose.is_goose())
+        harness.until("the goose without a quorum steps down", lambda: not goose.is_goose())
         status = harness.until(
-            "it says why",
+            "the former goose reports the cause `no_majority`",
             lambda: (s := goose.status()) and s["cause_code"] == "no_majority" and s)
         self.assertIsNone(status["goose"])
         self.assertIn("2 of 3 voters", status["cause"])

@@ -35,7 +35,7 @@ class Members(unittest.TestCase):
         code, out, err = harness.call(*command)
         self.assertEqual(code, 0, err)
         lines = out.splitlines()
-        self.assertEqual(len(lines), 1 + 1050, "a heading, and each of them once")
+        self.assertEqual(len(lines), 1 + 1050, "expected a heading and one line per member")
         for number in (1, 500, 501, 1000, 1001, 1050):
             self.assertIn(f"localhost:{number} ", lines[number])
         self.assertEqual([path for _, path in server.asked[:3]],

@@ -58,7 +58,7 @@ class Stalls(harness.ClusterTest):
             os.kill(node.pid(), signal.SIGCONT)
             seen = figures(node)
             return seen["loop_stall_seconds_count"] - seen["loop_stall_seconds_bucket{le=0.1}"] > 2
-        harness.until("the node has measured it", has_stalled)
+        harness.until("the metrics count three event loop stalls longer than 0.1 s", has_stalled)
         code, out, err = node.command("set", "promise", "20s")
         self.assertEqual((code, err, "Warning" in out), (0, "", False), out)
         code, out, err = node.command("set", "promise", "300ms")
@@ -157,7 +157,8 @@ class Tables(unittest.TestCase):
         formats = {"logfmt", "systemd", "terminal", "json"}
         listed = first_cells(section("monitoring.md", "Logs"))
         self.assertCountEqual(set(listed) - formats, events)
-        self.assertEqual(len(listed), len(set(listed)), "each has one row")
+        self.assertEqual(len(listed), len(set(listed)),
+                         "expected one row per event in monitoring.md")
 
 
 class Figures(harness.ClusterTest):
@@ -185,7 +186,8 @@ class Figures(harness.ClusterTest):
         for name in "link_up", "heartbeat_round_trip_seconds":
             def peers(of=name):
                 return set(re.findall(of + "{peer=(.*?)}", "\n".join(figures(goose))))
-            harness.until(f"{name} of {others}", lambda look=peers: look() == others)
+            harness.until(f"metric {name} covers exactly the peers {others}",
+                          lambda look=peers: look() == others)
         observer = next(it for it in ducks if it.status()["id"] not in voters)
         self.assertEqual(figures(observer)["is_goose"], 0)
 
@@ -196,9 +198,9 @@ class Figures(harness.ClusterTest):
         for duck, old in zip(ducks, before):
             self.assertEqual(old["keeper_releases_total"], 0)
             self.assertEqual(old["goose_changes_total{cause=proof_of_death}"], 0)
-            harness.until("its keeper was heard",
+            harness.until("the duck's metrics count the release by the dead goose's keeper",
                           lambda it=duck: figures(it)["keeper_releases_total"])
-            harness.until("another goose came",
+            harness.until("the duck's metrics count a failover caused by `proof_of_death`",
                           lambda it=duck: figures(it)["goose_changes_total{cause=proof_of_death}"])
             told = figures(duck)
             self.assertEqual(told["goose_gap_seconds_count"], old["goose_gap_seconds_count"] + 1)
@@ -207,11 +209,12 @@ class Figures(harness.ClusterTest):
 
     def test_metrics_count_a_lost_lease(self):
         goose, *ducks = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
-        harness.until("it has renewed its lease", lambda: goose.status().get("lease_slack_ms"))
+        harness.until("the goose has renewed its lease",
+                      lambda: goose.status().get("lease_slack_ms"))
         self.assertRegex(goose.command("status")[1], r"lease .* \(lowest in the last hour: .+\)")
         for duck in ducks:
             duck.kill()
-        harness.until("it has lost its lease",
+        harness.until("the metrics count a tenure that ended with `lost_majority`",
                       lambda: figures(goose)["tenure_end_total{cause=lost_majority}"] == 1)
         told = figures(goose)
         self.assertEqual((told["is_goose"], told["has_goose"]), (0, 0))
@@ -225,8 +228,9 @@ class Command(RunTest):
     def test_starts_and_exits_are_counted(self):
         node = self.run_one(cmd=self.script("echo start >>$BOOK; [ $(wc -l <$BOOK) -gt 1 ] && "
                                             "exec sleep 1000; exit 3"))
-        harness.until("it runs again", lambda: len(self.lines()) == 2)
-        harness.until("both are counted", lambda: figures(node)["command_starts_total"] == 2)
+        harness.until("the command has restarted", lambda: len(self.lines()) == 2)
+        harness.until("the metrics count two starts",
+                      lambda: figures(node)["command_starts_total"] == 2)
         self.assertEqual(figures(node)["command_exits_total{how=failure}"], 1)
         self.assertEqual(figures(node)["command_exits_total{how=success}"], 0)
 

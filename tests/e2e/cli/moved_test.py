@@ -34,7 +34,7 @@ class Moved(harness.ClusterTest):
         self.assertGreater(status["token"], self.token)
         mine = {it.address for it in nodes}
         for node in nodes:
-            harness.until(f"{node.address} knows where the voters are", lambda it=node: mine >= {
+            harness.until(f"{node.address} has the voters' new addresses", lambda it=node: mine >= {
                    member["address"] for member in it.status()["members"] if member["voter"]})
 
     def test_cluster_recovers_if_only_the_join_target_keeps_its_address(self):
@@ -96,15 +96,15 @@ class Moved(harness.ClusterTest):
     def test_new_node_finds_a_moved_sole_voter_through_a_duck(self):
         goose = self.first()
         duck = self.joined(goose)
-        harness.until("it has joined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
         goose.kill()
         self.move(goose)
         goose.start()
-        harness.until("it is the goose again", goose.is_goose)
+        harness.until("the moved node is the goose again", goose.is_goose)
         newcomer = self.node()
         duck.kill()
         duck.start(DUCK_JOIN=goose.address)
-        harness.until("it is back", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the restarted duck has rejoined", lambda: (duck.status() or {}).get("goose"))
         newcomer.start(DUCK_JOIN=duck.address)
         self.until_voters([goose, duck, newcomer], 3)
 

@@ -83,7 +83,7 @@ class Names(harness.ClusterTest):
     def together(self, **variables):
         first, *others = self.nodes
         first.start(**variables)
-        harness.until("the first is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         for node in others:
             node.start(DUCK_JOIN=f"{first.name}:{first.port}", **variables)
         self.until_voters(self.nodes, 3)
@@ -104,7 +104,7 @@ class Names(harness.ClusterTest):
             with self.subTest(moved=which.name):
                 which.kill()
                 self.move(which, ip)
-        self.assertEqual(second.status()["starts"], 1, "it found both without a restart")
+        self.assertEqual(second.status()["starts"], 1, "expected the second node not to restart")
         # The keepers must find the new address too. Without a proof of death, the failover would
         # wait for the election timeout.
         self.hand_over_to(second, second)
@@ -162,7 +162,7 @@ class Names(harness.ClusterTest):
         third.kill()
         third.start(DUCK_ADVERTISE=third.address)
         self.until_voters(self.nodes, 3)
-        harness.until("it is listed by its number", lambda: any(
+        harness.until("the third node is listed by its IP address", lambda: any(
                it["address"] == third.address for it in first.status()["members"]))
 
         def call(*words):
@@ -186,7 +186,7 @@ class Names(harness.ClusterTest):
         # All connections come from 127.0.0.1, so in each pair only the node that connected knows
         # the other's address.
         for one, other in itertools.combinations(self.nodes, 2):
-            harness.until(f"of {one.name} and {other.name} one has written down where the other is",
+            harness.until(f"{one.name} or {other.name} has saved the other's address",
                           lambda a=one, b=other: has_written_down(a, b) or has_written_down(b, a))
         for node in self.nodes:
             node.knows()  # An empty hosts file has the same effect as a dead name server.
@@ -199,13 +199,14 @@ class Names(harness.ClusterTest):
     def test_hostname_that_does_not_resolve_yet_is_retried(self):
         first, second, _ = self.nodes
         first.start()
-        harness.until("the first is the goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         second.knows(second)
         second.start(DUCK_JOIN=f"{first.name}:{first.port}")
         sentence = re.compile("host name not found|DNS lookup timed out")
-        harness.until("it waits", lambda: sentence.search(second.words()))
+        harness.until("the second node logs the failed lookup",
+                      lambda: sentence.search(second.words()))
         second.knows(first, second)
-        harness.until("it has joined", lambda: (second.status() or {}).get("goose"))
+        harness.until("the second node has joined", lambda: (second.status() or {}).get("goose"))
 
 
 @unittest.skipUnless(can_mount(), "needs root and mount namespaces")
@@ -251,7 +252,8 @@ class DeadNameServer(harness.ClusterTest):
     def test_new_node_stays_responsive_while_all_join_lookups_hang(self):
         node = self.node().start(DUCK_JOIN=self.NAMES, DUCK_LISTEN="127.0.0.1")
         self.until_asked(4)
-        harness.until("it waits", lambda: "is waiting to join cluster" in node.words())
+        harness.until("the node logs that it is waiting to join",
+                      lambda: "is waiting to join cluster" in node.words())
         self.assert_answers([node], 3)
         self.assert_stops(node)
 

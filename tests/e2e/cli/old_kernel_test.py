@@ -83,7 +83,7 @@ class OldKernel(RunnersTest):
         self.need("pidns")
         node = self.run_one("--contain", "pidns")
         self.started()
-        first = harness.until("it has its name", lambda: child_named(node.process.pid, "ddg-init"))
+        first = harness.until("ddg-init starts", lambda: child_named(node.process.pid, "ddg-init"))
         node.kill()
         self.until_dead(first)
 
@@ -117,7 +117,7 @@ class Notes(RunnersTest):
     def test_mention_an_old_kernel(self):
         node = self.node()
         node.wrapper = ("setarch", "--uname-2.6")
-        harness.until("it is the goose", node.start().is_goose)
+        harness.until("the node is the goose", node.start().is_goose)
         self.assert_says(node, "is older than 5.9")
         self.assertRegex(" ".join(notes_of(node)), r"Linux 2\.6\.\S+ is older than 5\.9")
 

@@ -15,21 +15,23 @@ class OnChange(RunTest):
         """Waits until every node's hook has reported the current goose."""
         token = goose.status()["token"]
         lines = [f"{node.status()['id']} {goose.address} {token}" for node in nodes]
-        harness.until("all have told", lambda: set(lines) <= set(self.lines()))
+        harness.until("every node's on-change hook has reported the goose",
+                      lambda: set(lines) <= set(self.lines()))
 
     def test_runs_once_on_each_node_for_each_goose(self):
         nodes = self.cluster(3, DUCK_ON_CHANGE=self.hook(self.TELL))
         old = self.until_one_goose(nodes)
         self.until_told(nodes, old)
         duck = next(node for node in nodes if node is not old)
-        harness.until("it is written", (duck.data / "history").exists)
+        harness.until("the duck has written its history file", (duck.data / "history").exists)
         duck.signal(signal.SIGTERM)
         self.assertEqual(duck.wait(), 0)
         duck.start(DUCK_ON_CHANGE=self.hook(self.TELL))
         self.until_voters(nodes, 3)
         self.assertEqual(old.command("handover")[0], 0)
         self.until_told(nodes, self.until_one_goose(nodes))
-        self.assertEqual(len(self.lines()), 6, "a restart is no change")
+        self.assertEqual(len(self.lines()), 6,
+                         "expected one hook run per node and goose, and none for the restart")
 
     def test_runs_when_there_has_been_no_goose_for_a_while(self):
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE,
@@ -46,7 +48,7 @@ class OnChange(RunTest):
         nodes = self.cluster_of_three("--on-change", hook, DUCK_PROMISE=harness.LONG)
         first, *rest = nodes
         self.started()
-        harness.until("it hangs everywhere",
+        harness.until("the hanging on-change hook has started on all three nodes",
                       lambda: sum(line.startswith("hook ") for line in self.lines()) >= 3)
         hanging = [int(line.split()[1]) for line in self.lines() if line.startswith("hook ")]
         os.kill(first.pid(), signal.SIGKILL)
@@ -59,7 +61,7 @@ class OnChange(RunTest):
 
     def test_hook_failure_is_logged_with_its_exit_code(self):
         node = self.first(DUCK_ON_CHANGE="exit 3")
-        harness.until("it says so",
+        harness.until("the node logs the on-change hook's exit code",
                       lambda: "the on-change hook failed: exit code 3" in node.words())
 
 

@@ -25,7 +25,7 @@ class OnlyTest(BookTest):
                                    stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
-        harness.until("it runs", lambda: "start" in self.book.read_text())
+        harness.until("the command has started", lambda: "start" in self.book.read_text())
         return process, int(self.book.read_text().split()[1])
 
 
@@ -51,7 +51,7 @@ class Only(OnlyTest):
                 return None
             answer = self.only(last, "-E", "3", cmd=cmd)
             return answer if err == "" and answer[2] else None
-        code, out, err = harness.until("it is asked within a second", warned)
+        code, out, err = harness.until("`only` prints a warning on the previous goose", warned)
         self.assertEqual((code, out), (3, ""))
         self.assertRegex(err, r"might not have run on any machine: .* was the goose until \d+ ms "
                               r"ago, .* before taking over\n$")
@@ -61,7 +61,7 @@ class Only(OnlyTest):
         first, *rest = self.cluster(3)
         for node in rest:
             node.kill()
-        harness.until("it knows no goose", lambda: not first.status()["goose"])
+        harness.until("the remaining node sees no goose", lambda: not first.status()["goose"])
         cmd = self.script("echo ran >>$BOOK")
         self.assert_refused(self.only(first, cmd=cmd), harness.TRY_AGAIN, "no goose", first.address)
         self.assert_refused(self.only(first, "-E", "3", cmd=cmd), harness.TRY_AGAIN, "no goose")
@@ -73,7 +73,7 @@ class Only(OnlyTest):
         duck = next(node for node in nodes if node is not goose)
         lost = goose.status()["id"]
         goose.kill()
-        harness.until("the link is gone", lambda: not any(
+        harness.until("the duck reports the dead goose as disconnected", lambda: not any(
                it["connected"] for it in duck.status()["members"] if it["id"] == lost))
         self.assertTrue(duck.status()["goose"])
         cmd = self.script("echo ran >>$BOOK")
@@ -170,7 +170,7 @@ class Only(OnlyTest):
         process, command = self.begin(self.first(), self.script(
             "trap 'echo term >>$BOOK' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
         process.send_signal(signal.SIGTERM)
-        harness.until("the command has the signal", lambda: "term" in self.book.read_text())
+        harness.until("the command has received SIGTERM", lambda: "term" in self.book.read_text())
         process.send_signal(signal.SIGSTOP)
         harness.until("the command is dead", lambda: not processes.exists(command))
         process.send_signal(signal.SIGCONT)
@@ -184,7 +184,7 @@ class Only(OnlyTest):
         with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
                               env=harness.environment(), stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as handover:
-            harness.until("it gives no hold",
+            harness.until("the goose stops granting holds",
                           lambda: not self.ask(goose, "/status?hold=9")["held_for_ms"])
             self.assertTrue(goose.is_goose())
             cmd = self.script("echo ran >>$BOOK")
@@ -213,7 +213,7 @@ class Only(OnlyTest):
             pathlib.Path(f"{self.book}.end").touch()
             self.assertEqual(process.wait(harness.LIMIT), 6)
             handover.wait(harness.LIMIT)
-        harness.until("another one is the goose", lambda: not goose.is_goose())
+        harness.until("the goose has handed over", lambda: not goose.is_goose())
 
     def test_reports_a_handover_rather_than_a_lost_lease_if_a_cordon_stops_the_command(self):
         goose = self.goose_of(self.cluster(3))
@@ -266,7 +266,7 @@ class Only(OnlyTest):
         process, command = self.begin(first, self.script(
             "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
         process.send_signal(signal.SIGSTOP)
-        harness.until("it hands over", lambda: first.command("handover")[0] == 0)
+        harness.until("`handover` succeeds", lambda: first.command("handover")[0] == 0)
         self.until_one_goose(rest)
         self.assertFalse(processes.exists(command))
         process.send_signal(signal.SIGCONT)

@@ -33,12 +33,15 @@ class ProbesTest(RunTest):
         for it in holder, spare:
             until_probe(it, "/readyz", 200)
         names = "name_is_goose", "name_running", "name_spare", "store_up"
-        harness.until("one runs it", lambda: self.figures(holder, *names) == [1, 1, 0, 1])
-        harness.until("one is the spare", lambda: self.figures(spare, *names) == [0, 0, 1, 1])
+        harness.until("the holder's metrics show the service as running",
+                      lambda: self.figures(holder, *names) == [1, 1, 0, 1])
+        harness.until("the other runner's metrics show a spare",
+                      lambda: self.figures(spare, *names) == [0, 0, 1, 1])
 
         self.store.is_away = True
         until_probe(spare, "/readyz", 503, "waiting for a response")
-        harness.until("the holder knows", lambda: self.figures(holder, "store_up") == [0])
+        harness.until("the holder's store_up metric is 0",
+                      lambda: self.figures(holder, "store_up") == [0])
         self.assertEqual(probe(holder, "/readyz"), (200, "ready\n"))
         self.assertEqual(self.figures(spare, "name_spare", "store_refuses"), [0, 0])
         for it in holder, spare:
@@ -79,7 +82,8 @@ class ProbesTest(RunTest):
             with self.subTest(slow[0]):
                 self.store = fake_store.FakeStore(self.folder)
                 runner = self.runner(*slow, "--start-timeout", "1s")
-                harness.until("it timed out", lambda it=runner: "event=aside" in it.words())
+                harness.until("the runner logs event=aside after its start timeout",
+                              lambda it=runner: "event=aside" in it.words())
                 self.assertEqual(probe(runner, "/healthz")[0], 200)
                 self.assertEqual(probe(runner, "/readyz")[0], 503)
                 spare = self.runner()
@@ -95,7 +99,8 @@ class ProbesTest(RunTest):
     def test_check_that_fails_after_a_successful_start_makes_the_runner_unhealthy(self):
         down = pathlib.Path(self.folder, "down")
         runner = self.runner("--health", f"test ! -e {down}")
-        harness.until("it runs", lambda: self.lines() and probe(runner, "/readyz")[0] == 200)
+        harness.until("the command is running and /readyz returns 200",
+                      lambda: self.lines() and probe(runner, "/readyz")[0] == 200)
         down.touch()
         until_probe(runner, "/healthz", 503, "health")
 

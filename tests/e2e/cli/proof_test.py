@@ -91,7 +91,8 @@ class Wire(Tapped):
         self.until_voters([first, *nodes], 3)
         os.kill(first.pid(), signal.SIGKILL)
         self.until_one_goose(nodes)
-        harness.until("its keeper has told both", lambda: all(tap.proofs() for tap in taps))
+        harness.until("the keeper has sent a proof of death to both voters",
+                      lambda: all(tap.proofs() for tap in taps))
         heard = [pair for tap in taps for pair in tap.heard
                  if pair[0] and not pair[0].startswith(b"POST /death")]
         return [node.status()["id"].encode() for node in nodes], heard
@@ -130,7 +131,7 @@ class Proof(Tapped):
         nodes = [first, tapped, self.joined(first)]
         self.until_voters(nodes, 3)
         os.kill(first.pid(), signal.SIGKILL)
-        proof = harness.until("its keeper has told the voters", lambda: tap.proofs())[0]
+        proof = harness.until("the keeper has sent a proof of death", lambda: tap.proofs())[0]
         first.wait()
         first.start()
         self.until_voters(nodes, 3)

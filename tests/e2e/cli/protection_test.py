@@ -45,7 +45,8 @@ class Protection(RunnersTest):
         found = [harness.until(name, lambda it=name: named(it)) for name in helpers]
         for process in map(directory_of, (started.process.pid, *found)):
             name = (process / "comm").read_text()
-            harness.until(f"the locks of {name}", lambda it=process: locks_of(it) == {True})
+            harness.until(f"{name} has locked its memory",
+                          lambda it=process: locks_of(it) == {True})
             nice, score = priority_of(process)
             self.assertEqual(nice, OWN_NICE, name)
             self.assertIn(score, range(-999, 1), name)
@@ -56,7 +57,8 @@ class Protection(RunnersTest):
         node = self.start("run", *(f"--{it}={self.report(it)}" for it in labels), *self.command())
         self.assert_inherited("command", *labels)
         self.assert_protected(node, "ddg-node", "ddg-memory", "ddg-on-change")
-        command = harness.until("sleep", lambda: processes.child_named(node.process.pid, "sleep"))
+        command = harness.until("the command is running",
+                                lambda: processes.child_named(node.process.pid, "sleep"))
         self.assertEqual(locks_of(directory_of(command)), {False})
 
     def test_node_without_a_keeper(self):
@@ -104,7 +106,8 @@ class Protection(RunnersTest):
         self.fake_swap("/swap")
         node = self.start("run", *self.command(), wrapper=CONTAINER)
         self.assert_inherited("command")
-        self.assertEqual(locks_of(directory_of(node.pid())), {False}, "it could reach its limit")
+        self.assertEqual(locks_of(directory_of(node.pid())), {False},
+                         "expected an unprivileged node not to lock its memory")
         self.assert_says(node, WARNING)
 
     def test_note_appears_when_swap_is_turned_on(self):
@@ -112,7 +115,8 @@ class Protection(RunnersTest):
         node = self.goose_of([self.start(wrapper=CONTAINER)])
         self.assertNotIn(WARNING, node.command("status", "--all", "--json")[1])
         swaps.write_text("Filename\n/swap\n")
-        harness.until("a note", lambda: WARNING in node.command("status", "--all", "--json")[1])
+        harness.until("`status --all` warns about swap",
+                      lambda: WARNING in node.command("status", "--all", "--json")[1])
 
     def test_cron_job_without_privileges_prints_nothing_although_there_is_swap(self):
         self.fake_swap("/swap")

@@ -28,7 +28,7 @@ class Ready(ServiceTest):
         return self.entry()["goose"]["address"]
 
     def until_aside(self, why):
-        harness.until(f"a machine stands aside: {why}", lambda: any(
+        harness.until(f"a machine is in state `aside` with the reason: {why}", lambda: any(
             it["state"] == "aside" and why in it.get("why", "")
             for it in self.entry().get("machines", [])))
 
@@ -36,8 +36,8 @@ class Ready(ServiceTest):
         for node in (self.a, self.b, self.c):
             self.run_ready(node)
         self.until_machines("aside", "aside", "aside")
-        harness.until("status says why", lambda: "(DUCK_READY) is failing: exit code 1"
-                      in self.until_findings("name_nowhere"))
+        harness.until("`status --all` reports the failing readiness check", lambda: (
+            "(DUCK_READY) is failing: exit code 1" in self.until_findings("name_nowhere")))
         self.file_of(self.a).touch()
         self.started()
         self.assertIn("has no ready spare", self.until_findings("name_unready"))
@@ -61,7 +61,7 @@ class Ready(ServiceTest):
         self.assert_says(runner, "waiting for the local node")
         self.b.start()
         self.until_machines("aside")
-        harness.until("the goose would have given the service",
+        harness.until("the goose has led for 5 s, long enough to assign the service",
                       lambda: self.goose().status()["since_ms"] > 5000)
         self.assertEqual((self.entry()["waiting"], self.lines()), ([], []))
 
@@ -87,7 +87,7 @@ class Ready(ServiceTest):
         self.switch.unlink()
         self.started(2)
         checks = self.lines().count("ready")
-        harness.until("two more checks have succeeded",
+        harness.until("two more readiness checks have succeeded",
                       lambda: self.lines().count("ready") > checks + 2)
         self.assertEqual(self.entry()["waiting"], [])
         self.until_aside("its health check failed")
@@ -104,11 +104,11 @@ class Ready(ServiceTest):
         self.started(2)
         self.switch.touch()
         back = "handover", "--name", self.name, "--to", self.a.address
-        harness.until("the refusal says for how long",
+        harness.until("`handover` reports when the machine will be a spare again",
                       lambda: "a spare again within" in self.a.command(*back)[2])
         self.assert_refused(self.a.command(*back), 1, "its health check failed")
         self.file_of(self.a).unlink()
-        harness.until("it is not ready", lambda: any(
+        harness.until("a machine is reported as unready", lambda: any(
             it.get("unready") for it in self.entry()["machines"]))
         spare.signal(signal.SIGTERM)
         spare.wait()
@@ -171,7 +171,7 @@ class WithStore(RunnersTest):
         runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
                          f"script:{script}", "--ready", check, "--", *self.stays()],
                         DUCK_DATA=runner.data)
-        harness.until("two checks have failed", lambda: len(self.lines()) >= 2)
+        harness.until("two readiness checks have failed", lambda: len(self.lines()) >= 2)
         self.assertEqual(set(self.lines()), {"check"})
         ready.touch()
         self.started()

@@ -14,7 +14,7 @@ class Recover(harness.ClusterTest):
     def cluster(self, count, **variables):
         """Starts a cluster, and waits until the ducks too have saved the list of voters."""
         nodes = super().cluster(count, **variables)
-        harness.until("all have saved the voters", lambda: all(
+        harness.until("all nodes have saved the three voters", lambda: all(
             (it.status() or {}).get("voters") == 3 for it in nodes))
         return nodes
 
@@ -40,7 +40,7 @@ class Recover(harness.ClusterTest):
         for part in (self.cluster_id, others[0].address, "reset", "Type the cluster's name"):
             self.assertIn(part, out)
         left.start()
-        harness.until("it is the goose", left.is_goose)
+        harness.until("the recovered node is the goose", left.is_goose)
         status = left.status()
         self.assertEqual((status["cause_code"], status["cause"]),
                          ("recovered", f"the cluster was recovered on {left.address}"))
@@ -57,7 +57,7 @@ class Recover(harness.ClusterTest):
         left, *_ = self.lost(before=lambda nodes: harness.call("cordon", nodes[0].address))
         self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
         left.start()
-        harness.until("it is the goose", left.is_goose)
+        harness.until("the recovered node is the goose", left.is_goose)
 
     def test_keeps_the_owner_of_the_state_file_when_run_as_root(self):
         """The node runs as the data directory's owner, who must be able to read the state file."""
@@ -76,10 +76,10 @@ class Recover(harness.ClusterTest):
         left.start()
         for node in others:
             node.start(DUCK_JOIN=left.address)
-        harness.until("the new ones have joined", lambda: all(
+        harness.until("the new nodes have joined", lambda: all(
                (it.status() or {}).get("cluster_id") == self.cluster_id for it in others))
         self.assertIsNone(left.status()["goose"])
-        harness.until("it names the way out", lambda: (
+        harness.until("the surviving voter's status suggests `duckduckgoose recover`", lambda: (
                "`duckduckgoose recover`" in left.status()["cause"]))
         left.kill()
         code, out, err = self.recover(left, "--confirm", "default")
@@ -102,7 +102,8 @@ class Recover(harness.ClusterTest):
             os.close(theirs)
             told = b""
             while b"Type the cluster's name" not in told:
-                told += os.read(asked.stdout.fileno(), 4096) or self.fail(f"it has ended: {told}")
+                told += os.read(asked.stdout.fileno(), 4096) or self.fail(
+                    f"expected `recover` to ask for confirmation, but it exited after: {told}")
             for node in others:
                 node.start()
             self.until_one_goose(others)
@@ -117,7 +118,7 @@ class Recover(harness.ClusterTest):
         self.end_all()
         self.assertEqual(self.recover(first, "--confirm", "default")[0], 0)
         first.start()
-        harness.until("it is the goose", first.is_goose)
+        harness.until("the recovered node is the goose", first.is_goose)
         self.assert_refused(self.recover(second, "--confirm", "default"), harness.CONFIGURATION,
                             f"{first.address} belongs to another cluster named default", "reset")
 
@@ -171,7 +172,7 @@ class Recover(harness.ClusterTest):
         first, second, _ = nodes
         self.end_all()
         second.start()
-        harness.until("it answers", second.status)
+        harness.until("the second node responds", second.status)
         code, _, err = self.recover(first, "--confirm", "default")
         self.assertEqual(code, harness.CONFIGURATION)
         self.assertIn("2 of 3 voters are available", err)
@@ -211,7 +212,7 @@ class Recover(harness.ClusterTest):
         self.end_all()
         self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
         left.start()
-        harness.until("it is the goose", left.is_goose)
+        harness.until("the recovered node is the goose", left.is_goose)
         for node in others:
             node.log.unlink()
         others[0].start()

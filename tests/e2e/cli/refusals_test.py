@@ -22,7 +22,7 @@ class JsonLog(harness.ClusterTest):
         node = self.node()
         node.start("--port", str(node.port), DUCK_PORT="tcp://10.0.0.1:80", DUCK_LOG_FORMAT="json",
                    DUCK_JION="a:4001", DUCK_ON_CHANGE=": M\udcfcnster")  # invalid UTF-8
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assert_only_json(node.log.read_bytes().decode(), ("warn", "Kubernetes"),
                               ("warn", "did you mean DUCK_JOIN?"))
 
@@ -73,7 +73,7 @@ class Start(harness.ClusterTest):
         self.assertEqual(code, 0, err)
         self.assertIn("lab", out)
         node.start(*words)
-        status = harness.until("it is the goose", lambda: node.is_goose() and node.status())
+        status = harness.until("the node is the goose", lambda: node.is_goose() and node.status())
         self.assertTrue(status["insecure"])
         self.assertEqual(status["cluster"], "lab")
         self.assertIn("insecure", node.command("status")[1])
@@ -96,7 +96,7 @@ class Start(harness.ClusterTest):
         self.assert_ends(node, harness.CONFIGURATION, "192.0.2.1:4001", node.address,
                          f"`duckduckgoose reset --data {node.data}`", "without --join")
         node.start(*words)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], before)
 
     def test_joining_a_cluster_with_a_different_name_is_refused(self):
@@ -119,17 +119,17 @@ class Start(harness.ClusterTest):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         first = next(it for it in nodes if it is not goose)
-        harness.until("it has saved all", lambda: (
+        harness.until("the duck has the same cluster configuration as the goose", lambda: (
                first.status()["config"] == goose.status()["config"]))
         second = self.node()
         second.data.mkdir()
         for name in ("record", "record.held"):
             shutil.copy(first.data / name, second.data)
         second.start()
-        harness.until("the first one is told", lambda: (
+        harness.until("the original node reports that it was rejected", lambda: (
                "rejected: the rejected node's data directory is an old copy, or another process "
                "has the same ID" in (first.status() or {}).get("cause", "")))
-        status = harness.until("the second one has its place", lambda: (
+        status = harness.until("the copy has joined in place of the original node", lambda: (
             (it := second.status()) and it["goose"] and it))
         self.assertEqual(status["id"], first.status()["id"])
         self.assertEqual(sum(it.is_goose() for it in self.nodes), 1)
@@ -166,7 +166,7 @@ class Start(harness.ClusterTest):
         self.assertEqual((node.data / "record.reset-1").read_bytes(), bytes(text))
         self.assertIn("record.reset-1", out)
         node.start()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
 
     def test_is_refused_if_the_state_file_has_disappeared(self):
         node = self.first()
@@ -192,7 +192,8 @@ class Start(harness.ClusterTest):
                 taken.listen()
                 node.start()
                 self.assert_ends(node, harness.IN_USE, node.port, host, "already in use")
-                self.assertFalse((node.data / "record").exists(), "it listens before it writes")
+                self.assertFalse((node.data / "record").exists(),
+                                 "expected no state file from a node that cannot listen")
 
     def test_is_refused_if_an_option_is_invalid(self):
         for words, variables, parts in (
@@ -217,7 +218,7 @@ class Warnings(harness.ClusterTest):
         words = ["--port", str(node.port), "--data", str(node.data)]
         node.start(*words, DUCK_JION="localhost:1", DUCK_INIT="yes", DUCK_SERVICE_HOST="10.0.0.1",
                    DUCK_PORT="tcp://10.0.0.1:80")
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assert_says(node, "ignoring DUCK_JION: this version has no such setting; "
                          "did you mean DUCK_JOIN?")
         self.assert_says(node, "ignoring DUCK_INIT: this version has no such setting")
@@ -234,7 +235,7 @@ class Warnings(harness.ClusterTest):
 
     def test_report_settings_that_have_no_effect_without_a_command(self):
         node = self.node().start("--grace", "100ms", "--contain", "sweep", DUCK_STOP_TIMEOUT="1s")
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         for source in ("--grace", "--contain", "DUCK_STOP_TIMEOUT"):
             self.assert_says(node, f"{source} has no effect: this node has no command or hook")
 
@@ -262,12 +263,12 @@ class Clients(harness.ClusterTest):
         node = self.first()
         self.assertEqual(node.command("status", "--quiet"), (0, "", ""))
         duck = self.joined(node)
-        harness.until("it has joined", lambda: (s := duck.status()) and s["goose"])
+        harness.until("the duck has joined", lambda: (s := duck.status()) and s["goose"])
         self.assertEqual(duck.command("status", "--quiet"), (1, "", ""))
 
     def test_exit_with_75_if_there_is_no_goose(self):
         lonely = self.node().start(DUCK_JOIN=f"localhost:{harness.free_port()}")
-        harness.until("it answers", lonely.status)
+        harness.until("the node responds", lonely.status)
         code, out, err = lonely.command("status")
         self.assertEqual((code, err), (harness.TRY_AGAIN, ""), out)
         self.assertIn("no goose", out)
@@ -314,7 +315,7 @@ class Clients(harness.ClusterTest):
         code, out, _ = harness.call("status", env=harness.environment(DUCK_PORT=node.port))
         self.assertEqual(code, 0)
         self.assertTrue(out.startswith(f"GOOSE  {node.address}  term 1  token "), out)
-        self.assertNotIn("\x1b", out, "no colour in a pipe")
+        self.assertNotIn("\x1b", out, "expected no colour codes in piped output")
 
     def test_status_json_prints_the_response_as_one_compact_line(self):
         node = self.first()

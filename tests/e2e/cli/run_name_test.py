@@ -80,7 +80,7 @@ class RunNameTest(RunnersTest):
         node.wait()
         node.start()
         self.until_voters(self.machines, 3)
-        harness.until("all grants of before are over", lambda: (
+        harness.until("all leases granted before the restart have expired", lambda: (
             self.goose_of(self.machines).status()["since_ms"] > 2125 * harness.PROMISE_S))
         self.assertTrue(all(map(alive, pids)), runner.words())
         self.assertEqual(len(self.tokens()), 1)

@@ -31,12 +31,12 @@ class RunnerTest(RunnersTest):
 
     def until_asked(self, node, **keys):
         """Waits for a request with these fields, and returns it."""
-        return harness.until(f"a question with {keys}", lambda: next(
+        return harness.until(f"the runner sends a request with {keys}", lambda: next(
             (it for it in node.asks() if keys.items() <= it.items()), None))
 
     @staticmethod
     def until_reported(node, trouble):
-        harness.until(f"the node hears {trouble!r}", lambda: any(
+        harness.until(f"the runner reports {trouble!r} to the node", lambda: any(
                it["type"] == "report" and trouble in it["trouble"]
                for line in list(node.lines) for it in list(line.heard)))
 
@@ -70,7 +70,7 @@ class Turn(RunnerTest):
                          answer_to(ask))[1], node.answer_to)
         node.more = {"end": True}
         self.until_asked(node, **{"is": "waits", "token": 1001})
-        harness.until("the answer", lambda: seen)
+        harness.until("the fake node has handled the runner's release of the lease", lambda: seen)
         self.assertEqual(seen[0], (False, False))
         node.give(1002)
         self.started(2)
@@ -85,7 +85,7 @@ class Turn(RunnerTest):
         node = self.fake_node(token=1001)
         asked = self.until_asked(node, **{"is": "runs", "token": 1001})
         self.assertGreater(asked["left_us"], 1_000_000)
-        harness.until("it is prolonged", lambda: len(node.asks()) > 8)
+        harness.until("the runner has renewed its lease repeatedly", lambda: len(node.asks()) > 8)
         self.assertTrue(all(map(alive, pids)))
 
 
@@ -135,7 +135,7 @@ class Death(RunnerTest):
         self.until_asked(node, **{"is": "over"})
         asked = len(node.asks())
         runner.signal(signal.SIGCONT)
-        harness.until("it wants the name again", lambda: len(node.asks()) > asked)
+        harness.until("the spare requests the lease again", lambda: len(node.asks()) > asked)
         node.give(1001)
         self.started()
 
@@ -161,7 +161,7 @@ class Death(RunnerTest):
             lambda ask: (ask["is"] == "waits" and seen.append([*map(alive, pids)]),
                          answer_to(ask))[1], node.answer_to)
         self.runner()
-        harness.until("the next runner waits", lambda: seen)
+        harness.until("the next runner requests the lease", lambda: seen)
         self.assertEqual(seen[0], [False, False])
 
     @unittest.skipIf(os.geteuid(), "only root can start a process that it may not kill then")
@@ -230,7 +230,7 @@ class Hook(RunnerTest):
         child = runner.pid()
         runner.signal(signal.SIGTERM)
         over = self.until_asked(node, **{"is": "over", "token": 1001})
-        self.assertEqual(over["number"], 1, "the keeper says it")
+        self.assertEqual(over["number"], 1, "expected the release to be the keeper's first request")
         self.until_dead(child)
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
 
@@ -245,7 +245,7 @@ class Hook(RunnerTest):
         for pid in both:
             os.kill(pid, signal.SIGSTOP)
         over = time.monotonic() + 1.5 * node.lasts_us / 1e6
-        harness.until("the turn is over", lambda: time.monotonic() > over)
+        harness.until("the lease has expired", lambda: time.monotonic() > over)
         for pid in both:
             os.kill(pid, signal.SIGCONT)
         self.until_line("undo")
@@ -371,7 +371,7 @@ class Second(RunnerTest):
         self.assertTrue(alive(command))
         first.signal(signal.SIGTERM)
         self.assertEqual(first.wait(), 0)
-        harness.until("the second one asks", lambda: len(node.lines) == 2)
+        harness.until("the second runner connects to the node", lambda: len(node.lines) == 2)
 
 
 if __name__ == "__main__":

@@ -82,9 +82,12 @@ class Node(SecretTest):
         self.assertEqual([it["key"] for it in status["members"]], ["current"] * 3)
         stranger = self.joined(first)
         other = self.joined(first, DUCK_SECRET_FILE=self.new_secret("other"))
-        harness.until("one is refused", lambda: "have the same shared secret" in stranger.words())
-        harness.until("the other refuses", lambda: "another secret" in other.words())
-        harness.until("it gives advice", lambda: "need the same secret" in other.words())
+        harness.until("the node without a secret logs that it was rejected",
+                      lambda: "have the same shared secret" in stranger.words())
+        harness.until("the joining node logs a secret mismatch",
+                      lambda: "another secret" in other.words())
+        harness.until("the joining node logs that all nodes need the same secret",
+                      lambda: "need the same secret" in other.words())
         self.assertNotIn("need the same secret", stranger.words())
         self.assertEqual(len(first.status()["members"]), 3)
 
@@ -121,7 +124,7 @@ class Node(SecretTest):
     def test_accepts_changes_from_the_cli_only_with_the_secret(self):
         first = self.first(DUCK_SECRET_FILE=self.secret)
         second = self.joined(first, DUCK_SECRET_FILE=self.secret)
-        harness.until("both are there", lambda: len(first.status()["members"]) == 2)
+        harness.until("the cluster has two members", lambda: len(first.status()["members"]) == 2)
         self.assert_refused(first.command("set", "promise", "5s"), UNAUTHORISED,
                             "requires the cluster's shared secret")
         for words in (("set", "promise", "5s"), ("remove", second.address)):
@@ -141,7 +144,7 @@ class Node(SecretTest):
 
 class Rotation(SecretTest):
     def until_keys(self, nodes, *expected):
-        harness.until(f"all show {expected}", lambda: all(
+        harness.until(f"every node reports that the members use the keys {expected}", lambda: all(
                {it.get("key") for it in node.status()["members"]} == {*expected} for node in nodes))
 
     def test_replaces_the_secret_without_a_failover(self):
@@ -159,7 +162,8 @@ class Rotation(SecretTest):
         for file in early, self.secret:
             file.write_text(old + new)
         for node in nodes:
-            harness.until("it trusts both", lambda: "and trusting 1 more" in node.words())
+            harness.until("the node trusts both secrets",
+                          lambda: "and trusting 1 more" in node.words())
         early.write_text(new + old)  # Switch one node first, so the "old" state can be observed.
         self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
@@ -168,7 +172,7 @@ class Rotation(SecretTest):
 
         for file in early, self.secret:
             file.write_text(new)
-        harness.until("a certificate of the old secret is void, on a connection that stands",
+        harness.until("the old secret's certificate is rejected on an existing connection",
                       lambda: caller.ask(*change)[0] == 403)
         with self.assertRaises(OSError):
             self.caller(nodes[0].port, pem).ask(*change)
@@ -183,8 +187,10 @@ class Rotation(SecretTest):
         left_behind = self.joined(first, DUCK_SECRET_FILE=old)
         self.until_one_goose([first, left_behind])
         self.secret.write_text(self.new_secret("new").read_text())
-        harness.until("it is out", lambda: len(first.status()["members"]) == 1)
-        harness.until("it says why", lambda: "another secret" in left_behind.status()["cause"])
+        harness.until("the node with the old secret is no longer a member",
+                      lambda: len(first.status()["members"]) == 1)
+        harness.until("the disconnected node reports a secret mismatch",
+                      lambda: "another secret" in left_behind.status()["cause"])
         codes = [it.get("trouble_code") for it in left_behind.status()["members"]]
         self.assertCountEqual(codes, [None, "other_secret"])
 
@@ -206,7 +212,7 @@ class Rotation(SecretTest):
                                                  r"\(the connection was authenticated with a "
                                                  "shared secret that is no longer trusted")
         for node in others:
-            harness.until("it warns", lambda log=node.words: re.search(
+            harness.until("the node logs the rejection", lambda log=node.words: re.search(
                    f"rejecting connections from .*{goose.address}.*: their secret has been removed",
                    log()))
 
@@ -215,10 +221,12 @@ class Rotation(SecretTest):
         text = self.secret.read_text()
         for broken, why in (("", "does not contain a secret"), (text[:40], "is truncated")):
             self.secret.write_text(broken)
-            harness.until("it says so", lambda: why in node.words())
+            harness.until("the node logs why the secret file is invalid",
+                          lambda: why in node.words())
             self.assertEqual(node.command("handover")[0], UNAUTHORISED)
         self.secret.unlink()
-        harness.until("it says so", lambda: "No such file" in node.words())
+        harness.until("the node logs the missing secret file",
+                      lambda: "No such file" in node.words())
         self.assertEqual(node.command("handover")[0], UNAUTHORISED)
         self.assertTrue(node.status()["secure"])
 
@@ -242,7 +250,8 @@ class Leak(SecretTest):
         look = f"env >{seen}; ls -l /proc/$$/fd >>{seen}; echo END >>{seen}; sleep 60"
         node = self.node().start("run", "--", "sh", "-c", look, DUCK_SECRET_FILE=self.secret,
                                  DUCK_LOG_LEVEL="debug")
-        harness.until("it has looked", lambda: seen.exists() and seen.read_text().endswith("END\n"))
+        harness.until("the command has recorded its environment",
+                      lambda: seen.exists() and seen.read_text().endswith("END\n"))
         caller = self.caller(node.port)
         answers = [caller.ask("GET", path)[1] for path in ("/status", "/members", "/duck")]
         environment, files = seen.read_text().split("total", 1)

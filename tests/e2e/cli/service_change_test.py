@@ -69,7 +69,8 @@ class ServiceChanges(ServiceTest):
         self.assertIn("local node", self.until_told(self.c, "unready")[0])
         self.c.start()
         for node in self.b, self.c:
-            harness.until("it is ready", lambda it=node: self.told(it)[1:2])
+            harness.until("the hook reports a state after `unready`",
+                          lambda it=node: self.told(it)[1:2])
             self.assertIn(self.told(node)[1][1], ("ready", "running"))
 
     def test_reports_failed_instead_of_stopped_while_the_on_duck_hook_fails(self):
@@ -140,7 +141,7 @@ class ServiceChanges(ServiceTest):
                          f"script:{store}", "--", *self.stays()],
                         DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
-        harness.until("it is active", lambda: "is on this machine" in runner.words())
+        harness.until("the service is active", lambda: "is on this machine" in runner.words())
         runner.signal(signal.SIGTERM)
         self.assertEqual(runner.wait(), 0)
         self.assertEqual(self.told(self.a), [])

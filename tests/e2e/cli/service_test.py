@@ -78,25 +78,26 @@ class Service(harness.ClusterTest):
         self.assert_ends(node, harness.CONFIGURATION, "--join lists only this node",
                          "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes")
         self.configured(node, **itself, DUCK_ALONE=None)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
         self.configured(node, **itself)
         warning = "the only member of its cluster, and --join lists no other node"
-        harness.until("it warns", lambda: warning in node.command("status")[1])
+        harness.until("`status` warns that the node is the only member",
+                      lambda: warning in node.command("status")[1])
 
     def test_existing_single_node_cluster_keeps_running_with_a_warning(self):
         """Older unit files lacked DUCK_ALONE=no, so an unconfigured node created a cluster."""
         warning = "other machines cannot join this node's single-node cluster"
         node = self.configured(DUCK_ALONE=None)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         cluster = node.status()["cluster_id"]
         for lines, warns in (({}, True), ({}, True), ({"DUCK_ALONE": "yes"}, False)):
             node.signal(signal.SIGTERM)
             self.assertEqual(node.wait(), 0)
             node.log.unlink()
             self.configured(node, **lines)
-            harness.until("it is the goose again", node.is_goose)
+            harness.until("the restarted node is the goose", node.is_goose)
             self.assertEqual(node.status()["cluster_id"], cluster)
             self.assertEqual(warning in node.command("status")[1], warns)
             if warns:
@@ -107,7 +108,7 @@ class Service(harness.ClusterTest):
         words = "init", "--data", self.state, "--advertise", f"127.0.0.1:{node.port}"
         self.assertEqual(harness.call(*words)[0], 0)
         self.configured(node)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
 
     def hear(self):
         """Waits for the next notification, and returns its text and the sender's PID."""
@@ -121,7 +122,7 @@ class Service(harness.ClusterTest):
         while not heard or part not in heard[-1]:
             words, sender = self.hear()
             heard.append(words)
-            self.assertEqual(sender, self.main, "NotifyAccess=main")
+            self.assertEqual(sender, self.main, "expected only the main process to notify systemd")
         return heard
 
     def fill(self):
@@ -152,41 +153,41 @@ class Service(harness.ClusterTest):
         self.assertTrue(heard[0].startswith("READY=1\nSTATUS="), heard)
         node.signal(signal.SIGTERM)
         heard = self.hear_until("STOPPING=1")
-        self.assertEqual(node.wait(), 0, "Restart=on-failure: not after a stop")
+        self.assertEqual(node.wait(), 0, "expected exit code 0 after SIGTERM")
         self.manager.setblocking(False)
         with self.assertRaises(BlockingIOError):
-            self.fail(f"{self.hear()[0]} after STOPPING=1")
+            self.fail(f"expected no notification after STOPPING=1, but got {self.hear()[0]}")
 
     def test_notification_is_retried_if_the_queue_was_full(self):
         count = self.fill()
         node = self.started()
         self.main = node.process.pid
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.drain(count)
         words, _ = self.hear()
         self.assertTrue(words.startswith("READY=1\nSTATUS="), words)
-        self.assertEqual(words.count("STATUS="), 1, "the latest alone is kept")
+        self.assertEqual(words.count("STATUS="), 1, "expected only the latest STATUS= to be resent")
         if "created the cluster" not in words:
             self.hear_until("created the cluster")
 
     def test_full_notification_queue_does_not_block_the_node(self):
         self.fill()
         node = self.started()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertTrue(node.status()["guarded"])
         node.signal(signal.SIGTERM)
         self.assertEqual(node.wait(), 0)
 
     def test_keeps_its_data_in_the_state_directory(self):
         node = self.started()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         self.assertTrue(any(self.state.iterdir()))
 
     def test_unit_restarts_the_node_except_after_usage_or_configuration_errors(self):
         self.assertEqual(self.unit.says("Restart"), "on-failure")
         useless = {int(code) for code in self.unit.says("RestartPreventExitStatus").split()}
         node = self.started()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         os.kill(node.pid(), signal.SIGKILL)
         self.assertNotIn(node.wait(), {0} | useless)
         self.assertEqual(self.started(DUCK_PROMISE="soon").wait(), harness.USAGE)

@@ -16,8 +16,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         """Starts a runner on each of these nodes. The first one gets the service."""
         for node in nodes:
             self.runners.append(fake_runner.FakeRunner(self.book, node, name))
-            harness.until(f"{name} has a machine", lambda: self.book.holder(name))
-        harness.until("the goose knows all", lambda: self.runners_of(name) == len(nodes))
+            harness.until(f"service {name} is active on a machine", lambda: self.book.holder(name))
+        harness.until("the goose lists every runner", lambda: self.runners_of(name) == len(nodes))
         return self.book.holder(name).node
 
     def runners_of(self, name):
@@ -119,8 +119,9 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         for name in "a", "b":
             for node, priority in (first, 200), (second, 100):
                 self.runners.append(fake_runner.FakeRunner(self.book, node, name, priority))
-                harness.until(f"{name} has a machine", lambda name=name: self.book.holder(name))
-            harness.until("both wait", lambda name=name: self.runners_of(name) == 2)
+                harness.until(f"service {name} is active", lambda name=name: self.book.holder(name))
+            harness.until("the goose lists both runners",
+                          lambda name=name: self.runners_of(name) == 2)
         self.assertEqual(self.machines(), [first.address] * 2)
         code, out, err = second.command("spread")
         self.assertEqual((code, err), (0, ""))
@@ -130,23 +131,24 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
     def test_history_shows_where_a_service_ran_and_why_it_moved(self):
         first, second, third = self.nodes
         self.wait_for("mail", first, second)
-        harness.until("it has moved", lambda: first.command(
+        harness.until("the handover of service mail succeeds", lambda: first.command(
                "handover", "--name", "mail", "--because", "a new disk")[0] == 0)
 
         def rows():
             code, out, err = third.command("history", "--name", "mail")
             self.assertEqual((code, err), (0, ""))
             return out.splitlines()[1:]
-        last, before = harness.until("the goose has seen it", lambda: len(rows()) == 2 and rows())
+        last, before = harness.until("the history has two rows",
+                                     lambda: len(rows()) == 2 and rows())
         self.assertRegex(last, rf"^{second.address} .* an operator moved the service from "
                                rf"{first.address}: a new disk$")
         self.assertRegex(before, rf"^{first.address} .* the service was not active on any machine$")
         self.assertEqual(self.goose.command("handover")[0], 0)
-        harness.until("the next goose knows it", lambda: any(
+        harness.until("the next goose has the history of service mail", lambda: any(
                self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes
                if it is not self.goose))
         expected = [it.split()[:4] for it in (last, before)]
-        harness.until(f"the rows are {expected}",
+        harness.until(f"the history rows are {expected}",
                       lambda: [it.split()[:4] for it in rows()] == expected)
 
     def test_cordon_lists_the_services_that_have_no_spare(self):
@@ -158,8 +160,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         self.assertIn(f"\nalone stays on {first.address} because it has no spare\n",
                       out)
         self.assertNotIn("mail", out)
-        harness.until("mail has moved", lambda: self.book.holder("mail") and
-                      self.book.holder("mail").node is second)
+        harness.until("service mail has moved to the second node",
+                      lambda: self.book.holder("mail") and self.book.holder("mail").node is second)
         self.assertIs(self.book.holder("alone").node, first)
 
 

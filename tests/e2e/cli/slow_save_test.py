@@ -22,7 +22,8 @@ class SlowSave(harness.ClusterTest):
     def save(self, milliseconds):
         """Makes the goose save its state once, with this delay, by removing an observer."""
         observer = self.joined(self.goose)
-        harness.until("it has joined", lambda: (observer.status() or {}).get("role") == "observer")
+        harness.until("the observer has joined",
+                      lambda: (observer.status() or {}).get("role") == "observer")
         id = observer.status()["id"]
         self.slowness.write_text(str(milliseconds // 2))  # A save syncs a file and its directory.
         code, _, words = self.goose.command("remove", id)
@@ -37,14 +38,15 @@ class SlowSave(harness.ClusterTest):
             after = self.goose.status()
             self.assertEqual((code, after["token"], after["starts"], after["mode"]),
                              (0, before["token"], before["starts"], "goose"),
-                             f"{milliseconds} ms: {words}")
+                             f"expected no failover after a {milliseconds} ms save: {words}")
 
     def test_save_that_outlasts_the_lease_causes_an_election_but_not_a_restart(self):
         before = self.goose.status()
         self.save(7_000)  # longer than the lease, but too short for the keeper to kill the node
-        harness.until("a newer goose is known", lambda: (
+        harness.until("the old goose reports a higher token", lambda: (
                (self.goose.status() or {}).get("token", 0) > before["token"]))
-        self.assertEqual(self.goose.status()["starts"], before["starts"], "it was not killed")
+        self.assertEqual(self.goose.status()["starts"], before["starts"],
+                         "expected no node restart")
         self.until_one_goose([self.goose, *self.ducks])
 
 
@@ -61,7 +63,7 @@ class SlowDisk(harness.ClusterTest):
         def is_found():
             goose.command("set", "replace-after", f"{next(values)}s")  # All nodes save it.
             return f"{slow.address} has a slow disk" in goose.command("status", "--all")[1]
-        harness.until("it is found", is_found)
+        harness.until("`status --all` reports the slow disk", is_found)
 
 
 class SlowSaveOfRun(RunTest):
@@ -78,20 +80,21 @@ class SlowSaveOfRun(RunTest):
         slowness = pathlib.Path(self.folder, "slowness")
         slowness.write_text("0")
         goose = self.run_one(DUCK_PROMISE=harness.LONG, **PRELOAD, SLOW_SAVE=slowness)
-        harness.until("it is the goose", goose.is_goose)
+        harness.until("the node is the goose", goose.is_goose)
         self.addCleanup(kill, goose.pid())
         command, daemon = self.started()
         observer = self.joined(goose)
-        harness.until("it has joined", lambda: (observer.status() or {}).get("role") == "observer")
+        harness.until("the observer has joined",
+                      lambda: (observer.status() or {}).get("role") == "observer")
         slowness.write_text("30000")
         words = [harness.PROGRAM, "remove", observer.status()["id"], "--node", goose.address]
         with subprocess.Popen(words, env=harness.environment(), stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as remove:
-            harness.until("it saves", lambda: goose.status(0.2) is None)
+            harness.until("the slow save blocks the goose", lambda: goose.status(0.2) is None)
             goose.process.kill()
-            harness.until("CMD and its daemon are dead",
+            harness.until("the command and its daemon are dead",
                           lambda: not alive(command) and not alive(daemon))
-            self.assertIsNone(goose.status(0.2), "it still saves")
+            self.assertIsNone(goose.status(0.2), "expected the slow save to still block the goose")
             remove.kill()
 
 

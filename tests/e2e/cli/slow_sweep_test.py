@@ -19,7 +19,8 @@ class SlowSweep(RunTest):
         old.process.send_signal(signal.SIGKILL)
         rest = [node for node in nodes if node is not old]
         new = self.goose_of(rest)
-        self.assertFalse(alive(command) or alive(daemon), "they live longer than the tenure")
+        self.assertFalse(alive(command) or alive(daemon),
+                         "expected the old goose's workload to be dead")
         cause = self.until_one_goose(rest).status()
         self.assertEqual(cause["cause_code"], "unguarded", cause["cause"])
         self.assertNotIn("lease was not renewed in time", old.words())

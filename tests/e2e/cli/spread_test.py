@@ -42,7 +42,8 @@ class Spread(unittest.TestCase):
         self.assertEqual(out, "moving x from localhost:1 to localhost:2\n"
                               "localhost:1 has 2 services, localhost:2 has 1 service\n")
         self.assertEqual(asked.count("/names/x/handover"), 1)
-        self.assertEqual(asked.count("/names/x/status"), 5, "it looks until the name has moved")
+        self.assertEqual(asked.count("/names/x/status"), 5,
+                         "expected `spread` to poll until the service has moved")
 
     def test_reports_why_no_machine_can_take_a_service(self):
         why = "the goose b:4001 is of an older release"

@@ -79,10 +79,11 @@ class States(StatesTest):
     def test_failing_machine_hands_over_to_a_spare_that_starts_later(self):
         self.run_at(self.a.port, cmd=self.script('echo try >>$BOOK; exit 1'))
         self.until_state("failing")
-        harness.until("it has found no other machine", lambda: len(self.lines()) >= 4)
+        harness.until("the failing command has run four times", lambda: len(self.lines()) >= 4)
         self.run_at(self.b.port)
         self.started()
-        self.assertLess(self.lines().count("try"), 6, "it has not waited for three more failures")
+        self.assertLess(self.lines().count("try"), 6,
+                        "expected a handover before the sixth failure")
         self.until_machines("running", "aside")
         self.assertIn("its command failed repeatedly", self.until_findings("name_unhealthy"))
 
@@ -200,7 +201,7 @@ class Units(StatesTest):
         self.end_unit(self.start_unit("CDM=sleep 1000\n"))
         text = self.until_findings("runner_failed", "name_nowhere")
         self.assertIn(f"journalctl -u duckduckgoose@{self.name}", text)
-        harness.until("the goose knows why", lambda: (
+        harness.until("`status` reports that the runner rejected its configuration", lambda: (
             "its runner rejected the configuration (exit code 78)"
             in self.b.command("status", "--name", self.name)[1]))
         self.assertIn("duckduckgoose_name_running{} 0\n", self.metrics(self.a))
@@ -214,7 +215,7 @@ class Units(StatesTest):
         self.until_state("running")
         runner.signal(signal.SIGTERM)
         self.end_unit(runner)
-        harness.until("status says what to type", lambda: (
+        harness.until("`status --all` suggests starting the runner's unit", lambda: (
             f"systemctl start duckduckgoose@{self.name}" in self.until_findings("name_nowhere")))
         self.link.unlink()
         self.until_findings()
@@ -291,7 +292,7 @@ class Units(StatesTest):
             self.end_unit(self.start_unit(f"CDM=sleep 1000\n{line}\n"))
             self.until_findings()
         self.start_unit(f"CMD=sleep 1000\nDUCK_PORT={port}\n")
-        harness.until("the node sees it", lambda: self.ask(
+        harness.until("the node detects the other cluster's runner", lambda: self.ask(
             self.a, "/status?figures")["figures"].get("foreign_names"))
         self.until_findings()
         self.assertEqual(self.entry(), {})
@@ -343,7 +344,7 @@ class Disk(harness.ClusterTest):
         node.data.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "none", node.data], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", node.data], check=True)
-        harness.until("it is the goose", node.start().is_goose)
+        harness.until("the node is the goose", node.start().is_goose)
         self.assertNotIn("no space left", node.command("status", "--all")[1])
         (node.data / "filling").write_bytes(bytes(shutil.disk_usage(node.data).free))
         code, out, _ = node.command("status", "--all")

@@ -21,7 +21,8 @@ class Stop(harness.ClusterTest):
                 new = self.until_one_goose(left)
                 status = new.status()
                 self.assertEqual(status["cause_code"], "handover")
-                self.assertEqual(status["voters"], 3, "it stays a member")
+                self.assertEqual(status["voters"], 3,
+                                 "expected the stopped goose to remain a voter")
                 self.end_all()
 
     def test_restarting_a_duck_does_not_cause_an_election(self):
@@ -52,7 +53,7 @@ class Stop(harness.ClusterTest):
         self.assertEqual(node.wait(), 0)
         # A sole voter that has not granted a hold skips the election timeout on restart.
         node.start()
-        harness.until("it is the goose again", node.is_goose)
+        harness.until("the restarted node is the goose", node.is_goose)
 
 
 class Hangup(harness.ClusterTest):
@@ -63,7 +64,7 @@ class Hangup(harness.ClusterTest):
         node.wrapper, node.input = ("setsid", "--ctty", *wrapper), theirs
         node.start()
         os.close(theirs)
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         return node, ours
 
     def test_closing_the_terminal_stops_the_node(self):
@@ -88,7 +89,7 @@ class Hangup(harness.ClusterTest):
                 node = self.node()
                 node.wrapper = ("setsid",)
                 node.start(**variables)
-                harness.until("it is the goose", node.is_goose)
+                harness.until("the node is the goose", node.is_goose)
                 if "DUCK_ON_GOOSE" in variables:
                     self.assert_says(node, "the on-goose hook succeeded")
                 before = node.status()
@@ -120,13 +121,13 @@ class Hangup(harness.ClusterTest):
         node.wrapper = "setsid", "sh", "-c", f'exec "$0" "$@" 2>{warnings}'
         node.start(DUCK_JION="a:4001")
         place = pathlib.Path(f"/proc/{node.process.pid}/wchan")
-        harness.until("the node waits", lambda: "pipe_write" in place.read_text())
+        harness.until("the node blocks on its log pipe", lambda: "pipe_write" in place.read_text())
         for number in signal.SIGHUP, signal.SIGUSR1:
             node.signal(number)
         with contextlib.suppress(BlockingIOError):
             while os.read(pipe, 4096):
                 pass
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
 
 
 class LeaveOnStop(harness.ClusterTest):
@@ -181,7 +182,7 @@ class LeaveOnStop(harness.ClusterTest):
         self.assertEqual(node.wait(), 0, node.words())
         self.assert_says(node, "this node is still a member")
         node.start()
-        harness.until("it is the goose again", node.is_goose)
+        harness.until("the restarted node is the goose", node.is_goose)
         self.assertEqual(node.status()["cluster_id"], cluster)
 
     def test_node_exits_without_leaving_if_there_is_no_quorum(self):
@@ -236,7 +237,7 @@ class Frozen(harness.ClusterTest):
         term = goose.status()["term"]
         duck = next(node for node in nodes if node is not goose)
         duck.signal(signal.SIGSTOP)
-        harness.until("the goose has not heard it for two promises", lambda: any(
+        harness.until("the duck has been unreachable for two election timeouts", lambda: any(
                member["address"] == duck.address
                and member.get("heard_ms", 0) > 2000 * harness.PROMISE_S
                for member in goose.status()["members"]))

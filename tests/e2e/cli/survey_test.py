@@ -34,7 +34,7 @@ class SurveyTest(SecretTest):
             code, _, answer = self.survey(node)
             present = status_client.problem_codes(answer)
             return answer if (code, present) == (WRONG, set(codes)) else None
-        return harness.until(f"{codes} are found", found,
+        return harness.until(f"`status --all` reports exactly the problems {codes}", found,
                              show=lambda: self.survey(node)[2]["findings"])
 
 
@@ -43,7 +43,8 @@ class Survey(SurveyTest):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         duck = next(node for node in nodes if node is not goose)
-        harness.until("nothing is wrong", lambda: self.survey(duck)[:2] == (0, set()))
+        harness.until("`status --all` reports no problems",
+                      lambda: self.survey(duck)[:2] == (0, set()))
         code, out, err = duck.command("status", "--all")
         self.assertEqual((code, err), (0, ""), out)
         head, verdict, table = out.split("\n\n")
@@ -66,7 +67,8 @@ class Survey(SurveyTest):
         self.assertEqual((code, err), (WRONG, ""))
         self.assertIn(f"\n1. {one.address} refused the connection", out)
         self.assertIn("restart it with the same --data option", " ".join(out.split()))
-        self.assertNotIn("DUCK_PORT=", out, "without --data it would create a new cluster")
+        self.assertNotIn("DUCK_PORT=", out,
+                         "expected no advice to start a node with DUCK_PORT= instead of --data")
         two.kill()
         harness.until("there is no goose", lambda: not goose.is_goose())
         code, out, err = goose.command("status", "--all")
@@ -152,7 +154,8 @@ class Survey(SurveyTest):
         goose = self.until_one_goose(nodes)
         removed = next(node for node in nodes if node is not goose)
         self.assertEqual(goose.command("remove", removed.address, "--confirm", "default")[0], 0)
-        harness.until("it knows that", lambda: (removed.status() or {}).get("role") == "removed")
+        harness.until("the node learns of its removal",
+                      lambda: (removed.status() or {}).get("role") == "removed")
         alone = self.first()
         join = ",".join(node.address for node in [*nodes, alone])
         for asked in goose, alone:  # Whichever node is queried, the larger cluster wins.
@@ -183,14 +186,16 @@ class Survey(SurveyTest):
         able = self.joined(first, DUCK_ON_GOOSE="true")
         self.until_voters([first, able, self.joined(first)], 3)
         first.command("cordon", able.address)
-        harness.until("it is found", lambda: "work_undone" in self.survey(first)[1])
+        harness.until("`status --all` reports `work_undone`",
+                      lambda: "work_undone" in self.survey(first)[1])
 
     def test_finds_a_node_whose_hook_fails(self):
         first = self.first()
         broken = self.joined(first, DUCK_ON_GOOSE="false")
         self.until_voters([first, broken, self.joined(first)], 3)
         first.command("handover", "--to", broken.address)
-        harness.until("its hook fails", lambda: not broken.status()["healthy"])
+        harness.until("the failed hook makes the node unhealthy",
+                      lambda: not broken.status()["healthy"])
         self.assertIn("unhealthy", self.survey(first)[1])
 
 
@@ -289,7 +294,8 @@ class WithFakeNode(SurveyTest):
         code, found, answer = self.survey(None, "--node", first.address, "--timeout", "5s")
         self.assertEqual((code, found), (WRONG, {"unreachable"}))
         self.assertEqual(sum(len(it["nodes"]) for it in answer["findings"]), 200)
-        self.assertLess(time.monotonic() - began, 15, "two groups would need 10 s, and four 20 s")
+        self.assertLess(time.monotonic() - began, 15,
+                        "expected `status --all` to query the 200 nodes concurrently")
 
 
 if __name__ == "__main__":

@@ -90,7 +90,7 @@ class FailingHook(TakeoverTest):
     def test_blocks_the_takeover_even_after_the_goose_changes(self):
         self.until_blocked()
         self.hand_over_to(self.c, self.a)
-        harness.until("the wait of the new goose and the delay are over",
+        harness.until("the new goose has led for two election timeouts plus the takeover delay",
                       lambda: self.c.status()["since_ms"] > 2000 * harness.PROMISE_S + 1500)
         self.until_blocked()
         self.assertEqual(self.starts(), 1)

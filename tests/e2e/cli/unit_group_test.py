@@ -36,7 +36,8 @@ class WithGroup(unit_test.WithScript):
     def tearDown(self) -> None:
         super().tearDown()
         for file in "cgroup.freeze", "cgroup.kill", "pids.max":
-            self.assertEqual((self.stack / file).read_text(), "", "a oneshot unit is left alone")
+            self.assertEqual((self.stack / file).read_text(), "",
+                             "expected no writes to the oneshot unit's cgroup")
 
     def stack_has_processes(self, has_any: bool) -> None:
         unit_test.replace(self.stack / "cgroup.events", f"populated {int(has_any)}\n")
@@ -201,7 +202,8 @@ class End(WithGroup):
         self.assertIn("stack.service has not stopped yet", (RUN / "failed-stop").read_text())
 
     def until_stack_is_killed(self, end: harness.Node) -> None:
-        harness.until("it kills", lambda: (self.stack / "cgroup.kill").read_text() == "1")
+        harness.until("the oneshot unit's cgroup is killed",
+                      lambda: (self.stack / "cgroup.kill").read_text() == "1")
         self.goes_on(end)
         self.stack_has_processes(False)
         self.assertEqual(end.wait(), 0)

@@ -24,12 +24,12 @@ WITH_COPY = {"DropInPaths": f"/a/zz-duckduckgoose-web.bak.conf {LOADED['DropInPa
 
 class UnitRunnerTest(unit_test.WithRunner):
     def until_state(self, state: str) -> None:
-        harness.until(f"web is {state}", lambda: json.loads(self.goose.command(
+        harness.until(f"service web is {state}", lambda: json.loads(self.goose.command(
             "status", "--name", "web", "--json")[1] or "{}").get("state") == state)
 
     def until_surveyed(self, key: str, text: str) -> None:
         """Waits until one of the `findings` or `notes` of `status --all` contains the text."""
-        harness.until(f"the {key} mention {text}", lambda: any(
+        harness.until(f"the {key} of `status --all` mention {text}", lambda: any(
             text in it["what"]
             for it in self.goose.survey()[key]))
 
@@ -71,8 +71,8 @@ class Disabled(UnitRunnerTest):
         self.until_state("running")
         self.addCleanup(self.goose.command, "enable", "web")
         self.goose.command("disable", "web", "--timeout", "1s")
-        harness.until("the guard says why", lambda: "service web is disabled" in harness.call(
-            *unit_test.GUARD)[2])
+        harness.until("the guard reports that service web is disabled",
+                      lambda: "service web is disabled" in harness.call(*unit_test.GUARD)[2])
         self.assertEqual(ask_guard(self.home, "web.service"), 1, runner.words())
 
 
@@ -101,7 +101,8 @@ class FailedStop(UnitRunnerTest):
         self.on("stop", "sed -i s/=active/=failed/ unit")
         runner.process.terminate()
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
-        self.assertEqual(hook.read_text(), "ran\n", "only at the start of the runner")
+        self.assertEqual(hook.read_text(), "ran\n",
+                         "expected the on-duck hook to run only at startup")
 
     def runner_with_queued_start(self) -> Runner:
         self.unit_is("inactive", **ONESHOT)
@@ -206,7 +207,7 @@ class WithoutPidsController(unit_test.WithScript):
         self.assertFalse(self.is_frozen())
         executor.unlink()
         self.start("end")  # A process looks only once, because the disk might stall later.
-        harness.until("it freezes the group of an older systemd", self.is_frozen)
+        harness.until("the cgroup is frozen when systemd-executor is missing", self.is_frozen)
 
 
 class SafetyNet(UnitRunnerTest):
@@ -223,7 +224,7 @@ class SafetyNet(UnitRunnerTest):
         self.unit_is("active")
         self.until_job("stop --no-block web.service")
         self.assert_says(runner, "level=error event=name_twice")
-        harness.until("it kills the unit", self.is_killed)
+        harness.until("the runner kills the unit on the spare", self.is_killed)
 
     def test_gives_up_stopping_the_unit_once_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose)
@@ -307,7 +308,7 @@ class SecondServiceFile(UnitRunnerTest):
     def test_that_is_active_elsewhere_makes_the_runner_log_a_conflict(self) -> None:
         other = self.enterContext(socket.socket(socket.AF_UNIX))
         other.settimeout(harness.LIMIT)
-        harness.until("the node listens", lambda: other.connect_ex(
+        harness.until("the node accepts a runner's connection", lambda: other.connect_ex(
             f"/run/duckduckgoose/{self.goose.port}.sock") == 0)
         lines = other.makefile()
         self.addCleanup(lines.close)
@@ -321,7 +322,8 @@ class SecondServiceFile(UnitRunnerTest):
                       "units": ["web.service"]},
                      {"type": "ask", "number": 1, "is": "waits"}):
             send(line)
-        harness.until("it has the name", lambda: json.loads(lines.readline())["type"] == "call")
+        harness.until("the fake runner receives a `call` message",
+                      lambda: json.loads(lines.readline())["type"] == "call")
         numbers = itertools.count(2)
 
         def ask(state: dict) -> dict:
@@ -338,7 +340,7 @@ class SecondServiceFile(UnitRunnerTest):
             ask({"is": "runs", "token": grant["token"], "cluster_id": grant["cluster_id"],
                  "left_us": grant["lasts_us"]})
             return "level=error event=name_twice" in runner.words()
-        harness.until("it logs the conflict", has_logged)
+        harness.until("the runner logs the conflict as event=name_twice", has_logged)
         self.until_job("start --no-block web.service")
 
 

@@ -106,7 +106,8 @@ class WithScript(harness.ClusterTest):
     def goes_on(self, command: harness.Node) -> None:
         """Waits until the command has acted on the unit's current state, and is still polling."""
         count = len(self.calls())
-        harness.until("it asks", lambda: len(self.calls()) > count + 2 or not command.runs())
+        harness.until("the command calls systemctl three more times or exits",
+                      lambda: len(self.calls()) > count + 2 or not command.runs())
         self.assertTrue(command.runs(), command.words())
 
 
@@ -169,7 +170,7 @@ class Follow(WithScript):
         self.group_has(7)
         self.on("show", "echo - - show >>calls; exit 1")
         follow = self.start("follow")
-        harness.until("it asks", lambda: len(self.calls()) > 1)
+        harness.until("`follow` retries systemctl", lambda: len(self.calls()) > 1)
         self.assertRaises(subprocess.TimeoutExpired, follow.wait, 0.2)
         self.group_has()
         self.assert_ends(follow, harness.TRY_AGAIN, "systemd is not responding")
@@ -228,12 +229,12 @@ class End(WithScript):
         self.group_has(7)
         self.unit_is("deactivating", **CLEANS_UP)
         end = self.start("end")
-        harness.until("it thaws the group", lambda: not self.is_frozen())
+        harness.until("the unit's cgroup is thawed", lambda: not self.is_frozen())
         return end
 
     def test_lets_the_unit_run_exec_stop_post_by_thawing_the_cgroup(self) -> None:
         end = self.cleans_up()
-        self.assertEqual(harness.call(*GUARD), (1, "", ""), "no start may begin meanwhile")
+        self.assertEqual(harness.call(*GUARD), (1, "", ""), "expected the guard to refuse a start")
         self.group_has()
         self.goes_on(end)
         self.unit_is("inactive", ExecStopPost="{ code=(null) }")
@@ -245,7 +246,7 @@ class End(WithScript):
     def test_freezes_the_cgroup_again_if_the_unit_starts_during_cleanup(self) -> None:
         self.cleans_up()
         self.unit_is("activating", SubState="start")
-        harness.until("it kills", lambda: self.is_frozen() and self.is_killed())
+        harness.until("the unit is killed", lambda: self.is_frozen() and self.is_killed())
 
     def test_reruns_exec_stop_post_if_it_was_killed(self) -> None:
         (RUN / "started").touch()
@@ -378,18 +379,18 @@ class WithRunner(WithScript):
         code = subprocess.run(["unshare", "--net", harness.PROGRAM, *GUARD],
                               env=harness.environment(),
                               capture_output=True, timeout=harness.LIMIT, check=False).returncode
-        self.assertIn(code, range(255), "255 and signals would let the unit fail")
+        self.assertIn(code, range(255), "expected the guard not to fail the unit")
         return code == 0
 
 
 class Runs(WithRunner):
     def test_lets_the_unit_start_only_while_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
-        self.assertEqual(self.jobs()[0], "stop web.service", "it may have run without the name")
+        self.assertEqual(self.jobs()[0], "stop web.service", "expected an initial unit stop")
         self.assertTrue(self.may_start())
         with open(RUN / "started", encoding="utf-8") as started:
             fcntl.flock(started, fcntl.LOCK_EX)
-            self.assertFalse(self.may_start(), "as during the last hook")
+            self.assertFalse(self.may_start(), "expected no unit start while `started` is locked")
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
         self.until_job("stop --no-block web.service")
@@ -410,7 +411,7 @@ class Runs(WithRunner):
         self.nodes.append(other)
         other.start_for("web", "--", "sleep", "infinity")
         self.on("stop", ":")
-        harness.until("the name is to move", lambda: first.command(
+        harness.until("the handover starts to stop the unit", lambda: first.command(
                "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
         self.assertFalse(self.may_start())
 
@@ -462,7 +463,7 @@ class Runs(WithRunner):
         runner = Runner(self.folder, node.port)
         self.nodes.append(runner)
         runner.start_for("web", "--", "sleep", "infinity")
-        harness.until("the node says yes", lambda: harness.call(
+        harness.until("the guard allows the unit to start", lambda: harness.call(
                *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
 
     def test_has_a_status_note_about_an_enabled_unit_until_it_is_disabled(self) -> None:
@@ -470,10 +471,10 @@ class Runs(WithRunner):
         runner = self.runs(node, UnitFileState="enabled")
         advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")
         self.assert_says(runner, advice)
-        harness.until("status has the note", lambda: advice in node.command(*survey)[1])
+        harness.until("status flags the enabled unit", lambda: advice in node.command(*survey)[1])
         self.unit_is("active", UnitFileState="disabled")
         pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # Mimics a daemon-reload.
-        harness.until("the note goes", lambda: advice not in node.command(*survey)[1])
+        harness.until("the status note disappears", lambda: advice not in node.command(*survey)[1])
         self.unit_is("active", MainPID=os.getpid())
         self.assert_says(runner, "outside the unit's control group")
 
@@ -486,7 +487,7 @@ class Runs(WithRunner):
                                  ("DUCK_WARM=yes", {}, "--warm cannot be combined with UNIT=")):
             self.unit_is("inactive", **more)
             self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
-        self.assertEqual(self.jobs(), ["daemon-reload"], "the files may have changed")
+        self.assertEqual(self.jobs(), ["daemon-reload"], "expected no systemctl job but a reload")
 
 
 if __name__ == "__main__":

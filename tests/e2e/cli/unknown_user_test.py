@@ -16,7 +16,8 @@ class UnknownUser(secret_fixture.SecretTest):
     def test_cannot_run_a_service_if_the_node_has_a_shared_secret(self):
         """There is no service file, so the node cannot authorise the user as its owner either."""
         node = self.node(Contained).start(DUCK_SECRET_FILE=self.secret)
-        harness.until("it listens", lambda: "event=goose" in node.words() or not node.runs())
+        harness.until("the node becomes the goose or exits",
+                      lambda: "event=goose" in node.words() or not node.runs())
         if not node.runs():
             self.skipTest(node.words())
         os.seteuid(12345)

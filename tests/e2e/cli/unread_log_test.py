@@ -41,7 +41,7 @@ class UnreadLog(harness.ClusterTest):
     def begin(self):
         """Starts a goose whose log pipe is full, and two ducks."""
         self.goose = self.node(Unread).start(DUCK_LOG_LEVEL="debug")
-        harness.until("it is the goose", self.goose.is_goose)
+        harness.until("the first node is the goose", self.goose.is_goose)
         self.ducks = [self.joined(self.goose) for _ in range(2)]
         self.until_voters([self.goose, *self.ducks], 3)
         while not self.goose.is_nearly_full():
