@@ -7,12 +7,21 @@ from tests.support import harness
 from tests.support.release_fixture import AFTER_NEXT, NEXT, NOW, ReleasesTest
 
 BRIDGE = "to a release that supports both 2 and 3"
-VERSION = harness.call("version")[1].split()[1]
-NEWER = (f"the peer (next) speaks 3 to 4, this node ({VERSION}) speaks 1 to 2; "
-         f"first upgrade this node {BRIDGE}")
-# The simulated release reports its version as "next" only to its peers.
-OLDER = (f"the peer ({VERSION}) speaks 1 to 2, this node ({VERSION}) speaks 3 to 4; "
-         f"first upgrade the peer {BRIDGE}")
+
+
+def version():
+    return harness.call("version")[1].split()[1]
+
+
+def newer():
+    return (f"the peer (next) speaks 3 to 4, this node ({version()}) speaks 1 to 2; "
+            f"first upgrade this node {BRIDGE}")
+
+
+def older():
+    """The simulated release reports its version as "next" only to its peers."""
+    return (f"the peer ({version()}) speaks 1 to 2, this node ({version()}) speaks 3 to 4; "
+            f"first upgrade the peer {BRIDGE}")
 
 
 def says(sentence, node):
@@ -30,12 +39,12 @@ class Strange(ReleasesTest):
         self.ask_all_the_time(nodes)
         voter.stop()
         voter.restart_as(AFTER_NEXT)
-        status = harness.until("the voter reports older peers", lambda: says(OLDER, voter))
+        status = harness.until("the voter reports older peers", lambda: says(older(), voter))
         self.assertEqual((status["mode"], status["cause_code"]), ("duck", "no_majority"))
         self.assertIn("2 of 3 voters are unreachable", status["cause"])
         for node in (goose, other):
-            harness.until(f"{node.address} logs a newer peer", lambda it=node: NEWER in it.words())
-            why = f"{node.address}: no common protocol version: {OLDER}"
+            self.assert_says(node, newer())
+            why = f"{node.address}: no common protocol version: {older()}"
             harness.until(f"{voter.address} logs an older peer", lambda it=why: it in voter.words())
         self.assertEqual(goose.status()["voters_connected"], 2)
         self.assertTrue(voter.runs(), "expected the incompatible voter to keep running")
@@ -53,7 +62,7 @@ class Strange(ReleasesTest):
             node.stop()
             node.restart_as(AFTER_NEXT)
         self.assertIn(self.until_one_goose(new), new)
-        status = harness.until("the old goose reports newer peers", lambda: says(NEWER, goose))
+        status = harness.until("the old goose reports newer peers", lambda: says(newer(), goose))
         self.assertEqual(status["mode"], "duck")
         goose.stop()
         goose.restart_as(AFTER_NEXT)
@@ -61,13 +70,13 @@ class Strange(ReleasesTest):
         self.assertGreater(len(self.tokens_told()), 1)
 
     def test_incompatible_new_node_exits_with_a_protocol_error(self):
-        for there, comes, sentence in ((NOW, AFTER_NEXT, OLDER), (AFTER_NEXT, NOW, NEWER)):
+        for there, comes, sentence in ((NOW, AFTER_NEXT, older()), (AFTER_NEXT, NOW, newer())):
             with self.subTest(comes=comes):
                 first = self.machine(there).start()
                 harness.until(f"{first.address} is the goose", first.is_goose)
                 fresh = self.machine(comes).start(DUCK_JOIN=first.address)
                 self.assert_ends(fresh, harness.PROTOCOL, first.address, sentence)
-                other = NEWER if sentence is OLDER else OLDER
+                other = newer() if sentence == older() else older()
                 harness.until("the goose logs the version mismatch",
                               lambda it=first, why=other: why in it.words())
                 self.assertEqual(first.status()["observers"], 0)
@@ -77,7 +86,7 @@ class Strange(ReleasesTest):
         harness.until(f"{first.address} is the goose", first.is_goose)
         silent = self.machine(AFTER_NEXT)
         fresh = self.machine(AFTER_NEXT).start(DUCK_JOIN=f"{first.address},{silent.address}")
-        status = harness.until("the new node reports an older peer", lambda: says(OLDER, fresh))
+        status = harness.until("the new node reports an older peer", lambda: says(older(), fresh))
         self.assertEqual(status["role"], "waiting")
         silent.start()  # This node bootstraps a cluster that is compatible with `fresh`.
         harness.until("the new node has joined", lambda: (s := fresh.status()) and s["goose"])

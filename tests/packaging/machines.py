@@ -547,4 +547,5 @@ def main(test=MachinesTest):
 
 
 if __name__ == "__main__":
+    del Rounds  # unittest would load this base class as a test, because it has runTest().
     main()
