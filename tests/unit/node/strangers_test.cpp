@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "name_runner.hpp"
-#include "net/dialer.hpp"
+#include "stranger.hpp"
 #include "test_cluster.hpp"
 #include "wire/frame.hpp"
 #include "wire/ids.hpp"
@@ -20,45 +20,6 @@ namespace {
 
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-/// Dials a node, and sends whatever frames the test wants.
-class Stranger {
- public:
-  Stranger(TestCluster& cluster, const std::string& name) : cluster_{cluster} {
-    dial_ = {cluster.loop(), cluster[name].address(), net::DialOptions{},
-             [this](std::expected<net::Link, net::DialError> done) {
-               ASSERT_TRUE(done) << done.error().text();
-               link_ = std::move(*done);
-               link_.start([this](std::string_view text) { heard_.emplace_back(text); },
-                           [this](net::LinkEnd, std::string_view text) { end_ = text; });
-             }};
-    EXPECT_TRUE(cluster.until([this] { return !heard_.empty(); })) << "no hello";
-  }
-
-  void say(std::string frame) { link_.send(std::move(frame)); }
-  /// Waits until the node closes the link, and returns the reason.
-  [[nodiscard]] std::string end() {
-    EXPECT_TRUE(cluster_.until([this] { return end_.has_value(); })) << "the link lives on";
-    return end_.value_or("");
-  }
-  [[nodiscard]] bool hears(const std::string& text) {
-    return cluster_.until([&] { return has_heard(text); });
-  }
-  [[nodiscard]] bool has_heard(const std::string& text) const {
-    return std::ranges::any_of(heard_, [&](const auto& it) { return it.contains(text); });
-  }
-  [[nodiscard]] bool is_linked() const { return !end_; }
-  [[nodiscard]] wire::Hello theirs() const {
-    return std::get<wire::Hello>(*wire::decode_frame(heard_.front()));
-  }
-
- private:
-  TestCluster& cluster_;
-  net::DialAttempt dial_;
-  net::Link link_;
-  std::vector<std::string> heard_;
-  std::optional<std::string> end_;
-};
 
 wire::Hello member_of(const wire::Hello& theirs) {
   wire::Hello hello = theirs;
