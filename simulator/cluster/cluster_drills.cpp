@@ -233,6 +233,8 @@ void ClusterChaos::pause_holder(std::size_t goose, Duration promise) {
   const std::string& name = NameChecker::all().at(prng_.below(NameChecker::all().size()));
   const auto holder = names_->holder_of(name);
   if (!holder || *holder == goose || voters().size() < 3 || !removed_.empty()) return;
+  // The goose keeps its link to an observer, so the proof can wait for a late TCP retransmission.
+  if (std::ranges::count(voters(), *holder) == 0) return;
   cluster_.tell("pause " + name_of_place(*holder) + ", which has " + name);
   names_->excuse(*holder);
   cluster_.pause(*holder, 3 * promise + seconds{1} + prng_.up_to(outage_max));
