@@ -233,12 +233,13 @@ void ClusterChaos::pause_holder(std::size_t goose, Duration promise) {
   const std::string& name = NameChecker::all().at(prng_.below(NameChecker::all().size()));
   const auto holder = names_->holder_of(name);
   if (!holder || *holder == goose || voters().size() < 3 || !removed_.empty()) return;
-  // The goose keeps its link to an observer, so the proof can wait for a late TCP retransmission.
-  if (std::ranges::count(voters(), *holder) == 0) return;
   cluster_.tell("pause " + name_of_place(*holder) + ", which has " + name);
   names_->excuse(*holder);
   cluster_.pause(*holder, 3 * promise + seconds{1} + prng_.up_to(outage_max));
   cluster_.tell(name_of_place(*holder) + " resumes");
+  // The goose keeps its link to an observer, so the proof can wait for a late TCP retransmission.
+  // A voter can have become an observer during its pause.
+  if (std::ranges::count(voters(), *holder) == 0) return;
   const Duration limit = reunion_time + promise / 2;
   if (cluster_.run_until([this] { return names_->running_twice().empty(); }, limit)) return;
   checker_.violate("one holder",
