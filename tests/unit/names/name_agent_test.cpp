@@ -68,10 +68,10 @@ TEST(NameAgent, ends_a_turn_early_only_for_a_higher_token_of_the_same_name) {
     return response.superseded;
   };
   const Token later{first.value + 1};
-  EXPECT_FALSE(is_superseded_by({}));
-  EXPECT_FALSE(is_superseded_by({{"mail", earlier}}));
-  EXPECT_FALSE(is_superseded_by({{"mail", first}}));
-  EXPECT_FALSE(is_superseded_by({{"web", later}}));
+  ASSERT_FALSE(is_superseded_by({}));
+  ASSERT_FALSE(is_superseded_by({{"mail", earlier}}));
+  ASSERT_FALSE(is_superseded_by({{"mail", first}}));
+  ASSERT_FALSE(is_superseded_by({{"web", later}}));
   EXPECT_TRUE(is_superseded_by({{"mail", later}}));
   EXPECT_FALSE(node.agent.hold(at(100ms), "mail", 1s));
 }
