@@ -36,8 +36,8 @@ Expected<void> check_join(const Values& values, const os::VirtualAddress& addres
   }
   return invalid_value_error(
       *join, address.text +
-                 " is a virtual IP (--vip), which moves whenever the goose changes; "
-                 "use the nodes' permanent addresses");
+                 " is also set as a virtual IP (DUCK_VIP), which moves between machines; choose an "
+                 "unused address as the virtual IP, and join the nodes at their own addresses");
 }
 
 Expected<std::vector<os::VirtualAddress>> virtual_addresses(const Values& values,
