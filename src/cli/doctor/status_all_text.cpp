@@ -111,7 +111,7 @@ Lines headline(const ProbeResults& results, const PageFormat& page) {
 
 /// The problem and the command that fixes it.
 Lines lines_of(const wire::Finding& finding, std::size_t number, const PageFormat& page) {
-  constexpr std::size_t lines_max = 3;  // one node must not fill the screen
+  constexpr std::size_t lines_max = 5;  // one node must not fill the screen
   constexpr std::size_t indent = 3;
   const std::string begin = std::to_string(number) + ". ";
   Lines lines = wrap_line(begin + page.colorize(Style::plain, finding.what), page.columns, indent);
