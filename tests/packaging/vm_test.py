@@ -110,10 +110,15 @@ class OnVirtualMachine(machines.MachinesTest):
             self.observer.until_heard(service, "bc", end)
 
     def priorities(self):
-        """Only a real machine is sure to permit a negative OOM score."""
+        """Only a real machine is sure to permit a negative OOM score.
+
+        A process sets the two values one at a time, so `ps` can catch a new one in between.
+        """
         for pids, expected in (OUR_PROCESSES, "-20 -900"), ("$(pgrep --exact worker)", "0 0"):
-            found = self.a.run(f"ps -o nice=,oomadj= {pids}").splitlines()
-            self.assertEqual({" ".join(it.split()) for it in found}, {expected})
+            script = f"ps -o nice=,oomadj= {pids} | sort -u | xargs"
+            harness.until(f"all of {pids} have the nice value and OOM score {expected}",
+                          lambda it=script, text=expected: self.a.run(it).strip() == text,
+                          show=lambda it=pids: self.a.run(f"ps -o nice,oomadj,etime,args {it}"))
 
     def short_pause(self):
         modules = self.a.run("ls /sys/module")
