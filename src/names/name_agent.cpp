@@ -1,6 +1,7 @@
 #include "names/name_agent.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "raft/lease.hpp"
 
@@ -57,6 +58,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
     return response;
   }
   entry->last_request_at = now;
+  entry->has_new_renewal = false;
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
   const bool keeps_vip = entry->runners.front().has_vip && !request.frees_vip;
@@ -319,12 +321,12 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
       if (entry.is != ClaimState::waits) confirm_stop(now, entry);  // it no longer wants the name
     }
     if (entry.turn == TurnState::none || grant.token != entry.token) continue;
-    // A new goose's first response arrives late in the lease. If the runner only learned of the
-    // renewal with its next request, it would stop its command first.
-    const bool was_low = entry.until < now + promise_;
+    // The runner rides out a disturbance only on the part of the lease that it knows about. One
+    // wake-up at a time is enough, and more would make a slow runner discard its responses.
+    const bool is_news = until > entry.until && !std::exchange(entry.has_new_renewal, true);
     entry.until = std::max(entry.until, until);
     const bool must_end = std::ranges::find(response.end, grant.name) != response.end.end();
-    const bool must_wake = was_low || (must_end && !entry.must_end);
+    const bool must_wake = is_news || (must_end && !entry.must_end);
     if (must_wake && entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     entry.must_end = must_end;
   }

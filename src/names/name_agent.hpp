@@ -138,6 +138,7 @@ class NameAgent {
     /// Another machine has begun a turn with a higher token than `token` (docs/protocol.md, rule
     /// N16).
     bool is_superseded = false;
+    bool has_new_renewal = false;  ///< `until` has been extended since the runner's last request.
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only

@@ -60,7 +60,9 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   node.transport = transport;
   node.speaks_only_v1 = speaks_only_v1;
   node.has_request = true;
-  node.is_urgent = node.is_urgent || transport == Transport::own_frame;
+  // A grant is measured from the request, so a holder would lose the wait for the next heartbeat.
+  const bool holds = std::ranges::any_of(node.list, holds_name, &Claim::is);
+  node.is_urgent = node.is_urgent || holds || transport == Transport::own_frame;
   if (!request.as || was_away) is_dirty_ = true;
   apply_claims(now, node);
   update_caution(now, node);
@@ -103,15 +105,12 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
                                 .frees_vip = claim.frees_vip,
                                 .delay = claim.delay,
                                 .full_grant_length = full_grant_length()};
-        node.is_urgent = true;  // its grant might expire before the next heartbeat
         ++change_count_;
       }
       continue;
     }
     Entry& entry = known->second;
     const bool is_its = (entry.holder ? entry.holder->id : entry.stopping) == node.who.id;
-    // Two machines are running the service, so the proof must not wait for a heartbeat (N16).
-    if (holds_name(claim.is) && claim.token < entry.token) node.is_urgent = true;
     if (!is_its || claim.token != entry.token) continue;
     entry.delay = std::max(entry.delay, claim.delay);
     if (!holds_name(claim.is)) {
