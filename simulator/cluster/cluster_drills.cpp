@@ -237,10 +237,10 @@ void ClusterChaos::pause_holder(std::size_t goose, Duration promise) {
   names_->excuse(*holder);
   cluster_.pause(*holder, 3 * promise + seconds{1} + prng_.up_to(outage_max));
   cluster_.tell(name_of_place(*holder) + " resumes");
-  // The goose keeps its link to an observer, so the proof can wait for a late TCP retransmission.
+  // The goose keeps its stalled link to an observer, which redials only when a renewal is overdue.
   // A voter can have become an observer during its pause.
-  if (std::ranges::count(voters(), *holder) == 0) return;
-  const Duration limit = reunion_time + promise / 2;
+  const bool is_voter = std::ranges::count(voters(), *holder) > 0;
+  const Duration limit = reunion_time + promise / 2 + (is_voter ? Duration{0} : promise);
   if (cluster_.run_until([this] { return names_->running_twice().empty(); }, limit)) return;
   checker_.violate("one holder",
                    names_->running_twice() + " still runs twice " + in_ms(limit) + " after a pause",

@@ -349,6 +349,12 @@ bool NameAgent::has_names() const {
                              [](const auto& it) { return it.second.turn != TurnState::none; });
 }
 
+bool NameAgent::is_renewal_overdue(Instant now) const {
+  return std::ranges::any_of(entries_, [&](const auto& it) {
+    return it.second.turn != TurnState::none && it.second.until - now < promise_ * 3 / 2;
+  });
+}
+
 /// How long this node waits before sending a request in a separate frame. While heartbeats are
 /// arriving, each acknowledgement carries a request, so this interval never elapses.
 Duration NameAgent::request_interval() const {

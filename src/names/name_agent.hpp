@@ -52,6 +52,10 @@ class NameAgent {
   /// there is nothing to ask.
   [[nodiscard]] std::optional<RenewRequest> request(Instant now, Term term, Transport transport);
   void on_response(Instant now, const RenewResponse& response);  ///< Handles the goose's response.
+  /// True if this node holds any name.
+  [[nodiscard]] bool has_names() const;
+  /// True if a grant has missed several renewals in a row.
+  [[nodiscard]] bool is_renewal_overdue(Instant now) const;
 
   /// The actions that the node must perform after calling any of the agent's methods.
   struct Effects {
@@ -180,7 +184,6 @@ class NameAgent {
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,
                                               const Entry& entry) const;
   [[nodiscard]] std::vector<Claim> claims(Instant now) const;
-  [[nodiscard]] bool has_names() const;
   [[nodiscard]] Duration request_interval() const;
   [[nodiscard]] Instant next_frame_at(Instant now) const;
 

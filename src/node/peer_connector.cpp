@@ -18,6 +18,15 @@ constexpr Duration goose_backoff_max = std::chrono::minutes{10};
 /// After losing the goose, the voters wait for one promise before electing a new one.
 constexpr int promises_until_warning = 2;
 
+/// How long an observer keeps dialling like a voter after its services have lost their leases.
+constexpr Duration observer_urgency_time = std::chrono::seconds{30};
+
+/// Ten connection attempts can be pending, so each lasts for twice the longest usable round trip.
+Duration hurry_interval(Duration promise) {
+  return std::clamp<Duration>(promise / 40, std::chrono::milliseconds{25},
+                              Redialer::urgent_interval);
+}
+
 /// A node that has found its own name in --join redials that name at this interval, and keeps
 /// trying for one promise each time. The name might later resolve to another machine, or might have
 /// resolved to this one by mistake.
@@ -34,6 +43,7 @@ PeerConnector::PeerConnector(const StatusInputs& inputs, Engine& engine, Peers& 
       peers_{peers},
       address_book_{address_book},
       reporter_{reporter},
+      agent_{inputs.name_exchange.agent()},
       warnings_{inputs},
       on_reconnect_{std::move(on_reconnect)} {}
 
@@ -74,8 +84,27 @@ void PeerConnector::on_link_down() {
 void PeerConnector::on_goose_change(const Leadership& leadership) {
   // The next goose is usually elected within milliseconds, and dialling would delay that.
   if (engine_.raft().is_voter()) reconnect_after(Redialer::urgent_interval);
-  if (!leadership.leader) return wait_for_goose();
-  goose_timer_.cancel();
+  if (leadership.leader) return goose_timer_.cancel();
+  wait_for_goose();
+  if (!engine_.raft().is_voter()) return;
+  hurry();
+  poll_links_after(Redialer::urgent_interval);
+}
+
+/// Dials faster for as long as a service might survive on its last grant.
+void PeerConnector::hurry() {
+  hurry_until_ = net::Loop::now() + names::grant_length(engine_.config().promise);
+}
+
+/// No event reports that a ping has gone unanswered, or that the hurry is over.
+void PeerConnector::poll_links_after(Duration wait) {
+  if (poll_timer_.was_set()) return;
+  poll_timer_ = context_.loop.timer_at(net::Loop::now() + wait, [this] {
+    poll_timer_.cancel();
+    if (is_stopping_) return;
+    dial_others();
+    if (const auto interval = policy().hurry_interval) poll_links_after(*interval);
+  });
 }
 
 void PeerConnector::wait_for_goose() {
@@ -100,15 +129,17 @@ void PeerConnector::dial_others() {
       // If n1 was recovered while n2 and n3 kept running, there are two clusters with the same
       // name, and they must detect each other.
       .must_dial_join = is_lone_voter() || is_missing_slot(context_.settings, context_.address)};
+  const DialPolicy dial_policy = policy();
   for (const Member& voter : engine_.config().members) {
-    if (peers_.has(voter.id)) now.linked.push_back(voter.id);
+    if (!peers_.has(voter.id) || peers_.is_stalled(voter.id, dial_policy)) continue;
+    now.linked.push_back(voter.id);
     if (peers_.reaches(voter.id)) now.reached.push_back(voter.id);
   }
   std::vector<membership::DialTarget> dial_targets = address_book_.dial_targets(now);
   const bool is_due = since_name_was_due(net::Loop::now()) < engine_.config().promise;
   if (is_due && context_.slot == context_.address)
     dial_targets.push_back({.address = context_.address});
-  peers_.set_targets(std::move(dial_targets), policy());
+  peers_.set_targets(std::move(dial_targets), dial_policy);
 }
 
 bool PeerConnector::is_lone_voter() const {
@@ -137,19 +168,27 @@ DialPolicy PeerConnector::policy() const {
   const Configuration& config = engine_.config();
   const bool has_goose = engine_.leadership().leader.has_value();
   if (is_lone_voter()) return {.backoff_min = ForeignPeer::ttl / 2};
+  const Instant now = net::Loop::now();
+  const bool needs_goose = !has_goose || agent_.is_renewal_overdue(now);
+  const auto interval = needs_goose && now < hurry_until_
+                            ? std::optional{hurry_interval(config.promise)}
+                            : std::nullopt;
   if (!engine_.raft().is_voter()) {
     // A thousand observers can lose their goose simultaneously. They wait before dialling so that
     // the voters can elect the next goose first. The wait is shorter than two promises, after which
     // the observers would conclude that there is no goose.
     return {.timeout = std::min(observer_wait_max, config.promise / 2),
-            .dead_after = has_goose ? Duration{0} : config.promise / 2};
+            .dead_after = has_goose ? Duration{0} : config.promise / 2,
+            .is_urgent = needs_goose && now < hurry_until_ + observer_urgency_time,
+            .hurry_interval = interval};
   }
   const auto is_there = [this](const Member& it) {
     return it.id == engine_.id() || peers_.has(it.id);
   };
   const auto there = static_cast<std::size_t>(std::ranges::count_if(config.members, is_there));
   const bool has_majority = there >= majority_of(config.members.size());
-  return {.is_urgent = !has_majority || !has_goose,
+  return {.is_urgent = !has_majority || needs_goose,
+          .hurry_interval = interval,
           .ack_timeout = std::clamp(config.promise, ack_timeout_min, ack_timeout_max)};
 }
 
@@ -170,14 +209,19 @@ void PeerConnector::ping_silent_voters() {
   Instant next = now + promise / 2;
   // An observer hears only from the goose, once per promise. Because there can be a thousand
   // observers, they ping only if the goose is silent too, or if they have neither a goose nor a
-  // link to a voter.
+  // link to a voter. An observer that runs a service cannot wait that long.
   const bool has_goose = engine_.leadership().leader.has_value();
   const Instant heard = peers_.last_voter_contact().value_or(has_goose ? now : now - 2 * promise);
   const Instant wait_deadline = heard + promise + promise / 2;
-  if (engine_.raft().is_voter() || now >= wait_deadline) {
+  const bool is_overdue = agent_.is_renewal_overdue(now);
+  if (is_overdue) {
+    hurry();
+    poll_links_after(hurry_interval(promise));
+  }
+  if (engine_.raft().is_voter() || is_overdue || now >= wait_deadline) {
     peers_.ping_silent_voters(promise / 2);
     if (!engine_.raft().is_voter()) reconnect_soon();  // the link to the goose might be dead
-  } else {
+  } else if (!agent_.has_names()) {
     next = wait_deadline;
   }
   silence_due_at_ = next;

@@ -55,6 +55,8 @@ class PeerConnector {
 
  private:
   void dial_others();
+  void hurry();
+  void poll_links_after(Duration wait);
   void prioritise_voters();
   void ping_silent_voters();
   void introduce(NodeId id);
@@ -67,6 +69,7 @@ class PeerConnector {
   Peers& peers_;
   membership::AddressBook& address_book_;
   Reporter& reporter_;
+  const names::NameAgent& agent_;
   WarningMonitor warnings_;  ///< Checked each time `silence_timer_` fires.
   std::function<void()> on_reconnect_;
   /// The nodes that have not been sent the other nodes' addresses yet.
@@ -76,7 +79,9 @@ class PeerConnector {
   net::Timer silence_timer_;  ///< Calls ping_silent_voters(), twice per promise on a voter.
   /// When `silence_timer_` is due. If it fires much later, the node has stalled.
   Instant silence_due_at_;
-  net::Timer goose_timer_;     ///< Runs while there is no goose.
+  Instant hurry_until_ = Instant::min();  ///< See hurry().
+  net::Timer poll_timer_;                 ///< For poll_links_after().
+  net::Timer goose_timer_;                ///< Runs while there is no goose.
   Duration goose_backoff_{0};  ///< The time until the next warning about the missing goose.
   bool is_stopping_ = false;   ///< prepare_to_stop() was called.
 };

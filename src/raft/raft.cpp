@@ -186,6 +186,7 @@ void Raft::on(const LinkUp& link) {
   links_.insert(place, {link.who, {link.who.id, link.address, link.may_lead}});
   const bool is_member = record_.config.has(link.who.id);
   if (leader() != nullptr && !is_member) send(link.who.id, Notice{self_, leadership().cause}, true);
+  if (leader() != nullptr && is_member) expedite_next_round();  // its leases might be running out
   if (std::holds_alternative<PreCandidate>(role_) && is_member) retry_soon();
 }
 

@@ -388,7 +388,8 @@ void Peers::drop_discovery_links() {
 
 void Peers::redial() {
   if (is_closing_) return;
-  redialer_.set(targets_, [this](NodeId id) { return reaches(id); }, policy_);
+  redialer_.set(
+      targets_, [this](NodeId id) { return reaches(id) && !is_stalled(id, policy_); }, policy_);
 }
 
 void Peers::send(NodeId to, const Message& message, const wire::NamePayload& name_payload) {

@@ -198,6 +198,9 @@ class Peers {
   [[nodiscard]] bool has(NodeId id) const { return peers_.contains(id); }
   /// True if the node is connected and its link does not appear to be dead.
   [[nodiscard]] bool reaches(NodeId id) const;
+  /// True if a new link to this connected node might work sooner than TCP's next retransmission.
+  /// Unlike reaches(), this is too hasty to be evidence that the node is gone.
+  [[nodiscard]] bool is_stalled(NodeId id, const DialPolicy& policy) const;
   [[nodiscard]] std::vector<NodeId> ids() const;  ///< All connected nodes, in ascending order.
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
 

@@ -54,6 +54,11 @@ bool Peers::seems_dead(NodeId id) const {
 
 bool Peers::reaches(NodeId id) const { return has(id) && !seems_dead(id); }
 
+bool Peers::is_stalled(NodeId id, const DialPolicy& policy) const {
+  const auto pinged_at = policy.hurry_interval ? peers_.at(id).unanswered_ping() : std::nullopt;
+  return pinged_at && net::Loop::now() - *pinged_at >= *policy.hurry_interval;
+}
+
 std::optional<Instant> Peers::last_voter_contact() const {
   std::optional<Instant> last_heard;
   for (const DialTarget& target : targets_) {

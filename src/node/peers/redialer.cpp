@@ -27,7 +27,8 @@ Redialer::Route* Redialer::find(const DialTarget& target) {
 
 void Redialer::set(const std::vector<DialTarget>& targets,
                    const std::function<bool(NodeId)>& is_linked, const DialPolicy& policy) {
-  const bool was_urgent = std::exchange(policy_, policy).is_urgent;
+  const DialPolicy before = std::exchange(policy_, policy);
+  const bool is_faster = !before.is_urgent || (policy.hurry_interval && !before.hurry_interval);
   std::size_t kept = 0;
   std::erase_if(routes_, [&](Route& route) {
     const auto is_its = [&](const DialTarget& target) { return is_same(target, route.target); };
@@ -58,7 +59,7 @@ void Redialer::set(const std::vector<DialTarget>& targets,
       }
     }
     const bool is_slow = route->phase == Phase::dialling || route->phase == Phase::waiting;
-    const bool begins_to_hurry = !was_urgent && is_urgent(*route);
+    const bool begins_to_hurry = is_faster && is_urgent(*route);
     if (is_slow && begins_to_hurry && !route->is_refused) set_phase(*route, Phase::idle);
     const auto id = target.id ? target.id : route->last_node;
     if (id && is_linked(*id)) {
@@ -109,7 +110,7 @@ Duration Redialer::next_backoff(Route& route) const {
 void Redialer::dial(Route& route) {
   route.phase = Phase::dialling;
   net::DialOptions options = keyring_.dial_options();
-  if (is_urgent(route)) options.retry_interval = urgent_interval;
+  if (is_urgent(route)) options.retry_interval = policy_.hurry_interval.value_or(urgent_interval);
   if (route.target.id) options.link.ack_timeout = policy_.ack_timeout;
   route.dial = net::DialAttempt{loop_, route.target.address, std::move(options),
                                 [this, &route](std::expected<net::Link, net::DialError> done) {

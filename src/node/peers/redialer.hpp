@@ -26,9 +26,12 @@ struct DialPolicy {
   /// How long a ping can go unanswered before the link is considered dead and the peer is
   /// redialled. Only an observer without a goose sets this. 0: links are never considered dead.
   Duration dead_after{0};
-  /// True if this node is a voter without a goose or without a quorum. It then dials the other
-  /// voters every `Redialer::urgent_interval`, with no backoff.
+  /// True if this node is a voter without a goose or without a quorum, or if its services need a
+  /// goose. It then dials the voters every `Redialer::urgent_interval`, with no backoff.
   bool is_urgent = false;
+  /// A shorter interval between urgent connection attempts, set while leases are running out. A
+  /// voter that leaves a ping unanswered for this long is dialled even though it has a link.
+  std::optional<Duration> hurry_interval{};
   /// How long sent data can remain unacknowledged before TCP drops a link to a voter
   /// (Link::set_ack_timeout()). 0: the system default applies.
   Duration ack_timeout{0};
