@@ -190,6 +190,7 @@ void NameExchange::on_goose_change(const Leadership& leadership) {
   if (allocator_ && tenure_ == leadership.own_tenure) return;
   tenure_ = leadership.own_tenure;
   changes_seen_ = 0;
+  expedite_timer_.cancel();
   const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
   const Instant now = net::Loop::now();
   const Duration promise = engine_.config().promise;
@@ -307,6 +308,7 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
                             wire::to_text(promise) + "; lower it with `duckduckgoose set promise`",
                         now);
   }
+  if (engine_.config().stamp.term != tenure_->term) expedite_authority();
   names::NameAllocator::Effects effects =
       allocator_->effects(now, names::authority_of(engine_.raft()));
   wake_by(wake_at, effects.wake_at);
@@ -321,6 +323,14 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
   }
   if (effects.renew_version) renew_version();
   return is_done;
+}
+
+/// A new goose can renew grants only after its second round, which stamps the configuration (N1).
+/// Asking for a confirmation brings that round forward. The core might be in the middle of a step.
+void NameExchange::expedite_authority() {
+  if (expedite_timer_.was_set()) return;
+  expedite_timer_ = context_.loop.timer_at(
+      net::Loop::now(), [this] { engine_.confirm([](const Answer& /*response*/) {}); });
 }
 
 /// Called when the tokens of this configuration version are exhausted (N7). The change is deferred

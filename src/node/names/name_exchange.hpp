@@ -169,6 +169,7 @@ class NameExchange {
   [[nodiscard]] bool update_agent(Instant now, std::optional<Instant>& wake_at);
   [[nodiscard]] bool update_allocator(Instant now, std::optional<Instant>& wake_at);
   void renew_version();
+  void expedite_authority();
   [[nodiscard]] std::optional<std::string> attach(names::RunnerId who,
                                                   const names::RunnerHello& hello);
   [[nodiscard]] names::HoldResponse hold_for_job(const names::HoldRequest& request);
@@ -204,7 +205,8 @@ class NameExchange {
   net::Timer update_timer_;  ///< Calls update() for update_soon().
   /// Requests a new configuration version from the core. See `is_renewing_`.
   net::Timer renewal_timer_;
-  net::Timer timer_;  ///< Calls update() at the agent's or the allocator's next deadline.
+  net::Timer expedite_timer_;  ///< Set once per tenure, by expedite_authority().
+  net::Timer timer_;           ///< Calls update() at the agent's or the allocator's next deadline.
 };
 
 }  // namespace duckduckgoose::node
