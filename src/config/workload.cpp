@@ -173,7 +173,8 @@ Expected<ParsedWorkload> read_workload(const ParsedCommand& call, const MachineA
   const Values& values = call.values;
   auto work = read_workload_fields(values);
   if (!work) return work;
-  if (work->takeover_delay > Duration{0} && values.find(Opt::elector)) {
+  work->uses_store = values.find(Opt::elector).has_value();
+  if (work->takeover_delay > Duration{0} && work->uses_store) {
     return invalid_value_error(
         *values.find(Opt::takeover_delay),
         "a takeover delay is not supported with an external store; set DUCK_GRACE (--grace) to the "

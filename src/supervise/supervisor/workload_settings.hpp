@@ -43,13 +43,20 @@ struct WorkloadSettings {
   std::vector<std::string> warnings{};
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
   std::string unit{};
+  bool uses_store = false;  ///< The lease is a record in an external store.
 
   [[nodiscard]] bool has_command() const { return !programs.command.empty(); }
   [[nodiscard]] bool has_last_hook() const { return !programs.on_duck.empty(); }
   /// The time from SIGTERM to SIGKILL: `grace` or its default, capped to fit into a lease with this
   /// promise (election timeout).
   [[nodiscard]] Duration grace_for(Duration promise) const {
-    return std::min(grace.value_or(keeper::grace_default(promise)), keeper::grace_max(promise));
+    // With nothing to stop, the keeper only needs a head start on its fallbacks. With a store, the
+    // grace period is also the only warning for a program that polls the runner.
+    const bool has_programs = has_command() || has_last_hook() || !programs.on_goose.empty();
+    Duration usual = keeper::grace_default(promise);
+    if (!has_programs && !uses_store)
+      usual = std::min<Duration>(usual, std::chrono::milliseconds{20});
+    return std::min(grace.value_or(usual), keeper::grace_max(promise));
   }
   /// How long the programs can outlive the lease: the takeover delay, less the margin for clock
   /// drift.
