@@ -51,9 +51,13 @@ void KeeperChannel::keep_alive() {
   const keeper::Beat beat = listener_.beat();
   if (!beat.lease_end || beat.promise != promise_) return this->beat();
   const Instant now = net::Loop::now();
+  const Instant shared_end = os::Liveness::get(liveness_->lease_end);
+  // The virtual IPs might be closed, and only a message wakes the keeper to reopen them.
+  const bool was_low = shared_end - now < keeper::lease_needed_to_renew(promise_, true);
+  if (was_low && *beat.lease_end > shared_end) return this->beat();
   if (now >= keep_alive_after_) return publish_liveness(beat);
   // Do not reset the timer: it fires together with the heartbeats, which saves wake-ups.
-  if (*beat.lease_end != os::Liveness::get(liveness_->lease_end)) share_lease(now, *beat.lease_end);
+  if (*beat.lease_end != shared_end) share_lease(now, *beat.lease_end);
 }
 
 void KeeperChannel::share_lease(Instant now, Instant lease_end) {

@@ -88,9 +88,11 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
   const Duration until_last = left - lease_at_last_renewal(beat.promise, are_guarded_);
   const bool is_last = now >= last_renewal_at_ && until_last <= Duration{0};
   last_renewal_at_ = until_last > Duration{0} ? now + until_last : Instant::max();
-  if (held_since_ && now < renew_guards_at_ && !is_last) return {};
+  if (held_since_ && now < renew_guards_at_ && !is_last && !is_overdue_) return {};
   renew_guards_at_ = now + address_open_interval(beat.promise);
-  if (left < lease_needed_to_renew(beat.promise, are_guarded_) || is_forbidden()) return {};
+  const bool was_overdue =
+      std::exchange(is_overdue_, left < lease_needed_to_renew(beat.promise, are_guarded_));
+  if (is_overdue_ || is_forbidden()) return {};
   const bool is_due = now >= renew_at_ || is_last;
   // Adding an address that is still being released would renew its lifetime, but this machine would
   // not receive its traffic. It must be removed first.
@@ -118,9 +120,13 @@ std::expected<void, std::string> VipHolder::renew(const Beat& beat, Instant now)
     renew_at_ = now + address_renew_interval(are_guarded_);
     watch_links(now);
   }
-  if (!held_since_) {
-    held_since_ = announcing_since_ = now;
+  // Neighbours whose requests went unanswered would ask again only after a second.
+  if (!held_since_ || was_overdue) {
+    announcing_since_ = now;
     announcement_count_ = 0;
+  }
+  if (!held_since_) {
+    held_since_ = now;
     probe_at_ = now + first_probe_delay;
   }
   // If this process has just stalled, the lease might have expired. In that case we have added back

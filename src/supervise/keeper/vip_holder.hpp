@@ -84,13 +84,16 @@ class VipHolder {
   /// When to next renew the nftables rules that keep the addresses open. No regular renewal happens
   /// before this.
   Instant renew_guards_at_;
+  /// A renewal was skipped because too little of the lease was left, so the addresses might be
+  /// closed.
+  bool is_overdue_ = false;
   Instant renew_at_;  ///< When to next renew the addresses' lifetime.
   /// When to make the final renewal before the lease expires, unless the lease is extended.
   /// Instant::max(): none is scheduled.
   Instant last_renewal_at_ = Instant::max();
   /// For each address, whether its link was down at the last renewal.
   std::vector<bool> links_down_;
-  Instant announcing_since_;  ///< When the addresses were added, or a link last came back up.
+  Instant announcing_since_;  ///< When the addresses last became reachable.
   /// The number of ARP or NDP announcements of the addresses since `announcing_since_`.
   std::size_t announcement_count_ = 0;
   Instant announced_at_;                 ///< When the last announcement was sent or skipped.
