@@ -336,7 +336,8 @@ void World::begin_work(PlaceIndex index) {
   keepers_[*place.keeper].works = true;
   checker_.contained(who, true);
   const Duration promise = place.process->record().config.promise;
-  tell_keeper(index, keeper::WorkBegan{keeper::grace_default(promise)});
+  tell_keeper(index, keeper::WorkBegan{.grace = keeper::grace_default(promise),
+                                       .extended_grace = 2 * promise});
 }
 
 void World::end_work(PlaceIndex place, bool ok) {

@@ -58,6 +58,7 @@ void KeeperCore::on(const WorkBegan& began) {
   grace_ = began.grace;
   takeover_delay_ = began.takeover_delay;
   hook_reserve_ = began.hook_reserve;
+  extended_grace_ = began.extended_grace;
   hook_timeout_ = began.hook_timeout;
   is_warm_ = began.is_warm && lease_end_.has_value();  // without a lease, it has no work to stop
   killed_early_ = false;
@@ -176,10 +177,12 @@ std::optional<Instant> KeeperCore::work_dead_by() const {
 
 /// Stops the command if its node is dead or no longer the goose. If the lease is running out,
 /// SIGTERM is sent early enough for the whole grace period to elapse before the lease expires.
+/// SIGKILL then follows any renewals, because work_deadline() caps the limit at the current lease.
 void KeeperCore::check_work_deadlines() {
   if (!lease_end_ || node_is_gone()) end_work(now_ + grace_);
   if (is_warm_ && node_is_gone()) hook_timeout_.reset();  // the standby dies with its node
-  if (work_.is(Stage::runs) && !may_start(now_)) end_work(work_deadline());
+  if (work_.is(Stage::runs) && !may_start(now_))
+    end_work(std::max(work_deadline(), now_ + extended_grace_));
   if (work_.is(Stage::runs) || !sigkill_at() || now_ < *sigkill_at()) return;
   out_.kill_work = true;
   if (hook_timeout_ && now_ < work_deadline()) {

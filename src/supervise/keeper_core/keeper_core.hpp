@@ -52,6 +52,8 @@ struct WorkBegan {
   /// a takeover delay. The delay postpones neither SIGTERM nor the removal of the addresses.
   Duration takeover_delay{0};
   Duration hook_reserve{0};  ///< The part of `takeover_delay` reserved for the last hook.
+  /// The longest time from SIGTERM to SIGKILL if the lease runs low, but is then renewed.
+  Duration extended_grace{0};
 };
 /// An order to stop the command, for example for a handover. The command gets SIGTERM now, and
 /// SIGKILL by `limit` at the latest. The node can keep renewing the lease in the meantime.
@@ -243,6 +245,7 @@ class KeeperCore {
   Duration grace_{0};           ///< WorkBegan::grace, capped at grace_max() on each Beat.
   Duration takeover_delay_{0};  ///< WorkBegan::takeover_delay.
   Duration hook_reserve_{0};    ///< WorkBegan::hook_reserve.
+  Duration extended_grace_{0};  ///< WorkBegan::extended_grace.
   /// The last work had a takeover delay, and its last hook did not succeed. A Release would confirm
   /// a stop that nobody has verified.
   bool is_stop_unconfirmed_ = false;

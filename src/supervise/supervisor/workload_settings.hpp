@@ -58,6 +58,10 @@ struct WorkloadSettings {
       usual = std::min<Duration>(usual, std::chrono::milliseconds{20});
     return std::min(grace.value_or(usual), keeper::grace_max(promise));
   }
+  /// See keeper::WorkBegan::extended_grace. A longer stop would cost more downtime than a failover.
+  [[nodiscard]] Duration extended_grace(Duration promise) const {
+    return std::min(2 * promise, stop_timeout);
+  }
   /// How long the programs can outlive the lease: the takeover delay, less the margin for clock
   /// drift.
   [[nodiscard]] Duration safe_takeover_delay() const {
