@@ -24,7 +24,7 @@ inline auto parts(const Incarnation& it) { return std::tie(it.id, it.starts); }
 inline auto parts(const Tenure& it) { return std::tie(it.term, it.token); }
 inline auto parts(const names::Claim& it) {
   return std::tie(it.name, it.is, it.token, it.priority, it.delay, it.stopped, it.blocks, it.link,
-                  it.last_resort, it.keeps_vip);
+                  it.last_resort, it.keeps_vip, it.lapsed);
 }
 inline auto parts(const names::RenewRequest& it) {
   return std::tie(it.number, it.term, it.as, it.list);
@@ -37,6 +37,9 @@ inline auto parts(const names::RenewResponse& it) {
 inline auto parts(const names::NameAllocator::Entry& it) {
   return std::tie(it.holder, it.token, it.until, it.late, it.given_up_by, it.must_move,
                   it.successor, it.stopping, it.delay, it.is_granted, it.full_grant_length);
+}
+inline auto parts(const names::NameAllocator::LastTurn& it) {
+  return std::tie(it.token, it.must_move);
 }
 inline auto parts(const names::NameAllocator::Node& it) {
   return std::tie(it.who, it.number, it.list_number, it.list, it.last_request_at, it.transport,

@@ -290,7 +290,10 @@ HolderSearch::AllocatorStep HolderSearch::computed(const State& state, Index que
   names::NameAllocator allocator = allocators_[is_old ? state.old_allocator : state.allocator];
   if (question != none) {
     const HolderMail& mail = mails_[question];
-    const auto& asked = std::get<names::RenewRequest>(mail.content);
+    auto asked = std::get<names::RenewRequest>(mail.content);
+    for (names::Claim& claim : asked.list) {
+      if (world_.claims_lapses && claim.is == names::ClaimState::waits) claim.lapsed = Token{none};
+    }
     const Incarnation from{.id = id_of(mail.node, 0), .starts = asked.number >> 32U};
     allocator.on_request(now, from, asked, names::Transport::own_frame, world_.older == mail.node);
   }
@@ -318,7 +321,7 @@ void HolderSearch::lead(State& state, std::size_t place) {
   const Duration promise = authority(state, false).promise;
   const Instant now = now_at(state, place);
   names::GrantHistory witness = witnesses_[state.witness];
-  names::EarlierGrants earlier;
+  names::EarlierGrants earlier{.has_all_turns = world_.claims_lapses};
   if (world_.has_witness && world_.older != place) {
     const auto left = witness.grants_left(time_at(true, state.step), promise);
     if (left || state.term == 1) earlier.end = now + left.value_or(Duration{0});

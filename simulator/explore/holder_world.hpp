@@ -65,6 +65,9 @@ struct HolderWorld {
   /// The unguarded machine's last request was for a guarded runner, which has just been replaced.
   bool loses_guard = false;
   bool comes_late = false;  ///< Initially n2 is leader, and n1 has not requested any name.
+  /// Every waiting node claims that the latest turn lapsed on its machine, whether or not that is
+  /// true (docs/protocol.md, rule N17).
+  bool claims_lapses = false;
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 

@@ -2,8 +2,10 @@
 
 #include <optional>
 #include <tuple>
+#include <vector>
 
 #include "names/grant_authority.hpp"
+#include "names/messages.hpp"
 
 namespace duckduckgoose::names {
 
@@ -16,6 +18,9 @@ struct EarlierGrants {
   /// tell.
   std::optional<Instant> end{};
   bool is_first_goose = false;  ///< The cluster has never had a goose.
+  /// The latest turn of each name, from this node's history and from those of its electors.
+  std::vector<OtherTurn> turns{};
+  bool has_all_turns = false;  ///< Every elector has contributed to `turns`.
 };
 
 /// When a goose elected at `now` can start granting unclaimed names (docs/protocol.md, rule N3).

@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Support for many names (services) in one cluster. Each name, such as `mail` or `web`, is held by
-/// one machine at a time, which the goose chooses. N1 to N16 are rules in docs/protocol.md.
+/// one machine at a time, which the goose chooses. N1 to N17 are rules in docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It tracks which node holds each name, and grants free names.
 /// - GrantHistory: a voter's side. It tells the next goose when the earlier grants will expire.
@@ -84,6 +84,9 @@ inline constexpr std::uint8_t priority_default = 100;
 /// The remaining lease of a healthy goose is about 0.88 times the promise, so its grants are not
 /// shortened.
 [[nodiscard]] constexpr Duration grant_overhang(Duration promise) { return promise * 6 / 5; }
+
+/// A gap between two renewals cannot make a turn lapse unless it is longer than this.
+[[nodiscard]] constexpr Duration harmless_gap(Duration promise) { return promise * 5 / 4; }
 
 /// The longest promise (election timeout) with which a cluster grants names (docs/protocol.md, rule
 /// N8). It limits a grant to 10 s. `duckduckgoose recover`, which revives a cluster after quorum
@@ -166,6 +169,10 @@ struct Claim {
   /// True: the service has a virtual IP that this machine might keep after its grant has expired
   /// (docs/protocol.md, rule N15). Not set with `over`.
   bool keeps_vip = false;
+  /// This machine's last turn, if it ended only because its lease was not renewed in time. This
+  /// affects placement (docs/protocol.md, rules N9 and N17), but proves nothing.
+  std::optional<Token> lapsed{};
+  bool flaky = false;  ///< Turns keep lapsing on this machine, so `lapsed` earns it no preference.
   bool operator==(const Claim&) const = default;
 };
 
@@ -192,10 +199,11 @@ struct Grant {
   /// The previous holder timed out without having announced Claim::frees_vip, so its machine might
   /// still be responding at one of the service's virtual IPs.
   bool late = false;
+  bool after_lapse = false;  ///< The previous turn lapsed. This affects only messages.
   bool operator==(const Grant&) const = default;
 };
 
-/// A name's current turn, on another machine.
+/// A name's latest turn, which the receiver might not know about.
 struct OtherTurn {
   std::string name{};
   Token token{};
@@ -215,6 +223,9 @@ struct RenewResponse {
   /// The names that the node claims to hold or block, but that another node has (docs/protocol.md,
   /// rule N16).
   std::vector<OtherTurn> elsewhere{};
+  /// How long the node was out of contact before this request, if that might have cost it a name.
+  /// A paused VM cannot measure this itself. It affects only messages.
+  Duration away{0};
   bool operator==(const RenewResponse&) const = default;
 };
 

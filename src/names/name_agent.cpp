@@ -70,6 +70,8 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   entry->blocks = request.blocks;
   entry->link = request.link;
   entry->last_resort = request.last_resort;
+  entry->lapsed = request.lapsed && request.cluster_id == cluster_ ? request.token : std::nullopt;
+  entry->flaky = request.flaky;
   response.superseded =
       entry->is_superseded &&
       (request.blocks || (holds_name(request.is) && request.token == entry->token));
@@ -100,6 +102,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   response.promise = promise_;
   response.cluster_id = cluster_;
   response.late = entry->late;
+  response.after_lapse = entry->after_lapse;
   // No other node can get the name during a hold, so the command keeps running until the hold
   // expires. That does not apply to a runner that is giving up the name itself.
   response.end = entry->must_end && (request.is == ClaimState::leaves || now >= entry->held_until);
@@ -224,6 +227,8 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   }
   const bool is_held = now < entry.held_until;
   if (entry.turn == TurnState::orphaned || (is_held && !entry.is_inherited)) return {};
+  claim.lapsed = entry.lapsed;
+  claim.flaky = entry.flaky;
   if (entry.is_over && !is_held) {
     claim.token = entry.token;
     claim.stopped = entry.is_stopped;
@@ -317,6 +322,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
       entry.token = grant.token;
       entry.first_granted_at = now;
       entry.late = grant.late;
+      entry.after_lapse = grant.after_lapse;
       if (entry.is == ClaimState::waits) to_wake_.push_back(entry.runners.front().id);
       if (entry.is != ClaimState::waits) confirm_stop(now, entry);  // it no longer wants the name
     }

@@ -142,7 +142,10 @@ class NameAgent {
     /// Another machine has begun a turn with a higher token than `token` (docs/protocol.md, rule
     /// N16).
     bool is_superseded = false;
-    bool has_new_renewal = false;  ///< `until` has been extended since the runner's last request.
+    std::optional<Token> lapsed{};  ///< Claim::lapsed, from the runner's last request.
+    bool flaky = false;             ///< Claim::flaky, from the runner's last request.
+    bool after_lapse = false;       ///< See Grant::after_lapse.
+    bool has_new_renewal = false;   ///< `until` has been extended since the runner's last request.
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only

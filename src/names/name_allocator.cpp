@@ -20,9 +20,13 @@ NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now
                              const EarlierGrants& earlier)
     : tenure_(tenure),
       promise_(promise),
+      elected_at_(now),
       initial_wait_end_(earliest_grant_at(now, promise, earlier)),
       limit_(now, promise, earlier),
-      is_first_goose_(earlier.is_first_goose) {}
+      is_first_goose_(earlier.is_first_goose) {
+  if (earlier.has_all_turns && !earlier.is_first_goose) early_return_at_ = earlier.end;
+  for (const OtherTurn& it : earlier.turns) remember_turn(it.name, it.token);
+}
 
 /// The node's claim for this name, or null.
 const Claim* NameAllocator::find_claim(const Node& node, const std::string& name) {
@@ -47,13 +51,20 @@ void NameAllocator::on_request(Instant now, const Incarnation& from, const Renew
   if (is_known && request.number < known->second.number) return;
   if (request.as && (!is_known || known->second.list_number != *request.as)) return;
 
+  // The previous goose was probably last heard from one promise before the election.
+  const Instant heard_at =
+      known != nodes_.end() ? known->second.last_request_at : elected_at_ - promise_;
   Node& node = nodes_[from.id];
   const bool was_away = !is_known || !is_responsive(now, node);
   if (!request.as) {
     node.list = request.list;
-    for (Claim& claim : node.list) claim.delay = std::min(claim.delay, delay_max);
+    for (Claim& claim : node.list) {
+      claim.delay = std::min(claim.delay, delay_max);
+      remember_turn(claim.name, std::max(claim.token, claim.lapsed));
+    }
     node.list_number = request.number;
   }
+  record_absence(node, now - heard_at);
   node.who = from;
   node.number = request.number;
   node.last_request_at = now;
@@ -104,7 +115,8 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
                                 .since = now,
                                 .frees_vip = claim.frees_vip,
                                 .delay = claim.delay,
-                                .full_grant_length = full_grant_length()};
+                                .full_grant_length = full_grant_length(),
+                                .is_reclaimed = true};
         ++change_count_;
       }
       continue;
@@ -261,7 +273,8 @@ std::optional<RenewResponse> NameAllocator::response(Instant now,
 RenewResponse NameAllocator::response(Instant now, Node& node) {
   node.has_request = false;
   node.is_urgent = false;
-  RenewResponse response{.number = node.number, .lasts = grant_duration(now)};
+  RenewResponse response{
+      .number = node.number, .lasts = grant_duration(now), .away = std::exchange(node.away, {})};
   if (response.lasts < full_grant_length()) response.promise = shorter_promise_.value_or(promise_);
   update_caution(now, node);
   for (const Claim& claim : node.list) {
@@ -279,7 +292,7 @@ RenewResponse NameAllocator::response(Instant now, Node& node) {
     if (now + response.lasts >= entry.until) entry.full_grant_length = full_grant_length();
     entry.until = std::max(entry.until, now + response.lasts);
     entry.is_granted = true;
-    response.yours.push_back({claim.name, entry.token, entry.late});
+    response.yours.push_back({claim.name, entry.token, entry.late, entry.lapsed_on.has_value()});
     const bool must_end = entry.must_move || is_disabled(claim.name);
     if (!must_end && !must_yield(now, claim, node.who.id)) continue;
     response.end.push_back(claim.name);
@@ -354,8 +367,8 @@ bool NameAllocator::grant_free_names(Instant now) {
   recheck_at_.reset();
   for (const std::string& name : wanted) {
     if (is_disabled(name)) continue;
-    if (const Instant at = free_at(now, name); now < at) {
-      if (at > initial_wait_end_) recheck_at_ = std::min(at, recheck_at_.value_or(at));
+    if (const Instant at = grantable_at(now, name); now < at) {
+      if (at != initial_wait_end_) recheck_at_ = std::min(at, recheck_at_.value_or(at));
       continue;
     }
     Node* const node = choose_holder(now, name);
@@ -379,7 +392,9 @@ bool NameAllocator::grant_free_names(Instant now) {
                       .late = late,
                       .delay = find_claim(*node, name)->delay,
                       .is_granted = true,
-                      .full_grant_length = full_grant_length()};
+                      .full_grant_length = full_grant_length(),
+                      .lapsed_on = find_lapse(name)};
+    remember_turn(name, token);
     last_holders_.erase(name);
     node->is_urgent = true;
     ++change_count_;
@@ -411,9 +426,10 @@ std::vector<NameAllocator::View> NameAllocator::view(Instant now) const {
     views[name] = {.holder = entry.holder->id,
                    .token = entry.token,
                    .since = entry.since,
-                   .is_inherited = entry.since < initial_wait_end_,
+                   .is_inherited = entry.is_reclaimed,
                    .free_at = std::max(entry.until, initial_wait_end_),
-                   .is_moving = entry.must_move};
+                   .is_moving = entry.must_move,
+                   .lapsed_on = entry.lapsed_on};
   }
   for (const auto& [id, node] : nodes_) {
     for (const Claim& claim : node.list) {

@@ -117,6 +117,7 @@ class NameAllocator {
     /// The holder and waiting nodes whose link is down, sorted by ID.
     std::vector<NodeId> links_down{};
     std::vector<NodeId> last_resorts{};  ///< The nodes with Claim::last_resort, sorted by ID.
+    std::optional<NodeId> lapsed_on{};   ///< See Entry::lapsed_on.
   };
   /// All names that any node holds or wants, in sorted order.
   [[nodiscard]] std::vector<View> view(Instant now) const;
@@ -154,6 +155,8 @@ class NameAllocator {
     bool is_granted = false;
     /// The full length of the grant that set `until`. The promise might have changed since.
     Duration full_grant_length{0};
+    bool is_reclaimed = false;  ///< The holder got the name from an earlier goose (rule N4).
+    std::optional<NodeId> lapsed_on{};  ///< The previous holder, if its turn lapsed.
     bool operator==(const Entry&) const = default;
   };
   /// Null: the name has no entry.
@@ -179,14 +182,20 @@ class NameAllocator {
     /// The names that this node has blocked and for which it has not yet confirmed a stop, each
     /// with the time at which the block expires (docs/protocol.md, rule N12).
     std::map<std::string, Instant> blocks{};
+    Duration away{0};  ///< RenewResponse::away for the next response.
     bool operator==(const Node&) const = default;
+  };
+  /// The latest turn of a name that this goose knows of. Unlike an Entry, it does not expire.
+  struct LastTurn {
+    Token token{};
+    bool must_move = false;  ///< An operator has asked to move the name away from its holder.
   };
   /// All members that determine the allocator's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
   [[nodiscard]] auto state() const {
     return std::tie(tenure_, entries_, nodes_, initial_wait_end_, version_, tokens_issued_,
                     promise_, shorter_promise_, is_dirty_, recheck_at_, is_in_initial_wait_,
-                    disabled_, last_holders_, limit_);
+                    disabled_, last_holders_, limit_, last_turns_, early_return_at_);
   }
 
   /// The maximum number of tokens per configuration version (docs/protocol.md, rule N7).
@@ -224,13 +233,24 @@ class NameAllocator {
   [[nodiscard]] Node* choose_holder(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t held_name_count(NodeId id) const;
   [[nodiscard]] bool grant_free_names(Instant now);
+  // name_lapses.cpp: returning a name to the node on which it lapsed (rules N9 and N17).
+  void remember_turn(const std::string& name, std::optional<Token> token);
+  void record_absence(Node& node, Duration gap) const;
+  [[nodiscard]] bool is_latest_lapse(const Claim& claim) const;
+  [[nodiscard]] std::optional<NodeId> find_lapse(const std::string& name) const;
+  [[nodiscard]] bool is_returning(const Claim& claim) const;
+  [[nodiscard]] Instant grantable_at(Instant now, const std::string& name);
 
   Tenure tenure_;
   Duration promise_;
+  Instant elected_at_;
   /// The time by which all grants of earlier geese have expired. Before this time the goose does
   /// not grant a name that nobody has claimed (docs/protocol.md, rule N3).
   Instant initial_wait_end_;
   GrantLimit limit_;
+  /// When a lapsed name can return during the initial wait (rule N17). None: it cannot.
+  std::optional<Instant> early_return_at_;
+  std::map<std::string, LastTurn> last_turns_;
   std::map<std::string, Entry> entries_;
   std::map<NodeId, Node> nodes_;
   /// The configuration version under which tokens are currently issued.
@@ -243,8 +263,8 @@ class NameAllocator {
   std::map<std::string, NodeId> last_holders_;  ///< See last_holder_of().
   /// A dirty flag: the state has changed, so effects() must look for free names to grant.
   bool is_dirty_ = false;
-  /// The next expiry of a takeover delay or block that is withholding a name from a waiting node.
-  /// None: there is no such delay or block.
+  /// The next time at which a name that is being withheld from a waiting node can be granted.
+  /// None: no name is being withheld.
   std::optional<Instant> recheck_at_;
   bool is_in_initial_wait_ =
       true;              ///< True until a call has noticed that `initial_wait_end_` has passed.

@@ -86,9 +86,9 @@ std::optional<NodeId> NameAllocator::last_holder_of(const std::string& name) con
 }
 
 /// Picks the node that gets a free name: the operator's choice, or the node that held the name when
-/// it was disabled. Otherwise nodes are ranked by highest priority, then fewest names, then lot().
-/// At the bottom of the ranking, from worst to best, are last resorts, nodes whose link is down,
-/// the node that has just given up the name, and nodes where the service has failed.
+/// it was disabled or lapsed. Otherwise nodes are ranked by highest priority, then fewest names,
+/// then lot(). At the bottom of the ranking, from worst to best, are last resorts, nodes whose link
+/// is down, the node that has just given up the name, and nodes where the service has failed.
 NameAllocator::Node* NameAllocator::choose_holder(Instant now, const std::string& name) {
   const auto known = entries_.find(name);
   const Entry entry = known == entries_.end() ? Entry{} : known->second;
@@ -99,9 +99,16 @@ NameAllocator::Node* NameAllocator::choose_holder(Instant now, const std::string
   for (auto& [id, node] : nodes_) {
     const Claim* const claim = waiting_claim(now, node, name, true);
     if (claim == nullptr) continue;
-    const Place place{claim->last_resort, entry.successor != id,   is_down(claim->link),
-                      last_holder != id,  entry.given_up_by == id, claim->failed,
-                      -claim->priority,   held_name_count(id),     lot(name, id)};
+    const bool had_it = last_holder == id || is_returning(*claim);
+    const Place place{claim->last_resort,
+                      entry.successor != id,
+                      is_down(claim->link),
+                      !had_it,
+                      entry.given_up_by == id,
+                      claim->failed,
+                      -claim->priority,
+                      held_name_count(id),
+                      lot(name, id)};
     if (best != nullptr && place >= first) continue;
     best = &node;
     first = place;
@@ -127,6 +134,7 @@ NameAllocator::MoveResult NameAllocator::move(Instant now, const std::string& na
       successor || held == nullptr ? CarrierState::down : worst_target_link(held->link);
   if (!has_other_waiter(now, name, holder, worst)) return MoveResult::links_down;
   entry.must_move = true;
+  last_turns_[name] = {.token = entry.token, .must_move = true};
   entry.successor = successor;
   if (at != nodes_.end()) at->second.is_urgent = true;
   return MoveResult::started;

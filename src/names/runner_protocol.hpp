@@ -98,6 +98,9 @@ struct RunnerRequest {
   bool blocks = false;                   ///< The node passes this on as Claim::blocks.
   CarrierState link = CarrierState::up;  ///< The node passes this on as Claim::link.
   bool last_resort = false;              ///< The node passes this on as Claim::last_resort.
+  /// How long ago the turn `token` lapsed (see Claim::lapsed). None: it has not lapsed.
+  std::optional<Duration> lapsed{};
+  bool flaky = false;  ///< The node passes this on as Claim::flaky.
   bool operator==(const RunnerRequest&) const = default;
 };
 
@@ -183,6 +186,7 @@ struct RunnerResponse {
   /// Why this machine must not take the service's virtual IPs, as a sentence. The runner gets no
   /// turn, and has to poll until this is empty.
   std::string vip_refused{};
+  bool after_lapse = false;  ///< See Grant::after_lapse.
   bool operator==(const RunnerResponse&) const = default;
 };
 

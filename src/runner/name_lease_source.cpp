@@ -26,6 +26,10 @@ Duration offer_timeout(Duration promise) { return std::max(offer_timeout_min, pr
 /// How often a runner asks again while its node refuses the virtual IP.
 constexpr Duration vip_retry_delay = std::chrono::milliseconds{250};
 
+/// A machine with more lapses than this within `lapse_window` does not get its service back.
+constexpr std::size_t lapses_tolerated = 2;
+constexpr Duration lapse_window = std::chrono::minutes{10};
+
 /// True if there are no hooks, health checks or virtual IPs. Nothing then remains to be done after
 /// the command exits, and the name is free immediately.
 bool has_only_command(const supervise::WorkloadSettings& settings) {
@@ -115,6 +119,8 @@ void NameLeaseSource::send_request() {
     request.link = carrier_;
     is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();
     request.last_resort = is_last_resort_;
+    if (has_lapsed_) request.lapsed = now - lapses_.back();
+    request.flaky = has_lapsed_ && lapses_.size() > lapses_tolerated;
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.workload->planned_stop_time(promise());
     request_number_ = request.number;
@@ -154,6 +160,8 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   lease_state_.on_response(response);
   if (has_lease() && !had_lease) {
     cluster_ = response.cluster_id;
+    has_lapsed_ = false;
+    is_after_lapse_ = response.after_lapse;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
     // in which case it keeps the VIP for longer. A member that owns the VIP might only be
     // restarting its node, so it gets the same time to come back.
@@ -216,11 +224,21 @@ void NameLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
         loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
     return;
   }
+  if (why == ReleaseReason::lease_ran_low) record_lapse();
   release_reason_ = why;
   on_answer_ = {};  // this machine cannot wait for a successor
   offer_timer_.cancel();
   if (!is_working_) return end_lease();
   listener_.on_change();
+}
+
+/// A turn that was already failing or on offer did not end only because of its lease.
+void NameLeaseSource::record_lapse() {
+  if (hello_.job || is_failing_ || on_answer_) return;
+  const Instant now = net::Loop::now();
+  std::erase_if(lapses_, [now](Instant it) { return now - it > lapse_window; });
+  lapses_.push_back(now);
+  has_lapsed_ = true;
 }
 
 void NameLeaseSource::on_offer_timeout() {
@@ -331,10 +349,11 @@ std::vector<std::string> NameLeaseSource::variables() const {
   }
   // The grant is not always marked as late when the previous lease has expired, so neither text can
   // say that the lease was released.
-  variables.push_back("DUCK_CAUSE=" +
-                      (lease_state_.is_late()
-                           ? "no other machine holds a lease on " + settings_.name
-                           : "the previous lease on " + settings_.name + " has ended"));
+  std::string cause = "the previous lease on " + settings_.name +
+                      (is_after_lapse_ ? " was not renewed in time" : " has ended");
+  if (lease_state_.is_late() && !is_after_lapse_)
+    cause = "no other machine holds a lease on " + settings_.name;
+  variables.push_back("DUCK_CAUSE=" + cause);
   return variables;
 }
 

@@ -79,6 +79,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void request_or_decline();
   void on_offer_timeout();
   void on_timer();
+  void record_lapse();
 
   names::RunnerHello hello_;  ///< The first message on each connection to the node.
   LocalNodeConnection node_;
@@ -98,6 +99,9 @@ class NameLeaseSource final : public RunnerLeaseSource {
   Instant restart_at_;    ///< The command is not restarted before this time.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
+  bool has_lapsed_ = false;      ///< The current or last turn has lapsed (names::Claim::lapsed).
+  bool is_after_lapse_ = false;  ///< See names::Grant::after_lapse.
+  std::vector<Instant> lapses_;  ///< The times of the latest lapse and of those shortly before it.
   /// Times out give_back() if no other machine takes the name.
   net::Timer offer_timer_;
   net::Timer timer_;  ///< Calls on_timer().

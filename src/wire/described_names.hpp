@@ -17,12 +17,12 @@ BOOST_DESCRIBE_ENUM(ClaimState, runs, leaves, waits, over)
 BOOST_DESCRIBE_ENUM(CarrierState, up, just_up, just_down, down)
 BOOST_DESCRIBE_STRUCT(Claim, (),
                       (name, is, token, priority, frees_vip, stop, failed, delay, stopped, blocks,
-                       link, cordoned, last_resort, keeps_vip))
+                       link, cordoned, last_resort, keeps_vip, lapsed, flaky))
 BOOST_DESCRIBE_ENUM(ServiceState, unknown, waiting, starting, running, failing, stopping, aside,
                     stopped, failed)
-BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late))
+BOOST_DESCRIBE_STRUCT(Grant, (), (name, token, late, after_lapse))
 BOOST_DESCRIBE_STRUCT(OtherTurn, (), (name, token))
-BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise, elsewhere))
+BOOST_DESCRIBE_STRUCT(RenewResponse, (), (number, lasts, yours, end, promise, elsewhere, away))
 
 }  // namespace duckduckgoose::names
 
@@ -107,6 +107,12 @@ template <>
 inline constexpr bool omit_if_default<&names::RenewResponse::end> = true;
 template <>
 inline constexpr bool omit_if_default<&names::RenewResponse::elsewhere> = true;
+template <>
+inline constexpr bool omit_if_default<&names::RenewResponse::away> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Claim::flaky> = true;
+template <>
+inline constexpr bool omit_if_default<&names::Grant::after_lapse> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>

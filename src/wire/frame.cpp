@@ -63,6 +63,7 @@ constexpr std::array<std::string_view, 8> frame_types{
 constexpr std::string_view names_key = "names";
 constexpr std::string_view cautious_key = "cautious";
 constexpr std::string_view grants_left_key = "grants_left_us";
+constexpr std::string_view turns_key = "turns";
 
 }  // namespace
 
@@ -113,8 +114,10 @@ bool read_names(json::Reader& reader, const boost::json::object& object, const B
     to.is_cautious = is_cautious.value_or(false);
     return read_names<names::RenewResponse>(reader, object, to);
   }
-  if (std::holds_alternative<VoteReply>(body))
-    return reader.read_member(object, grants_left_key, to.grants_left);
+  if (std::holds_alternative<VoteReply>(body)) {
+    return reader.read_member(object, grants_left_key, to.grants_left) &&
+           reader.read_member(object, turns_key, to.turns);
+  }
   if (!std::holds_alternative<HeartbeatReply>(body)) return true;
   return read_names<names::RenewRequest>(reader, object, to);
 }
@@ -187,6 +190,7 @@ std::string encode(const Message& message, const NamePayload& name_payload) {
   }
   if (name_payload.is_cautious) json::write_member(out, cautious_key, true);
   json::write_member(out, grants_left_key, name_payload.grants_left);
+  json::write_member(out, turns_key, name_payload.turns);
   out += '}';
   return out;
 }

@@ -40,11 +40,13 @@ struct RunnerRequestJson {
   bool blocks = false;
   names::CarrierState link = names::CarrierState::up;
   bool last_resort = false;
+  std::optional<Duration> lapsed_us;
+  bool flaky = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestJson, (),
                       (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks,
-                       link, last_resort))
-static_assert(json::arity<names::RunnerRequest>() == 11);
+                       link, last_resort, lapsed_us, flaky))
+static_assert(json::arity<names::RunnerRequest>() == 13);
 
 std::optional<std::string> validate(const RunnerRequestJson& shape) {
   if (!holds_name(shape.is) || (shape.token && shape.cluster_id && shape.left_us)) return {};
@@ -65,11 +67,12 @@ struct RunnerResponseJson {
   std::string conflict;
   bool superseded = false;
   std::string vip_refused;
+  bool after_lapse = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerResponseJson, (),
                       (number, token, lasts_us, promise_us, cluster_id, late, end, goose, why,
-                       disabled, conflict, superseded, vip_refused))
-static_assert(json::arity<names::RunnerResponse>() == 13);
+                       disabled, conflict, superseded, vip_refused, after_lapse))
+static_assert(json::arity<names::RunnerResponse>() == 14);
 
 std::optional<std::string> validate(const RunnerResponseJson& shape) {
   const bool has_token = shape.token.has_value();
@@ -159,6 +162,10 @@ inline constexpr bool omit_if_default<&RunnerResponseJson::superseded> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerResponseJson::vip_refused> = true;
 template <>
+inline constexpr bool omit_if_default<&RunnerResponseJson::after_lapse> = true;
+template <>
+inline constexpr bool omit_if_default<&RunnerRequestJson::flaky> = true;
+template <>
 inline constexpr bool omit_if_default<&names::RunnerHello::vips> = true;
 template <>
 inline constexpr bool omit_if_default<&names::HoldResponse::superseded> = true;
@@ -177,13 +184,16 @@ struct JsonMapping<names::RunnerRequest> {
             it.failed,
             it.blocks,
             it.link,
-            it.last_resort};
+            it.last_resort,
+            it.lapsed,
+            it.flaky};
   }
   static names::RunnerRequest from_shape(const Shape& shape) {
     const Duration left = holds_name(shape.is) ? *shape.left_us : Duration{0};
-    names::RunnerRequest request{shape.number, shape.is,        shape.token,      shape.cluster_id,
-                                 left,         shape.frees_vip, shape.stop,       shape.failed,
-                                 shape.blocks, shape.link,      shape.last_resort};
+    names::RunnerRequest request{shape.number, shape.is,        shape.token,       shape.cluster_id,
+                                 left,         shape.frees_vip, shape.stop,        shape.failed,
+                                 shape.blocks, shape.link,      shape.last_resort, shape.lapsed_us,
+                                 shape.flaky};
     decode_last_resort(request);
     return request;
   }
@@ -205,7 +215,8 @@ struct JsonMapping<names::RunnerResponse> {
             it.disabled,
             it.conflict,
             it.superseded,
-            it.vip_refused};
+            it.vip_refused,
+            it.after_lapse};
   }
   static names::RunnerResponse from_shape(const Shape& shape) {
     return {shape.number,
@@ -220,7 +231,8 @@ struct JsonMapping<names::RunnerResponse> {
             shape.disabled,
             shape.conflict,
             shape.superseded,
-            shape.vip_refused};
+            shape.vip_refused,
+            shape.after_lapse};
   }
 };
 

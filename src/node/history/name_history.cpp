@@ -247,6 +247,15 @@ std::vector<wire::ServiceHistory> NameHistory::last_turns() const {
   return all;
 }
 
+std::vector<names::OtherTurn> NameHistory::last_tokens() const {
+  std::vector<names::OtherTurn> all;
+  for (const auto& [name, turns] : turns_) {
+    // A peer would reject the whole vote if a damaged history file had an invalid name.
+    if (!turns.empty() && names::is_valid_name(name)) all.push_back({name, turns.front().token});
+  }
+  return all;
+}
+
 void NameHistory::learn(std::vector<wire::ServiceHistory> updates) {
   for (wire::ServiceHistory& it : updates) {
     std::vector<wire::PastTenure>& turns = turns_of(it.name);

@@ -24,7 +24,7 @@ namespace duckduckgoose::node {
 /// Records which machines have held which names, and why the names moved. A turn is the period
 /// during which one machine holds a name. Only the goose sees all names, so it sends each name's
 /// latest turn to the voters. If the goose's machine dies, the next goose still knows which names
-/// were on it. `history --name` merges what all nodes know. No decision depends on this history.
+/// were on it. `history --name` merges what all nodes know. Safety does not depend on this history.
 class NameHistory {
  public:
   /// Loads the turns that an earlier run of this node has saved.
@@ -59,6 +59,7 @@ class NameHistory {
   [[nodiscard]] std::vector<wire::ServiceHistory> changed_turns();
   /// The latest turn of every name.
   [[nodiscard]] std::vector<wire::ServiceHistory> last_turns() const;
+  [[nodiscard]] std::vector<names::OtherTurn> last_tokens() const;
   /// Merges turns received from the goose into this node's history.
   void learn(std::vector<wire::ServiceHistory> updates);
 

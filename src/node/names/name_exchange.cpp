@@ -17,11 +17,6 @@ void wake_by(std::optional<Instant>& wake_at, std::optional<Instant> at) {
   if (at) wake_at = std::min(*at, wake_at.value_or(*at));
 }
 
-bool is_vote(const Message& message) {
-  const auto* const reply = std::get_if<VoteReply>(&message.body);
-  return reply != nullptr && !reply->pre && reply->ballot == Ballot::granted;
-}
-
 names::NameAgent::Options options_of(const Record& record) {
   return {.starts = record.starts, .cluster = record.cluster.id, .promise = record.config.promise};
 }
@@ -191,12 +186,9 @@ void NameExchange::on_goose_change(const Leadership& leadership) {
   tenure_ = leadership.own_tenure;
   changes_seen_ = 0;
   expedite_timer_.cancel();
-  const bool is_first = leadership.cause.code == CauseCode::founded && !leadership.cause.previous;
   const Instant now = net::Loop::now();
-  const Duration promise = engine_.config().promise;
-  const auto end = grant_history_.grants_end(now, promise, tenure_->term, leadership.cause.electors,
-                                             engine_.id());
-  allocator_.emplace(*tenure_, promise, now, names::EarlierGrants{end, is_first});
+  allocator_.emplace(*tenure_, engine_.config().promise, now,
+                     earlier_grants(leadership.cause, now));
 }
 
 NameExchange::NodeState NameExchange::node_state() const {
@@ -361,12 +353,6 @@ wire::NamePayload NameExchange::heartbeat_payload(NodeId to, Instant now) {
   return about;
 }
 
-wire::NamePayload NameExchange::vote_payload(Instant now) {
-  wire::NamePayload about{.grants_left = grant_history_.grants_left(now, engine_.config().promise)};
-  grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
-  return about;
-}
-
 wire::NamePayload NameExchange::piggyback_for(const Message& message) {
   const Instant now = net::Loop::now();
   if (std::holds_alternative<Heartbeat>(message.body)) return heartbeat_payload(message.to, now);
@@ -380,26 +366,6 @@ wire::NamePayload NameExchange::piggyback_for(const Message& message) {
   if (auto request = agent_.request(now, known.term, names::Transport::heartbeat))
     return {*std::move(request)};
   return {};
-}
-
-void NameExchange::before_step(const Message& message, const wire::NamePayload& name_payload) {
-  const Term term = engine_.record().term;
-  if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
-  grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
-}
-
-void NameExchange::after_heartbeat(const Incarnation& from, Term term, Round round,
-                                   ConfigVersion stamp, bool cautious) {
-  const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
-  if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
-  grant_history_.on_heartbeat(term, round, cautious || lacks_grant_limit(from.id),
-                              engine_.raft().barred_until().value_or(net::Loop::now()),
-                              stamp < engine_.config().stamp);
-}
-
-bool NameExchange::lacks_grant_limit(NodeId peer) const {
-  const auto link = peers_.find(peer);
-  return !link || link->hello.protocol.max < wire::grant_limit_min_version;
 }
 
 /// `from` is the incarnation that sent the hello on this link. Stale messages are ignored (N6): a

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,7 +33,7 @@ namespace duckduckgoose::node {
 /// Relays requests and responses about names between the local runners and the goose. While this
 /// node is the goose, it also grants the names.
 ///
-/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N16.
+/// See names/messages.hpp for how the parts fit together, and docs/protocol.md for rules N1 to N17.
 /// In a cluster without names, this class sends nothing and sets no timers.
 class NameExchange {
  public:
@@ -161,6 +162,8 @@ class NameExchange {
   [[nodiscard]] bool lacks_grant_limit(NodeId peer) const;
   [[nodiscard]] wire::NamePayload heartbeat_payload(NodeId to, Instant now);
   [[nodiscard]] wire::NamePayload vote_payload(Instant now);
+  [[nodiscard]] static bool is_vote(const Message& message);
+  [[nodiscard]] names::EarlierGrants earlier_grants(const Cause& election, Instant now) const;
   [[nodiscard]] names::RunnerNotice notice_for(const std::string& name,
                                                const names::NameAgent::Entry& entry) const;
   void update();
@@ -182,6 +185,8 @@ class NameExchange {
   Listener listener_;
   names::NameAgent agent_;
   names::GrantHistory grant_history_;
+  /// NamePayload::turns from each voter's last vote for this node.
+  std::map<NodeId, std::optional<std::vector<names::OtherTurn>>> voter_turns_;
   std::optional<names::NameAllocator> allocator_;  ///< Assigns the names. Set only on the goose.
   std::optional<Tenure> tenure_;  ///< The tenure for which `allocator_` was created.
   RunnerServer runners_;
