@@ -89,6 +89,16 @@ groups:
             Run `journalctl -u duckduckgoose@{{ $labels.name }}` on the active machine to see the
             errors.
 
+      - alert: DuckDuckGooseServiceLostLease
+        expr: increase(duckduckgoose_name_lapses_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.name }} was stopped on {{ $labels.instance }} because its lease was not
+            renewed in time
+          description: "Run `duckduckgoose status --all` to see whether a longer election timeout would help."
+
       # Excludes single-node clusters, which cannot have a spare. Includes runners that use an
       # external store, which have no cluster.
       - alert: DuckDuckGooseServiceHasNoSpare

@@ -128,6 +128,8 @@ void add_cause_of_stop(const RunnerFacts& facts, StateFacts& to) {
     if (to.failure.empty()) to.failure = moved != nullptr ? moved->why() : to.stop_cause;
   } else if (why == handover) {
     to.stop_cause = "the service is being handed over or disabled";
+  } else if (why == lease_ran_low) {
+    to.stop_cause = facts.lease_source.end_cause(why);
   } else if (!facts.is_stopping) {
     to.stop_cause = "this machine gave up the service (" + std::string{to_text(why)} + ")";
   }
@@ -236,7 +238,7 @@ supervise::LogVocabulary log_vocabulary_of(const Settings& settings) {
           .stand_aside_phrase = "this machine will not run " + name,
           .no_successor_phrase = "no other machine can take over " + name,
           .startup_cause = "its runner is starting",
-          .late_cause = "this machine could not renew its lease on " + name,
+          .late_cause = "the lease on " + name + " was not renewed in time",
           .last_hook =
               settings.uses_library ? "the command's switch to standby" : settings.last_hook_name};
 }

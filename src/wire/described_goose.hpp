@@ -10,6 +10,7 @@ namespace duckduckgoose::wire {
 BOOST_DESCRIBE_ENUM(Mode, goose, duck)
 BOOST_DESCRIBE_STRUCT(GooseIdentity, (), (id, address))
 BOOST_DESCRIBE_STRUCT(GooseStatus, (), (id, address, since, heard_ms))
+BOOST_DESCRIBE_STRUCT(Lapse, (), (name, token, at, gap_ms, needed_promise_ms))
 
 template <>
 inline constexpr bool json::null_if_none<GooseStatus> = true;

@@ -17,12 +17,14 @@ BOOST_DESCRIBE_STRUCT(PastTenure, (),
                        because, about, outages))
 BOOST_DESCRIBE_STRUCT(ServiceHistory, (), (name, tenures))
 BOOST_DESCRIBE_STRUCT(DisabledPeriod, (), (name, from, until, because))
-BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled))
+BOOST_DESCRIBE_STRUCT(History, (), (cluster_id, tenures, now, names, disabled, lapses))
 
 template <>
 inline constexpr bool json::omit_if_default<&PastTenure::outages> = true;
 template <>
 inline constexpr bool json::omit_if_default<&History::disabled> = true;
+template <>
+inline constexpr bool json::omit_if_default<&History::lapses> = true;
 
 bool PastTenure::is_estimate(std::string_view key) const {
   return about && std::ranges::find(*about, key) != about->end();

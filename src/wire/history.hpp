@@ -76,6 +76,18 @@ struct DisabledPeriod {
   bool operator==(const DisabledPeriod&) const = default;
 };
 
+/// A service stopped on the reporting machine only because its lease was not renewed in time.
+struct Lapse {
+  std::string name{};
+  Token token{};
+  WallTime at{};
+  /// How long no renewal arrived. None: the gap is unknown, or has not ended yet.
+  std::optional<std::uint64_t> gap_ms{};
+  /// An election timeout that would have ridden out the gap. None: no permitted one is known to.
+  std::optional<std::uint64_t> needed_promise_ms{};
+  bool operator==(const Lapse&) const = default;
+};
+
 /// The response to GET /history, which a node also stores on disk.
 struct History {
   ClusterId cluster_id{};
@@ -87,6 +99,7 @@ struct History {
   /// for GET /history?names.
   std::optional<std::vector<ServiceHistory>> names{};
   std::vector<DisabledPeriod> disabled{};  ///< Newest first.
+  std::vector<Lapse> lapses{};             ///< Oldest first. Set only in the file on disk.
   bool operator==(const History&) const = default;
 };
 /// Shifts the times in `history` from the sender's wall clock to the caller's, which reads `now`.

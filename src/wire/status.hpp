@@ -11,6 +11,7 @@
 #include "wire/duration.hpp"
 #include "wire/error.hpp"
 #include "wire/frame.hpp"
+#include "wire/history.hpp"
 #include "wire/runner_status.hpp"
 
 namespace duckduckgoose::wire {
@@ -147,6 +148,7 @@ struct Diagnostics {
   std::vector<std::string> disabled{};  ///< The disabled services in the node's configuration.
   /// None: the node has not been in contact with another cluster in the last minute.
   std::optional<ForeignNode> foreign_node{};
+  std::vector<Lapse> lapses{};  ///< The lapses on this machine in the last day, oldest first.
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

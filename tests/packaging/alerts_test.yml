@@ -169,6 +169,24 @@ tests:
               summary: mail keeps failing in pond
               description: "Run `journalctl -u duckduckgoose@mail` on the active machine to see the errors."
 
+  - name: The lease of one service lapses once.
+    interval: 1m
+    input_series:
+      - series: duckduckgoose_name_lapses_total{job="pond", instance="a", name="mail"}
+        values: 0 0 1x70
+      - series: duckduckgoose_name_lapses_total{job="pond", instance="a", name="web"}
+        values: 0x72
+    alert_rule_test:
+      - {eval_time: 1m, alertname: DuckDuckGooseServiceLostLease}
+      - eval_time: 3m
+        alertname: DuckDuckGooseServiceLostLease
+        exp_alerts:
+          - exp_labels: {job: pond, instance: a, name: mail, severity: warning}
+            exp_annotations:
+              summary: mail was stopped on a because its lease was not renewed in time
+              description: "Run `duckduckgoose status --all` to see whether a longer election timeout would help."
+      - {eval_time: 65m, alertname: DuckDuckGooseServiceLostLease}
+
   - name: One service has no spare. The spare of the other one is of an older release.
     interval: 1m
     input_series:

@@ -429,6 +429,7 @@ std::vector<wire::Finding> diagnose(const ProbeResults& results) {
 
 std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   rules::Findings found;
+  rules::note_lapses(responding_members(results), found);
   for (const ProbedNode* const member : responding_members(results)) {
     for (const wire::Note& it : member->diagnostics.notes) {
       found.add("settings", member->address,

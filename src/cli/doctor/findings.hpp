@@ -116,6 +116,8 @@ void find_service_mismatches(const Evidence& it, Findings& found);
 /// Adds notes about services: minor differences in their settings, and failures that might have
 /// been resolved.
 void note_services(const ProbedNodes& members, Findings& found);
+/// Adds a note for each machine on which a service's lease has lapsed in the last day.
+void note_lapses(const ProbedNodes& members, Findings& found);
 /// Adds a note for each disabled service.
 void note_disabled_services(const ProbeResults& results, Findings& found);
 /// Adds a note for each job whose latest run failed or was missed.

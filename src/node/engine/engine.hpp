@@ -124,6 +124,8 @@ class Engine {
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// The latency of saving the record.
   [[nodiscard]] const wire::Histogram& save_latency() const { return save_latency_; }
+  /// How long the slowest of the last few saves took.
+  [[nodiscard]] Duration save_time() const { return save_time_; }
   /// Tells the keeper how to prove this node's death, and to which voters. With the proof, failover
   /// after a crash takes milliseconds. Without it, the voters wait a second for their promises to
   /// expire.

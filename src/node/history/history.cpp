@@ -40,6 +40,7 @@ void History::load() {
   cluster_ = kept->cluster_id;
   for (wire::PastTenure& it : kept->tenures) entries_.push_back({.tenure = std::move(it)});
   disabled_ = std::move(kept->disabled);
+  lapses_ = std::move(kept->lapses);
   if (kept->names) names_.load(*std::move(kept->names));
   if (!has_goose()) return;
   // record_start() reverts this if that goose is still leading.
@@ -66,6 +67,7 @@ void History::enter_cluster(ClusterId cluster) {
   entries_.clear();
   names_ = {};
   disabled_.clear();
+  lapses_.clear();
 }
 
 bool History::record_start(ClusterId cluster, wire::PastTenure tenure, bool took_part) {
@@ -250,6 +252,7 @@ void History::save() {
   wire::History all = latest(cluster_, tenures_max);
   if (auto names = names_.all(); !names.empty()) all.names = std::move(names);
   all.disabled = disabled_;
+  all.lapses = lapses_;
   std::string text = wire::to_json(all);
   // The next run would be unable to load a file this large. Drop the names, because the goose's
   // tenures matter more.

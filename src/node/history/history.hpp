@@ -57,8 +57,9 @@ class History {
   /// recover`.
   void continue_in_next_cluster() { keeps_history_ = true; }
 
-  /// Call names_changed() after modifying this, so that the change is saved.
+  /// Call names_changed() after modifying names() or lapses(), so that the change is saved.
   [[nodiscard]] NameHistory& names() { return names_; }
+  [[nodiscard]] std::vector<wire::Lapse>& lapses() { return lapses_; }
   void names_changed() { save_later(); }
   /// Records which services have been disabled or enabled, given the list in a new configuration.
   void record_disabled(const std::vector<DisabledName>& disabled);
@@ -117,6 +118,7 @@ class History {
   bool keeps_history_ = false;  ///< See continue_in_next_cluster().
   NameHistory names_;
   std::vector<wire::DisabledPeriod> disabled_;
+  std::vector<wire::Lapse> lapses_;
   /// The reason for the next tenure: see set_next_reason().
   std::optional<std::string> next_reason_;
   net::Timer timer_;        ///< Starts the next write. Unset: nothing is unsaved.

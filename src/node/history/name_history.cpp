@@ -118,6 +118,10 @@ void NameHistory::record_move(const std::string& name, std::optional<std::string
   last.reason = std::move(reason);
 }
 
+void NameHistory::record_lapse(const std::string& name, Token token, const std::string& machine) {
+  states_[name].lapse = {token, machine};
+}
+
 void NameHistory::record_failed_check(const std::string& name, Token token) {
   const auto found = turns_.find(name);
   if (found == turns_.end()) return;
@@ -156,6 +160,8 @@ void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, T
     return;
   }
   if (!longer && !last.ended_at && !turns.empty()) infer_turn_end(name, turns.front(), last);
+  if (const auto& [token, machine] = last.lapse; token == name.token)
+    last.end_cause = {"lease_ran_low", "its lease was not renewed in time on " + machine};
   if (std::exchange(last.was_disabled, false))
     last.end_cause = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{

@@ -45,6 +45,8 @@ class NameHistory {
                             wire::WallTime now, const std::optional<LastGoose>& last_goose = {});
   /// Records an operator's move of a name as the cause of its next turn.
   void record_move(const std::string& name, std::optional<std::string> reason);
+  /// Records that turn `token` follows one that lapsed on `machine`. Call this before update().
+  void record_lapse(const std::string& name, Token token, const std::string& machine);
   /// Records that turn `token` ended because of a failed health check, which becomes the cause of
   /// the next turn. The old machine's report usually arrives just after the next turn has begun, so
   /// call this before each update().
@@ -96,6 +98,7 @@ class NameHistory {
     bool is_moving = false;        ///< An operator has asked to move the name.
     /// True while changes() omits this turn, because record_failed_check() might correct its cause.
     bool is_uncounted = false;
+    std::pair<Token, std::string> lapse{};     ///< The arguments of the last record_lapse().
     std::optional<std::string> reason{};       ///< The operator's reason, if any.
     std::optional<wire::WallTime> ended_at{};  ///< When the last turn ended. None: unknown.
     bool is_estimate = false;  ///< True if the turn might have ended after `ended_at`.

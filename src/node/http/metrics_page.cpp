@@ -181,6 +181,11 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
               "Number of times the service has entered the failing state on this machine since "
               "its runner connected to this node.");
   for (const auto& [name, runner] : runners) out.add(exchange.failures_of(name), {{"name", name}});
+  out.counter("duckduckgoose_name_lapses_total",
+              "Number of times the service was stopped on this machine only because its lease was "
+              "not renewed in time.");
+  for (const auto& [name, runner] : runners)
+    out.add(exchange.lapses().count_of(name), {{"name", name}});
 }
 
 /// Every voter exports each job's last success, so that alerts on that metric keep working without

@@ -64,6 +64,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   }
   inputs.name_exchange.units().refresh();
   figures.foreign_names = inputs.name_exchange.units().foreign();
+  figures.lapses = inputs.name_exchange.lapses().recent();
   figures.disk_full = os::is_disk_full(inputs.context.directory.path());
   for (const auto& [name, runner] : inputs.name_exchange.local_runners()) {
     figures.runners.push_back(runner.at(net::Loop::now()));

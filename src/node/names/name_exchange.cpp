@@ -308,6 +308,7 @@ bool NameExchange::update_allocator(Instant now, std::optional<Instant>& wake_at
   for (auto& [to, response] : effects.responses) {
     if (to == engine_.raft().self()) {
       agent_.on_response(now, response);
+      lapses_.on_response(response);
       is_done = false;
     } else {
       peers_.send(to.id, wire::encode(response));
@@ -376,6 +377,7 @@ void NameExchange::on_names(const Incarnation& from, const wire::NamePayload& na
   const Instant now = net::Loop::now();
   if (const auto* const response = std::get_if<names::RenewResponse>(&name_payload.renewal)) {
     agent_.on_response(now, *response);
+    lapses_.on_response(*response);
   } else if (const auto* const request = std::get_if<names::RenewRequest>(&name_payload.renewal)) {
     if (allocator_)
       allocator_->on_request(now, from, *request, transport, lacks_grant_limit(from.id));

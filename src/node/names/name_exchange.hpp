@@ -14,6 +14,7 @@
 #include "node/context/context.hpp"
 #include "node/engine/engine.hpp"
 #include "node/names/disable_tracker.hpp"
+#include "node/names/lapse_log.hpp"
 #include "node/names/member_addresses.hpp"
 #include "node/names/name_log.hpp"
 #include "node/names/runner_server.hpp"
@@ -80,6 +81,7 @@ class NameExchange {
   [[nodiscard]] MemberAddresses& member_addresses() { return member_addresses_; }
   [[nodiscard]] RunnerSync& sync() { return sync_; }
   [[nodiscard]] DisableTracker& disables() { return disables_; }
+  [[nodiscard]] const LapseLog& lapses() const { return lapses_; }
   /// Grants a hold on a name: until the returned time, this machine keeps it and no other machine
   /// can acquire it. None: this machine does not hold the name.
   [[nodiscard]] std::optional<Instant> hold(const std::string& name, Duration wanted);
@@ -194,6 +196,7 @@ class NameExchange {
   RunnerUnits units_;
   NameLog name_log_;
   DisableTracker disables_;
+  LapseLog lapses_{context_.history, engine_};
   MemberAddresses member_addresses_{engine_, peers_};
   std::set<std::string> jobs_;      ///< The agent's names that belong to jobs.
   NodeState last_state_;            ///< The state at the last update().

@@ -28,6 +28,7 @@ void NameExchange::on_request(names::RunnerId runner, names::RunnerRequest reque
   first.vip_refused = vip_refused;
   if (is_local_job(name)) first.end = false;  // A cordon waits for a job instead of moving it.
   runners_.respond(runner, first);
+  lapses_.on_request(name, request);
   update_soon();
   if (request.is != names::ClaimState::waits || is_local_job(name)) return;
   listener_.find(name, [this, runner, name,

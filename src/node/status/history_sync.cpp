@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 
+#include "wire/ids.hpp"
 #include "wire/limits.hpp"
 
 namespace duckduckgoose::node {
@@ -82,13 +83,17 @@ void HistorySync::update_names() {
   if (!views) return;
   std::vector<wire::ServiceStatus> names;
   names.reserve(views->size());
-  for (const names::NameAllocator::View& it : *views)
+  NameHistory& turns = history_.names();
+  for (const names::NameAllocator::View& it : *views) {
     names.push_back(service_status(inputs_, it, now));
+    if (const auto id = it.lapsed_on)
+      turns.record_lapse(it.name, it.token,
+                         display_address_of(inputs_, *id).value_or(wire::short_id(*id)));
+  }
   const Term term = inputs_.engine.record().term;
   auto last_goose = history_.last_goose();
   // service_status() reports a name's holder as silent after this long without contact.
   if (last_goose) last_goose->detection_delay = inputs_.engine.config().promise * 5 / 4;
-  NameHistory& turns = history_.names();
   for (const auto& [name, runners] : inputs_.name_exchange.sync().services()) {
     for (const auto& [id, runner] : runners) {
       if (const auto token = runner.status.unhealthy_token) turns.record_failed_check(name, *token);

@@ -1,0 +1,43 @@
+#include <fmt/format.h>
+
+#include <chrono>
+#include <set>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+
+/// The note about services that were stopped only because their leases were not renewed in time.
+namespace duckduckgoose::cli::rules {
+
+void note_lapses(const ProbedNodes& members, Findings& found) {
+  for (const ProbedNode* const member : members) {
+    const std::vector<wire::Lapse>& lapses = member->diagnostics.lapses;
+    if (lapses.empty()) continue;
+    const wire::Lapse& last = lapses.back();
+    const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
+    std::set<std::string> services;  // Those that the latest disturbance stopped.
+    for (const wire::Lapse& it : lapses) {
+      if (last.at - it.at < promise) services.insert(it.name);
+    }
+    const auto offset =
+        std::chrono::round<std::chrono::seconds>(member->clock_offset.value_or(Duration{0}));
+    std::string text = fmt::format("had to stop {} at {} because the lease was not renewed in time",
+                                   abbreviate_list({services.begin(), services.end()}),
+                                   local_time_text(last.at - offset));
+    if (last.gap_ms) text += " (no renewal for " + duration_text(*last.gap_ms) + ")";
+    if (const std::size_t earlier = lapses.size() - services.size(); earlier > 0)
+      text += ", after " + count_text(earlier, "other such stop") + " in 24 h";
+    Remedy remedy;
+    if (const Duration needed = capped_duration(last.needed_promise_ms.value_or(0));
+        needed > promise) {
+      remedy = {"duckduckgoose set promise " + wire::to_text(needed)};
+      text += fmt::format(
+          "; to ride out such a disturbance, run `{}`, but a failover then takes {} instead of {}",
+          *remedy.command, wire::format_duration(names::grant_length(needed)),
+          wire::format_duration(names::grant_length(promise)));
+    }
+    found.add("lapsed", member->address, text, remedy);
+  }
+}
+
+}  // namespace duckduckgoose::cli::rules
