@@ -122,7 +122,7 @@ struct Phrases {
 
 constexpr std::array<std::string_view, std::variant_size_v<NoGooseReason>> no_goose_codes{
     "waiting_to_found", "no_majority", "promised",    "foreign_cluster", "disk_failed",
-    "standing_aside",   "hook_failed", "cleaning_up", "electing"};
+    "standing_aside",   "hook_failed", "cleaning_up", "electing",        "slow_disk"};
 
 std::string text_of(const AwaitingBootstrap& it) {
   return "this node " + (it.message.empty() ? "is waiting to join a cluster" : it.message);
@@ -178,6 +178,13 @@ std::string text_of(const OnDuckFailure& it) {
 }
 
 std::string text_of(const CleanupPending& it) { return "this node " + it.detail; }
+
+std::string text_of(const SlowDisk& it) {
+  return "this node's disk is too slow for an election: saving a vote took " +
+         format_duration(it.save_time) +
+         "; stop whatever is loading the disk, or stop the node and move " + it.directory +
+         " to a faster disk (`set promise` needs a goose)";
+}
 
 std::string text_of(const ElectionPending& it) {
   return it.previous_cause.empty()

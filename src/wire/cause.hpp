@@ -101,13 +101,20 @@ struct ElectionPending {
   std::string previous_cause{};  ///< Why the last goose is gone. Empty: this node has not seen one.
 };
 
+/// This node takes too long to save a vote.
+struct SlowDisk {
+  Duration save_time{0};
+  std::string directory{};
+};
+
 /// Why this node currently sees no goose. A Cause, in contrast, says why the last goose is gone.
 using NoGooseReason =
     std::variant<AwaitingBootstrap, NoMajority, VoteEmbargo, ForeignCluster, DiskFailure,
-                 StandAsidePeriod, OnDuckFailure, CleanupPending, ElectionPending>;
+                 StandAsidePeriod, OnDuckFailure, CleanupPending, ElectionPending, SlowDisk>;
 
 /// The `cause_code` for this reason: "waiting_to_found", "no_majority", "promised",
-/// "foreign_cluster", "disk_failed", "standing_aside", "hook_failed", "cleaning_up" or "electing".
+/// "foreign_cluster", "disk_failed", "standing_aside", "hook_failed", "cleaning_up", "electing" or
+/// "slow_disk".
 [[nodiscard]] std::string_view code_of(const NoGooseReason& why);
 [[nodiscard]] std::string message_of(const NoGooseReason& why);
 /// Like message_of(), but without the list of unreachable voters.

@@ -141,8 +141,8 @@ void find_two_geese(const Evidence& it, Findings& found) {
 /// Takes the cause from the best-informed node: one that is itself blocking the election is
 /// preferred to one that is only waiting.
 void find_no_goose(const Evidence& it, Findings& found) {
-  constexpr std::array<std::string_view, 10> codes{
-      "undying",     "disk_failed", "hook_failed", "cleaning_up", "standing_aside",
+  constexpr std::array<std::string_view, 11> codes{
+      "undying",     "disk_failed", "hook_failed", "cleaning_up", "standing_aside",  "slow_disk",
       "no_majority", "promised",    "electing",    "removed",     "waiting_to_found"};
   if (it.goose || it.members.empty()) return;
   const auto rank = [&](const ProbedNode* member) {

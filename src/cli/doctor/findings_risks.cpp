@@ -33,7 +33,7 @@ void find_slow(const Evidence& it, Findings& found) {
     const wire::SlowEventCounts& saves = member->diagnostics.saves;
     const wire::SlowEventCounts& timers = member->diagnostics.timers;
     // A cordoned node still votes, but does not become the goose until its machine is fixed.
-    const bool is_next = may_lead(*member->status) && !is_cordoned(*member->status);
+    const bool is_next = it.goose && may_lead(*member->status) && !is_cordoned(*member->status);
     const Remedy cordon = is_next ? Remedy{"duckduckgoose cordon " + member->address} : Remedy{};
     if (saves.slow > 1 && saves.slow * saves_part >= saves.all) {
       found.add("slow_disk", member->address,

@@ -119,6 +119,16 @@ bool none_may_lead(const StatusInputs& inputs) {
   });
 }
 
+/// True if enough voters are connected, but a new goose could not complete its first two saves
+/// within a lease. Voters that are blocked on their disks can also appear to be unreachable.
+bool is_disk_too_slow(const StatusInputs& inputs) {
+  const Configuration& config = inputs.engine.config();
+  const auto linked = std::ranges::count_if(
+      config.members, [&](const Member& it) { return inputs.peers.has(it.id); });
+  return inputs.engine.raft().is_voter() && 2 * inputs.engine.save_time() > config.promise &&
+         std::cmp_greater_equal(linked + 1, majority_of(config.members.size()));
+}
+
 wire::NoGooseReason why_none(const StatusInputs& inputs, Instant now) {
   const Raft& raft = inputs.engine.raft();
   if (raft.record().is_fresh()) {
@@ -126,6 +136,8 @@ wire::NoGooseReason why_none(const StatusInputs& inputs, Instant now) {
     if (inputs.joiner != nullptr) waiting.message = inputs.joiner->wait_reason();
     return waiting;
   }
+  if (is_disk_too_slow(inputs))
+    return wire::SlowDisk{inputs.engine.save_time(), inputs.context.directory.path()};
   if (auto few = too_few(inputs, now)) return *few;
   const supervise::Supervisor& supervisor = inputs.work.supervisor();
   if (supervisor.last_hook().failure())
