@@ -391,9 +391,10 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   const bool is_done = is_confirmed_ || *term != term_;
   if (is_known && list.empty() && is_done) return effects;
   const Instant next = next_frame_at(now);
-  effects.must_send = (!is_known && next <= now) || now >= sent_at_ + request_interval();
+  const Instant due_at = sent_at_ + request_interval();
+  effects.must_send = (!is_known && next <= now) || now >= due_at;
   if (!is_known) wake_at(next > now ? next : now + request_interval());
-  wake_at(std::max(now, sent_at_) + request_interval());
+  wake_at(effects.must_send ? now + request_interval() : due_at);
   return effects;
 }
 
