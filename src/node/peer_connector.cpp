@@ -173,14 +173,17 @@ DialPolicy PeerConnector::policy() const {
   const auto interval = needs_goose && now < hurry_until_
                             ? std::optional{hurry_interval(config.promise)}
                             : std::nullopt;
+  const Duration ack_timeout = std::clamp(config.promise, ack_timeout_min, ack_timeout_max);
   if (!engine_.raft().is_voter()) {
+    const bool is_urgent = needs_goose && now < hurry_until_ + observer_urgency_time;
     // A thousand observers can lose their goose simultaneously. They wait before dialling so that
     // the voters can elect the next goose first. The wait is shorter than two promises, after which
     // the observers would conclude that there is no goose.
     return {.timeout = std::min(observer_wait_max, config.promise / 2),
             .dead_after = has_goose ? Duration{0} : config.promise / 2,
-            .is_urgent = needs_goose && now < hurry_until_ + observer_urgency_time,
-            .hurry_interval = interval};
+            .is_urgent = is_urgent,
+            .hurry_interval = interval,
+            .ack_timeout = is_urgent ? ack_timeout : Duration{0}};
   }
   const auto is_there = [this](const Member& it) {
     return it.id == engine_.id() || peers_.has(it.id);
@@ -189,7 +192,7 @@ DialPolicy PeerConnector::policy() const {
   const bool has_majority = there >= majority_of(config.members.size());
   return {.is_urgent = !has_majority || needs_goose,
           .hurry_interval = interval,
-          .ack_timeout = std::clamp(config.promise, ack_timeout_min, ack_timeout_max)};
+          .ack_timeout = ack_timeout};
 }
 
 /// Pings the voters that have been silent for half a promise. An idle link looks healthy even if

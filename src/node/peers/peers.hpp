@@ -200,7 +200,7 @@ class Peers {
   [[nodiscard]] bool reaches(NodeId id) const;
   /// True if a new link to this connected node might work sooner than TCP's next retransmission.
   /// Unlike reaches(), this is too hasty to be evidence that the node is gone.
-  [[nodiscard]] bool is_stalled(NodeId id, const DialPolicy& policy) const;
+  [[nodiscard]] bool is_stalled(NodeId id, const DialPolicy& policy);
   [[nodiscard]] std::vector<NodeId> ids() const;  ///< All connected nodes, in ascending order.
   [[nodiscard]] std::size_t size() const { return peers_.size(); }
 
@@ -262,6 +262,7 @@ class Peers {
     /// noticed that yet, it might close the older link as a duplicate. The peer is then lost, and
     /// this reason is reported instead of "duplicate".
     LinkLoss newer_link_loss{.why = "a newer connection to the peer failed"};
+    bool has_stalled = false;  ///< See is_stalled(). Only a new link clears this.
     [[nodiscard]] Connection& current() const { return *links.back(); }
     /// When data was last received on any of the links.
     [[nodiscard]] Instant last_heard() const;

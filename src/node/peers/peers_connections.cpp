@@ -16,6 +16,7 @@ LinkSerials Peers::serials_of(const Connection& connection) {
 /// Adds a second link to a peer. Returns true if the new link becomes the active one.
 bool Peers::add(LinkedNode& known, Connection& connection) {
   Connection* const used = known.links.back();
+  known.has_stalled = false;
   const bool is_successor =
       is_preferred(serials_of(connection), serials_of(*used), me_.id() < *connection.bound);
   known.links.insert(is_successor ? known.links.end() : known.links.begin(), &connection);
@@ -25,7 +26,7 @@ bool Peers::add(LinkedNode& known, Connection& connection) {
 }
 
 void Peers::set_ack_timeouts(Duration time) {
-  // Observers use the system's default timeout.
+  // Observers normally use the system's default timeout.
   if (policy_.ack_timeout == Duration{0}) return;
   for (const DialTarget& target : targets_) {
     const auto known = target.id ? peers_.find(*target.id) : peers_.end();
@@ -54,9 +55,14 @@ bool Peers::seems_dead(NodeId id) const {
 
 bool Peers::reaches(NodeId id) const { return has(id) && !seems_dead(id); }
 
-bool Peers::is_stalled(NodeId id, const DialPolicy& policy) const {
-  const auto pinged_at = policy.hurry_interval ? peers_.at(id).unanswered_ping() : std::nullopt;
-  return pinged_at && net::Loop::now() - *pinged_at >= *policy.hurry_interval;
+/// Hearing from the peer again is not enough, because TCP backs off separately in each direction.
+bool Peers::is_stalled(NodeId id, const DialPolicy& policy) {
+  if (!policy.hurry_interval) return false;
+  LinkedNode& known = peers_.at(id);
+  const auto pinged_at = known.unanswered_ping();
+  if (pinged_at && net::Loop::now() - *pinged_at >= *policy.hurry_interval)
+    known.has_stalled = true;
+  return known.has_stalled;
 }
 
 std::optional<Instant> Peers::last_voter_contact() const {
