@@ -171,6 +171,11 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (lease_state_.must_end()) offer_timer_.cancel();
   if (lease_state_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();
   arm_timer();
+  // Reports also change with time, but rebuilding them for every renewal would waste CPU.
+  const bool is_routine =
+      is_working_ && response.token && !response.end && !response.disabled && vip_refusal_.empty();
+  if (is_routine && net::Loop::now() < refresh_at_) return listener_.on_renewal();
+  refresh_at_ = net::Loop::now() + promise() / 4;
   listener_.on_change();
 }
 

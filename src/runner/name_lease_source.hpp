@@ -96,6 +96,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   bool was_vip_refused_ = false;      ///< `vip_refusal_` has been set at some time.
   bool is_disabled_ = false;
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
+  Instant refresh_at_;    ///< Until this time, a routine renewal does not count as a change.
   Instant restart_at_;    ///< The command is not restarted before this time.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.

@@ -30,6 +30,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
     std::function<void(bool has_unconfirmed_stop)> on_unconfirmed_stop;
     /// See names::RunnerResponse::conflict.
     std::function<void(const std::string& conflict)> on_conflict{};
+    /// A cheaper on_change, for when the lease has merely been extended.
+    std::function<void()> on_renewal{};
   };
   RunnerLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
       : loop_{loop}, settings_{settings}, listener_{std::move(listener)} {}

@@ -55,7 +55,12 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
       .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
       .on_unconfirmed_stop =
           [this](bool has_unconfirmed_stop) { save_unconfirmed_stop(has_unconfirmed_stop); },
-      .on_conflict = [this](const std::string& it) { log_.error("name_twice", it); }};
+      .on_conflict = [this](const std::string& it) { log_.error("name_twice", it); },
+      .on_renewal =
+          [this] {
+            driver_->reconcile();
+            keeper_.keep_alive();
+          }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
   return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
