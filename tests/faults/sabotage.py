@@ -13,7 +13,6 @@ import subprocess
 import sys
 import time
 
-from tests.packaging import observers
 from tests.support import harness, namespaces
 from tests.support.observer import Observer
 
@@ -56,23 +55,19 @@ def second_process(observer):
 
 
 def second_heartbeat(recorder):
-    service = next(iter(recorder.heard))
-    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+    address = recorder.socket.getsockname()
+    if "planted.sock" in address:  # unit_matrix.py plants its own overlap there.
+        return
+    service, *_ = harness.until("a service sends a heartbeat", lambda: list(recorder.heard))
+    with socket.socket(recorder.socket.family, socket.SOCK_DGRAM) as sender:
         for at in 0, time.time():
-            sender.sendto(f"{service} planted 1 0 {at}".encode(),
-                          ("127.0.0.1", observers.RECORDER_PORT))
+            sender.sendto(f"{service} planted 1 0 {at}".encode(), address)
     until_noticed(recorder)
-
-
-def second_work(work_log):
-    if work_log.log.stem != "planted":  # The test plants its own overlap there.
-        with work_log.log.open("a") as log:
-            print("c daemon overlaps the daemon on a", file=log)
 
 
 PLANTS = {"Pollers": second_goose, "Watch": second_goose, "Commands": second_command,
           "Probe": second_address, "Scanner": second_process, "Recorder": second_heartbeat,
-          "Operator": second_process, "WorkLog": second_work}
+          "Operator": second_process}
 
 
 def kill(observer):

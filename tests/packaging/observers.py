@@ -69,17 +69,20 @@ class Scanner(Observer):
 
 
 class Recorder(Observer):
-    """Receives UDP heartbeats of the form `SERVICE MACHINE [PID TOKEN UNIX-TIME]`."""
+    """Receives heartbeats of the form `SERVICE MACHINE [PID TOKEN UNIX-TIME]`.
+
+    They arrive over UDP, or at the Unix socket `path`, which also works during a partition.
+    """
 
     interval_s = 0
 
-    def __init__(self):
+    def __init__(self, path=None):
         super().__init__()
         self.heard = {}  # Maps each service to a list of (time, Instance).
-        self.socket = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM)
+        self.socket = socket.socket(socket.AF_UNIX if path else socket.AF_INET6, socket.SOCK_DGRAM)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)
         self.socket.settimeout(0.1)
-        self.socket.bind(("::", RECORDER_PORT))
+        self.socket.bind(str(path) if path else ("::", RECORDER_PORT))
 
     def look(self):
         try:
@@ -127,5 +130,6 @@ class Recorder(Observer):
 
     def violations(self):
         """If two instances overlapped, their heartbeats interleave, and so a start repeats."""
-        return [f"{service} ran twice: {starts[:20]}"
-                for service, starts in self.all_starts().items() if len(set(starts)) < len(starts)]
+        return [f"{service} ran twice: {instance} and {starts[starts.index(instance) + 1]}"
+                for service, starts in self.all_starts().items()
+                for instance, count in collections.Counter(starts).items() if count > 1]

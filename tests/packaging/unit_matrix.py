@@ -4,7 +4,7 @@ usage: unit_matrix.py DIRECTORY-OF-THE-PACKAGE [--rows NAME,...] [--batch N] [--
 
 The units of unit_matrix_rows.py run in batches on three machines with systemd (see machines.py).
 Each is started by hand on a spare, partitioned and handed over, and then its runner is killed in
-two ways. The units' own processes detect overlaps (see unit_matrix_work.py). A row fails if:
+two ways. The units' own processes send heartbeats (see unit_matrix_work.py). A row fails if:
 
 - it runs on two machines, except when a partition follows a failed stop of work outside the control
   group, which docs/systemd.md lists as a limit;
@@ -26,42 +26,33 @@ import threading
 import time
 import unittest
 
-from tests.packaging import machines, takeover_faults, unit_matrix_rows
+from tests.packaging import machines, observers, takeover_faults, unit_matrix_rows
 from tests.packaging import unit_matrix_work as work
 from tests.support import driver, harness, pages
-from tests.support.observer import Observer
 
 PATIENCE_S = 60  # A service can take up to 30 s to resume after `systemctl reset-failed`.
 SURVEY_INTERVAL_S = 1
 
 
-class WorkLog(Observer):
-    """Reads what the processes of one row have recorded, without querying systemd or a runner."""
+class Workload:
+    """Tracks the processes of one row, without querying systemd or a runner."""
 
-    def __init__(self, directory, name):
-        super().__init__()
-        self.log, self.locks = directory / f"{name}.log", directory / f"{name}.lock"
-        for path in self.log, self.locks:
-            path.touch()
+    def __init__(self, test, name):
+        self.locks, address = (test.shared / f"matrix/{name}.{it}" for it in ("lock", "sock"))
+        self.recorder = test.enterContext(observers.Recorder(address))
+        self.locks.touch()
+        for path in self.locks, address:
             path.chmod(0o666)
-
-    def look(self):
-        """Returns all events. A trial waits for each start here, so it fails if none arrive."""
-        return self.log.read_text().splitlines()
-
-    def violations(self):
-        return [f"event {number}: {it}" for number, it in enumerate(self.look())
-                if "overlaps" in it]
 
     def processes(self, machine, roles=work.ROLES):
         with self.locks.open() as file:
             return [pid for it in roles if (pid := work.holder(file, machine.name, it))]
 
     def has_started(self, machine, since):
-        """True if a running daemon started after both event number `since` and the last failure."""
-        events = self.look()[since:]
-        last = [it for it in events if it.endswith("failure") or it == f"{machine.name} daemon"]
-        return last[-1:] == [f"{machine.name} daemon"] and self.processes(machine, ["daemon"])
+        """True if a running daemon started after both the time `since` and the last failure."""
+        since = max(self.recorder.times("failure", work.MACHINES, since), default=since)
+        return (self.recorder.times("daemon", [machine.name], since)
+                and self.processes(machine, ["daemon"]))
 
     def kill(self, machine):
         def is_dead():
@@ -81,8 +72,8 @@ class Survey:
     def about(self, text, since):
         """Returns the findings that contain `text`, if `status --all` was run after `since`."""
         with self.lock:
-            if time.monotonic() > self.taken + SURVEY_INTERVAL_S:
-                self.taken = time.monotonic()
+            if time.time() > self.taken + SURVEY_INTERVAL_S:
+                self.taken = time.time()
                 self.findings = [it["what"] for it in self.machine.status("--all")["findings"]]
             return [it for it in self.findings if text in it and self.taken > since]
 
@@ -93,17 +84,17 @@ class Trial:
     def __init__(self, test, row):
         self.row, self.name, self.survey = row, row.name, test.survey
         self.machines = self.a, self.b, self.c = list(test.machines.values())
-        self.observer = WorkLog(test.shared / "matrix", row.name)
+        self.workload = Workload(test, row.name)
         self.runner = f"duckduckgoose@{row.name}"
         self.home = self.a
         self.failure = None
-        self.first_event, self.began, self.may_overlap = 0, 0, False
+        self.began, self.may_overlap = 0, False
 
     def play(self, *steps):
         for step in steps:
             if self.failure or (self.row.refusal and step is not Trial.start):
                 return
-            self.first_event, self.began = len(self.observer.look()), time.monotonic()
+            self.began = time.time()
             try:
                 step(self)
                 self.check_overlaps()
@@ -112,9 +103,9 @@ class Trial:
 
     def check_overlaps(self):
         if self.may_overlap:
-            self.observer.new_violations()
+            self.workload.recorder.new_violations()
         else:
-            self.observer.assert_no_violations()
+            self.workload.recorder.assert_no_violations()
 
     def until(self, what, check):
         return harness.until(what, lambda: self.check_overlaps() or check(), PATIENCE_S)
@@ -123,12 +114,12 @@ class Trial:
         return self.survey.about(f"`systemctl reset-failed {self.name}.service`", self.began)
 
     def new_home(self):
-        return next((it for it in self.machines if self.observer.has_started(it, self.first_event)
+        return next((it for it in self.machines if self.workload.has_started(it, self.began)
                      and it.call(f"systemctl is-active {self.name}")[0] == 0), None)
 
     def lift_block(self, machine):
         """Unblocks the service by following the advice in the finding."""
-        self.observer.kill(machine)
+        self.workload.kill(machine)
         machine.run(f"systemctl reset-failed {self.name}")
 
     def until_running(self, may_block=False):
@@ -161,7 +152,8 @@ class Trial:
             return
         assert not self.row.refusal, "expected the runner to refuse the unit"
         if self.row.start_fails:
-            self.until("the first start fails", lambda: "a failure" in self.observer.look())
+            self.until("the first start fails",
+                       lambda: self.workload.recorder.times("failure", ["a"], 0))
         self.until_running(may_block=self.row.start_fails and self.row.remains)
         for machine in self.b, self.c:
             machine.run(f"systemctl start {self.runner}")
@@ -195,7 +187,7 @@ class Trial:
             self.until("the failed stop is reported", self.block)
             self.lift_block(self.a)
             self.until("the failed stop is no longer reported", lambda: not self.block())
-        assert not self.observer.processes(self.a), "expected no process of the unit on machine a"
+        assert not self.workload.processes(self.a), "expected no process of the unit on machine a"
 
     def handover(self):
         old, new = self.home, self.c if self.home is self.b else self.b
@@ -259,16 +251,17 @@ class Batch(machines.MachinesTest):
 
     def check_observer(self):
         """Checks that the observer reports a deliberate overlap, but not an orderly move."""
-        observer = WorkLog(self.shared / "matrix", "planted")
+        workload = Workload(self, "planted")
         a, b, c = self.machines.values()
         start = "systemd-run -p Type=notify work planted start foreground 0 none"
         a.run(f"{start}; work planted stop")
         b.run(start)
-        observer.assert_no_violations()
         c.run(start)
-        self.assertEqual(observer.violations(), ["event 2: c daemon overlaps the daemon on b"])
+        workload.recorder.until_heard("daemon", ["c"], 0)
+        self.assertRegex("\n".join(workload.recorder.violations()), r"^.*'b'.* and .*'c'.*$",
+                         "expected exactly one overlap, between machines b and c")
         for machine in b, c:
-            observer.kill(machine)
+            workload.kill(machine)
 
     def play(self, *steps):
         began = time.monotonic()
@@ -290,7 +283,8 @@ class Batch(machines.MachinesTest):
         self.play(Trial.handover, Trial.kill_runner, Trial.kill_runner_and_keeper)
         failed = [it for it in self.trials if it.failure]
         for trial in failed:
-            print(f"--- {trial.name}: {trial.observer.look()}\n{trial.journal()}", flush=True)
+            print(f"--- {trial.name}: {trial.workload.recorder.heard}\n{trial.journal()}",
+                  flush=True)
         self.assertFalse([it.name for it in failed], "expected no row of the matrix to fail")
 
 

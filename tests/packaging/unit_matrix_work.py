@@ -1,17 +1,18 @@
 #!/usr/bin/python3 -IS
-"""The program that the units of unit_matrix.py run. It is also their observer.
+"""The program that the units of unit_matrix.py run.
 
 usage: unit_matrix_work.py NAME COMMAND [WORD...]
 
 Each long-running process locks its own byte of the shared file NAME.lock, and the kernel releases
 the lock when the process dies. An overlap can begin only when a process starts, so a process that
-takes its lock and then finds a lock of another machine sees every overlap, however short it is.
-Events are appended to NAME.log as `MACHINE EVENT`.
+takes its lock and then sends heartbeats for the other machines' lock holders reveals every overlap,
+however short it is. The Recorder of observers.py receives them at NAME.sock.
 """
 
 import fcntl
 import os
 import signal
+import socket
 import struct
 import sys
 import time
@@ -36,24 +37,31 @@ def holder(file, machine, role):
     return None if kind == fcntl.F_UNLCK else pid
 
 
+def send(path, text):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as client:
+        client.sendto(text.encode(), path)
+
+
 class Work:
     """Each public method is one COMMAND."""
 
     def __init__(self, name):
         self._name, self._machine = name, os.uname().nodename
         self._locks = os.open(f"{DIRECTORY}/{name}.lock", os.O_RDONLY)
+        self._token = time.monotonic_ns()  # Tells two starts apart, even if a PID is reused.
 
-    def _log(self, event):
-        with open(f"{DIRECTORY}/{self._name}.log", "a", encoding="utf-8") as log:
-            log.write(f"{self._machine} {event}\n")
+    def _beat(self, subject, machine):
+        beat = f"{subject} {machine} {os.getpid()} {self._token} {time.time()}"
+        send(f"{DIRECTORY}/{self._name}.sock", beat)
 
     def _begin(self, role):
         fcntl.lockf(self._locks, fcntl.LOCK_SH, 1, byte_of(self._machine, role))
         for machine in MACHINES.replace(self._machine, ""):
             for other in ROLES:
                 if holder(self._locks, machine, other) is not None:
-                    self._log(f"{role} overlaps the {other} on {machine}")
-        self._log(role)
+                    for it in machine, self._machine, machine:
+                        self._beat(f"{other}+{role}", it)
+        self._beat(role, self._machine)
 
     def _until(self, role, is_running):
         while (holder(self._locks, self._machine, role) is not None) != is_running:
@@ -62,9 +70,7 @@ class Work:
     @staticmethod
     def _notify():
         if address := os.environ.get("NOTIFY_SOCKET"):
-            import socket  # Importing it would slow down all the other commands.
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as client:
-                client.sendto(b"READY=1", address)
+            send(address, "READY=1")
 
     def _fork_leftover(self, kind):
         if kind == "none" or os.fork():
@@ -113,12 +119,12 @@ class Work:
 
     def fail_once(self, after=None):
         """Fails the first time that it runs on any machine, once the role `after` has started."""
-        with open(f"{DIRECTORY}/{self._name}.log", encoding="utf-8") as log:
-            if "failure" in log.read():
-                return
+        if os.path.exists(marker := f"{DIRECTORY}/{self._name}.failed"):
+            return
         if after:
             self._until(after, True)
-        self._log("failure")
+        os.mkdir(marker)
+        self._beat("failure", self._machine)
         sys.exit(START_FAILURE)
 
 
