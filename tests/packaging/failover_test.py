@@ -4,7 +4,7 @@ usage: failover_test.py DIRECTORY-OF-THE-PACKAGE; needs what tests/packaging/mac
 """
 
 from tests.lint.readme import readme
-from tests.packaging import machines
+from tests.packaging import machines, observers
 from tests.support import harness, pages
 
 PAGE = "test-a-failover.md"
@@ -23,11 +23,12 @@ class Failover(machines.MachinesTest):
         # Make machine a the goose, so that partitioning it also forces an election.
         harness.until("a is the goose", lambda: self.a.call(
             "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)
+        self.scanner = self.enterContext(
+            observers.Scanner(self.machines.values(), {"drill": "sleep"}))
 
     def copies(self) -> list[tuple[str, str]]:
         """The machine and the PID of each running copy of the service."""
-        return [(name, pid) for name, machine in self.machines.items()
-                for pid in machine.call("pgrep -xf 'sleep 999d'")[1].split()]
+        return [(it.machine.name, it.pid) for it in self.scanner.processes("drill")]
 
     def until_only_on(self, *names: str) -> tuple[str, str]:
         def only_copy() -> tuple[str, str] | None:
@@ -47,6 +48,7 @@ class Failover(machines.MachinesTest):
         self.kill_the_process()
         self.pull_the_cable()
         self.reboot_the_machine()
+        self.scanner.verify()
         self.type(blocks("Clean up"))
         self.assertEqual(self.copies(), [])
         self.b.until_healthy()
@@ -60,7 +62,7 @@ class Failover(machines.MachinesTest):
         pull, status = blocks("Pull the cable")
         # The test decides when the outage ends, so that a busy machine cannot miss it.
         self.assertIn("sleep 30;", pull.text)
-        pull.text = pull.text.replace("sleep 30;", "until [ -e /run/plug ]; do sleep 0.1; done;")
+        pull.text = pull.text.replace("sleep 30;", "mkfifo /run/plug; cat /run/plug;")
         rules = "ip rule; ip -6 rule"
         before = self.a.run(rules)
         self.type([pull])
@@ -68,7 +70,7 @@ class Failover(machines.MachinesTest):
         self.assertNotIn("a", dict(self.copies()), "expected a to stop before b or c starts")
         self.type([status])
         active = self.until_only_on("b", "c")
-        self.a.run("touch /run/plug")
+        self.a.run("echo >/run/plug")
         self.until_a_is_a_spare(active)
         harness.until("the routing rules are as before", lambda: self.a.run(rules) == before)
 
