@@ -11,10 +11,10 @@ import signal
 import subprocess
 import urllib.request
 
-from tests.e2e.cli.run_name_test import NO_OTHER
 from tests.support import harness
 from tests.support.processes import alive
 from tests.support.release_fixture import EARLIER, NOW, ReleasesTest, other_program
+from tests.support.run_fixture import NO_OTHER, Starts
 from tests.support.runner_fixture import RunnersTest
 
 
@@ -35,9 +35,9 @@ class ReleasedNames(ReleasesTest, RunnersTest):
         Fails if an earlier instance was still alive then, or if the token has not increased.
         """
         pids = self.started(times)
-        lines = self.lines()
-        self.assertFalse([it for it in lines if it.startswith("overlap")])
-        tokens = [int(it.split()[1]) for it in lines if it.startswith("start ")]
+        with Starts(self.book) as starts:
+            starts.verify()
+        tokens = starts.look()
         self.assertEqual(tokens, sorted(set(tokens)))
         return pids
 

@@ -10,7 +10,7 @@ import sys
 
 from tests.faults import commands, sabotage
 from tests.packaging import observers
-from tests.support import harness, namespaces, pollers, vip_probe, watch
+from tests.support import harness, namespaces, pollers, run_fixture, vip_probe, watch
 
 
 class Checks:
@@ -63,6 +63,12 @@ class Commands(Checks, harness.ClusterTest):
         observer = commands.Commands(self.folder, harness.path_argument(2))
         self.start(*observer.words, DUCK_TOKEN="1")
         return observer
+
+
+class Starts(Checks, run_fixture.RunTest):
+    def observer(self):
+        self.run_one()
+        return run_fixture.Starts(self.book)
 
 
 class Probe(Checks, harness.ClusterTest):

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from tests.support import harness, namespaces
+from tests.support import harness, namespaces, run_fixture
 from tests.support.observer import Observer
 
 
@@ -65,9 +65,14 @@ def second_heartbeat(recorder):
     until_noticed(recorder)
 
 
+def second_start(starts):
+    script = f'echo "daemon $$" >>$BOOK; {run_fixture.NO_OTHER}'
+    subprocess.run(["sh", "-c", script], env=harness.environment(BOOK=starts.book), check=True)
+
+
 PLANTS = {"Pollers": second_goose, "Watch": second_goose, "Commands": second_command,
           "Probe": second_address, "Scanner": second_process, "Recorder": second_heartbeat,
-          "Operator": second_process}
+          "Operator": second_process, "Starts": second_start}
 
 
 def kill(observer):

@@ -1,9 +1,37 @@
 """Fixtures for the tests of `duckduckgoose run`, whose commands log their actions to a file."""
 
+import itertools
 import pathlib
+import re
 
 from . import harness
+from .observer import Observer
 from .processes import kill
+
+# Records any process of an earlier command that is still alive when this one starts. Zombies have a
+# size of 0, and are ignored.
+NO_OTHER = """
+    for pid in $(sed -n 's/^start [0-9]* //p; s/^daemon //p' $BOOK); do
+      read -r size _ 2>/dev/null </proc/$pid/statm && [ "$size" != 0 ] &&
+        echo "overlap $pid" >>$BOOK
+    done"""
+
+
+class Starts(Observer):
+    """Reads the book of commands that look for their predecessors, as NO_OTHER does."""
+
+    def __init__(self, book):
+        super().__init__()
+        self.book = book
+
+    def look(self):
+        """Returns the token of each start."""
+        return [int(it) for it in re.findall(r"(?m)^start (\d+) ", self.book.read_text())]
+
+    def violations(self):
+        return re.findall(r"(?m)^overlap.*", self.book.read_text()) + [
+            f"token {new} started after token {old}"
+            for old, new in itertools.pairwise(self.look()) if new < old]
 
 
 class BookTest(harness.ClusterTest):

@@ -12,6 +12,7 @@ import time
 
 from tests.support import harness, processes, sandbox
 from tests.support.processes import alive, kill
+from tests.support.run_fixture import Starts
 from tests.support.runner_fixture import Runner, RunnersTest
 
 OTHER_USER = 1234  # Needs no entry in /etc/passwd.
@@ -37,7 +38,7 @@ class LeftBehindTest(RunnersTest):
             echo second >>$BOOK; exec sleep 1000"""))
         runner.kill()
         self.until_line("second")
-        self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
+        self.enterContext(Starts(self.book)).verify()
         self.assert_says(nodes[0], "its leftover processes have now been stopped")
 
     def test_leftovers_are_killed_even_if_the_keeper_is_frozen(self):

@@ -7,33 +7,23 @@ import signal
 
 from tests.support import harness, processes
 from tests.support.processes import alive, kill
+from tests.support.run_fixture import NO_OTHER, Starts
 from tests.support.runner_fixture import RunnersTest
-
-# Records any process of an earlier command that is still alive when this one starts. Zombies have a
-# size of 0, and are ignored.
-NO_OTHER = """
-    for pid in $(sed -n 's/^start [0-9]* //p; s/^daemon //p' $BOOK); do
-      read -r size _ 2>/dev/null </proc/$pid/statm && [ "$size" != 0 ] &&
-        echo "overlap $pid" >>$BOOK
-    done"""
 
 
 class RunNameTest(RunnersTest):
     def setUp(self):
         super().setUp()
+        self.starts = self.enterContext(Starts(self.book))
         self.machines = self.cluster_for_services()
         self.runners = [self.start_runner(node) for node in self.machines]
 
     def tearDown(self):
         super().tearDown()
-        self.assertFalse([line for line in self.lines() if line.startswith("overlap")])
-        self.assertEqual(self.tokens(), sorted(self.tokens()))
+        self.starts.verify()
 
     def start_runner(self, node):
         return self.run_at(node.port, cmd=self.stays(NO_OTHER))
-
-    def tokens(self):
-        return [int(line.split()[1]) for line in self.lines() if line.startswith("start ")]
 
     def command(self, times):
         """Waits until the command has started `times` times. Returns its PIDs and its runner."""
@@ -51,7 +41,7 @@ class RunNameTest(RunnersTest):
         (pid, _), runner = self.command(1)
         kill(pid)
         self.assertIs(self.command(2)[1], runner)
-        self.assertEqual(len(set(self.tokens())), 1)
+        self.assertEqual(len(set(self.starts.look())), 1)
 
     def test_service_moves_when_its_runner_or_keeper_dies(self):
         _, runner = self.command(1)
@@ -67,7 +57,7 @@ class RunNameTest(RunnersTest):
         third.kill()  # Kills runner and keeper together, so neither can kill the command.
         self.assertIsNot(self.command(4)[1], third)
         self.assertFalse(any(map(alive, left)))
-        self.assertEqual(len(set(self.tokens())), 4)
+        self.assertEqual(len(set(self.starts.look())), 4)
 
     def test_service_keeps_running_while_its_node_restarts(self):
         pids, runner = self.command(1)
@@ -83,7 +73,7 @@ class RunNameTest(RunnersTest):
         harness.until("all leases granted before the restart have expired", lambda: (
             self.goose_of(self.machines).status()["since_ms"] > 2125 * harness.PROMISE_S))
         self.assertTrue(all(map(alive, pids)), runner.words())
-        self.assertEqual(len(self.tokens()), 1)
+        self.assertEqual(len(self.starts.look()), 1)
 
     def test_service_moves_when_its_runner_stops(self):
         pids, runner = self.command(1)
