@@ -180,7 +180,7 @@ class Asking(HostsTest):
         differs = "has a different shared secret from this machine"
         for asked, words in ((first, f"{odd.address} {differs}; copy the local secret"),
                              (odd, f"{differs}; copy that node's secret")):
-            harness.until(words, lambda: words in " ".join(  # noqa: B023
+            harness.until(f"the status says {words!r}", lambda: words in " ".join(  # noqa: B023
                    asked.command("status", "--all")[1].split()))  # noqa: B023
 
 

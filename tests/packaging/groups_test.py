@@ -68,7 +68,7 @@ class Groups(machines.MachinesTest):
         return (self.shared / "steps").read_text().splitlines()
 
     def until_step(self, line: str) -> None:
-        harness.until(line, lambda: line in self.steps())
+        harness.until(f"a unit logs {line!r}", lambda: line in self.steps(), show=self.steps)
 
     def until_state(self, machine: machines.Machine, state: str) -> None:
         machine.until_printed([f"  shop ...{machine.name}:4001  {state} ..."],

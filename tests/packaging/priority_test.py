@@ -51,7 +51,7 @@ class Priority(machines.MachinesTest):
             systemctl show --value --property=MainPID {unit}""").strip()
 
     def child(self, parent: str, name: str) -> str:
-        return harness.until(name,
+        return harness.until(f"process {parent} has a child named {name}",
                              lambda: self.machine.call(f"pgrep -P {parent} {name}")[1].strip())
 
     def priority(self, pid: str) -> tuple[int, int]:

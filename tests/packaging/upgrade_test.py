@@ -237,7 +237,7 @@ class WithDropIns(Upgrade):
             starts = self.beats.starts(service)
             machine = self.machines[starts[-1][0][0]]
             # Retry, because a node that has just started refuses to become the goose.
-            harness.until(text, lambda it=machine: it.call(text)[0] == 0)
+            harness.until(f"`{text}` succeeds", lambda it=machine: it.call(text)[0] == 0)
             harness.until(f"{service} moves", lambda it=len(starts): len(
                    self.beats.starts(service)) > it)
             times.append(self.beats.away(service))

@@ -46,10 +46,7 @@ class Demo(unittest.TestCase):
             except (BlockingIOError, OSError):
                 pass
             return re.search(pattern, self.printed)
-        try:
-            match = harness.until(pattern, look)
-        except AssertionError:
-            self.fail(f"expected the demo to print {pattern!r}, but the output is:\n{self.printed}")
+        match = harness.until(f"the demo prints {pattern!r}", look, show=lambda: self.printed)
         self.printed = self.printed[match.end():]
         return match
 

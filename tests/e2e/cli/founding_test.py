@@ -87,7 +87,8 @@ class Founding(harness.ClusterTest):
                 self.start(first, second)
                 self.start(odd, **variables)
                 wanted = f"{odd.address} ({why}); found: {second.address}"
-                harness.until(wanted, lambda: wanted in (first.status() or {}).get("cause", ""))
+                harness.until(f"the cause includes {wanted!r}",
+                              lambda: wanted in (first.status() or {}).get("cause", ""))
                 self.until_waits(first, wanted)
                 self.assertIsNone(first.status()["goose"])
                 self.end_all()

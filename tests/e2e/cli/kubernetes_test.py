@@ -394,7 +394,7 @@ class NoShellTest(PodTest):
         for check, why in (("no-curl -fs localhost", r'cannot find program \"no-curl\"'),
                            ("true | true", "`true | true` needs a shell")):
             runner = self.pod_without_shell("--health", check, "--", sleep, "1000")
-            harness.until(why, lambda it=runner, text=why: text in it.words())
+            self.assert_says(runner, why)
             runner.process.terminate()
             runner.wait()
 

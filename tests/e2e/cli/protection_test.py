@@ -42,7 +42,7 @@ class Protection(RunnersTest):
         def named(name):
             family = started.process.pid, *processes.descendants(started.process.pid)
             return next(filter(None, (processes.child_named(it, name) for it in family)), None)
-        found = [harness.until(name, lambda it=name: named(it)) for name in helpers]
+        found = [harness.until(f"{name} runs", lambda it=name: named(it)) for name in helpers]
         for process in map(directory_of, (started.process.pid, *found)):
             name = (process / "comm").read_text()
             harness.until(f"{name} has locked its memory",

@@ -91,7 +91,7 @@ class WithScript(harness.ClusterTest):
         return [words for _, _, words in self.calls() if not words.startswith("show")]
 
     def until_job(self, words: str) -> None:
-        harness.until(words, lambda: words in self.jobs())
+        harness.until(f"`systemctl {words}` is run", lambda: words in self.jobs(), show=self.jobs)
 
     def is_frozen(self) -> bool:
         return (self.group / "cgroup.freeze").read_text() == "1"

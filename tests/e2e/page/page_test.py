@@ -180,7 +180,7 @@ class Page(PageTest):
         self.until_shown("Copied")
         words = shlex.split(command)
         self.assertEqual(words[:2], ["duckduckgoose", "handover"])
-        harness.until(command, lambda: harness.call(*words[1:])[0] == 0)
+        harness.until(f"`{command}` succeeds", lambda: harness.call(*words[1:])[0] == 0)
         self.until_shown(f"{other.address} is the goose")
 
     def test_allows_keyboard_and_screen_reader_use_of_the_timeline(self):
@@ -198,7 +198,8 @@ class Page(PageTest):
         for key, words in ("ArrowLeft", "somebody wished it"), ("End", "has been the goose"):
             for kind in "keyDown", "keyUp":
                 self.browser.call("Input.dispatchKeyEvent", type=kind, key=key, code=key)
-            harness.until(words, lambda words=words: words in self.run_in_page(picked))
+            harness.until(f"the selected period says {words!r}",
+                          lambda words=words: words in self.run_in_page(picked))
         tree = self.browser.call("Accessibility.getFullAXTree")["nodes"]
         buttons = [it["name"]["value"] for it in tree
                    if it.get("role", {}).get("value") == "button"]
