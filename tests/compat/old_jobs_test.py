@@ -3,7 +3,6 @@
 usage: old_jobs_test.py PROGRAM [CLASS]
 """
 
-import signal
 import sys
 
 from tests.e2e.cli import job_test
@@ -19,8 +18,7 @@ class OldNodes(job_test.JobTest):
                              DUCK_JOIN=goose.address)
 
     def upgrade(self, node: harness.Node, goose: harness.Node) -> harness.Node:
-        node.signal(signal.SIGTERM)
-        node.wait()
+        node.stop()
         return node.start()
 
     def until_joined(self, nodes: list[harness.Node]) -> None:

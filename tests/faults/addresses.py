@@ -7,7 +7,6 @@ usage: addresses.py PROGRAM; needs root
 import contextlib
 import pathlib
 import selectors
-import signal
 import socket
 import subprocess
 import threading
@@ -133,8 +132,7 @@ class Settings(hosts.HostsTest):
                 harness.until(f"the status of {host.address} contains {part}",
                               lambda it=host, part=part: part in it.command("status")[1])
             self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
-        old.signal(signal.SIGTERM)
-        self.assertEqual(old.wait(), 0)
+        self.assertEqual(old.stop(), 0)
         start(old, SHARED[0])
         self.until_voters(self.nodes, 3)
         for host in self.nodes:
@@ -182,8 +180,7 @@ class OtherPrograms(hosts.HostsTest):
         self.assert_says(duck, "10.0.0.100/32 is already configured")
         harness.until("another node is the goose", lambda: not duck.is_goose())
         self.check(duck)
-        duck.signal(signal.SIGTERM)
-        self.assertEqual(duck.wait(), 0)
+        self.assertEqual(duck.stop(), 0)
         self.check(duck)
 
     def test_node_becomes_healthy_once_the_conflicting_address_is_removed(self):
@@ -224,8 +221,7 @@ class Refusals(hosts.HostsTest):
         self.first_alone(DUCK_VIP="10.0.0.100@net0")
         harness.until("the node logs that it cannot add the VIP",
                       lambda: "cannot add 10.0.0.100 to net0" in host.words())
-        host.signal(signal.SIGTERM)
-        self.assertEqual(host.wait(), 0)
+        self.assertEqual(host.stop(), 0)
 
     def test_error_names_the_missing_capability(self):
         host = self.nodes[0]

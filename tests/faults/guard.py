@@ -123,8 +123,7 @@ class Guard(AddressTest):
             namespaces.do(f"ip -n duck2 neighbour replace {place} lladdr 02:00:00:00:00:09 "
                           "nud reachable")
         self.addCleanup(namespaces.do, "ip -n duck2 neighbour flush dev net0")
-        first.signal(signal.SIGTERM)
-        first.wait()
+        first.stop()
         first.start(DUCK_LISTEN="0.0.0.0", DUCK_VIP=BOTH)
         harness.until("the goose regains the VIPs", lambda: (first.status() or {}).get("has_vip"))
         for place, ip in zip(places, SHARED, strict=True):

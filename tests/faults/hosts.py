@@ -172,8 +172,7 @@ class Asking(HostsTest):
             host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
         self.until_voters(self.nodes, 3)
         first, _, odd = self.nodes
-        odd.signal(signal.SIGTERM)
-        odd.wait()
+        odd.stop()
         odd.secret = pathlib.Path(self.folder, "other")
         self.assertEqual(harness.call("secret", odd.secret)[0], 0)
         odd.start()

@@ -1,7 +1,6 @@
 """Tests --vip as seen by other machines on a host's network. addresses.py runs these tests."""
 
 import contextlib
-import signal
 import socket
 import ssl
 import subprocess
@@ -88,8 +87,7 @@ class Neighbours(AddressTest):
         # The route needs an expiry time, so that the kernel removes it even if the node and its
         # keeper are killed.
         self.assertRegex(text_of("ip -n duck1 -6 route show dev side"), r"fd09::/64 .*expires \d")
-        host.signal(signal.SIGTERM)
-        self.assertEqual(host.wait(), 0)
+        self.assertEqual(host.stop(), 0)
         self.assertNotIn("fd09::5", text_of(f"{nft} list ruleset"))
         self.assertEqual(text_of("ip -n duck1 route show dev side"), "")
         self.assertNotIn("fd09::", text_of("ip -n duck1 -6 route show dev side"))

@@ -149,6 +149,11 @@ class Node:
         """Waits for the node to exit, and returns its exit code."""
         return self.process.wait(seconds)
 
+    def stop(self):
+        """Stops the node with SIGTERM, as a service manager would. Returns its exit code."""
+        self.signal(signal.SIGTERM)
+        return self.wait()
+
     def runs(self):
         return self.process is not None and self.process.poll() is None
 

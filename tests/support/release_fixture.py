@@ -40,11 +40,6 @@ class UpgradableNode(harness.Node):
                      "DUCK_PROMISE": harness.PROMISE} | self.release | variables
         return self.start_as([other_program(), *words], **variables)
 
-    def stop(self):
-        """Stops the node with SIGTERM, as a service manager would."""
-        self.signal(signal.SIGTERM)
-        return self.wait()
-
     def restart_as(self, release):
         self.release = release
         return self.start()
@@ -135,7 +130,7 @@ class ReleasesTest(harness.ClusterTest):
 
     def end_each_as_goose(self, nodes):
         # This order avoids waiting for a node that has just started and is not yet allowed to vote.
-        for end in (self.kill_it_alone, harness.Node.kill, UpgradableNode.stop):
+        for end in (self.kill_it_alone, harness.Node.kill, harness.Node.stop):
             for node in nodes:
                 self.end_as_goose(nodes, node, end)
 

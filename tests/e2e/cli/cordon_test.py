@@ -3,7 +3,6 @@ fake runners follow docs/protocol.md.
 """
 
 import json
-import signal
 import subprocess
 import threading
 
@@ -174,8 +173,7 @@ class ServiceThatCannotMove(runner_fixture.ServiceTest):
 
     def test_makes_cordon_fail_if_the_spare_becomes_unready_while_the_service_stops(self):
         holder = self.nodes[-1]
-        holder.signal(signal.SIGTERM)
-        holder.wait()
+        holder.stop()
         self.run_at(self.a.port, "--stop-timeout", "5m", "--kill-mode", "mixed", cmd=self.stays(
             f"trap 'touch {self.switch}' TERM"))
         self.started(2)

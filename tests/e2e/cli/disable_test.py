@@ -1,7 +1,6 @@
 """`disable` stops a service on all machines, and it stays stopped until `enable`."""
 
 import json
-import signal
 import urllib.error
 import urllib.request
 
@@ -130,8 +129,7 @@ class Disable(DisableTest):
         runners = self.start_service()
         self.succeeds(self.a, "disable", self.name)
         for runner in runners:
-            runner.signal(signal.SIGTERM)
-            runner.wait()
+            runner.stop()
         self.hand_over_to(self.b, self.a)
         self.until_stopped()
         self.assertIn("`enable` removes it", self.until_findings())

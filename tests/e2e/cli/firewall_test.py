@@ -2,7 +2,6 @@
 
 import contextlib
 import select
-import signal
 import socket
 import threading
 
@@ -86,8 +85,7 @@ class Firewalls(RunnersTest):
     def test_recover_is_refused_if_a_node_that_dials_in_sees_a_goose(self):
         first = self.first()
         firewalls = self.behind_firewalls(first, 2)
-        first.signal(signal.SIGTERM)
-        first.wait()
+        first.stop()
         self.until_one_goose([it.node for it in firewalls])
         for it in firewalls:
             it.close()

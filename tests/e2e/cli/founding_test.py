@@ -1,7 +1,6 @@
 """Nodes with identical settings bootstrap exactly one cluster (docs/membership.md)."""
 
 import shutil
-import signal
 import time
 
 from tests.support import harness
@@ -214,8 +213,7 @@ class Founding(harness.ClusterTest):
             node.start("--listen", "0.0.0.0", "--insecure", **self.setting)
         self.until_voters(nodes, 3)
         self.assertEqual({it.status()["address"] for it in nodes}, {it.address for it in nodes})
-        self.nodes[0].signal(signal.SIGTERM)
-        self.assertEqual(self.nodes[0].wait(), 0)
+        self.assertEqual(self.nodes[0].stop(), 0)
         nodes[0].start("--listen", "0.0.0.0", "--insecure", **self.setting)
         self.until_voters(nodes, 3)
         self.assertEqual(nodes[0].status()["address"], nodes[0].address)
@@ -232,8 +230,7 @@ class Founding(harness.ClusterTest):
         duck = next(it for it in nodes if not it.is_goose())
         harness.until("the demoted node is an observer",
                       lambda: duck.status()["role"] == "observer")
-        duck.signal(signal.SIGTERM)
-        self.assertEqual(duck.wait(), 0)
+        self.assertEqual(duck.stop(), 0)
         duck.start("--listen", "0.0.0.0", "--insecure", **self.setting)
         back = harness.until("the restarted node reports a cluster ID",
                              lambda: (duck.status() or {}).get("cluster_id") and duck.status())

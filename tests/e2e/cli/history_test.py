@@ -37,8 +37,7 @@ class History(SecretTest):
     def test_restarted_node_learns_the_tenures_that_it_missed(self):
         """The web UI uses only the local history, so a missed tenure would look like an outage."""
         first, *rest = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
-        first.signal(signal.SIGTERM)
-        first.wait()
+        first.stop()
         goose = self.until_one_goose(rest)
         harness.until("the new goose has led for longer than the election timeout",
                       lambda: goose.status()["since_ms"] > 1250 * harness.SHORT_PROMISE_S)

@@ -33,8 +33,7 @@ class Hooks(RunTest):
     def test_start_and_exit_of_hooks_and_command_are_logged(self):
         node = self.run_one("--on-goose", "true", "--on-duck", "true", "--health", "true")
         self.started()
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
         lines = [line for line in node.words().splitlines()
                  if "event=hook" in line or "event=command" in line]
         on_duck = ["starting the on-duck hook", "the on-duck hook succeeded"]
@@ -275,8 +274,7 @@ class OnDuck(RunTest):
                     self.book.write_text("")
                     time.sleep(harness.SHORT_PROMISE_S + 0.3)  # Let the lease expire.
                 self.until_line("down")
-                node.signal(signal.SIGTERM)
-                self.assertEqual(node.wait(), 0)
+                self.assertEqual(node.stop(), 0)
                 self.assertNotIn("hook failed", node.words())
                 self.book.write_text("")
 

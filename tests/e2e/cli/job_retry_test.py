@@ -4,7 +4,6 @@ import contextlib
 import json
 import os
 import pty
-import signal
 import subprocess
 
 from tests.e2e.cli.job_test import ELSEWHERE, UNTIL_DONE, JobTest
@@ -73,8 +72,7 @@ class BesideService(JobTest):
     @staticmethod
     def stop(service: Runner) -> None:
         if service.runs():
-            service.signal(signal.SIGTERM)
-            service.wait()
+            service.stop()
 
     def beside(self, node: harness.Node, script: str, **more: object) -> Runner:
         return self.invoke(node, script, options=f"--name {self.name}.db", **more)

@@ -205,8 +205,7 @@ class Interruptions(JobTest):
 
     def test_an_interrupted_run_that_no_machine_retries_is_reported_as_a_note(self) -> None:
         first = self.running(self.a)
-        first.signal(signal.SIGTERM)
-        self.assertEqual(first.wait(), 128 + signal.SIGTERM)
+        self.assertEqual(first.stop(), 128 + signal.SIGTERM)
         harness.until("a note reports the interruption",
                       lambda: "was interrupted" in "".join(self.notes()))
 
@@ -228,8 +227,7 @@ class Interruptions(JobTest):
         first = self.running(self.a)
         second = self.waiting(self.c)
         self.hand_over_to(self.b, self.a)
-        self.a.signal(signal.SIGTERM)
-        self.a.wait()
+        self.a.stop()
         self.a.start()
         self.until_voters(self.machines, 3)
         self.finish()

@@ -38,8 +38,7 @@ class KillMode(RunnersTest):
     def stop(self, process):
         """Stops the process, and returns the worker's report of how it exited."""
         self.until_line("idle")
-        process.signal(signal.SIGTERM)
-        self.assertEqual(process.wait(), 0)
+        self.assertEqual(process.stop(), 0)
         said = self.until_line("worker")
         self.book.write_text("")
         return said

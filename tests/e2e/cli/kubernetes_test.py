@@ -185,8 +185,7 @@ class LeaseTest(PodTest):
         runner = self.pod(lease="10m")
         self.started()
         self.api.token = "other"
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
 
     def test_status_does_not_create_a_lease(self):
         code, _, errors = harness.call("status", "--elector", "kubernetes:mail",
@@ -239,8 +238,7 @@ class ServiceTest(PodTest):
         return runner
 
     def stop(self, pod):
-        pod.signal(signal.SIGTERM)
-        self.assertEqual(pod.wait(), 0)
+        self.assertEqual(pod.stop(), 0)
 
     def test_holder_empties_the_endpoints_after_it_has_released_the_lease(self):
         runner = self.start_holder()

@@ -245,8 +245,7 @@ class DeadNameServer(harness.ClusterTest):
 
     def assert_stops(self, node):
         began = time.monotonic()
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0, node.words())
+        self.assertEqual(node.stop(), 0, node.words())
         self.assertLess(time.monotonic() - began, GIVEN_UP_AFTER_S)
 
     def test_new_node_stays_responsive_while_all_join_lookups_hang(self):

@@ -110,8 +110,7 @@ class Ready(ServiceTest):
         self.file_of(self.a).unlink()
         harness.until("a machine is reported as unready", lambda: any(
             it.get("unready") for it in self.entry()["machines"]))
-        spare.signal(signal.SIGTERM)
-        spare.wait()
+        spare.stop()
         self.until_findings("name_nowhere")
         self.assertEqual(self.entry()["waiting"], [])
         self.file_of(self.a).touch()
@@ -175,8 +174,7 @@ class WithStore(RunnersTest):
         self.assertEqual(set(self.lines()), {"check"})
         ready.touch()
         self.started()
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
 
 
 if __name__ == "__main__":

@@ -62,8 +62,7 @@ class RunNameTest(RunnersTest):
     def test_service_keeps_running_while_its_node_restarts(self):
         pids, runner = self.command(1)
         node = next(it for it in self.machines if it.port == runner.port)
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
         node.start()
         self.until_one_goose(self.machines)
         os.kill(node.pid(), signal.SIGKILL)
@@ -77,8 +76,7 @@ class RunNameTest(RunnersTest):
 
     def test_service_moves_when_its_runner_stops(self):
         pids, runner = self.command(1)
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertEqual(runner.stop(), 0, runner.words())
         self.assertFalse(any(map(alive, pids)))
         self.assertIsNot(self.command(2)[1], runner)
 

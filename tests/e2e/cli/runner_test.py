@@ -54,8 +54,7 @@ class Turn(RunnerTest):
         node.give(1001)
         self.assertEqual(self.until_line("start"), f"start 1001 {self.name} default none")
         self.until_asked(node, **{"is": "runs", "token": 1001})
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertEqual(runner.stop(), 0, runner.words())
         self.assertEqual(node.asks()[-1]["is"], "over")
         self.assertEqual(node.asks()[-1]["token"], 1001)
 
@@ -178,8 +177,7 @@ class Death(RunnerTest):
         with mock.patch.object(Runner, "wrapper", ("setpriv", "--bounding-set=-kill")):
             second = self.runner()
             self.assert_says(second, "is waiting for leftover processes from a previous run")
-            second.signal(signal.SIGTERM)
-            second.wait()
+            second.stop()
             third = self.runner()
         self.assert_says(third, "is waiting for leftover processes from a previous run")
         self.assertNotIn(f"waiting as a spare for {self.name}", third.words())
@@ -338,8 +336,7 @@ class Warm(RunnerTest):
         """The command gets SIGTERM, and then SIGKILL after --stop-timeout."""
         _, runner, pids = self.ready("--stop-timeout", "3s",
                                      cmd=self.stays("trap 'echo term >>$BOOK' TERM"))
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertEqual(runner.stop(), 0, runner.words())
         self.assertFalse(any(map(alive, pids)))
         self.assertIn("term", self.lines())
 
@@ -369,8 +366,7 @@ class Second(RunnerTest):
         self.assert_says(second, "another runner")
         self.assertEqual(len(node.lines), 1)
         self.assertTrue(alive(command))
-        first.signal(signal.SIGTERM)
-        self.assertEqual(first.wait(), 0)
+        self.assertEqual(first.stop(), 0)
         harness.until("the second runner connects to the node", lambda: len(node.lines) == 2)
 
 

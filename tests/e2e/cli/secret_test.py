@@ -234,8 +234,7 @@ class Rotation(SecretTest):
         nodes = self.cluster(3, DUCK_INSECURE="yes")
         for variables in ({"DUCK_INSECURE": "yes"}, {}):
             for node in nodes:
-                node.signal(signal.SIGTERM)
-                self.assertEqual(node.wait(), 0)
+                self.assertEqual(node.stop(), 0)
                 node.start(DUCK_SECRET_FILE=self.secret, **variables)
                 self.until_voters(nodes, 3)
                 if variables and node is nodes[0]:

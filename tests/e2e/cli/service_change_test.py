@@ -1,7 +1,6 @@
 """A service's on-change hook reports each change on its machine, and nothing waits for it."""
 
 import pathlib
-import signal
 
 from tests.support import harness
 from tests.support.runner_fixture import Runner, ServiceTest
@@ -108,8 +107,7 @@ class ServiceChanges(ServiceTest):
 
     def test_reports_the_service_as_stopped_when_its_runner_shuts_down(self):
         runner = self.start_both()
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
         self.assertIn("runner is stopping", self.until_told(self.a, "running", "stopped")[1])
 
     def test_hanging_hook_blocks_neither_handover_nor_shutdown(self):
@@ -119,15 +117,13 @@ class ServiceChanges(ServiceTest):
         self.until_machines("running", "waiting")
         self.assertEqual(self.a.command("handover", "--name", self.name)[0], 0)
         self.until_told(self.b, "running")
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
         self.until_told(self.a, "running")
 
     def test_runner_does_not_inherit_the_nodes_on_change_hook(self):
         runner = self.run_at(self.a.port, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
         self.assertEqual(self.told(self.a), [])
 
     def test_runner_with_an_external_store_does_not_inherit_the_nodes_on_change_hook(self):
@@ -142,8 +138,7 @@ class ServiceChanges(ServiceTest):
                         DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
         harness.until("the service is active", lambda: "is on this machine" in runner.words())
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0)
+        self.assertEqual(runner.stop(), 0)
         self.assertEqual(self.told(self.a), [])
 
 

@@ -79,8 +79,7 @@ class Service(harness.ClusterTest):
                          "/etc/default/duckduckgoose", "DUCK_JOIN=a:4001,", "DUCK_ALONE=yes")
         self.configured(node, **itself, DUCK_ALONE=None)
         harness.until("the node is the goose", node.is_goose)
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
         self.configured(node, **itself)
         warning = "the only member of its cluster, and --join lists no other node"
         harness.until("`status` warns that the node is the only member",
@@ -93,8 +92,7 @@ class Service(harness.ClusterTest):
         harness.until("the node is the goose", node.is_goose)
         cluster = node.status()["cluster_id"]
         for lines, warns in (({}, True), ({}, True), ({"DUCK_ALONE": "yes"}, False)):
-            node.signal(signal.SIGTERM)
-            self.assertEqual(node.wait(), 0)
+            self.assertEqual(node.stop(), 0)
             node.log.unlink()
             self.configured(node, **lines)
             harness.until("the restarted node is the goose", node.is_goose)
@@ -175,8 +173,7 @@ class Service(harness.ClusterTest):
         node = self.started()
         harness.until("the node is the goose", node.is_goose)
         self.assertTrue(node.status()["guarded"])
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
 
     def test_keeps_its_data_in_the_state_directory(self):
         node = self.started()

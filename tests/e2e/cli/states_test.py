@@ -60,8 +60,7 @@ class States(StatesTest):
                              ("sleep 1000 &", "its command forked into the background")):
             runner = self.run_at(self.a.port, cmd=self.script(command))
             self.until_state("failing", why)
-            runner.signal(signal.SIGTERM)
-            runner.wait()
+            runner.stop()
             self.until_findings()
 
     def test_service_is_stopping_until_its_command_has_exited(self):
@@ -102,8 +101,7 @@ class States(StatesTest):
                               for it in json.loads(text)["notes"]], notes)
             self.assertEqual(self.entry().get("differs", False), bool(codes))
             self.assertNotIn("true secret", text)
-            runner.signal(signal.SIGTERM)
-            runner.wait()
+            runner.stop()
             self.until_machines("running")
 
     def test_a_new_goose_learns_the_state_of_each_runner(self):

@@ -30,8 +30,7 @@ class Stop(harness.ClusterTest):
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]
         duck = next(node for node in nodes if node is not goose)
-        duck.signal(signal.SIGTERM)
-        self.assertEqual(duck.wait(), 0)
+        self.assertEqual(duck.stop(), 0)
         duck.start()
         self.until_voters(nodes, 3)
         self.assertEqual(self.until_one_goose(nodes).status()["term"], term)
@@ -40,8 +39,7 @@ class Stop(harness.ClusterTest):
         """Once `wait` returns, the restarted voter can vote, so it is safe to stop the next one."""
         nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         for node in nodes:
-            node.signal(signal.SIGTERM)
-            self.assertEqual(node.wait(), 0)
+            self.assertEqual(node.stop(), 0)
             node.start()
             code, _, err = node.command("wait")
             self.assertEqual(code, 0, err)
@@ -49,8 +47,7 @@ class Stop(harness.ClusterTest):
 
     def test_lone_goose_stops_and_restarts_without_delay(self):
         node = self.first(DUCK_PROMISE=harness.LONG)
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
         # A sole voter that has not granted a hold skips the election timeout on restart.
         node.start()
         harness.until("the restarted node is the goose", node.is_goose)
@@ -79,8 +76,7 @@ class Hangup(harness.ClusterTest):
         os.close(terminal)
         for _ in range(50):  # Each request gives SIGHUP more time to stop the node.
             self.assertFalse(node.status()["draining"])
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0)
+        self.assertEqual(node.stop(), 0)
 
     def test_is_ignored_without_a_terminal(self):
         """logrotate can send SIGHUP to the nodes on all machines within the same minute."""
@@ -105,8 +101,7 @@ class Hangup(harness.ClusterTest):
                 self.assertEqual(node.status()["token"], before["token"])
                 self.assertEqual((node.process.pid, *processes.children(node.process.pid)),
                                  everybody)
-                node.signal(signal.SIGTERM)
-                self.assertEqual(node.wait(), 0)
+                self.assertEqual(node.stop(), 0)
 
     def test_is_ignored_without_a_terminal_during_startup(self):
         """The test stalls the node during startup by making it write a warning to a full pipe."""
@@ -136,8 +131,7 @@ class LeaveOnStop(harness.ClusterTest):
         goose = self.until_one_goose(nodes)
         token = goose.status()["token"]
         left = [node for node in nodes if node is not goose]
-        goose.signal(signal.SIGTERM)
-        self.assertEqual(goose.wait(), 0, goose.words())
+        self.assertEqual(goose.stop(), 0, goose.words())
         self.assert_says(goose, "left the cluster")
         self.until_voters(left, 1)
         heir = self.until_one_goose(left)
@@ -166,8 +160,7 @@ class LeaveOnStop(harness.ClusterTest):
         both = still.pid(), still.process.pid
         for pid in both:
             os.kill(pid, signal.SIGSTOP)
-        needed.signal(signal.SIGTERM)
-        self.assertEqual(needed.wait(), 0, needed.words())
+        self.assertEqual(needed.stop(), 0, needed.words())
         self.assert_says(needed, "this node is still a member")
         needed.start()
         self.until_one_goose([goose, needed])
@@ -178,8 +171,7 @@ class LeaveOnStop(harness.ClusterTest):
     def test_last_node_stays_a_member_and_keeps_its_cluster_id(self):
         node = self.first(DUCK_LEAVE_ON_STOP=1)
         cluster = node.status()["cluster_id"]
-        node.signal(signal.SIGTERM)
-        self.assertEqual(node.wait(), 0, node.words())
+        self.assertEqual(node.stop(), 0, node.words())
         self.assert_says(node, "this node is still a member")
         node.start()
         harness.until("the restarted node is the goose", node.is_goose)
@@ -191,8 +183,7 @@ class LeaveOnStop(harness.ClusterTest):
         for node in nodes:
             if node is not last:
                 node.kill()
-        last.signal(signal.SIGTERM)
-        self.assertEqual(last.wait(), 0, last.words())
+        self.assertEqual(last.stop(), 0, last.words())
         self.assert_says(last, "this node is still a member")
 
 

@@ -21,8 +21,7 @@ class TakeoverTest(ServiceTest):
                    for node, priority in ((self.b, 200), (self.c, 100))]
         self.until_machines("running", "waiting", "waiting")
         self.assertIn(f"DUCK_TAKEOVER_DELAY={delay}", self.until_findings("name_differs"))
-        first.signal(signal.SIGTERM)
-        self.assertEqual(first.wait(), 0)
+        self.assertEqual(first.stop(), 0)
         self.started()
         return runners
 

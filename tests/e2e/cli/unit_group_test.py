@@ -284,8 +284,7 @@ class Option(unit_test.WithScript):
     def test_guards_its_unit_until_a_service_file_takes_over(self) -> None:
         runner = self.runner("--unit", "web")
         self.assert_says(runner, "waiting for the local node")
-        runner.signal(signal.SIGTERM)
-        runner.wait()
+        runner.stop()
         self.assertEqual(guarded(self.runtime), {"web.service": []})
         self.assertEqual(self.jobs()[0], "daemon-reload")
         (NAMES / "web").write_text("UNIT=web")

@@ -341,8 +341,7 @@ class WithRunner(WithScript):
         self.unit_is("inactive")
         for it in self.nodes:
             if isinstance(it, Runner) and it.runs():
-                it.signal(signal.SIGTERM)
-                it.wait()
+                it.stop()
 
     def make_group(self) -> pathlib.Path:
         """Hides the real control groups under a tmpfs, in this test's mount namespace."""

@@ -4,7 +4,6 @@ import os
 import pathlib
 import platform
 import shutil
-import signal
 import subprocess
 import sys
 import unittest
@@ -65,8 +64,7 @@ class Capitals(WorkersTest):
         runner = self.worker(node, *run, "--warm", "--", sys.executable, "-B",
                              SOURCES / "worker.py", run[-1], 60)
         runner.until_line("begin")
-        runner.signal(signal.SIGTERM)
-        runner.wait()
+        runner.stop()
 
     def test_cli_suggests_the_right_name_if_only_the_case_differs(self):
         node = self.first_for_services()

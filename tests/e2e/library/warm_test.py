@@ -87,8 +87,7 @@ class Warm(RunnersTest):
 
     def test_fails_over_when_the_runner_stops_dies_or_freezes(self):
         token, runner, worker = self.turn()
-        runner.signal(signal.SIGTERM)
-        self.assertEqual(runner.wait(), 0, runner.words())
+        self.assertEqual(runner.stop(), 0, runner.words())
         self.assertFalse(alive(worker))
         token, runner, worker = self.turn(token)
         kill(runner.pid())
