@@ -44,8 +44,7 @@ class Strange(ReleasesTest):
         self.assertIn("2 of 3 voters are unreachable", status["cause"])
         for node in (goose, other):
             self.assert_says(node, newer())
-            why = f"{node.address}: no common protocol version: {older()}"
-            harness.until(f"{voter.address} logs an older peer", lambda it=why: it in voter.words())
+            self.assert_says(voter, f"{node.address}: no common protocol version: {older()}")
         self.assertEqual(goose.status()["voters_connected"], 2)
         self.assertTrue(voter.runs(), "expected the incompatible voter to keep running")
         voter.stop()
@@ -77,8 +76,7 @@ class Strange(ReleasesTest):
                 fresh = self.machine(comes).start(DUCK_JOIN=first.address)
                 self.assert_ends(fresh, harness.PROTOCOL, first.address, sentence)
                 other = newer() if sentence == older() else older()
-                harness.until("the goose logs the version mismatch",
-                              lambda it=first, why=other: why in it.words())
+                self.assert_says(first, other)
                 self.assertEqual(first.status()["observers"], 0)
 
     def test_incompatible_new_node_keeps_waiting_while_a_join_target_is_down(self):

@@ -219,8 +219,7 @@ class Refusals(hosts.HostsTest):
         host = self.nodes[0]
         host.wrapper = (*host.wrapper[:2], "unshare", "--user", "--map-root-user")
         self.first_alone(DUCK_VIP="10.0.0.100@net0")
-        harness.until("the node logs that it cannot add the VIP",
-                      lambda: "cannot add 10.0.0.100 to net0" in host.words())
+        self.assert_says(host, "cannot add 10.0.0.100 to net0")
         self.assertEqual(host.stop(), 0)
 
     def test_error_names_the_missing_capability(self):

@@ -175,8 +175,7 @@ class Death(RunTest):
             os.kill(node.pid(), signal.SIGSTOP)
         harness.until("the command and its daemon die",
                       lambda: not alive(command) and not alive(daemon))
-        harness.until("the goose logs that its lease expired",
-                      lambda: "could not renew its lease in time" in first.words())
+        self.assert_says(first, "could not renew its lease in time")
         self.assert_says(first, "the lease was not renewed in time; stopping the command")
         for node in rest:
             os.kill(node.pid(), signal.SIGCONT)

@@ -103,8 +103,7 @@ class Hooks(RunTest):
         pathlib.Path(f"{self.book}.fail").touch()
         code, out, err = second.command("handover", "--to", third.address)
         self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
-        harness.until("the third node logs that its on-goose hook failed",
-                      lambda: "its on-goose hook failed" in third.words())
+        self.assert_says(third, "its on-goose hook failed")
 
     def test_health_check_does_not_fail_when_the_command_exits_during_it(self):
         node = self.run_one("--health", self.hook("touch $BOOK.check; sleep 0.3"), cmd=self.script(
@@ -158,8 +157,7 @@ class Hooks(RunTest):
 
     def test_lone_goose_reports_a_failing_health_check_but_does_not_step_down(self):
         node = self.run_one("--start-timeout", "1s", "--health", self.hook("[ -e $BOOK.well ]"))
-        harness.until("the goose logs that no other node can take over",
-                      lambda: "no other node can be the goose" in node.words())
+        self.assert_says(node, "no other node can be the goose")
         status = node.status()
         self.assertEqual((status["mode"], status["healthy"]), ("goose", False))
         pathlib.Path(f"{self.book}.well").touch()

@@ -86,8 +86,7 @@ class LeaseTest(PodTest):
         ports = {it[0] for it in self.api.requests}
         self.assertEqual(len(ports), 1)
         self.api.silent_ports = ports
-        harness.until("the runner logs that its request timed out",
-                      lambda: "did not send a complete response within 12000 ms" in runner.words())
+        self.assert_says(runner, "did not send a complete response within 12000 ms")
         self.until_requests("PATCH", LEASE, 1)
         self.assertTrue(alive(command))
 
@@ -233,8 +232,7 @@ class ServiceTest(PodTest):
     def start_holder(self):
         runner = self.pod("--kubernetes-service", "mail:8080")
         self.started()
-        harness.until("the runner logs that the Service points to its pod",
-                      lambda: "shop/mail now points to this pod" in runner.words())
+        self.assert_says(runner, "shop/mail now points to this pod")
         return runner
 
     def stop(self, pod):
@@ -298,8 +296,7 @@ class ServiceTest(PodTest):
         self.started()
         self.until_published(nodeName="n1.example",
                              targetRef={"kind": "Pod", "namespace": "shop", "name": "a-0"})
-        harness.until("the runner logs that the Service points to its pod",
-                      lambda: "shop/mail now points to this pod" in runner.words())
+        self.assert_says(runner, "shop/mail now points to this pod")
 
     def test_refuses_an_invalid_node_or_pod_name(self):
         for option in "--kubernetes-node", "--kubernetes-pod":
@@ -345,8 +342,7 @@ class ServiceTest(PodTest):
         runner = self.pod("--kubernetes-service", "mail:8080")
         until_probe(runner, "/readyz", 503, "grants get, patch and create")
         self.api.forbidden = set()
-        harness.until("the runner logs that the Service points to its pod",
-                      lambda: "shop/mail now points to this pod" in runner.words())
+        self.assert_says(runner, "shop/mail now points to this pod")
         self.api.token = "other"
         self.until_requests("GET", SLICE, 2)
         self.assertEqual(probe(runner, "/readyz")[0], 200)
@@ -377,8 +373,7 @@ class NoShellTest(PodTest):
         subprocess.run(["g++", f"-I{ROOT / 'library'}", ROOT / "examples/library/worker.cpp", "-x",
                         "c", ROOT / "library/duckduckgoose.c", "-o", worker], check=True)
         runner = self.pod_without_shell("--warm", "--", worker)
-        harness.until("the runner logs that its on-goose hook succeeded",
-                      lambda: "on-goose hook succeeded" in runner.words())
+        self.assert_says(runner, "on-goose hook succeeded")
 
     def test_url_check_needs_no_shell(self):
         sleep = shutil.copy(shutil.which("sleep"), self.folder)

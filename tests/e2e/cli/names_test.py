@@ -251,8 +251,7 @@ class DeadNameServer(harness.ClusterTest):
     def test_new_node_stays_responsive_while_all_join_lookups_hang(self):
         node = self.node().start(DUCK_JOIN=self.NAMES, DUCK_LISTEN="127.0.0.1")
         self.until_asked(4)
-        harness.until("the node logs that it is waiting to join",
-                      lambda: "is waiting to join cluster" in node.words())
+        self.assert_says(node, "is waiting to join cluster")
         self.assert_answers([node], 3)
         self.assert_stops(node)
 

@@ -60,8 +60,7 @@ class OnChange(RunTest):
 
     def test_hook_failure_is_logged_with_its_exit_code(self):
         node = self.first(DUCK_ON_CHANGE="exit 3")
-        harness.until("the node logs the on-change hook's exit code",
-                      lambda: "the on-change hook failed: exit code 3" in node.words())
+        self.assert_says(node, "the on-change hook failed: exit code 3")
 
 
 if __name__ == "__main__":

@@ -82,12 +82,9 @@ class Node(SecretTest):
         self.assertEqual([it["key"] for it in status["members"]], ["current"] * 3)
         stranger = self.joined(first)
         other = self.joined(first, DUCK_SECRET_FILE=self.new_secret("other"))
-        harness.until("the node without a secret logs that it was rejected",
-                      lambda: "have the same shared secret" in stranger.words())
-        harness.until("the joining node logs a secret mismatch",
-                      lambda: "another secret" in other.words())
-        harness.until("the joining node logs that all nodes need the same secret",
-                      lambda: "need the same secret" in other.words())
+        self.assert_says(stranger, "have the same shared secret")
+        self.assert_says(other, "another secret")
+        self.assert_says(other, "need the same secret")
         self.assertNotIn("need the same secret", stranger.words())
         self.assertEqual(len(first.status()["members"]), 3)
 
@@ -162,8 +159,7 @@ class Rotation(SecretTest):
         for file in early, self.secret:
             file.write_text(old + new)
         for node in nodes:
-            harness.until("the node trusts both secrets",
-                          lambda: "and trusting 1 more" in node.words())
+            self.assert_says(node, "and trusting 1 more")
         early.write_text(new + old)  # Switch one node first, so the "old" state can be observed.
         self.until_keys([first], "current", "old")
         self.secret.write_text(new + old)
@@ -221,12 +217,10 @@ class Rotation(SecretTest):
         text = self.secret.read_text()
         for broken, why in (("", "does not contain a secret"), (text[:40], "is truncated")):
             self.secret.write_text(broken)
-            harness.until("the node logs why the secret file is invalid",
-                          lambda: why in node.words())
+            self.assert_says(node, why)
             self.assertEqual(node.command("handover")[0], UNAUTHORISED)
         self.secret.unlink()
-        harness.until("the node logs the missing secret file",
-                      lambda: "No such file" in node.words())
+        self.assert_says(node, "No such file")
         self.assertEqual(node.command("handover")[0], UNAUTHORISED)
         self.assertTrue(node.status()["secure"])
 

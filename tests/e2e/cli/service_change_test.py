@@ -137,7 +137,7 @@ class ServiceChanges(ServiceTest):
                          f"script:{store}", "--", *self.stays()],
                         DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
-        harness.until("the service is active", lambda: "is on this machine" in runner.words())
+        self.assert_says(runner, "is on this machine")
         self.assertEqual(runner.stop(), 0)
         self.assertEqual(self.told(self.a), [])
 
