@@ -17,9 +17,7 @@ def blocks(title: str) -> list[readme.Block]:
 class Failover(machines.MachinesTest):
     def setUp(self) -> None:
         super().setUp()
-        self.a, self.b, _ = self.machines.values()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        self.set_up_cluster()
         # Make machine a the goose, so that partitioning it also forces an election.
         harness.until("a is the goose", lambda: self.a.call(
             "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)

@@ -8,7 +8,7 @@ The units on all machines log their steps to one file, so its lines are in chron
 from collections.abc import Callable
 
 from tests.packaging import machines
-from tests.support import harness, namespaces, pages
+from tests.support import harness, namespaces
 
 # `step db start` waits while the file hold-db-start exists, and fails if fail-db-start exists.
 STEP = """#!/bin/sh
@@ -51,9 +51,7 @@ def stops(machine: machines.Machine) -> list[str]:
 class Groups(machines.MachinesTest):
     def setUp(self) -> None:
         super().setUp()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a, self.b, self.c = self.machines.values()
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        self.set_up_cluster()
         (self.shared / "package/step").write_text(STEP)
         (self.shared / "package/systemctl").write_text(SYSTEMCTL)
         for unit, text in UNITS.items():

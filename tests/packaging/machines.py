@@ -220,6 +220,7 @@ class MachinesTest(harness.ClusterTest):
         for name in IPS:
             self.machines[name] = self.make_machine(name, root)
             self.addCleanup(self.machines[name].end)
+        self.a, self.b, self.c = self.machines.values()
         for machine in self.machines.values():
             machine.until_up()
 
@@ -249,6 +250,11 @@ class MachinesTest(harness.ClusterTest):
             if "scp" in block.text:
                 for name, machine in self.machines.items():
                     machine.run(f"cp -a ../{name}/. /")
+
+    def set_up_cluster(self, promise=harness.PROMISE):
+        """Follows docs/install.md, and raises the election timeout to allow for a busy host."""
+        self.follow(pages.section("install.md", "Set up three machines"))
+        self.a.run(f"duckduckgoose set promise {promise}")
 
     def set_up_with_a_witness(self):
         """Follows "Two machines and a witness" in docs/install.md."""

@@ -309,10 +309,8 @@ class Case:
 
 class Oneshot(machines.MachinesTest):
     def test_units_run_on_exactly_one_machine(self) -> None:
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a, self.b, self.c = self.machines.values()
+        self.set_up_cluster(promise="3s")
         self.starting = {it: threading.Lock() for it in (self.a, self.b)}
-        self.a.run("duckduckgoose set promise 3s")  # A busy machine can be late by a second or two.
         (self.shared / "package/work").write_text(WORK)
         (self.shared / "package/virsh").write_text(VIRSH)
         (self.shared / "package/slow-systemctl").write_text(SLOW_SYSTEMCTL)

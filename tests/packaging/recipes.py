@@ -71,10 +71,7 @@ runuser -u postgres -- psql -c 'CREATE TABLE bill (cents int)'
 class Recipes(machines.MachinesTest):
     def setUp(self):
         super().setUp()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a, self.b, self.c = self.machines.values()
-        # With an election timeout of 1 s, the goose might lose its lease on a busy host.
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        self.set_up_cluster()
 
     def need(self, package):
         if package not in self.programs:

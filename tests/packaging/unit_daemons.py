@@ -16,7 +16,7 @@ import re
 import time
 
 from tests.packaging import machines, observers, takeover_faults
-from tests.support import debian, harness, pages
+from tests.support import debian, harness
 
 IS_DEBIAN_12 = debian.SUITE == "bookworm"
 # `processes` is the set of process names, and `settings` holds extra lines for the service file.
@@ -53,10 +53,8 @@ class Daemons(machines.MachinesTest):
 
     def setUp(self):
         super().setUp()
-        self.a, self.b, self.c = self.machines.values()
         self.on_each(CONFIGURE)
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a.run("duckduckgoose set promise 3s")  # The machines are busy.
+        self.set_up_cluster(promise="3s")
         self.scanner = self.enterContext(observers.Scanner(
             self.machines.values(), {it.name: "|".join(it.processes) for it in DAEMONS}))
 

@@ -28,7 +28,7 @@ import unittest
 
 from tests.packaging import machines, observers, takeover_faults, unit_matrix_rows
 from tests.packaging import unit_matrix_work as work
-from tests.support import driver, harness, pages
+from tests.support import driver, harness
 
 PATIENCE_S = 60  # A service can take up to 30 s to resume after `systemctl reset-failed`.
 SURVEY_INTERVAL_S = 1
@@ -233,8 +233,7 @@ class Batch(machines.MachinesTest):
         """Prints no logs, because the journals of all rows would bury those of the failed rows."""
 
     def install(self):
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.machines["a"].run("duckduckgoose set promise 3s")  # The machines are busy.
+        self.set_up_cluster(promise="3s")
         self.shared.chmod(0o755)
         (self.shared / "matrix").mkdir()
         (self.shared / "matrix").chmod(0o777)  # Some units run as other users.

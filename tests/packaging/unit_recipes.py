@@ -51,9 +51,7 @@ class UnitRecipes(machines.MachinesTest):
 
     def setUp(self) -> None:
         super().setUp()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a = self.machines["a"]
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        self.set_up_cluster()
 
     def test_application_fails_over_together_with_redis(self) -> None:
         (self.shared / "package/shop").write_text(SHOP)

@@ -21,12 +21,6 @@ ExecStopPost=-/bin/systemctl kill --signal=KILL container
 
 
 class Units(machines.MachinesTest):
-    def setUp(self) -> None:
-        super().setUp()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a, self.b, self.c = self.machines.values()
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
-
     def write(self, unit: str, text: str) -> None:
         (self.shared / "package" / unit).write_text(text + "\n")
         self.on_each(f"cp {unit} /usr/lib/systemd/system; systemctl daemon-reload")
@@ -51,6 +45,7 @@ class Units(machines.MachinesTest):
         harness.until(f"status has no fault, and {'a' if is_there else 'no'} note: {part}", is_so)
 
     def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:
+        self.set_up_cluster()
         for step in (self.notes_come_and_go, self.starts_without_a_network_in_a_second_cluster,
                      self.tells_of_a_masked_socket, self.ends_its_container_after_a_cut,
                      self.ignores_a_second_cgroup_mount):

@@ -24,9 +24,7 @@ class Examples(machines.MachinesTest):
 
     def setUp(self):
         super().setUp()
-        self.a, self.b, self.c = self.machines.values()
-        self.follow(pages.section("install.md", "Set up three machines"))
-        self.a.run(f"duckduckgoose set promise {harness.PROMISE}")
+        self.set_up_cluster()
 
     def start(self, name, text):
         for machine in self.machines.values():
