@@ -104,6 +104,11 @@ class Case:
             harness.until(f"{self.name} runs on a", lambda: self.status().get("mode") == "goose"
                           or self.lines(), 2 * harness.LIMIT)
 
+    def run_on_a(self, *lines: str, instance: str = "") -> None:
+        """Like start(), but also waits for the workload to begin."""
+        self.start(*lines, instance=instance)
+        self.until_lines(["a begin"])
+
     def until_lines(self, expected: list[str]) -> None:
         harness.until(f"{self.name} logs {expected}", lambda: len(self.lines()) >= len(expected),
                       2 * harness.LIMIT)
@@ -136,8 +141,7 @@ class Case:
 
     def init(self) -> None:
         self.switch("hold", "end", True)
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.begin_move()
         self.a.until_printed(
             ["...waiting for leftover processes in the control group of init.service to exit"],
@@ -147,8 +151,7 @@ class Case:
 
     def stubborn(self) -> None:
         self.switch("hold", "end", True)
-        self.start("DUCK_TAKEOVER_DELAY=4s\\nDUCK_STOP_TIMEOUT=3s")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("DUCK_TAKEOVER_DELAY=4s\\nDUCK_STOP_TIMEOUT=3s")
         self.begin_move()
         self.until_lines(["a begin", "b begin"])
         self.test.assertEqual(self.a.call("pgrep --full 'work [s]tubborn daemon'"), (1, ""))
@@ -167,8 +170,7 @@ class Case:
         self.until_lines(MOVED)
 
     def masked(self) -> None:
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.a.run("systemctl mask masked")
         self.begin_move()
         self.until_finding("`systemctl unmask masked.service`")
@@ -178,15 +180,13 @@ class Case:
         self.until_lines(MOVED)
 
     def template(self) -> None:
-        self.start(instance="@one")
-        self.until_lines(MOVED[:1])
+        self.run_on_a(instance="@one")
         self.a.run("systemctl mask template@.service")
         self.begin_move()
         self.until_finding("`systemctl unmask template@.service`")
 
     def failed(self) -> None:
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.switch("fail", "end", True)
         self.begin_move()
         self.until_finding("`systemctl reset-failed failed.service`")
@@ -207,8 +207,7 @@ class Case:
 
     def hidden(self) -> None:
         """The unit's settings make systemd ignore a failed ExecStop=."""
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.switch("fail", "end", True)
         self.begin_move()
         self.until_finding(f"`systemctl reset-failed {self.name}.service`")
@@ -226,8 +225,7 @@ class Case:
     def vm(self) -> None:
         """Runs the example from docs/systemd.md, whose ExecStop= waits for a VM to shut down."""
         self.switch("hold", "end", True)
-        self.start("DUCK_TAKEOVER_DELAY=60s")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("DUCK_TAKEOVER_DELAY=60s")
         self.begin_move()
         harness.until("ExecStop= polls the VM", (self.test.shared / "vm-was-polled").exists)
         self.switch("hold", "end", False)
@@ -249,8 +247,7 @@ class Case:
 
     def unseen(self) -> None:
         """A stop during a reload skips ExecStop=. The runner's command is frozen meanwhile."""
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.switch("hold", "reload", True)
         follow = "--full 'unit [f]ollow unseen'"
         self.a.run(f"pkill -STOP {follow}; systemctl reload --no-block unseen")
@@ -258,28 +255,24 @@ class Case:
         self.a.run(f"systemctl stop unseen; systemctl is-failed unseen; pkill -CONT {follow}")
 
     def java(self) -> None:
-        self.start()
-        self.until_lines(MOVED[:1])
+        self.run_on_a()
         self.begin_move()
         self.until_lines(MOVED)
 
     def slow(self) -> None:
         """The daemon's stop outlasts the runner's poll interval (10 s) and its stop timeout."""
         self.switch("hold", "end", True)
-        self.start("DUCK_STOP_TIMEOUT=2s")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("DUCK_STOP_TIMEOUT=2s")
         self.a.run("systemctl restart --no-block slow; "
                    "systemd-run sh -c 'sleep 15; rm /shared/hold-slow-end'")
         self.until_lines(["a begin", "a end", "a begin"])
 
     def memory(self) -> None:
         """systemd escapes the unit's name and its slice's name in the control group's path."""
-        self.start("")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("")
 
     def unguarded(self) -> None:
-        self.start("")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("")
         self.b.run("systemctl start unguarded; ! systemctl is-active unguarded")
         self.b.run("mkdir /etc/systemd/system/unguarded.service.d; cd $_; "
                    "printf '[Service]\\nExecCondition=\\n' >zzz.conf; systemctl daemon-reload")
@@ -297,8 +290,7 @@ class Case:
         self.until_lines(["b begin"])
 
     def copied(self) -> None:
-        self.start("")
-        self.until_lines(MOVED[:1])
+        self.run_on_a("")
         for machine in self.a, self.b:
             machine.run("cp /etc/duckduckgoose/names.d/copied{,.bak}; systemctl daemon-reload")
         self.b.run("systemctl start copied; ! systemctl start duckduckgoose@copied.bak")
