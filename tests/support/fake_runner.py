@@ -36,6 +36,19 @@ def connect_to(node):
     return None
 
 
+def hello(node, user, **more):
+    """Connects as this user's runner for the service `mail`, and returns the node's response."""
+    os.seteuid(user)
+    try:
+        line = connect_to(node)
+    finally:
+        os.seteuid(0)
+    with line, line.makefile() as answers:
+        FakeRunner.say(line, type="runner", protocol=[1, 1], version="test", run="0" * 32,
+                       name="mail", priority=100, **more)
+        return json.loads(answers.readline())
+
+
 class Book:
     """Records each start of a service on a runner, and detects overlaps and stale tokens."""
 

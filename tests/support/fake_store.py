@@ -12,6 +12,21 @@ exec 3<>/dev/tcp/127.0.0.1/PORT && (IFS='|' && echo "$*") >&3 || exit
 [ "$1" != watch ] || exec cat <&3
 read -r record <&3 && echo "$record"
 """
+FILE_SCRIPT = """#!/bin/sh
+case $1 in
+read) cat "$0.record" ;;
+swap) [ "$(cat "$0.record")" != "$2" ] || { echo "$3" >"$0.new"; mv "$0.new" "$0.record"; } ;;
+esac
+"""
+
+
+def in_a_file(folder):
+    """Creates a minimal store that cannot `watch`, and returns its value for --elector."""
+    script = pathlib.Path(folder, "store.sh")
+    script.write_text(FILE_SCRIPT)
+    script.chmod(0o755)
+    script.with_suffix(".sh.record").write_text("holder=,token=7,wait_ms=0,nonce=1\n")
+    return f"script:{script}"
 
 
 def held_record(holder, number):

@@ -1,6 +1,5 @@
 """Service placement in a real cluster, with fake runners that follow docs/protocol.md."""
 
-import json
 import os
 import signal
 import unittest
@@ -91,25 +90,15 @@ class HoldersTest(fake_runner.FakeRunnersTest):
 class StrangersTest(secret_fixture.SecretTest):
     @unittest.skipIf(os.geteuid() != 0, "only root can call as another user")
     def test_other_local_users_cannot_run_services_or_jobs_if_there_is_a_secret(self):
-        def hello(node, user, **more):
-            os.seteuid(user)
-            try:
-                line = fake_runner.connect_to(node)
-            finally:
-                os.seteuid(0)
-            with line, line.makefile() as answers:
-                fake_runner.FakeRunner.say(line, type="runner", protocol=[1, 1], version="test",
-                                           run="0" * 32, name="mail", priority=100, **more)
-                return json.loads(answers.readline())
         stranger = 12345
         closed = self.node().start(DUCK_SECRET_FILE=self.secret)
         self.assert_says(closed, "event=goose")
         self.assertIn("user 12345 is not allowed to run service mail",
-                      hello(closed, stranger)["refused"])
+                      fake_runner.hello(closed, stranger)["refused"])
         self.assertIn("is not allowed to run jobs",
-                      hello(closed, stranger, job=True, records=True)["refused"])
-        self.assertNotIn("refused", hello(closed, 0))
-        self.assertNotIn("refused", hello(self.first(), stranger))
+                      fake_runner.hello(closed, stranger, job=True, records=True)["refused"])
+        self.assertNotIn("refused", fake_runner.hello(closed, 0))
+        self.assertNotIn("refused", fake_runner.hello(self.first(), stranger))
 
 
 if __name__ == "__main__":

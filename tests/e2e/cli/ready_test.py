@@ -4,16 +4,9 @@ import os
 import pathlib
 import signal
 
-from tests.support import harness
+from tests.support import fake_store, harness
 from tests.support.processes import child_named, kill
 from tests.support.runner_fixture import Runner, RunnersTest, ServiceTest
-
-SCRIPT = """#!/bin/sh
-case $1 in
-read) cat "$0.record" ;;
-swap) [ "$(cat "$0.record")" != "$2" ] || { echo "$3" >"$0.new"; mv "$0.new" "$0.record"; } ;;
-esac
-"""
 CHECK = 'test -e "$FILE" -a -n "$DUCK_NAME"'
 
 
@@ -161,14 +154,11 @@ class Ready(ServiceTest):
 
 class WithStore(RunnersTest):
     def test_only_a_ready_machine_acquires_the_lease(self):
-        script, ready = pathlib.Path(self.folder, "store.sh"), pathlib.Path(self.folder, "ready")
-        script.write_text(SCRIPT)
-        script.chmod(0o755)
-        pathlib.Path(f"{script}.record").write_text("holder=,token=7,wait_ms=0,nonce=1\n")
+        store, ready = fake_store.in_a_file(self.folder), pathlib.Path(self.folder, "ready")
         runner = self.node(Runner)
         check = self.hook(f"echo check >>$BOOK; [ -e {ready} ]")
         runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
-                         f"script:{script}", "--ready", check, "--", *self.stays()],
+                         store, "--ready", check, "--", *self.stays()],
                         DUCK_DATA=runner.data)
         harness.until("two readiness checks have failed", lambda: len(self.lines()) >= 2)
         self.assertEqual(set(self.lines()), {"check"})

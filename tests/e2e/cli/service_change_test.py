@@ -2,17 +2,11 @@
 
 import pathlib
 
-from tests.support import harness
+from tests.support import fake_store, harness
 from tests.support.runner_fixture import Runner, ServiceTest
 
 TELL = 'echo "$DUCK_NAME|$DUCK_STATE|$DUCK_CAUSE" >>"$FILE.told"'
 CHECK = 'test ! -e "$FILE"'
-STORE = """#!/bin/sh
-case $1 in
-read) cat "$0.record" ;;
-swap) [ "$(cat "$0.record")" != "$2" ] || { echo "$3" >"$0.new"; mv "$0.new" "$0.record"; } ;;
-esac
-"""
 
 
 class ServiceChanges(ServiceTest):
@@ -127,14 +121,10 @@ class ServiceChanges(ServiceTest):
         self.assertEqual(self.told(self.a), [])
 
     def test_runner_with_an_external_store_does_not_inherit_the_nodes_on_change_hook(self):
-        store = pathlib.Path(self.folder, "store.sh")
-        store.write_text(STORE)
-        store.chmod(0o755)
-        store.with_suffix(".sh.record").write_text("holder=,token=7,wait_ms=0,nonce=1\n")
         runner = Runner(self.folder, harness.free_port())
         self.nodes.append(runner)
         runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
-                         f"script:{store}", "--", *self.stays()],
+                         fake_store.in_a_file(self.folder), "--", *self.stays()],
                         DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))
         self.started()
         self.assert_says(runner, "is on this machine")

@@ -1,17 +1,15 @@
 """`duckduckgoose status --all` reports what is wrong in a cluster and how to fix it."""
 
 import datetime
-import http.server
 import json
 import os
 import pathlib
 import shutil
 import signal
 import socket
-import threading
 import time
 
-from tests.support import harness, status_client
+from tests.support import fake_node, harness, status_client
 from tests.support.secret_fixture import SecretTest
 
 WRONG = 1  # The exit code if the cluster has a goose, but also at least one finding.
@@ -198,35 +196,12 @@ class Survey(SurveyTest):
         self.assertIn("unhealthy", self.survey(first)[1])
 
 
-class Node(http.server.BaseHTTPRequestHandler):
-    """Responds to each path with the result of its function in `server.answers`."""
-
-    def do_GET(self):
-        body = self.server.answers[self.path.split("?")[0]]().encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
-
-
 class WithFakeNode(SurveyTest):
     """Fake nodes report problems that a test cannot cause on a real machine."""
 
     def setUp(self):
         super().setUp()
-        self.servers = []
-        for _ in range(3):
-            server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
-            server.address = f"127.0.0.1:{server.server_port}"
-            thread = threading.Thread(target=server.serve_forever, args=[0.01])
-            thread.start()
-            self.addCleanup(server.server_close)
-            self.addCleanup(thread.join)
-            self.addCleanup(server.shutdown)
-            self.servers.append(server)
+        self.servers = [fake_node.start(self, None) for _ in range(3)]
         self.members = [{"id": f"{number:016x}", "address": server.address, "voter": True,
                          "mode": "duck", "connected": True}
                         for number, server in enumerate(self.servers, 1)]
@@ -243,13 +218,14 @@ class WithFakeNode(SurveyTest):
                   "promise_ms": 1000, "protocol": {"min": 1, "max": 1}, "version": "0.2.0",
                   "starts": 1} | more
 
-        def history():
+        def respond(_method, target, _body):
             now = datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=late)
-            return json.dumps({"cluster_id": f"{9:016x}", "tenures": [],
-                               "now": now.strftime("%Y-%m-%dT%H:%M:%S.000Z")})
+            history = {"cluster_id": f"{9:016x}", "tenures": [],
+                       "now": now.strftime("%Y-%m-%dT%H:%M:%S.000Z")}
+            return {"/status": status, "/history": history,
+                    "/members": {"members": self.members}}[target.split("?")[0]]
 
-        server.answers = {"/status": lambda: json.dumps(status), "/history": history,
-                          "/members": lambda: json.dumps({"members": self.members})}
+        server.answer = respond
 
     def test_finds_version_skew_clock_skew_overload_and_disagreement(self):
         first, second, third = self.servers

@@ -1,6 +1,5 @@
 """A node in a user namespace, as in a container, where all of the host's users appear as one."""
 
-import json
 import os
 import unittest
 
@@ -20,15 +19,7 @@ class UnknownUser(secret_fixture.SecretTest):
                       lambda: "event=goose" in node.words() or not node.runs())
         if not node.runs():
             self.skipTest(node.words())
-        os.seteuid(12345)
-        try:
-            line = fake_runner.connect_to(node)
-        finally:
-            os.seteuid(0)
-        with line, line.makefile() as answers:
-            fake_runner.FakeRunner.say(line, type="runner", protocol=[1, 1], version="test",
-                                       run="0" * 32, name="mail", priority=100)
-            answer = json.loads(answers.readline())
+        answer = fake_runner.hello(node, 12345)
         self.assertIn("cannot identify the runner's user", answer.get("refused", "it has the name"))
 
 
