@@ -23,6 +23,7 @@ class Failover(machines.MachinesTest):
             "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)
         self.scanner = self.enterContext(
             observers.Scanner(self.machines.values(), {"drill": "sleep"}))
+        self.scanner.interval_s = 0.05  # Other tests run at the same time and need the CPU.
 
     def copies(self) -> list[tuple[str, str]]:
         """The machine and the PID of each running copy of the service."""
