@@ -1,7 +1,6 @@
 """--kill-mode selects which of a command's processes receive SIGTERM."""
 
 import pathlib
-import signal
 import sys
 
 from tests.support import harness
