@@ -94,7 +94,8 @@ class OnVirtualMachine(machines.MachinesTest):
         for name, options in ("b", ""), *(("a", f"--name {it}") for it in SERVICES):
             script = (f"duckduckgoose status --quiet {options} || "
                       f"duckduckgoose handover {options} --to {name}")
-            harness.until(script, lambda it=name, text=script: self.machines[it].call(text)[0] == 0,
+            harness.until(f"`{script}` succeeds",
+                          lambda it=name, text=script: self.machines[it].call(text)[0] == 0,
                           virtual_machine.LIMIT)
         self.until_all_on("a")
 
