@@ -121,6 +121,16 @@ TEST_F(AddressesOfKeeper, are_not_renewed_when_the_lease_is_about_to_expire) {
   EXPECT_THAT(had_it, ElementsAre(true, false));
 }
 
+TEST_F(AddressesOfKeeper, reopen_as_soon_as_the_lease_is_renewed_after_a_pause) {
+  VipHolder addresses{clock, workload(true)};
+  addresses.acquire({});
+  maintain(addresses, 0s, 1900ms);
+  maintain(addresses, 1400ms, 500ms);
+  EXPECT_THAT(had_it, ElementsAre(true, false));
+  maintain(addresses, 1401ms, 1900ms);
+  EXPECT_THAT(had_it, ElementsAre(true, false, true));
+}
+
 // The lifetime of the address is much shorter than a long promise.
 TEST_F(AddressesOfKeeper, are_renewed_in_time_even_with_a_long_promise) {
   VipHolder addresses{clock, workload(true)};

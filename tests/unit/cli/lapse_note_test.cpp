@@ -1,0 +1,28 @@
+#include <gmock/gmock.h>
+
+#include "cli/client/status_text.hpp"
+#include "cli/doctor/findings.hpp"
+#include "results_example.hpp"
+
+namespace duckduckgoose::cli {
+namespace {
+
+TEST(LapseNote, names_the_machine_and_the_time_and_gives_advice_until_it_is_followed) {
+  const wire::WallTime night{std::chrono::days{20'000}};
+  ProbeResults results = test::three_nodes();
+  results.nodes[0].diagnostics.lapses = {{"dns", Token{1}, night - std::chrono::hours{1}},
+                                         {"web", Token{2}, night, 4100, 3000},
+                                         {"mail", Token{3}, night, 4100, 3000}};
+  const std::string facts = "a:4001 had to stop mail and web at " + local_time_text(night) +
+                            " because the lease was not renewed in time (no renewal for 4.1 s), "
+                            "after 1 other such stop in 24 h";
+  EXPECT_EQ(collect_notes(results).at(0).what,
+            facts +
+                "; to ride out such a disturbance, run `duckduckgoose set promise 3s`, but a "
+                "failover then takes 6.0 s instead of 2.0 s");
+  results.nodes[0].status->promise_ms = 3000;
+  EXPECT_EQ(collect_notes(results).at(0).what, facts);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli

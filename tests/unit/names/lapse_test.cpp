@@ -1,0 +1,102 @@
+#include "parties.hpp"
+
+/// Rules N9 and N17: a name returns to the node on which it lapsed.
+namespace duckduckgoose::names {
+namespace {
+
+Claim lapsed_claim(Token token = earlier) {
+  Claim claim = waits("mail", token, 1);
+  claim.lapsed = token;
+  return claim;
+}
+
+/// A goose whose electors report that the last grant expires at 200 ms.
+Goose after_outage(const EarlierGrants& grants = {.end = at(200ms), .has_all_turns = true}) {
+  return {
+      .allocator = {{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), grants}};
+}
+
+/// Claims that report a lapse, but that lose to any spare.
+std::vector<Claim> outranked_lapses(Token token) {
+  std::vector<Claim> claims(4, lapsed_claim(token));
+  claims[0].flaky = true;
+  claims[1].failed = true;
+  claims[2].last_resort = true;
+  claims[3].link = CarrierState::just_down;
+  return claims;
+}
+
+TEST(EarlyReturn, happens_exactly_when_the_earlier_grants_expire) {
+  Goose goose = after_outage();
+  EXPECT_EQ(goose.ask(199ms, node(2), {lapsed_claim(), waits("web")}), "");
+  EXPECT_EQ(goose.effects(199ms).wake_at, at(200ms));
+  EXPECT_EQ(Goose::told(node(2), goose.effects(200ms)), "mail 1011001");
+  EXPECT_FALSE(goose.allocator.view(at(200ms)).front().is_inherited);
+}
+
+TEST(EarlyReturn, needs_a_complete_report_from_the_electors_without_a_later_turn) {
+  for (const EarlierGrants& grants : std::vector<EarlierGrants>{
+           {.has_all_turns = true},
+           {.end = at(0s)},
+           {.end = at(0s), .is_first_goose = true, .has_all_turns = true},
+           {.end = at(0s), .turns = {{"mail", Token{earlier.value + 1}}}, .has_all_turns = true}}) {
+    EXPECT_EQ(after_outage(grants).ask(1s, node(2), {lapsed_claim()}), "");
+  }
+}
+
+TEST(EarlyReturn, is_prevented_by_another_nodes_delay_block_or_later_turn) {
+  for (const Claim& other :
+       {Claim{.name = "mail", .delay = 1ms},
+        Claim{.name = "mail", .is = ClaimState::over, .token = Token{0}, .blocks = true},
+        over("mail", Token{earlier.value + 1})}) {
+    Goose goose = after_outage();
+    goose.take(0s, node(3), {other}, Transport::heartbeat);
+    EXPECT_EQ(goose.ask(1s, node(2), {lapsed_claim()}), "");
+  }
+}
+
+TEST(EarlyReturn, is_denied_to_a_node_that_a_spare_would_outrank) {
+  for (const Claim& claim : outranked_lapses(earlier))
+    EXPECT_EQ(after_outage().ask(1s, node(2), {claim}), "");
+}
+
+/// True if n3 gets `mail` back with this claim, although n2 is waiting with a higher priority.
+bool gets_name_back(const Claim& claim, bool was_moved = false) {
+  Goose goose;
+  goose.ask(2s, node(3), {waits("mail")});
+  goose.ask(2s, node(2), {waits("mail")});
+  if (was_moved) {
+    EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), NameAllocator::MoveResult::started);
+  }
+  return goose.ask(2s, node(3), {claim}) == "mail 1011002";
+}
+
+TEST(LapsedName, stays_on_its_node_unless_there_is_another_reason_to_move) {
+  EXPECT_TRUE(gets_name_back(lapsed_claim(first)));
+  EXPECT_FALSE(gets_name_back(lapsed_claim(first), true));
+  for (const Claim& claim : outranked_lapses(first)) EXPECT_FALSE(gets_name_back(claim));
+}
+
+TEST(Renewal, reaches_a_holder_without_waiting_for_a_heartbeat) {
+  Goose goose;
+  goose.ask(2s, node(3), {waits("mail")});
+  goose.take(2100ms, node(3), {runs("mail", first)}, Transport::heartbeat);
+  EXPECT_EQ(Goose::told(node(3), goose.effects(2100ms)), "mail 1011001");
+}
+
+TEST(Renewal, wakes_the_runner_unless_it_has_yet_to_react_to_the_last_one) {
+  Node it;
+  it.hold(0s);
+  const auto wakeups_after_renewal = [&it](Duration now) {
+    it.ask(now);
+    it.read(now, {{"mail", first}});
+    return it.agent.effects(at(now), term).wakeups.size();
+  };
+  EXPECT_EQ(wakeups_after_renewal(100ms), 1U);
+  EXPECT_EQ(wakeups_after_renewal(200ms), 0U);
+  it.run(250ms, r1, first);
+  EXPECT_EQ(wakeups_after_renewal(300ms), 1U);
+}
+
+}  // namespace
+}  // namespace duckduckgoose::names
