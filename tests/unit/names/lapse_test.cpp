@@ -12,8 +12,9 @@ Claim lapsed_claim(Token token = earlier) {
 
 /// A goose whose electors report that the last grant expires at 200 ms.
 Goose after_outage(const EarlierGrants& grants = {.end = at(200ms), .has_all_turns = true}) {
-  return {
-      .allocator = {{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), grants}};
+  Goose goose;
+  goose.allocator = {{.who = node(1), .term = term, .token = Token{1004}}, promise, at(0s), grants};
+  return goose;
 }
 
 /// Claims that report a lapse, but that lose to any spare.
@@ -75,13 +76,6 @@ TEST(LapsedName, stays_on_its_node_unless_there_is_another_reason_to_move) {
   EXPECT_TRUE(gets_name_back(lapsed_claim(first)));
   EXPECT_FALSE(gets_name_back(lapsed_claim(first), true));
   for (const Claim& claim : outranked_lapses(first)) EXPECT_FALSE(gets_name_back(claim));
-}
-
-TEST(Renewal, reaches_a_holder_without_waiting_for_a_heartbeat) {
-  Goose goose;
-  goose.ask(2s, node(3), {waits("mail")});
-  goose.take(2100ms, node(3), {runs("mail", first)}, Transport::heartbeat);
-  EXPECT_EQ(Goose::told(node(3), goose.effects(2100ms)), "mail 1011001");
 }
 
 TEST(Renewal, wakes_the_runner_unless_it_has_yet_to_react_to_the_last_one) {

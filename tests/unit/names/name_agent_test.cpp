@@ -41,17 +41,6 @@ TEST(NameAgent, measures_a_grant_from_the_time_of_the_request) {
   EXPECT_EQ(node.run(1s, r1, first).lasts, minus_clock_drift(2s) - 500ms);
 }
 
-TEST(NameAgent, wakes_the_runner_on_a_renewal_if_its_lease_had_nearly_expired) {
-  Node node;
-  node.hold(0s);
-  node.ask(500ms);
-  node.read(500ms, {{"mail", first}});
-  EXPECT_TRUE(node.agent.effects(at(500ms), term).wakeups.empty());
-  node.ask(1800ms, Term{5});
-  node.read(1800ms, {{"mail", first}});
-  EXPECT_EQ(node.agent.effects(at(1800ms), Term{5}).wakeups, std::vector{r1});
-}
-
 // Rule N16.
 TEST(NameAgent, ends_a_turn_early_only_for_a_higher_token_of_the_same_name) {
   Node node;
@@ -225,8 +214,7 @@ TEST(NameAgent, makes_a_second_runner_for_the_same_name_wait_until_the_first_det
 TEST(NameAgent, wakes_the_runner_only_once_for_a_handover) {
   Node node;
   node.hold(0s);
-  for (const Duration now : {100ms, 200ms}) {
-    node.ask(now);
+  for (const Duration now : {100ms, 200ms}) {  // Neither response extends the grant.
     node.read(now, {{"mail", first}}, {"mail"});
     EXPECT_EQ(node.agent.effects(at(now), term).wakeups.size(), now == 100ms ? 1 : 0);
     EXPECT_TRUE(node.run(now, r1, first).end);

@@ -61,18 +61,18 @@ TEST(NameAllocator, responds_only_with_a_valid_lease_and_an_acknowledged_configu
   }
 }
 
-// The first response cannot wait, because a grant from an earlier tenure might expire before the
-// next heartbeat.
-TEST(NameAllocator, answers_a_nodes_first_request_immediately_and_later_ones_with_a_heartbeat) {
+TEST(NameAllocator, answers_a_holder_immediately_and_a_spare_with_the_next_heartbeat) {
   Goose goose;
-  goose.take(0s, node(3), {runs("mail", earlier)}, Transport::heartbeat);
-  EXPECT_EQ(Goose::told(node(3), goose.effects(0s)), "mail 1009003");
-  goose.take(50ms, node(3), {runs("mail", earlier)}, Transport::heartbeat);
+  for (const Duration now : {0ms, 50ms}) {
+    goose.take(now, node(2), {runs("mail", earlier)}, Transport::heartbeat);
+    EXPECT_EQ(Goose::told(node(2), goose.effects(now)), "mail 1009003");
+  }
+  goose.take(50ms, node(3), {waits("mail")}, Transport::heartbeat);
   EXPECT_TRUE(goose.effects(50ms).responses.empty());
 
   const auto response = goose.allocator.response(at(100ms), goose.authority(100ms), node(3));
   ASSERT_TRUE(response);
-  EXPECT_EQ(words(*response), "mail 1009003");
+  EXPECT_EQ(words(*response), "");
   EXPECT_EQ(response->lasts, 2s);
   EXPECT_FALSE(goose.allocator.response(at(200ms), goose.authority(200ms), node(3)))
       << "nothing new";
