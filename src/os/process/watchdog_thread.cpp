@@ -17,6 +17,7 @@ namespace {
 /// How long to spend killing processes before checking whether that is still necessary. Each
 /// attempt makes at least one full sweep.
 constexpr Duration attempt = std::chrono::milliseconds{5};
+constexpr unsigned backoff_factor_max = 10;
 
 }  // namespace
 
@@ -100,7 +101,9 @@ void WatchdogThread::kill_while_unlocked(std::unique_lock<std::mutex>& lock) {
   is_killing_ = false;
   failed_attempts_ = are_dead ? 0 : failed_attempts_ + 1;
   are_all_dead_ = are_dead && has_killed_;
-  if (!are_dead && has_killed_) set_deadline(now() + attempt);
+  // This thread has priority over the processes, which need the CPU in order to exit.
+  if (!are_dead && has_killed_)
+    set_deadline(now() + std::min<unsigned>(failed_attempts_, backoff_factor_max) * attempt);
   idle_condition_.notify_all();
 }
 

@@ -48,10 +48,10 @@ class WatchdogThread {
 
   /// True if processes are still alive after at least a second of attempts to kill them. Time alone
   /// would not show that, because the thread itself might have been delayed.
-  [[nodiscard]] bool has_survivors() const { return failed_attempts_ >= attempts_per_second; }
+  [[nodiscard]] bool has_survivors() const { return failed_attempts_ >= attempts_in_first_second; }
 
  private:
-  static constexpr unsigned attempts_per_second = 100;
+  static constexpr unsigned attempts_in_first_second = 25;
 
   void watch(const std::stop_token& stop);
   void on_chooser_death();

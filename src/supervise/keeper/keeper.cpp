@@ -14,7 +14,11 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-constexpr Duration kill_poll_interval = std::chrono::milliseconds{1};
+/// A killed process needs the CPU in order to exit, and the keeper has priority over it. Several
+/// keepers that kept polling every millisecond would starve it on a slow machine.
+constexpr Duration kill_poll_interval(unsigned attempts) {
+  return std::chrono::milliseconds{std::min(1 + attempts / 8, 50U)};
+}
 /// A keeper that has stalled can exceed kill_timeout when it has hardly tried to kill anything.
 constexpr unsigned kill_attempts_min = 100;
 constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
@@ -373,7 +377,7 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
   };
   also_at(service_manager_.wake_at());
   if (vip_holder_) also_at(vip_holder_->wake_at());
-  if (is_killing()) also_at(host_.now() + kill_poll_interval);
+  if (is_killing()) also_at(host_.now() + kill_poll_interval(failed_kills_));
   if (!is_killing()) also_at(standby_kill_at_);
   also_at(leftovers_until_);
   host_.wake_at(at);

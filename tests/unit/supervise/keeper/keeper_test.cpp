@@ -111,12 +111,13 @@ class Scene final : public Host {
   std::size_t set_proof(keeper::Proof proof) override { return proof.voters.size(); }
   void start_release() override { released_at = now(); }
   [[nodiscard]] Progress resume_release() override { return {}; }
-  void wake_at(std::optional<Instant> /*at*/) override {}
+  void wake_at(std::optional<Instant> at) override { next_wakeup = at; }
 
   os::Liveness shared{};
   std::vector<std::string> programs;
   std::vector<ProgramKind> exits;  ///< The exits that the keeper has reported to its node.
   std::optional<Instant> released_at;
+  std::optional<Instant> next_wakeup;
   std::vector<std::string> errors;
   bool hides_exits = false;  ///< Killed programs appear to be still alive.
 
@@ -198,6 +199,7 @@ TEST(Keeper, does_not_mistake_its_own_stall_for_a_process_that_survives_sigkill)
   EXPECT_THAT(scene.errors, testing::Not(has_survivor));
   scene.go_on_for(1s);
   EXPECT_THAT(scene.errors, has_survivor);
+  EXPECT_EQ(scene.next_wakeup, scene.now() + 50ms) << "polling must leave the CPU to the process";
 }
 
 /// A warm standby whose tenure has just ended, and whose on-duck hook is running.
