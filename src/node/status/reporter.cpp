@@ -92,6 +92,9 @@ void Reporter::on_config_change(const Configuration& before) {
   std::erase_if(newcomers, [&](const Member& it) { return before.has(it.id); });
   history_.send_last_turns(newcomers);
   log_.warn_about_config(before);
+  // The service manager might still be showing that this node is not a voter yet.
+  if (engine_.leadership().leader && config.has(engine_.id()) && !before.has(engine_.id()))
+    report();
 }
 
 void Reporter::update_observed() {
