@@ -166,7 +166,10 @@ void find_unhealthy_services(const Evidence& it, Findings& found) {
       // Already reported by find_broken_services().
       if (state == names::ServiceState::failed || state == names::ServiceState::failing) continue;
       const std::string why = runner == nullptr || runner->why.empty() ? "" : ": " + runner->why;
-      found.add("name_unhealthy", address, fmt::format("cannot run {}{}", name, why),
+      const std::string_view verb = state == names::ServiceState::running
+                                        ? "has a problem with its running service"
+                                        : "cannot run";
+      found.add("name_unhealthy", address, fmt::format("{} {}{}", verb, name, why),
                 {fmt::format("duckduckgoose status --name {} {}", name, address)});
     }
   }
