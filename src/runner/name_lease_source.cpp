@@ -193,6 +193,9 @@ std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const 
 
 /// All the turn's processes are dead, so another machine can take the name immediately.
 void NameLeaseSource::end_lease() {
+  // A machine that was frozen past the end of its lease has had no chance to give it back.
+  const bool has_expired = has_lease() && net::Loop::now() >= *until();
+  if (has_expired && !release_reason_ && !lease_state_.must_end()) record_lapse();
   release_reason_.reset();
   stop_has_failed_ = false;
   on_answer_ = {};
@@ -242,7 +245,7 @@ void NameLeaseSource::record_lapse() {
   if (hello_.job || is_failing_ || on_answer_) return;
   const Instant now = net::Loop::now();
   std::erase_if(lapses_, [now](Instant it) { return now - it > lapse_window; });
-  lapses_.push_back(now);
+  lapses_.push_back(std::min(now, *until()));
   has_lapsed_ = true;
 }
 
@@ -319,6 +322,8 @@ std::string NameLeaseSource::trouble() const {
 }
 
 void NameLeaseSource::add_facts(StateFacts& facts) const {
+  if (has_lapsed_ && facts.stop_cause.empty())
+    facts.stop_cause = end_cause(ReleaseReason::lease_ran_low);
   if (facts.why_cut_off.empty() && !notice_.has_goose)
     facts.why_cut_off = "the local node sees no goose, because it cannot reach a quorum";
   if (!has_lease() || !node_hello_ || !node_hello_->notices) return;

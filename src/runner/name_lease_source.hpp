@@ -53,6 +53,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
     return "waiting as a spare for " + settings_.name;
   }
   [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
+  [[nodiscard]] bool has_lapsed() const override { return has_lapsed_; }
   [[nodiscard]] std::string vip_refusal() const override { return vip_refusal_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
@@ -100,7 +101,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   Instant restart_at_;    ///< The command is not restarted before this time.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
-  bool has_lapsed_ = false;      ///< The current or last turn has lapsed (names::Claim::lapsed).
+  bool has_lapsed_ = false;
   bool is_after_lapse_ = false;  ///< See names::Grant::after_lapse.
   std::vector<Instant> lapses_;  ///< The times of the latest lapse and of those shortly before it.
   /// Times out give_back() if no other machine takes the name.

@@ -86,6 +86,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual std::string waiting_text() const = 0;
   /// True if the node has reported that the service is disabled.
   [[nodiscard]] virtual bool is_disabled() const { return false; }
+  /// True if the current or last turn has lapsed (names::Claim::lapsed).
+  [[nodiscard]] virtual bool has_lapsed() const { return false; }
   /// See names::RunnerResponse::vip_refused.
   [[nodiscard]] virtual std::string vip_refusal() const { return {}; }
   /// Forwards the service's state to the node, which shows it in `status`.

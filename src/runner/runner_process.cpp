@@ -232,11 +232,14 @@ std::vector<std::string> RunnerProcess::environment() const {
   return variables;
 }
 
-/// The --ready check runs only while the service is not on this machine.
+/// The --ready check runs only while the service is not on this machine. After a lapse, a spare
+/// would get the service before the first check had finished, so the machine counts as ready until
+/// then.
 void RunnerProcess::update_readiness() {
   if (!ready_check_) return;
   lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
-  lease_source_->set_ready(ready_check_->is_ready());
+  lease_source_->set_ready(ready_check_->verdict() ? ready_check_->is_ready()
+                                                   : lease_source_->has_lapsed());
 }
 
 /// Suppose that HAProxy is stopped on n1, the VIP moves to n2, and HAProxy is restarted on n1. If

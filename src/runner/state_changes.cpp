@@ -32,7 +32,8 @@ std::vector<StateChange> StateChangeFilter::step(Instant now, const StateFacts& 
     if (runs) enter("running", "the service has recovered");
     return changes;
   }
-  const std::string stop = std::exchange(stop_cause_, {});
+  std::string stop = std::exchange(stop_cause_, {});
+  if (stop.empty()) stop = facts.stop_cause;
   if (state_ == "running" || state_ == "failed") {
     enter("stopped", stop.empty() ? "this machine has lost its lease" : stop);
   }

@@ -20,6 +20,7 @@ TEST(LapsedService, stops_cleanly_under_a_renewed_lease_and_restarts_in_place) {
   EXPECT_THAT(it.starts, ElementsAre(it.holder));
   EXPECT_EQ(it.causes["on-duck"], "DUCK_CAUSE=the lease on web was not renewed in time");
   EXPECT_EQ(it.causes["web"], "DUCK_CAUSE=the previous lease on web was not renewed in time");
+  EXPECT_THAT(it.get(it.holder, "/metrics"), HasSubstr("name_lapses_total{name=\"web\"} 1\n"));
 }
 
 TEST(LapsedService, is_killed_after_its_stop_timeout_even_under_a_renewed_lease) {
@@ -87,7 +88,7 @@ TEST(Lapse, is_the_cause_of_an_early_return_in_the_history) {
 
 TEST(Lapse, comes_with_the_election_timeout_that_would_have_prevented_it) {
   for (const auto disturb : {&DisturbedCluster::cut_holder, &DisturbedCluster::cut_all,
-                             &DisturbedCluster::pause_holder}) {
+                             &DisturbedCluster::freeze_holder, &DisturbedCluster::pause_holder}) {
     for (const Duration length : {4s, 10s}) {
       DisturbedCluster it{{}};
       (it.*disturb)(length);
