@@ -294,6 +294,7 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
   expire(now);
   const auto asked = std::ranges::find(sent_requests_, response.number, &SentRequest::number);
   if (asked == sent_requests_.end()) return;
+  answered_at_ = now;
   if (claims_request_ != 0 && response.number >= claims_request_) {
     is_confirmed_ = true;
     unanswered_count_ = 0;
@@ -356,9 +357,7 @@ bool NameAgent::has_names() const {
 }
 
 bool NameAgent::is_renewal_overdue(Instant now) const {
-  return std::ranges::any_of(entries_, [&](const auto& it) {
-    return it.second.turn != TurnState::none && it.second.until - now < promise_ * 3 / 2;
-  });
+  return has_names() && now - answered_at_ > promise_ * 2 / 5;
 }
 
 /// How long this node waits before sending a request in a separate frame. While heartbeats are

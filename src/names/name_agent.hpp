@@ -199,6 +199,7 @@ class NameAgent {
   std::deque<SentRequest> sent_requests_;  ///< The most recent requests, in ascending order.
   std::uint64_t last_number_;              ///< The number of the last request.
   Instant sent_at_;
+  Instant answered_at_;                         ///< When the last response arrived.
   Transport transport_ = Transport::heartbeat;  ///< How the last request was sent.
   Term term_;                                   ///< The term in which the last request was sent.
   /// The last list of claims that was sent to the goose of `term_`.

@@ -83,7 +83,8 @@ void PeerConnector::on_link_down() {
 
 void PeerConnector::on_goose_change(const Leadership& leadership) {
   // The next goose is usually elected within milliseconds, and dialling would delay that.
-  if (engine_.raft().is_voter()) reconnect_after(Redialer::urgent_interval);
+  const bool was_urgent = net::Loop::now() < hurry_until_ + 2 * observer_urgency_time;
+  if (engine_.raft().is_voter() || was_urgent) reconnect_after(Redialer::urgent_interval);
   if (leadership.leader) return goose_timer_.cancel();
   wait_for_goose();
   if (!engine_.raft().is_voter()) return;
