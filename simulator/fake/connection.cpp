@@ -31,6 +31,7 @@ std::size_t size_of(const Packet& packet) { return packet.text ? packet.text->si
 
 std::shared_ptr<Connection> Connection::connect(End dialled, End accepted) {
   auto connection = std::make_shared<Connection>();
+  ++World::the().tally.connections;
   connection->at(Side::dialled).end = std::move(dialled);
   connection->at(Side::accepted).end = std::move(accepted);
   for (const Half& half : connection->halves_) World::the().keep(half.end.process, connection);

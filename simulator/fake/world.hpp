@@ -70,6 +70,7 @@ struct Tally {
   std::uint64_t sent = 0;  ///< The number of packets sent.
   std::uint64_t lost = 0;  ///< The number of packets lost. Most are retransmitted.
   std::uint64_t saves = 0;
+  std::uint64_t connections = 0;
 };
 
 /// A DNS response.

@@ -122,6 +122,18 @@ class Ready(ServiceTest):
         self.until_aside("(DUCK_READY) has not finished yet")
         self.assert_refused(self.a.command("handover", "--name", self.name), 1, "DUCK_READY")
 
+    def test_a_lapsed_service_restarts_without_waiting_for_the_check(self):
+        self.switch.touch()
+        runner = self.run_at(self.a.port, "--ready", f"test -e {self.switch} || sleep 1000",
+                             "--health-timeout", "5m")
+        self.started()
+        self.switch.unlink()
+        self.a.kill()
+        self.assert_says(runner, "the lease was not renewed in time")
+        self.a.start()
+        self.started(2)
+        self.assertIn(f"had to stop {self.name} at", self.a.command("status", "--all")[1])
+
     def test_a_spare_is_not_ready_while_the_process_that_runs_its_check_is_frozen(self):
         self.run_at(self.a.port)
         self.started()

@@ -2,7 +2,7 @@
 
 #include "disturbed_cluster.hpp"
 
-/// A disturbance within the tolerance in docs/failover.md interrupts nothing.
+/// A disturbance within the tolerance in docs/benchmarks.md interrupts nothing.
 namespace duckduckgoose::runner::testing {
 namespace {
 
@@ -78,6 +78,27 @@ TEST(Hiccup, is_ridden_out_for_less_time_with_an_explicit_grace_period_or_a_hook
     it.cluster.run_for(3s);
     EXPECT_GT(it.token(), it.first_token);
   }
+}
+
+TEST(StalledLink, is_replaced_only_once) {
+  DisturbedCluster it{{.role = Role::observer}};
+  it.cut_all(1200ms);
+  for (std::size_t voter = 0; voter < 3; ++voter) it.cluster.world.cut(voter, (voter + 1) % 3);
+  const std::uint64_t before = it.cluster.world.tally.connections;
+  it.cluster.run_for(1s);
+  EXPECT_EQ(it.cluster.world.tally.connections - before, 3U) << "one link to each voter";
+}
+
+TEST(DistantHolder, keeps_its_links_and_its_service) {
+  DisturbedCluster it{{.role = Role::observer}};
+  fake::FaultProfile& network = it.cluster.world.faults;
+  network.delay_min = network.delay_max = 120ms;
+  it.cluster.run_for(5s);
+  network.delay_min = network.delay_max = 240ms;
+  const std::uint64_t before = it.cluster.world.tally.connections;
+  it.cluster.run_for(20s);
+  EXPECT_EQ(it.cluster.world.tally.connections, before);
+  EXPECT_EQ(it.token(), it.first_token);
 }
 
 TEST(IsolatedNode, dials_only_ten_times_a_second_once_its_leases_have_expired) {

@@ -121,13 +121,16 @@ TEST_F(AddressesOfKeeper, are_not_renewed_when_the_lease_is_about_to_expire) {
   EXPECT_THAT(had_it, ElementsAre(true, false));
 }
 
-TEST_F(AddressesOfKeeper, reopen_as_soon_as_the_lease_is_renewed_after_a_pause) {
+TEST_F(AddressesOfKeeper, are_reopened_and_announced_as_soon_as_the_lease_is_renewed) {
   VipHolder addresses{clock, workload(true)};
   addresses.acquire({});
-  maintain(addresses, 0s, 1900ms);
-  maintain(addresses, 1400ms, 500ms);
+  for (Duration at{0}; at <= 3s; at += 100ms) maintain(addresses, at, 1900ms);
+  maintain(addresses, 4400ms, 500ms);
   EXPECT_THAT(had_it, ElementsAre(true, false));
-  maintain(addresses, 1401ms, 1900ms);
+  int announcements = 0;
+  world.addresses.on_announcement = [&](std::size_t /*machine*/) { ++announcements; };
+  maintain(addresses, 4401ms, 1900ms);
+  EXPECT_EQ(announcements, 1);
   EXPECT_THAT(had_it, ElementsAre(true, false, true));
 }
 
