@@ -16,6 +16,9 @@ namespace {
 /// The Log::repeat topic for the warning that another machine also has a virtual IP.
 const std::string topic = "address elsewhere";
 
+/// After a switch reboots, a stale report of a dead link would keep the service from returning.
+constexpr Duration link_down_poll_interval = std::chrono::milliseconds{200};
+
 /// A sentence on why other machines cannot reach this address. Empty: they can.
 std::string why_unreachable(const os::VirtualAddress& it) {
   const int usual = it.family == AF_INET ? 24 : 64;
@@ -90,8 +93,9 @@ void VipMonitor::poll() {
     if (!net::Loop::run_detached(query)) query();
   }
   const bool is_complete = report_->is_complete;
-  timer_ = loop_.timer_at(net::Loop::now() + (is_complete ? poll_interval : report_poll_interval),
-                          [this] { poll(); });
+  Duration wait = report_poll_interval;
+  if (is_complete) wait = report_->link_down.empty() ? poll_interval : link_down_poll_interval;
+  timer_ = loop_.timer_at(net::Loop::now() + wait, [this] { poll(); });
   if (is_complete) apply(*std::exchange(report_, nullptr));
 }
 

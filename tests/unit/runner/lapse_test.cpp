@@ -34,7 +34,9 @@ TEST(LapsedService, returns_within_half_a_second_after_a_long_outage) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     DisturbedCluster it{{.role = DisturbedCluster::Holder(seed % 3), .seed = seed}};
+    if (seed % 4 == 1) it.cluster.world.addresses.links_down = {0, 1, 2, 3};
     it.cut_all(seed % 2 == 0 ? 3s : 20s);
+    it.cluster.world.addresses.links_down.clear();
     it.cluster.run_for(500ms);
     EXPECT_THAT(it.starts, ElementsAre(it.holder));
     EXPECT_FALSE(it.has_overlapped);
