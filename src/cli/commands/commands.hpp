@@ -98,6 +98,7 @@ namespace duckduckgoose::cli {
 [[nodiscard]] std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
                                                      std::optional<wire::WallTime> now,
                                                      const Colorizer& paint,
-                                                     std::size_t columns = no_wrap);
+                                                     std::size_t columns = no_wrap,
+                                                     bool is_service = false);
 
 }  // namespace duckduckgoose::cli

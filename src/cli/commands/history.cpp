@@ -169,8 +169,8 @@ void print_disabled(const std::vector<wire::DisabledPeriod>& periods, const Colo
 
 std::vector<std::string> history_lines(const std::vector<wire::PastTenure>& tenures,
                                        std::optional<wire::WallTime> now, const Colorizer& paint,
-                                       std::size_t columns) {
-  std::vector<std::string> titles{"GOOSE", "TOKEN", "FROM", "FOR", "GAP"};
+                                       std::size_t columns, bool is_service) {
+  std::vector<std::string> titles{is_service ? "MACHINE" : "GOOSE", "TOKEN", "FROM", "FOR", "GAP"};
   if (columns >= columns_beside) titles.emplace_back("BECAUSE");
   Table table{titles};
   for (const wire::PastTenure& it : tenures) {
@@ -238,8 +238,8 @@ Expected<int> run_history(const ParsedCommand& call) {
     for (const std::string& line : wrap_line(text, columns, 2)) print_line(line);
   }
   if (present || !tenures.empty()) {
-    print_lines(
-        history_lines(tenures, present ? std::optional{now} : std::nullopt, paint, columns));
+    print_lines(history_lines(tenures, present ? std::optional{now} : std::nullopt, paint, columns,
+                              name->has_value()));
   }
   print_disabled(disabled, paint);
   return code;

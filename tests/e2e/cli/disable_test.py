@@ -71,6 +71,7 @@ class Disable(DisableTest):
         self.assertEqual(period["because"], REASON)
         self.assertGreater(period["until"], period["from"])
         self.assertIn(REASON, self.succeeds(self.a, "history"))
+        self.assertRegex(self.succeeds(self.a, "history", "--name", self.name), "^MACHINE +TOKEN")
 
     def test_survives_a_restart_of_all_nodes_even_if_one_missed_the_command(self):
         self.start_service()
