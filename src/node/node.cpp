@@ -148,7 +148,9 @@ void Node::Impl::log_start(const Record& record, const membership::StartDecision
   if (record.node.may_lead == context.settings.witness) {
     log.warn("setting",
              record.node.may_lead
-                 ? "ignoring --witness: it only takes effect the first time a node starts"
+                 ? "ignoring --witness (DUCK_WITNESS): it only takes effect the first time a node "
+                   "starts, so this node can still become the goose; to make it a witness, run "
+                   "`duckduckgoose remove` for it, and start it with an empty data directory"
                  : "this node remains a witness because it was first started with --witness");
   }
   if (const auto why = single_node_warning(context.settings, record)) log.warn("alone", *why);

@@ -373,6 +373,13 @@ class Set(harness.ClusterTest):
 
 
 class Witness(harness.ClusterTest):
+    def test_existing_voter_warns_that_it_cannot_become_a_witness(self):
+        node = self.first()
+        node.stop()
+        node.start(DUCK_WITNESS="yes")
+        harness.until("the node warns", lambda: "ignoring --witness" in node.words())
+        self.assertRegex(node.words(), "DUCK_WITNESS.*can still become the goose")
+
     def test_votes_and_never_leads(self):
         first = self.first()
         second = self.joined(first)
