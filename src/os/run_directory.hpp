@@ -28,6 +28,8 @@ class RunDirectory {
   static constexpr std::string_view failed_stop = "failed-stop";
   /// Exists if the on-duck hook failed the last time it ran. It outlives the runner too.
   static constexpr std::string_view failed_hook = "failed-hook";
+  /// The note about the latest unit that was stopped while the service was meant to keep running.
+  static constexpr std::string_view outside_stop = "outside-stop";
   /// The subdirectory with the markers of oneshot units.
   static constexpr std::string_view oneshots = "oneshot";
   /// The socket on which the runner tells the guard whether its units can start.

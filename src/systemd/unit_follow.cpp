@@ -1,14 +1,17 @@
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstddef>
+#include <ctime>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "config/console.hpp"
+#include "net/loop.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
@@ -46,6 +49,14 @@ std::vector<StopPlan> plans_for(std::span<const Unit> units, const StopBudget& t
 bool has_lost_main_process(const PolledUnit& unit) {
   const auto process = static_cast<pid_t>(leading_number(property_of(unit.properties, "MainPID")));
   return unit.report.is_active() && process != 0 && !os::is_alive(process);
+}
+
+/// systemd does not record why a unit has stopped. A requested stop fails if it times out, or if
+/// the program exits with 143 after SIGTERM, as Java does.
+bool looks_stopped_on_request(const UnitProperties& unit) {
+  const std::string result = property_of(unit, "Result");
+  return result == "success" || result == "timeout" ||
+         property_of(unit, "ExecStart").contains("status=143");
 }
 
 /// Drives a UnitGroup for follow_units(). If systemd hangs, the keeper kills the units.
@@ -116,13 +127,34 @@ class UnitFollower {
   bool step() {
     std::vector<UnitReport> reports(polled_.size());
     std::ranges::transform(polled_, reports.begin(), &PolledUnit::report);
+    const bool was_stopping = group_.is_stopping();
     const GroupEffects effects = group_.step(os::now(), reports);
+    has_run_ = has_run_ || group_.is_running();
+    if (has_run_ && !was_stopping && (group_.is_stopping() || group_.has_ended()))
+      note_outside_stop();
     for (std::size_t i = 0; i < units_.size(); ++i) {
       if (!group_.awaits_leftovers(i) || !with_leftovers_.insert(i).second) continue;
       config::print_error("waiting for leftover processes in the control group of " +
                           units_[i].name + " to exit");
     }
     return apply(effects);
+  }
+
+  /// Whoever has stopped a unit probably relies on it staying stopped, for example during a backup.
+  void note_outside_stop() const {
+    const auto has_crashed = [](const PolledUnit& it) {
+      return it.report.has_ended() && !looks_stopped_on_request(it.properties);
+    };
+    const auto ended = std::ranges::find_if(polled_, &UnitReport::has_ended, &PolledUnit::report);
+    if (ended == polled_.end() || std::ranges::any_of(polled_, has_crashed)) return;
+    const auto written = os::RunDirectory{name_}.write(
+        os::RunDirectory::outside_stop,
+        fmt::format(
+            "{0} was stopped by hand or exited at {1:%F %T} UTC, which restarts service {2}; to "
+            "keep it stopped, use `duckduckgoose disable {2}` instead of `systemctl stop`",
+            property_of(ended->properties, "Id"),
+            fmt::gmtime(static_cast<std::time_t>(net::Loop::unix_ms() / 1000)), name_));
+    if (!written) config::print_error(written.error());
   }
 
   /// False: systemd refused to stop an ordinary unit, so the keeper will kill it.
@@ -217,7 +249,8 @@ class UnitFollower {
   std::vector<PolledUnit> polled_;
   std::vector<os::Cgroup> populated_;     ///< The groups that had processes at the last poll.
   std::set<std::size_t> with_leftovers_;  ///< The units whose leftovers have been reported.
-  Descriptor active_;  ///< Open while all units are active. See runner::ActiveSocket.
+  Descriptor active_;     ///< Open while all units are active. See runner::ActiveSocket.
+  bool has_run_ = false;  ///< All units have been active.
   Duration backoff_ = unit_backoff_min;
 };
 

@@ -13,8 +13,10 @@
 #include <utility>
 
 #include "config/text.hpp"
+#include "net/loop.hpp"
 #include "os/process/cgroup.hpp"
 #include "os/process/processes.hpp"
+#include "os/run_directory.hpp"
 #include "os/runner_unit.hpp"
 #include "os/thread.hpp"
 #include "raft/text.hpp"
@@ -131,6 +133,20 @@ auto identity_of(const std::string& path) {
   return std::tuple{file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec};
 }
 
+std::time_t unix_seconds() { return static_cast<std::time_t>(net::Loop::unix_ms() / 1000); }
+
+/// The note from `unit follow` lasts for a day, so that it is still there after a nightly backup.
+/// Restarting the runner clears it.
+void add_note_on_outside_stop(const std::string& name, std::time_t runner_start,
+                              std::vector<std::string>& notes) {
+  constexpr std::time_t lifetime_seconds = 86'400;
+  const os::RunDirectory directory{name};
+  struct stat file{};
+  if (stat(directory.path(os::RunDirectory::outside_stop).c_str(), &file) == 0 &&
+      file.st_mtime >= std::max(runner_start, unix_seconds() - lifetime_seconds))
+    notes.push_back(directory.read(os::RunDirectory::outside_stop));
+}
+
 }  // namespace
 
 std::optional<std::vector<std::string>> dependency_warnings(const UnitProperties& unit,
@@ -237,7 +253,10 @@ std::string why_unit_is_unsafe(const Unit& unit, const UnitProperties& state) {
 }
 
 UnitWatcher::UnitWatcher(std::string name, std::vector<Unit> units)
-    : name_{std::move(name)}, units_{std::move(units)}, safety_net_{name_} {
+    : name_{std::move(name)},
+      units_{std::move(units)},
+      started_at_{unix_seconds()},
+      safety_net_{name_} {
   if (auto thread = os::make_thread([this](const std::stop_token& stop) { watch(stop); })) {
     thread_ = *std::move(thread);
   } else {
@@ -314,6 +333,7 @@ bool UnitWatcher::poll(bool with_dependencies, const std::stop_token& stop) {
       others.risks.push_back(std::move(note));
     }
   }
+  add_note_on_outside_stop(name_, started_at_, others.risks);
   const std::scoped_lock lock{mutex_};
   other_problems_ = std::move(others);
   if (with_dependencies) dependency_warnings_ = std::move(on_dependencies);

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <ctime>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -57,7 +58,8 @@ class UnitWatcher {
 
   std::string name_;  ///< The name of the service.
   std::vector<Unit> units_;
-  SafetyNet safety_net_;  ///< Used only by the polling thread.
+  std::time_t started_at_;  ///< When the runner started, by the wall clock.
+  SafetyNet safety_net_;    ///< Used only by the polling thread.
   std::atomic<bool> is_spare_ = false;
   mutable std::mutex mutex_;  ///< Protects the two results below.
   /// The polling thread waits on this between polls, so that a stop request wakes it.

@@ -91,7 +91,8 @@ class Groups(machines.MachinesTest):
 
     def test_units_start_and_stop_in_order_on_one_machine(self) -> None:
         holder = self.start_in_order()
-        for step in (self.stop_when_one_fails, self.move_when_all_have_stopped,
+        for step in (self.stop_when_one_fails, self.note_a_stop_by_hand,
+                     self.move_when_all_have_stopped,
                      self.stay_after_a_failed_stop, self.finish_a_start_before_a_move,
                      self.stop_in_order_at_a_reboot, self.stop_within_the_delay_after_a_cut,
                      self.end_without_their_runner):
@@ -133,6 +134,13 @@ class Groups(machines.MachinesTest):
         others = [it for it in self.steps() if "db stop" not in it]
         self.assertEqual(others, steps(holder, "stop", "app", "stack") + starts(holder))
         return holder
+
+    def note_a_stop_by_hand(self, holder: machines.Machine) -> machines.Machine:
+        advice, survey = "duckduckgoose disable shop", "duckduckgoose status --all --json"
+        self.assertNotIn(advice, holder.call(survey)[1], "expected no such note after a crash")
+        holder.run("systemctl stop app")
+        harness.until("a note recommends `disable`", lambda: advice in holder.call(survey)[1])
+        return self.until_running()
 
     def move_when_all_have_stopped(self, holder: machines.Machine) -> machines.Machine:
         holder.run("duckduckgoose handover --name shop")
