@@ -54,6 +54,16 @@ void finish(JobRecord& record, const JobRequest& request, Duration clock) {
   record.lasted = request.lasted;
 }
 
+/// Notes are never removed, because the report without them might arrive again (J13). They use the
+/// space that a record reserves for a very long address, so that a full table still fits in a call.
+void add_notes(JobRecord& record, const JobRequest& request) {
+  constexpr std::size_t noted_address_bytes_max = 160;
+  const bool is_same_attempt = record.run == request.run && record.token <= request.token;
+  if (!is_same_attempt || record.address.size() > noted_address_bytes_max) return;
+  if (record.killed.empty()) record.killed = request.killed;
+  record.service_down = record.service_down || request.service_down;
+}
+
 /// Starts an attempt, provided that the request's token holds the lease (J4).
 JobVerdict start_attempt(JobRecord& record, const JobRequest& request, const JobLease& lease,
                          Duration clock) {
@@ -70,7 +80,10 @@ JobVerdict start_attempt(JobRecord& record, const JobRequest& request, const Job
 JobVerdict advance_run(JobRecord& record, const JobRequest& request, const JobLease& lease,
                        Duration clock) {
   using enum JobVerdict;
-  if (request.exit_code) finish(record, request, clock);
+  if (request.exit_code) {
+    finish(record, request, clock);
+    add_notes(record, request);
+  }
   if (request.exit_code || record.exit_code) return finished;
   const bool is_running = might_run(record, lease);
   if (!is_running && record.attempts >= attempts_max) return abandoned;

@@ -28,6 +28,9 @@ inline constexpr Duration clock_lead_max = std::chrono::days{1};
 /// The limit of JobTable::clock, which must fit into a JSON integer.
 inline constexpr Duration clock_max = std::chrono::years{250};
 
+/// The size limit of JobRequest::killed.
+inline constexpr std::size_t killed_bytes_max = 64;
+
 /// How long after a run's first invocation other invocations still join that run.
 [[nodiscard]] constexpr Duration join_window(Duration period) {
   return std::min(period / 2, window_max);
@@ -52,6 +55,9 @@ struct JobRequest {
   std::optional<std::uint8_t> exit_code{};  ///< Set if the attempt has finished.
   Duration lasted{0};                       ///< How long the finished attempt took.
   bool now = false;  ///< The invocation has --now, so it is not a scheduled one.
+  // The notes on a finished attempt (J13), which older versions ignore.
+  std::string killed{};       ///< The names of the background processes that had to be killed.
+  bool service_down = false;  ///< The job exited with 0, but its service did not keep running.
   // The invocation's node fills in the rest.
   std::uint64_t after = 0;  ///< The run that the machine's previous invocation joined.
   Duration previous{0};     ///< When that invocation began, by JobTable::clock.
@@ -121,6 +127,9 @@ struct JobRecord {
   std::optional<std::uint8_t> exit_code{};  ///< Set if the run has finished.
   Duration lasted{0};
   std::optional<Duration> succeeded{};  ///< When any run of the job last finished with code 0.
+  // The notes on the finished attempt, as in JobRequest.
+  std::string killed{};
+  bool service_down = false;
   bool operator==(const JobRecord&) const = default;
 
   [[nodiscard]] RunState state(Duration clock, const JobLease& lease) const;

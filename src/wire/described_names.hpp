@@ -32,7 +32,7 @@ BOOST_DESCRIBE_ENUM(JobVerdict, unconfirmed, stale, waiting, running, start, fin
                     skipped, refused)
 BOOST_DESCRIBE_STRUCT(JobRequest, (),
                       (number, name, invocation, period, age, clock, run, token, exit_code, lasted,
-                       now, after, previous, node, address))
+                       now, killed, service_down, after, previous, node, address))
 BOOST_DESCRIBE_STRUCT(JobResponse, (),
                       (number, verdict, clock, run, attempt, why, age, address, exit_code, early,
                        quiet, yields))
@@ -117,6 +117,10 @@ template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::node> = true;
 template <>
 inline constexpr bool omit_if_default<&jobs::JobRequest::now> = true;
+template <>
+inline constexpr bool omit_if_default<&jobs::JobRequest::killed> = true;
+template <>
+inline constexpr bool omit_if_default<&jobs::JobRequest::service_down> = true;
 template <>
 inline constexpr std::string_view json_key<&jobs::JobResponse::age> = "age_us";
 template <>

@@ -12,7 +12,8 @@ namespace duckduckgoose::jobs {
 BOOST_DESCRIBE_ENUM(RunState, waiting, running, succeeded, failed, interrupted, missed)
 BOOST_DESCRIBE_STRUCT(JobRecord, (),
                       (name, period, run, invocation, invoked, scheduled, skipped, skipped_on,
-                       attempts, token, node, address, started, exit_code, lasted, succeeded))
+                       attempts, token, node, address, started, exit_code, lasted, succeeded,
+                       killed, service_down))
 BOOST_DESCRIBE_STRUCT(JobTable, (), (stamp, clock, jobs))
 
 std::optional<std::string> validate(const JobRequest& request) {
@@ -21,6 +22,9 @@ std::optional<std::string> validate(const JobRequest& request) {
   if (request.run > wire::integer_max / 2) return "invalid run";
   if (request.address.size() > wire::address_bytes_max) return "the address is too long";
   if (request.exit_code && !request.token) return "an exit code requires a token";
+  const auto is_plain = [](char it) { return it >= ' ' && it <= '~' && it != '"' && it != '\\'; };
+  if (request.killed.size() > killed_bytes_max || !std::ranges::all_of(request.killed, is_plain))
+    return "invalid process names";
   return std::nullopt;
 }
 
@@ -39,7 +43,7 @@ namespace duckduckgoose::wire {
 
 BOOST_DESCRIBE_STRUCT(JobStatus, (),
                       (name, state, period_ms, invoked, invoked_ms, attempts, id, address, started,
-                       lasted_ms, exit_code, last_success, skipped))
+                       lasted_ms, exit_code, last_success, skipped, killed, service_down))
 BOOST_DESCRIBE_STRUCT(JobList, (), (jobs))
 BOOST_DESCRIBE_STRUCT(JobTableCall, (), (term, table))
 BOOST_DESCRIBE_STRUCT(JoinedRun, (), (name, invocation, run, began, failed))
@@ -51,6 +55,14 @@ template <>
 inline constexpr bool json::omit_if_default<&jobs::JobRecord::skipped_on> = true;
 template <>
 inline constexpr bool json::omit_if_default<&JoinedRun::failed> = true;
+template <>
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::killed> = true;
+template <>
+inline constexpr bool json::omit_if_default<&jobs::JobRecord::service_down> = true;
+template <>
+inline constexpr bool json::omit_if_default<&JobStatus::killed> = true;
+template <>
+inline constexpr bool json::omit_if_default<&JobStatus::service_down> = true;
 
 template <class Document>
 std::string to_job_json(const Document& document) {

@@ -35,6 +35,9 @@ struct JobStatus {
   std::optional<WallTime> last_success{};
   /// Set if a later scheduled run was skipped because this one was still in progress.
   std::optional<WallTime> skipped{};
+  // The notes on the finished attempt, as in jobs::JobRequest.
+  std::string killed{};
+  bool service_down = false;
 };
 /// The response to GET /jobs.
 struct JobList {

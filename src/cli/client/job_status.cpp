@@ -45,4 +45,15 @@ std::string describe_job_problem(const wire::JobStatus& job) {
   return job.skipped ? run + "ran for so long" + on + " that a later run was skipped" : "";
 }
 
+std::vector<std::string> describe_job_doubts(const wire::JobStatus& job) {
+  const auto run =
+      fmt::format("job {}, invoked {} ago, might be incomplete on {}: ", job.name,
+                  duration_text(job.invoked_ms), job.address.value_or("another machine"));
+  std::vector<std::string> doubts;
+  if (!job.killed.empty())
+    doubts.push_back(run + "its background processes (" + job.killed + ") were killed");
+  if (job.service_down) doubts.push_back(run + "it exited with 0, but its service went down");
+  return doubts;
+}
+
 }  // namespace duckduckgoose::cli

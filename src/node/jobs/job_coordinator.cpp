@@ -26,7 +26,9 @@ wire::JobStatus status_of(const jobs::JobRecord& job, Duration clock, jobs::JobL
                          .invoked_ms = ms_of(ago(job.invoked)),
                          .attempts = job.attempts,
                          .exit_code = job.exit_code,
-                         .last_success = job.succeeded.transform(wall_time)};
+                         .last_success = job.succeeded.transform(wall_time),
+                         .killed = job.killed,
+                         .service_down = job.service_down};
   if (job.skipped > job.invoked + jobs::join_window(job.period))
     status.skipped = wall_time(*job.skipped);
   if (job.exit_code) status.lasted_ms = ms_of(job.lasted);

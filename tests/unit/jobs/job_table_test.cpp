@@ -158,6 +158,24 @@ TEST_F(Jobs, only_one_machine_reports_each_skipped_run) {
   }
 }
 
+TEST_F(Jobs, notes_stay_with_the_attempt_that_reported_them) {
+  const std::uint64_t run = send({}).run;
+  ASSERT_EQ(send({.run = run, .token = Token{2}}, Token{2}).verdict, start);
+  const JobRequest result{.run = run, .token = Token{2}, .exit_code = 0};
+  JobRequest notes = result;
+  notes.killed = "gzip";
+  notes.service_down = true;
+  const JobRequest earlier{.run = run, .token = Token{1}, .exit_code = 0, .killed = "tar"};
+  for (const JobRequest& it : {result, earlier, notes, result}) send(it);
+  EXPECT_EQ(table.jobs.front().killed, "gzip");
+  EXPECT_TRUE(table.jobs.front().service_down);
+  table.advance(24h);
+  ASSERT_EQ(send({}).run, run + 1);
+  send(notes);
+  EXPECT_EQ(table.jobs.front().killed, "");
+  EXPECT_FALSE(table.jobs.front().service_down);
+}
+
 TEST_F(Jobs, next_run_waits_while_the_last_attempt_is_in_doubt) {
   const std::uint64_t run = send({}).run;
   ASSERT_EQ(send({.run = run, .token = Token{1}}, Token{1}).verdict, start);
