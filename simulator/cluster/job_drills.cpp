@@ -20,12 +20,12 @@ constexpr Duration short_run = milliseconds{100};
 constexpr Duration settling_time = seconds{30};
 const std::string drill_invariant = "rules for jobs";
 
-bool is_listed(SimCluster& cluster, std::size_t place) {
+bool is_listed(SimCluster& cluster, std::size_t place, const char* text = "backup") {
   std::optional<bool> has_job;
   const fake::MachineIndex machine = cluster[place].machine;
   fake::ask({.from = machine, .to = machine, .port = wire::port_default, .target = "/jobs"},
             settling_time, [&](const std::optional<net::Response>& got) {
-              has_job = got && got->body.contains("backup");
+              has_job = got && got->body.contains(text);
             });
   while (!has_job) cluster.world.run_once();
   return *has_job;
@@ -174,6 +174,16 @@ void JobChecker::drill_leftovers(std::size_t a, std::size_t b) {
   expect(exit_code_of(first) == 0 && exit_code_of(second) == 0 &&
              cluster_.world.now() < second.began + window,
          drill_invariant, "a leftover process must be killed in the end");
+
+  leftover_runs_for_ = period;
+  expect(exit_code_of(invoke(a, true)) == 0 && is_listed(cluster_, b, "leftover"), drill_invariant,
+         "the record must name the killed processes");
+  const Invocation& last = invoke(a, true);
+  static_cast<void>(cluster_.run_until([this] { return leftovers_ > 0; }, window));
+  leftover_runs_for_.reset();
+  cluster_.run_for(seconds{1});
+  expect(is_listed(cluster_, b, "succeeded") && exit_code_of(last) == 0, drill_invariant,
+         "the result must be saved without waiting for its notes");
 }
 
 /// In the last case, the command fails because its service has stopped.

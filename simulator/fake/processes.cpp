@@ -57,6 +57,9 @@ bool Containment::has_orphans(const std::vector<pid_t>& /*known*/) const {
   return World::the().programs.has_leftovers(run_id_);
 }
 bool Containment::left_orphans(pid_t /*program*/) const { return false; }
+std::string Containment::orphan_names(const std::vector<pid_t>& /*known*/) const {
+  return "leftover";
+}
 std::optional<int> Containment::reap(pid_t program) { return World::the().programs.reap(program); }
 
 void Containment::forbid_starts(pid_t starter) const { shared_->forbidden_pid = starter; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ struct Workload {
   /// True if the command runs in the foreground, as with `only --job`. It then receives Ctrl-C,
   /// inherits standard input, and can use the terminal.
   bool is_foreground = false;
+  /// main()'s argv, for the titles of a foreground command's helper processes.
+  std::span<char* const> main_args{};
 };
 
 /// True if the workload has virtual IPs and an AddressGuard covers all of them. The kernel then
@@ -48,11 +51,19 @@ struct Workload {
 }
 
 /// The warning that `only` prints if `program` has exited without waiting for its children.
-[[nodiscard]] inline std::string leftovers_warning(const std::string& program) {
-  return "killed the background processes that " + program +
-         " left behind, because another machine might run the command next; make the command wait "
+/// `names` lists those processes.
+[[nodiscard]] inline std::string leftovers_warning(const std::string& program,
+                                                   const std::string& names) {
+  return "killed the background processes that " + program + " left behind (" + names +
+         "), because another machine might run the command next; make the command stop them or "
+         "wait "
          "for them (in a shell script, use `wait`; if the command sends email, use `sendmail "
          "-odf`)";
+}
+
+/// The environment entry that marks a command which `only --name` stops together with `service`.
+[[nodiscard]] inline std::string beside_variable(const std::string& service) {
+  return "DUCK_BESIDE=" + service;
 }
 
 /// Explains why the on-duck hook failed, as a phrase to put in parentheses in a log line.

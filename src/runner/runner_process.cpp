@@ -93,10 +93,7 @@ void RunnerProcess::on_workload_message(const keeper::FromKeeper& message) {
     if (job_ && is_stopping_ && pending_exit_.message.empty())
       pending_exit_ = {exit->exit_code, interruption_message(settings_.name, "by SIGTERM")};
   }
-  const bool left_orphans = exit != nullptr
-                                ? exit->left_orphans
-                                : std::holds_alternative<keeper::LeftoversKilled>(message);
-  if (job_ && left_orphans) settings_.schedule->warn(os::leftovers_warning("the job"));
+  if (job_) job_->on_keeper_message(message);
   if (driver_) driver_->on_keeper_message(message);
 }
 
@@ -228,6 +225,8 @@ std::vector<std::string> RunnerProcess::environment() const {
   std::vector<std::string> variables = lease_source_->variables();
   variables.push_back("DUCK_NAME=" + settings_.name);
   if (job_) variables.push_back("DUCK_ATTEMPT=" + std::to_string(job_->attempt()));
+  if (settings_.schedule && !settings_.schedule->service.empty())
+    variables.push_back(os::beside_variable(settings_.schedule->service));
   if (library_) variables.push_back("DUCK_LINE=" + library_->path());
   return variables;
 }

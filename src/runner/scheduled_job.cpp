@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <utility>
@@ -16,6 +17,12 @@ namespace {
 constexpr Duration failure_poll_interval = std::chrono::milliseconds{5};
 /// How long a wait lasts before it is explained at a terminal.
 constexpr Duration explain_interval = std::chrono::milliseconds{500};
+/// How long the notes can delay the exit. It includes the time that background processes get.
+constexpr Duration notes_timeout = std::chrono::seconds{5};
+constexpr Duration notes_retry_delay = std::chrono::milliseconds{250};
+constexpr int cancelled_exit_code = exit_code::signalled + SIGINT;
+
+static_assert(os::process_names_bytes_max <= jobs::killed_bytes_max);
 
 jobs::JobInvocation::Kind kind_of(const Schedule& schedule) {
   using enum jobs::JobInvocation::Kind;
@@ -79,6 +86,7 @@ void ScheduledJob::on_hello(const names::NodeHello& hello) {
 void ScheduledJob::on_hold_response(const names::HoldResponse& response) {
   if (!hold_) return;
   hold_->on_response(response);
+  if (exit_code_ == 0 && !last_exit_.was_cancelled && hold_->was_down()) was_service_down_ = true;
   if (!std::exchange(awaits_service_, false)) return;
   if (schedule_.runs_now && !hold_->is_running() &&
       invocation_.state() == Invocation::State::joining)
@@ -88,6 +96,8 @@ void ScheduledJob::on_hold_response(const names::HoldResponse& response) {
 }
 
 void ScheduledJob::on_response(const jobs::JobResponse& response) {
+  if (response.number == notes_number_ && response.verdict == jobs::JobVerdict::finished)
+    return exit_with(exit_for(response.verdict));
   last_response_ = response;
   if (response.early && !schedule_.runs_now)
     schedule_.warn(early_run_message(settings_.name, schedule_.period));
@@ -103,9 +113,22 @@ void ScheduledJob::follow_lease() {
       invocation_.on_lease(net::Loop::now(), can_run ? lease_.held_token() : std::nullopt));
 }
 
+void ScheduledJob::on_keeper_message(const keeper::FromKeeper& message) {
+  if (const auto* const exit = std::get_if<keeper::ProgramExited>(&message)) last_exit_ = *exit;
+  if (const auto* const leftovers = std::get_if<keeper::LeftoversEnded>(&message)) {
+    last_exit_.is_draining = false;
+    killed_ = leftovers->killed;
+    if (!killed_.empty()) schedule_.warn(os::leftovers_warning("the job", killed_));
+  }
+}
+
+/// A script that cleans up in a trap often exits with 0 when it is cancelled (J5).
 void ScheduledJob::finish(int exit_code) {
   exit_code_ = exit_code;
-  if (exit_code == 0 || exit_code == exit_code::signalled + SIGINT)
+  if (exit_code == 0 && last_exit_.was_cancelled)
+    return apply_effects(invocation_.on_exit(net::Loop::now(), cancelled_exit_code));
+  was_service_down_ = exit_code == 0 && hold_ && hold_->was_down();
+  if (exit_code == 0 || exit_code == cancelled_exit_code || last_exit_.was_cancelled)
     return apply_effects(
         invocation_.on_exit(net::Loop::now(), static_cast<std::uint8_t>(exit_code)));
   failed_at_ = net::Loop::now();
@@ -142,6 +165,33 @@ void ScheduledJob::classify_failure() {
     lease_.give_back(ReleaseReason::handover, {});
   }
   follow_lease();
+}
+
+/// The result is saved before the notes are known, because a crash during this wait would otherwise
+/// repeat a finished run (J13).
+void ScheduledJob::collect_notes() {
+  const Instant now = net::Loop::now();
+  const Instant noticed_by =
+      last_exit_.at + std::min(schedule_.usual_service_lag, schedule_.period / 8);
+  const bool awaits_node = last_request_.exit_code == 0 && !is_stop_requested_ && hold_ &&
+                           hold_->has_kept_running() && !hold_->has_response_since(noticed_by);
+  if ((awaits_node || last_exit_.is_draining) && now < notes_deadline_) {
+    notes_timer_ = loop_.timer_at(now + failure_poll_interval, [this] { collect_notes(); });
+    return;
+  }
+  notes_number_ = ++last_request_.number;
+  send_notes();
+}
+
+void ScheduledJob::send_notes() {
+  const Instant now = net::Loop::now();
+  if (has_ended_ || (killed_.empty() && !was_service_down_) || now >= notes_deadline_)
+    return exit_with(exit_for(jobs::JobVerdict::finished));
+  last_request_.age = now - began_at_;
+  last_request_.killed = killed_;
+  last_request_.service_down = was_service_down_;
+  node_.send(last_request_);
+  notes_timer_ = loop_.timer_at(now + notes_retry_delay, [this] { send_notes(); });
 }
 
 bool ScheduledJob::abandon() {
@@ -198,12 +248,20 @@ void ScheduledJob::apply_effects(const Invocation::Effects& effects) {
     timer_ = loop_.timer_at(*effects.wake_at,
                             [this] { apply_effects(invocation_.on_timer(net::Loop::now())); });
   }
-  if (effects.send) node_.send(*effects.send);
+  if (effects.send) {
+    last_request_ = *effects.send;
+    node_.send(last_request_);
+  }
   if (effects.was_interrupted) on_interrupted();
+  if (exit_code_ && effects.outcome == jobs::JobVerdict::finished) {
+    notes_deadline_ = net::Loop::now() + notes_timeout;
+    return collect_notes();
+  }
   if (effects.outcome) return exit_with(exit_for(*effects.outcome));
   if (effects.must_compete) on_compete_();
   if (effects.give_back) lease_.give_back(ReleaseReason::handover, {});
   if (!effects.permit) return;
+  killed_.clear();
   schedule_.inform(
       fmt::format("starting job {} on this machine (attempt {})", settings_.name, attempt()));
   lease_.permit_start(*effects.permit);
@@ -259,7 +317,14 @@ std::string ScheduledJob::why_unconfirmed() const {
 }
 
 void ScheduledJob::exit_with(ProcessExit exit) {
-  if (!std::exchange(has_ended_, true)) on_end_(std::move(exit));
+  if (std::exchange(has_ended_, true)) return;
+  if (was_service_down_) {
+    schedule_.warn(fmt::format(
+        "job {} exited with 0, but service {} went down during or just after the run; check the "
+        "job's output, and use `set -o pipefail` so that a failure in a pipeline fails the job",
+        settings_.name, schedule_.service));
+  }
+  on_end_(std::move(exit));
 }
 
 }  // namespace duckduckgoose::runner

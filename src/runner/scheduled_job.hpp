@@ -5,6 +5,7 @@
 #include "runner/local_node_connection.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/service_hold.hpp"
+#include "supervise/keeper_core/messages.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -17,6 +18,8 @@ class ScheduledJob {
                std::function<void()> on_compete, std::function<void(ProcessExit)> on_end);
 
   void follow_lease();
+  /// Must be called before the supervisor gets the message.
+  void on_keeper_message(const keeper::FromKeeper& message);
   /// The command has exited by itself.
   void finish(int exit_code);
   /// Ends the invocation without a result, so that an attempt in progress counts as interrupted.
@@ -31,6 +34,8 @@ class ScheduledJob {
   void on_response(const jobs::JobResponse& response);
   void on_hold_response(const names::HoldResponse& response);
   void classify_failure();
+  void collect_notes();
+  void send_notes();
   void on_interrupted();
   void explain_wait();
   void apply_effects(const Invocation::Effects& effects);
@@ -57,9 +62,18 @@ class ScheduledJob {
   std::optional<Instant> failed_at_;  ///< Set while classify_failure() has not decided.
   bool is_stop_requested_ = false;    ///< abandon() was called.
   std::optional<int> exit_code_;      ///< Set if the command has finished on this machine.
+  keeper::ProgramExited last_exit_;   ///< How the latest attempt's command exited.
+  std::string killed_;  ///< The names of that command's background processes that were killed.
+  bool was_service_down_ = false;  ///< The job succeeded, but its service did not keep running.
+  jobs::JobRequest last_request_;
+  Instant began_at_ = net::Loop::now();
+  Instant notes_deadline_;  ///< When to give up on the notes, once the result has been saved.
+  /// The number of the request that carries the notes. None: it has not been sent.
+  std::optional<std::uint64_t> notes_number_;
   bool has_ended_ = false;
   net::Timer timer_;
   net::Timer failure_timer_;
+  net::Timer notes_timer_;
   net::Timer explain_timer_;
 };
 

@@ -68,6 +68,9 @@ struct Schedule {
   std::string service{};  ///< --name. Empty: the job can run on any machine.
   /// How late the service's runner might notice that the service has stopped.
   Duration service_lag = std::chrono::seconds{2};
+  /// How late it usually notices that. A successful job waits only this long, because every run
+  /// waits.
+  Duration usual_service_lag = std::chrono::milliseconds{500};
   bool expects_node = true;  ///< False if this machine is set up for an external store.
   /// Prepares standard input for another attempt. False: the input has been used up.
   std::function<bool()> rewind_input = [] { return true; };

@@ -25,6 +25,7 @@
 #include "os/memory.hpp"
 #include "os/ports.hpp"
 #include "os/process/containment.hpp"
+#include "os/process/controlling_terminal.hpp"
 #include "os/process/priority.hpp"
 #include "os/process/watchdog_process.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
@@ -147,6 +148,7 @@ class Hold {
   [[nodiscard]] std::vector<std::string> variables() const {
     std::vector<std::string> variables = wire::environment_of(status_);
     if (!name_.empty()) variables.push_back("DUCK_NAME=" + name_);
+    if (!name_.empty()) variables.push_back(os::beside_variable(name_));
     return variables;
   }
 
@@ -224,6 +226,7 @@ class Run {
   bool ends_before(Instant time) {
     for (;;) {
       read_signals();
+      static_cast<void>(pipeline_.resume());  // Each renewal of the hold leads here again.
       reap();
       const Duration left = time - net::Loop::now();
       if (has_ended() || left <= 0us) return has_ended();
@@ -238,10 +241,11 @@ class Run {
     is_terminating_ = true;
     os::Containment::signal(process_, SIGTERM);
   }
-  /// True if the program exited on its own but left processes running.
-  [[nodiscard]] bool has_left_others() const {
-    return !is_terminating_ &&
-           (containment_.has_orphans({watchdog_.id()}) || containment_.left_orphans(process_));
+  /// Names the processes that the program left running when it exited on its own. Empty: none.
+  [[nodiscard]] std::string leftovers() const {
+    const bool has_any = !is_terminating_ && (containment_.has_orphans({watchdog_.id()}) ||
+                                              containment_.left_orphans(process_));
+    return has_any ? containment_.orphan_names({watchdog_.id()}) : "";
   }
   /// Kills all of the program's processes and waits for them to die, if the kernel can kill them.
   void kill_all() {
@@ -274,6 +278,8 @@ class Run {
       if (number == SIGTERM || number == SIGINT) {
         stop_signal_ = stop_signal_.value_or(number);
         end();
+      } else if (number == SIGTSTP) {
+        if (signal.ssi_code == SI_KERNEL) pipeline_.on_suspend();
       } else if (number != SIGCHLD) {
         kill(process_, number);
       }
@@ -291,6 +297,7 @@ class Run {
   os::Containment containment_;
   Descriptor signals_;
   os::WatchdogProcess watchdog_;
+  os::PipelineResumer pipeline_;
   pid_t process_ = 0;
   std::optional<int> exit_code_;
   bool is_terminating_ = false;
@@ -402,7 +409,7 @@ Expected<int> run_only(const ParsedCommand& call) {
   std::signal(SIGTTOU, SIG_IGN);
   sigset_t set;
   sigemptyset(&set);
-  for (const int it : {SIGCHLD, SIGTERM}) sigaddset(&set, it);
+  for (const int it : {SIGCHLD, SIGTERM, SIGTSTP}) sigaddset(&set, it);
   for (const int it : os::forwarded_signals) os::add_unless_ignored(it, set);
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   Run run{*std::move(containment), Descriptor{signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC)}, hold,
@@ -415,14 +422,15 @@ Expected<int> run_only(const ParsedCommand& call) {
   // The program runs as a background job, so its first read from a terminal would suspend it.
   if (!run.start({.argv = call.program,
                   .environment = os::environment_with(hold.variables()),
-                  .keeps_input = isatty(STDIN_FILENO) == 0})) {
+                  .keeps_input = isatty(STDIN_FILENO) == 0,
+                  .main_args = call.main_args})) {
     return refuse(exit_code::try_again, os::last_error("starting " + call.program.front()));
   }
   const End end = run_while_held(run, hold);
-  const bool has_left_others = end == End::by_itself && run.has_left_others();
+  const std::string leftovers = end == End::by_itself ? run.leftovers() : "";
   run.kill_all();
-  if (has_left_others && !run.was_late(hold)) {
-    print_error(os::leftovers_warning(call.program.front()));
+  if (!leftovers.empty() && !run.was_late(hold)) {
+    print_error(os::leftovers_warning(call.program.front(), leftovers));
   }
   // If this process was late, the watchdog has killed the program that survived the signal.
   const bool was_killed_first = end == End::by_itself && run.stop_signal() && run.was_late(hold);

@@ -51,6 +51,7 @@ Expected<void> read_job(const ParsedCommand& call, ServiceConfig& config) {
   config.workload.on_exit = supervise::OnExit::stop;
   config.workload.programs.command = call.program;
   config.workload.programs.is_foreground = true;
+  config.workload.programs.main_args = call.main_args;
   const bool debugs = values.choice(Opt::log_level) == "debug";
   config.log.level = debugs ? LogLevel::debug : LogLevel::error;
   return {};
@@ -78,7 +79,7 @@ Expected<int> run_job(const ParsedCommand& call, int exit_code_elsewhere) {
                   config.name);
   }
   settings->schedule = *std::move(schedule);
-  // `pkill -9 -f` on the job's command line kills both the keeper and the runner. No unit cleans up
+  // `kill -9` might hit both the keeper and the runner. No unit cleans up
   // after a job, and the node might be unable to see its processes.
   os::Containment& containment = settings->workload->programs.containment;
   std::optional<os::WatchdogProcess> watchdog{std::in_place, containment, Instant::max(),

@@ -165,7 +165,10 @@ int run_runner(runner::Settings& settings, const ParsedCommand& call, ServiceCon
     };
   }
   const auto runner_main = [&](int channel, os::SharedLiveness liveness) {
-    os::set_title(names::runner_process_name, call.main_args);
+    // A script that looks for another copy of itself with `pgrep -f` must not find its runner.
+    const auto set_title = settings.schedule ? os::set_bare_title : os::set_title;
+    set_title(names::runner_process_name, call.main_args);
+    settings.workload->programs.containment.never_track(getpid());
     settings.keeper = channel;
     settings.liveness = std::move(liveness);
     std::optional<systemd::UnitWatcher> watcher;  // Its thread must start after the fork.

@@ -118,8 +118,10 @@ Expected<runner::Schedule> read_schedule(const Values& values, int exit_code_els
       .expects_node = !uses_external_store(values),
       .rewind_input = [input = std::make_shared<os::StandardInput>()] { return input->rewind(); },
       .is_shutting_down = [query = std::make_shared<ShutdownQuery>()] { return query->poll(); }};
-  if (*service && os::RunDirectory{**service}.has(os::RunDirectory::cgroups_file))
+  if (*service && os::RunDirectory{**service}.has(os::RunDirectory::cgroups_file)) {
+    schedule.usual_service_lag = schedule.service_lag;
     schedule.service_lag += systemd::unit_poll_interval;
+  }
   return schedule;
 }
 

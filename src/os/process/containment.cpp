@@ -113,6 +113,7 @@ pid_t Containment::living_chooser() const {
 }
 
 std::expected<pid_t, std::string> Containment::start(const Program& program) const {
+  shared_->has_started = true;
   Program marked = program;
   set_variable(marked.environment, mark_name, run_id_);
   const pid_t starter = getpid();
@@ -124,8 +125,12 @@ std::expected<pid_t, std::string> Containment::start(const Program& program) con
       mark_this_process(run_id_);
       return may_start();
     };
-    return start_in_pid_namespace(marked, signal_mask_, prepare,
-                                  [this](pid_t first) { shared_->left_orphans = first; });
+    return start_in_pid_namespace(marked, signal_mask_, prepare, [this](pid_t first) {
+      shared_->orphan_names = {};
+      process_names(children_of(getpid()))
+          .copy(shared_->orphan_names.data(), process_names_bytes_max);
+      shared_->left_orphans = first;
+    });
   }
   const auto in_group = cgroup_ ? cgroup_->fork_into() : std::nullopt;
   const pid_t child = in_group ? *in_group : fork();
@@ -158,10 +163,33 @@ std::optional<int> Containment::reap(pid_t program) {
 }
 
 bool Containment::has_orphans(const std::vector<pid_t>& known) const {
-  return std::ranges::any_of(children_of(getpid()), [&](pid_t child) {
-    if (std::ranges::find(known, child) != known.end() || is_spared(child)) return false;
-    return is_alive(child);
+  return std::ranges::any_of(other_children(getpid(), known), is_alive);
+}
+
+std::vector<pid_t> Containment::other_children(pid_t parent,
+                                               const std::vector<pid_t>& known) const {
+  std::vector<pid_t> children = children_of(parent);
+  std::erase_if(children, [&](pid_t child) {
+    return std::ranges::find(known, child) != known.end() || is_spared(child);
   });
+  return children;
+}
+
+std::string Containment::orphan_names(const std::vector<pid_t>& known) const {
+  if (level_ == ContainLevel::pidns) return shared_->orphan_names.data();
+  return process_names(other_children(getpid(), known));
+}
+
+/// `su -` erases both of our marks, and pam_systemd moves its processes out of our control group.
+/// Only their ancestry identifies them, and that is lost when the chooser dies.
+void Containment::track_processes() const {
+  if (level_ == ContainLevel::pidns) return;
+  shared_->is_tracking = true;
+  if (!shared_->has_started) return;
+  shared_->tracked.remove_dead();
+  auto roots = other_children(chooser_, {getpid(), shared_->untracked});
+  // If the chooser has died, its PID might already belong to another process.
+  if (living_chooser() != 0) shared_->tracked.add_trees(std::move(roots));
 }
 
 /// Clears the stored PID, because the kernel can reuse the PID.
@@ -217,8 +245,12 @@ bool Containment::kill_if_ours(pid_t id, pid_t starter) const {
     if (!child || child->has_ended || child->parent != starter) return false;
   } else if (is_unreadable(id)) {
     return true;  // retry on the next sweep
-  } else if (!may_belong_to_run(id, chooser_start_ticks_) || !belongs_to_run(id, run_id_)) {
+  } else if (!may_belong_to_run(id, chooser_start_ticks_) ||
+             (!shared_->tracked.contains(id) && !belongs_to_run(id, run_id_))) {
     return false;
+  } else if (shared_->is_tracking && !has_ended(held)) {
+    ::kill(id, SIGSTOP);  // It must not start another child after we have listed them.
+    shared_->tracked.add_children(id);
   }
   kill_process(held);
   return true;

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdint>
@@ -15,6 +16,7 @@
 
 #include "base/types.hpp"
 #include "os/process/cgroup.hpp"
+#include "os/process/process_tree.hpp"
 #include "os/process/processes.hpp"
 #include "os/process/program.hpp"
 
@@ -98,6 +100,14 @@ class Containment {
   /// True if `program` left processes running when it exited. The kernel has since killed them.
   /// Only ContainLevel::pidns reports this.
   [[nodiscard]] bool left_orphans(pid_t program) const;
+  /// Names the processes that has_orphans() or left_orphans() has just reported.
+  [[nodiscard]] std::string orphan_names(const std::vector<pid_t>& known) const;
+
+  /// Remembers the programs' current processes, so that kill() finds them after the chooser's death
+  /// even if belongs_to_run() does not recognise them. A child of the chooser calls this regularly.
+  void track_processes() const;
+  /// Exempts one child of the chooser from track_processes(). Call it before the first start().
+  void never_track(pid_t child) const { shared_->untracked = child; }
 
   /// Prevents `starter` from starting programs, so that no new ones appear while the existing ones
   /// are being killed: any child that it forks from now on exits immediately. The flag is in shared
@@ -127,6 +137,8 @@ class Containment {
   Containment(ContainLevel level, std::string run_id);
   [[nodiscard]] bool kill_if_ours(pid_t id, pid_t starter) const;
   [[nodiscard]] bool kill_own_children(pid_t except) const;
+  [[nodiscard]] std::vector<pid_t> other_children(pid_t parent,
+                                                  const std::vector<pid_t>& known) const;
   [[nodiscard]] bool is_spared(pid_t child) const;
 
   ContainLevel level_ = ContainLevel::sweep;
@@ -142,6 +154,12 @@ class Containment {
   struct Shared {
     std::atomic<pid_t> forbidden_pid = 0;  ///< The process barred from starting programs. 0: none.
     std::atomic<pid_t> left_orphans = 0;   ///< The last program that left processes behind.
+    /// The names of those processes, terminated by a null byte.
+    std::array<char, process_names_bytes_max + 1> orphan_names{};
+    std::atomic<bool> has_started = false;  ///< start() has been called.
+    std::atomic<bool> is_tracking = false;  ///< track_processes() has been called.
+    std::atomic<pid_t> untracked = 0;       ///< The process from never_track().
+    ProcessSet tracked;
   };
   std::shared_ptr<Shared> shared_;
   /// The chooser's signal mask at the time of choose(). Programs start with this mask.

@@ -4,10 +4,18 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <utility>
 
+#include "os/clock.hpp"
+
 namespace duckduckgoose::os {
+
+/// One SIGCONT is not enough, because a pager catches SIGTSTP and stops itself a little later.
+void PipelineResumer::on_suspend() { until_ = now() + std::chrono::seconds{1}; }
+
+bool PipelineResumer::resume() const { return until_ && now() < *until_ && kill(0, SIGCONT) == 0; }
 
 ControllingTerminal::ControllingTerminal()
     : terminal_{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)} {

@@ -6,9 +6,23 @@
 
 #include <optional>
 
+#include "base/types.hpp"
 #include "os/descriptor.hpp"
 
 namespace duckduckgoose::os {
+
+/// Undoes Ctrl-Z for the rest of this process's group. This process never stops, so the shell would
+/// keep waiting for `only ... | tee log` while the command is blocked on the pipe to a stopped tee.
+class PipelineResumer {
+ public:
+  /// This process has received SIGTSTP.
+  void on_suspend();
+  /// Resumes the group if it was suspended recently. Returns true if it must be called again soon.
+  [[nodiscard]] bool resume() const;
+
+ private:
+  std::optional<Instant> until_;  ///< When to stop resuming. None: there was no SIGTSTP.
+};
 
 /// Lends this process's terminal to a child in another process group. The kernel stops such a child
 /// when it uses the terminal, for example to ask for a password. Until that happens the terminal

@@ -16,6 +16,7 @@
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/memory.hpp"
+#include "os/process/command_line.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
@@ -62,7 +63,6 @@ Forked fork_into_namespace() {
 [[noreturn]] void be_first(pid_t program, const Program& settings, const sigset_t& awaited,
                            const std::function<void()>& left_orphans) {
   closefrom(STDERR_FILENO + 1);  // or readers of inherited pipes would never see EOF
-  prctl(PR_SET_NAME, "ddg-init");
   lock_used_memory();
   const bool ends_group = settings.kill_mode == KillMode::group;
   bool is_stopping = false;
@@ -130,6 +130,7 @@ std::expected<pid_t, std::string> start_in_pid_namespace(
   pthread_sigmask(SIG_SETMASK, &awaited, nullptr);
   // The starter might have died before PR_SET_PDEATHSIG was set.
   if (!forked.is_ready || has_ended(starter) || !may_start()) _exit(exit_code::not_executable);
+  set_bare_title("ddg-init", program.main_args);
   const pid_t inner = fork();
   if (inner == 0) exec_program(program, mask);
   if (inner < 0) _exit(exit_code::not_executable);

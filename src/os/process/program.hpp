@@ -5,6 +5,7 @@
 #include <array>
 #include <csignal>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct Program {
   KillMode kill_mode = KillMode::group;
   /// The descriptor that receives standard output and standard error. -1: both are inherited.
   int output_fd = -1;
+  /// main()'s argv, which the init process of a PID namespace erases from its title. Empty: it
+  /// keeps the title.
+  std::span<char* const> main_args{};
 };
 
 /// Converts a waitpid(2) status to the exit code that a shell would report.

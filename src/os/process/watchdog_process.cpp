@@ -22,6 +22,8 @@ static_assert(std::atomic<Instant>::is_always_lock_free);
 
 /// The timeout for each attempt to kill everything.
 constexpr Duration sweep_timeout = std::chrono::seconds{1};
+/// How often the watchdog looks for new processes.
+constexpr Duration track_interval = milliseconds{100};
 
 /// Closes the inherited descriptors. Otherwise a reader of the parent's output would not see EOF
 /// until this process exits too.
@@ -36,8 +38,9 @@ void close_all() {
                                const std::atomic<Instant>& deadline) {
   const Descriptor parent = open_process(containment.living_chooser());
   while (containment.living_chooser() != 0 && now() < deadline.load()) {
+    containment.track_processes();
     const Duration left =
-        std::clamp<Duration>(deadline.load() - now(), Duration{0}, std::chrono::hours{1});
+        std::clamp<Duration>(deadline.load() - now(), Duration{0}, track_interval);
     // poll(2)'s clock can run up to 8% slow (docs/decisions.md, "One clock").
     await_exit(parent, static_cast<int>(std::chrono::ceil<milliseconds>(left * 9 / 10).count()));
   }

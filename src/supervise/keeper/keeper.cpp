@@ -265,12 +265,19 @@ void Keeper::on_program_exit(ProgramKind kind, int exit_code) {
       workload_processes_->has_draining_orphans(node_)) {
     leftovers_until_ = host_.now() + leftovers_timeout;
     set_cleanup(Cleanup::draining);
-    return host_.notify(ProgramExited{.kind = kind, .exit_code = exit_code, .at = host_.now()});
+    return host_.notify(ProgramExited{.kind = kind,
+                                      .exit_code = exit_code,
+                                      .at = host_.now(),
+                                      .was_cancelled = workload_processes_->was_cancelled(),
+                                      .is_draining = true});
   }
   const bool left_orphans =
       has_standby ? workload_processes_->kill_group(node_)
                   : !core_.is_stopping_work() && workload_processes_->has_orphans(node_);
+  if (left_orphans && workload_processes_->is_foreground())
+    host_.notify(LeftoversEnded{workload_processes_->orphan_names(node_)});
   pending_exit_ = ProgramExited{kind, exit_code, left_orphans};
+  pending_exit_->was_cancelled = workload_processes_->was_cancelled();
   // Nothing else is running by the time of the last hook, so only a timeout can have killed it.
   const bool was_late = kind == ProgramKind::on_duck && is_killing() && !forced_by_signal_;
   if (was_late) pending_exit_->killed_after = hook_timeout_;
@@ -290,8 +297,10 @@ void Keeper::kill_leftovers() {
                         : !workload_processes_->is_group_stopping());
   if (has_drained) set_cleanup(Cleanup::killing);
   if (!is_killing()) return;
-  leftovers_until_.reset();
-  if (has_draining_orphans) host_.notify(LeftoversKilled{});
+  if (std::exchange(leftovers_until_, std::nullopt)) {
+    host_.notify(
+        LeftoversEnded{has_draining_orphans ? workload_processes_->orphan_names(node_) : ""});
+  }
   if (!killing_since_) killing_since_ = host_.now();
   if (!workload_processes_->kill_all(node_) ||
       (core_.is_stopping_work() && !vip_holder_->release()))

@@ -82,7 +82,8 @@ class SystemHost final : public Host {
     }
     death_notice_.add_poll_fds(waits_);
     // No signal tells a background process that the shell has brought it to the foreground.
-    const int timeout_ms = terminal_ && terminal_->lend() ? 100 : -1;
+    const bool awaits_terminal = terminal_ && terminal_->lend();
+    const int timeout_ms = pipeline_.resume() || awaits_terminal ? 100 : -1;
     poll(waits_.data(), waits_.size(), timeout_ms);  // EINTR just causes a pass with no event
     std::uint64_t expirations = 0;
     // The timer can fire slightly early, in which case it must be rearmed for the same time.
@@ -100,6 +101,10 @@ class SystemHost final : public Host {
       const int number = static_cast<int>(signal.ssi_signo);
       if (number == SIGCHLD) {
         has_dead_child_ = true;
+        continue;
+      }
+      if (number == SIGTSTP) {
+        if (terminal_) pipeline_.on_suspend();
         continue;
       }
       if (number == SIGINT && terminal_) terminal_->on_interrupt();
@@ -189,6 +194,7 @@ class SystemHost final : public Host {
   Descriptor clock_;
   DeathNotice death_notice_;
   std::optional<os::ControllingTerminal> terminal_;  ///< None: no command can use a terminal.
+  os::PipelineResumer pipeline_;
   std::vector<pollfd> waits_;
   std::optional<Instant> wake_at_;
   std::optional<Instant> armed_;  ///< When `clock_` fires. None: it is disarmed.
@@ -215,7 +221,9 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
   // If SIGCHLD was ignored when this process was started, the kernel would reap the node itself,
   // and this keeper could not prove the node's death.
   signal(SIGCHLD, SIG_DFL);
-  const sigset_t signals = own_signals(workload && !workload->command.empty(), ignore != nullptr);
+  const bool is_foreground = workload && workload->is_foreground;
+  sigset_t signals = own_signals(workload && !workload->command.empty(), ignore != nullptr);
+  if (is_foreground) sigaddset(&signals, SIGTSTP);  // Blocked signals arrive even if ignored.
   sigset_t before;
   pthread_sigmask(SIG_BLOCK, &signals, &before);
   Descriptor signal_fd{signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
@@ -235,7 +243,8 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
     // The kernel sends SIGHUP, and then SIGCONT, if the keeper dies while this process is stopped.
     // `systemctl kill` sends a signal to all processes of the service.
     for (const int it : os::reopen_signals) signal(it, SIG_IGN);
-    os::start_memory_holder();
+    // The holder outlives the keeper, so a job's caller would see it as a leftover process.
+    if (!is_foreground) os::start_memory_holder();
     const int exit_code = node_main(node_end.release(), liveness);
     std::exit(exit_code);  // NOLINT(concurrency-mt-unsafe): there is one thread
   }
@@ -244,7 +253,7 @@ int run_keeper(std::optional<os::Workload> workload, Log& log, const NodeMain& n
   signal(SIGTSTP, SIG_IGN);                   // a stopped keeper is as bad as none
   SystemHost system{
       node, log, ignore, *liveness, std::move(keeper_end), std::move(signal_fd), std::move(clock)};
-  if (workload && workload->is_foreground) system.share_terminal();
+  if (is_foreground) system.share_terminal();
   Keeper keeper{system, node, std::move(workload), std::move(phrases)};
   while (!keeper.has_ended()) {
     system.wait();

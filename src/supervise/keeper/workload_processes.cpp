@@ -56,10 +56,15 @@ std::expected<void, std::string> WorkloadProcesses::start(ProgramKind kind) {
        .keeps_input = workload_.is_foreground,
        .takes_terminal = workload_.is_foreground && os::has_terminal_to_itself(),
        .kill_mode = kind == ProgramKind::command ? workload_.kill_mode : os::KillMode::group,
-       .output_fd = is_captured ? workload_.health_output->write_end() : -1});
+       .output_fd = is_captured ? workload_.health_output->write_end() : -1,
+       .main_args = workload_.main_args});
   if (!started) return std::unexpected{started.error()};
   process(kind) = *started;
   if (kind == ProgramKind::command) last_command_ = *started;
+  was_cancelled_ = false;
+  // In a PID namespace, the command's group is not that of the process which we have started.
+  if (!workload_.main_args.empty() && workload_.containment.level() != os::ContainLevel::pidns)
+    workload_.containment.spare(detector_.emplace(*started, workload_.main_args).id());
   return {};
 }
 
@@ -99,10 +104,11 @@ void WorkloadProcesses::signal(int number) const {
   if (command != 0) kill(command, number);
 }
 
-bool WorkloadProcesses::forward_signal(int number) const {
+bool WorkloadProcesses::forward_signal(int number) {
   const pid_t command = process(ProgramKind::command);
   if (number == SIGTERM) return false;
   if (command == 0) return number != SIGINT && number != SIGHUP && number != SIGQUIT;
+  if (number == SIGINT) was_cancelled_ = true;
   number == SIGINT || number == SIGQUIT ? interrupt(command, number) : signal(number);
   return true;
 }
@@ -111,6 +117,8 @@ std::optional<ProgramKind> WorkloadProcesses::on_reaped(pid_t child) {
   const auto found = std::ranges::find(processes_, child);
   if (child == 0 || found == processes_.end()) return std::nullopt;
   last_reaped_ = std::exchange(*found, 0);
+  if (detector_ && detector_->finish()) was_cancelled_ = true;
+  detector_.reset();
   return static_cast<ProgramKind>(found - processes_.begin());
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "os/process/interrupt_detector.hpp"
 #include "os/workload.hpp"
 #include "supervise/keeper_core/messages.hpp"
 
@@ -52,7 +53,9 @@ class WorkloadProcesses {
   [[nodiscard]] bool is_foreground() const { return workload_.is_foreground; }
   /// Forwards a signal to a foreground command. Returns false if the signal should stop the runner
   /// instead. SIGINT and SIGQUIT go to all of the command's processes.
-  [[nodiscard]] bool forward_signal(int number) const;
+  [[nodiscard]] bool forward_signal(int number);
+  /// True if the last foreground command received SIGINT from an operator.
+  [[nodiscard]] bool was_cancelled() const { return was_cancelled_; }
 
   /// Records that a child has exited, and returns which program it was. None: it was not one of the
   /// workload's programs.
@@ -69,6 +72,10 @@ class WorkloadProcesses {
   /// True if a foreground command has left processes that can still finish. With
   /// os::ContainLevel::pidns, the kernel has already killed them.
   [[nodiscard]] bool has_draining_orphans(pid_t node) const;
+  /// Names the processes that a foreground command has left running.
+  [[nodiscard]] std::string orphan_names(pid_t node) const {
+    return workload_.containment.orphan_names({node});
+  }
   /// Kills whatever the last program to exit left in its process group, and returns true if there
   /// was anything. Call it after a health check, or after a hook while a warm command is running,
   /// because in those cases kill_all() is not called until much later.
@@ -102,6 +109,8 @@ class WorkloadProcesses {
   pid_t last_command_ = 0;
   pid_t last_reaped_ = 0;       ///< The PID of the program that on_reaped() last returned.
   bool kills_standby_ = false;  ///< kill_standby() was called since the standby started.
+  std::optional<os::InterruptDetector> detector_;  ///< Set while a foreground command is running.
+  bool was_cancelled_ = false;
 };
 
 }  // namespace duckduckgoose::keeper

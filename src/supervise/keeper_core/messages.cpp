@@ -53,6 +53,10 @@ void append_value(std::string& to, const StatusText& status) {
   append_value(to, std::string_view{status.message});
 }
 
+void append_value(std::string& to, const LeftoversEnded& ended) {
+  append_value(to, std::string_view{ended.killed});
+}
+
 template <Plain T>
 bool get(std::string_view& from, T& value) {
   if (from.size() < sizeof value) return false;
@@ -101,6 +105,8 @@ bool get(std::string_view& from, StopWork& end) {
 }
 
 bool get(std::string_view& from, StatusText& status) { return get(from, status.message); }
+
+bool get(std::string_view& from, LeftoversEnded& ended) { return get(from, ended.killed); }
 
 /// Encodes the index of the alternative, followed by its value.
 template <class Variant>

@@ -100,7 +100,9 @@ struct ProgramExited {
   bool left_orphans = false;  ///< The program left processes running, which were killed.
   /// The time limit of the last hook, if that hook was killed for exceeding it. None otherwise.
   std::optional<Duration> killed_after{};
-  Instant at{};  ///< When the program and all its descendants were dead.
+  Instant at{};                ///< When the program and all its descendants were dead.
+  bool was_cancelled = false;  ///< An operator sent SIGINT to the foreground command.
+  bool is_draining = false;    ///< Some descendants are still running, so LeftoversEnded follows.
 };
 /// The tenure is over and the command is being stopped, either at the node's request or on the
 /// keeper's own initiative.
@@ -109,13 +111,15 @@ struct WorkStopping {};
 struct LastHookBegan {};
 /// A process is still alive despite repeated SIGKILLs.
 struct WorkUnkillable {};
-/// The processes that outlived a foreground command did not finish in time, and are being killed.
-struct LeftoversKilled {};
+/// The processes that outlived a foreground command have finished, or are being killed.
+struct LeftoversEnded {
+  std::string killed{};  ///< The names of the processes that did not finish in time, if any.
+};
 /// All messages from a keeper to its node. The node must not release its lease until it has
 /// received WorkEnded.
 using FromKeeper =
     std::variant<StopRequested, AddressResult, AddressProbed, ProgramExited, WorkStopping,
-                 LastHookBegan, WorkUnkillable, WorkEnded, LeftoversKilled>;
+                 LastHookBegan, WorkUnkillable, WorkEnded, LeftoversEnded>;
 
 /// The size limit of a message. The longest messages carry the environment of a command.
 inline constexpr std::size_t message_bytes_max = 128U * 1024U;

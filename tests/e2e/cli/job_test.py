@@ -183,16 +183,15 @@ class Interruptions(JobTest):
         self.assertEqual(self.invoke(self.b, "", PATH=path).wait(), 0)
         self.assertEqual((self.record()["state"], self.record()["attempts"]), ("succeeded", 2))
 
-    def test_killing_job_processes_by_command_line_also_kills_the_commands_children(self) -> None:
+    def test_killing_the_keeper_and_the_runner_also_kills_the_commands_children(self) -> None:
         first = self.invoke(self.a, "sleep 1000 & echo $! >pid; wait")
         child = self.noted_pid()
         self.addCleanup(self.until_voters, self.machines, 3)
         self.addCleanup(self.a.start)
         self.a.kill()  # Rule out cleanup by the node: when packaged, it cannot see job processes.
         first.signal(signal.SIGSTOP)
-        for it in processes.children(first.process.pid) + [first.process.pid]:
-            if b"--job" in pathlib.Path(f"/proc/{it}/cmdline").read_bytes():
-                os.kill(it, signal.SIGKILL)
+        for it in first.pid(), first.process.pid:
+            os.kill(it, signal.SIGKILL)
         harness.until("the job's child is dead", lambda: not processes.alive(child))
 
     def test_a_crashed_attempt_is_retried_on_another_machine(self) -> None:

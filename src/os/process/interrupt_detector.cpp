@@ -1,0 +1,76 @@
+#include "os/process/interrupt_detector.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+
+#include "os/process/command_line.hpp"
+#include "os/process/processes.hpp"
+#include "os/shared_memory.hpp"
+
+namespace duckduckgoose::os {
+namespace {
+
+/// Sets the flag before it takes the signal, so that finish() always sees one of the two. A SIGINT
+/// from a process, such as `timeout -s INT`, is part of the program's own work.
+void await_ctrl_c(std::atomic<bool>& was_interrupted) {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGINT);
+  pollfd signals{.fd = signalfd(-1, &set, 0), .events = POLLIN, .revents = 0};
+  while (!was_interrupted && poll(&signals, 1, -1) > 0) {
+    was_interrupted = true;
+    signalfd_siginfo signal{};
+    was_interrupted = read(signals.fd, &signal, sizeof signal) > 0 && signal.ssi_code == SI_KERNEL;
+  }
+}
+
+bool has_pending_sigint(pid_t process) {
+  constexpr std::string_view key = "ShdPnd:";
+  const std::string status = read_pseudo_file(proc_path(process, "status"));
+  const std::size_t at = status.find(key);
+  return at != std::string::npos &&
+         (std::strtoull(&status[at + key.size()], nullptr, 16) & (1U << (SIGINT - 1U))) != 0;
+}
+
+}  // namespace
+
+InterruptDetector::InterruptDetector(pid_t group, std::span<char* const> main_args)
+    : was_interrupted_{make_shared_memory<std::atomic<bool>>()} {
+  const bool has_terminal = Descriptor{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)}.is_open();
+  if (!has_terminal || !was_interrupted_) return;
+  const pid_t parent = getpid();
+  sigset_t blocked;
+  sigset_t previous;
+  sigfillset(&blocked);
+  pthread_sigmask(SIG_SETMASK, &blocked, &previous);
+  id_ = fork();
+  if (id_ == 0) {
+    set_bare_title("ddg-terminal", main_args);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    closefrom(0);
+    if (getppid() == parent) await_ctrl_c(*was_interrupted_);
+    _exit(0);
+  }
+  pthread_sigmask(SIG_SETMASK, &previous, nullptr);
+  if (id_ < 0) return;
+  setpgid(id_, group);
+  process_ = open_process(id_);
+}
+
+bool InterruptDetector::finish() const {
+  if (!process_.is_open()) return false;
+  const bool is_pending = has_pending_sigint(id_) && !has_ended(process_);
+  const bool was_interrupted = is_pending || *was_interrupted_;
+  kill_process(process_);
+  return was_interrupted;
+}
+
+}  // namespace duckduckgoose::os
