@@ -10,6 +10,8 @@
 #include "cli/commands/change_commands.hpp"
 #include "cli/commands/commands.hpp"
 #include "config/service_file.hpp"
+#include "os/process/process_tree.hpp"
+#include "os/workload.hpp"
 #include "wire/rules.hpp"
 
 namespace duckduckgoose::cli {
@@ -134,6 +136,13 @@ Expected<int> run_disable(const ParsedCommand& call) {
   wire::DisableRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;
   if (const auto flaw = wire::validate(request)) return refuse(exit_code::usage, "--{}", *flaw);
+  if (os::has_inherited(os::beside_variable(call.arguments.front()))) {
+    return refuse(
+        exit_code::no,
+        "cannot disable {0} under `only --name {0}`: that would kill the calling command, so "
+        "nothing would enable {0} again; see \"Stop a service for a backup\" in docs/jobs.md",
+        call.arguments.front());
+  }
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
   request.config = it->config;
