@@ -56,9 +56,7 @@ class Retries(JobTest):
         self.assertEqual(self.record()["period_ms"], 14 * 86_400_000)
 
 
-class BesideService(JobTest):
-    """Jobs that run on a service's active machine. Stopping the service interrupts the job."""
-
+class ServiceJobTest(JobTest):
     def service_on(self, node: harness.Node) -> Runner:
         runner = Runner(self.folder, node.port)
         runner.log = self.home / f"service-{len(self.nodes)}.log"
@@ -76,6 +74,10 @@ class BesideService(JobTest):
 
     def beside(self, node: harness.Node, script: str, **more: object) -> Runner:
         return self.invoke(node, script, options=f"--name {self.name}.db", **more)
+
+
+class BesideService(ServiceJobTest):
+    """Jobs that run on a service's active machine. Stopping the service interrupts the job."""
 
     def test_starts_another_attempt_on_the_machine_that_the_service_moves_to(self) -> None:
         service = self.service_on(self.b)

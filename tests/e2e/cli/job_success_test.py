@@ -1,0 +1,130 @@
+"""`only --job` reports a plain success only if the job has done its work."""
+
+import os
+import pathlib
+import shlex
+import signal
+import subprocess
+import unittest
+
+from tests.e2e.cli import job_idioms, job_idioms_test
+from tests.e2e.cli.job_retry_test import ServiceJobTest
+from tests.e2e.cli.job_test import UNTIL_DONE
+from tests.support import ROOT, harness, processes
+
+
+class Success(ServiceJobTest):
+    def in_terminal(self, script: str, *dialogue: tuple[str, str], line: str = "guard ./job",
+                    options: str = "") -> job_idioms_test.Result:
+        options = options or f"--job {self.name} --every 1h"
+        only = [harness.PROGRAM, "only", *options.split(), "--node", self.a.address, "--"]
+        idiom = job_idioms.interactive(script, "", *dialogue, line=line)
+        return job_idioms_test.Invocation(self.home / "terminal", idiom, only,
+                                          os.environ.get("XDG_RUNTIME_DIR", "")).from_terminal()
+
+    def assert_cancelled(self) -> None:
+        record = self.record()
+        self.assertEqual((record["exit_code"], record.get("last_success")), (130, None))
+
+    def test_a_cancelled_job_that_exits_with_zero_has_failed(self) -> None:
+        job = self.invoke(self.a, f"trap 'exit 0' INT; echo $$ >pid; {UNTIL_DONE}")
+        self.noted_pid()
+        job.signal(signal.SIGINT)
+        self.assertEqual(job.wait(), 0)
+        self.assert_cancelled()
+
+    def test_ctrl_c_cancels_a_job_that_owns_the_terminal(self) -> None:
+        result = self.in_terminal(f"trap 'exit 0' INT; {job_idioms.WORK}",
+                                  ("working", job_idioms.CTRL_C))
+        self.assertEqual(result.codes, [0])
+        self.assert_cancelled()
+
+    def assert_survives_ctrl_z(self, options: str = "") -> None:
+        pager = "{ head -1; read -r key </dev/tty; touch done; cat; }"
+        result = self.in_terminal(f"echo working; {UNTIL_DONE}; echo finished",
+                                  ("working", job_idioms.CTRL_Z), ("^Z", "q\n"),
+                                  options=options, line=f"guard ./job | {pager}")
+        self.assertIn("finished", result.output)
+
+    def test_ctrl_z_does_not_hang_a_pipeline(self) -> None:
+        self.assert_survives_ctrl_z()
+
+    def test_ctrl_z_does_not_hang_a_pipeline_without_a_job(self) -> None:
+        self.service_on(self.a)
+        self.assert_survives_ctrl_z(f"--name {self.name}.db")
+
+    def assert_names_leftovers(self, options: str = "") -> None:
+        script = "mkfifo up; echo >line; (tail -f line 1<>up; true) & read it <up"
+        code, _, err = self.call(self.a, script, options)
+        self.assertEqual((code, self.record()["state"]), (0, "succeeded"))
+        self.assertIn("(sh, tail)", err)
+        self.assertRegex("".join(self.notes()), r"^job_in_doubt .*\(sh, tail\) were killed")
+
+    def test_killed_processes_are_named_until_the_next_run(self) -> None:
+        self.assert_names_leftovers()
+        self.assertEqual((self.call(self.a, options="--now"), self.notes()), ((0, "", ""), []))
+
+    @unittest.skipIf(os.geteuid() != 0, "a PID namespace needs root")
+    def test_killed_processes_are_named_in_a_pid_namespace(self) -> None:
+        self.assert_names_leftovers("--contain pidns")
+
+    def test_a_success_is_in_doubt_if_the_service_crashed(self) -> None:
+        server = processes.child_named(self.service_on(self.b).process.pid, "sleep")
+        self.assert_ends(self.beside(self.b, f"kill -9 {server}"), 0, "went down", "pipefail")
+        self.assertEqual((self.record()["state"], len(self.starts())), ("succeeded", 1))
+        self.assertRegex("".join(self.notes()), "job_in_doubt .*its service went down")
+
+    def test_no_helper_process_repeats_the_command_line(self) -> None:
+        job = self.running(self.a)
+        titles = [pathlib.Path(f"/proc/{it}/cmdline").read_text().rstrip("\0")
+                  for it in processes.children(job.process.pid) + processes.children(job.pid())]
+        self.finish()
+        self.assertEqual(job.wait(), 0)
+        self.assertEqual([it for it in titles if "--job" in it], [])
+
+    def test_work_without_our_marks_dies_with_the_keeper_and_the_runner(self) -> None:
+        """The script does what `su -` does, which also leaves the control group."""
+        work = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
+        job = self.invoke(self.a, f"({work}; true); true", options="--contain sweep")
+        worker = self.noted_pid()
+        self.addCleanup(processes.kill, worker)
+        job.kill()
+        harness.until("the work is dead", lambda: not processes.alive(worker))
+
+    def test_a_job_inside_plain_only_leaves_no_process_behind(self) -> None:
+        self.service_on(self.a)
+        outer = ["only", "--name", f"{self.name}.db", "--node", self.a.address, "--"]
+        for _ in range(5):
+            inner = self.words_for(self.a, "", options="--now")
+            self.assertEqual(harness.call(*outer, harness.PROGRAM, *inner), (0, "", ""))
+
+    def test_a_command_cannot_disable_the_service_that_it_runs_beside(self) -> None:
+        self.service_on(self.a)
+        service, node = f"{self.name}.db", ["--node", self.a.address]
+        disable = [harness.PROGRAM, "disable", service, *node]
+        self.assert_refused(harness.call("only", "--name", service, *node, "--", *disable), 1,
+                            "Stop a service for a backup")
+        self.assert_ends(self.beside(self.a, f"env -i {shlex.join(disable)} || exit 9"), 9,
+                         "Stop a service for a backup")
+
+    def cold_backup(self, node: harness.Node, work: str) -> int:
+        """Runs the manual's recipe with `work` as the backup, and returns its exit code."""
+        section = (ROOT / "docs/jobs.md").read_text().partition("# Stop a service for a backup")[2]
+        recipe = section.split("```")[1].removeprefix("sh\n").replace("web", f"{self.name}.db")
+        stubs = f'duckduckgoose() {{ "{harness.PROGRAM}" "$@"; }}; sleep() {{ :; }}\n'
+        return subprocess.run(["sh", "-c", stubs + recipe.replace("/usr/local/bin/backup", work)],
+                              env=harness.environment(DUCK_NODE=node.address), check=False,
+                              stdout=subprocess.DEVNULL, timeout=harness.LIMIT).returncode
+
+    def test_the_cold_backup_recipe_always_enables_the_service_again(self) -> None:
+        service = self.service_on(self.a)
+        self.assertEqual(self.cold_backup(self.b, "exit 9"), 0)
+        for work, code in ("true", 0), ("(exit 7)", 7), ("kill $$", 1):
+            server = processes.child_named(service.process.pid, "sleep")
+            self.assertEqual(self.cold_backup(self.a, f"test ! -e /proc/{server}; {work}"), code)
+            self.assertEqual(self.a.command("wait", "--name", f"{self.name}.db", "--running",
+                                            "--timeout", "30s")[0], 0)
+
+
+if __name__ == "__main__":
+    harness.main()
