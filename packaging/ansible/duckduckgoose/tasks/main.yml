@@ -6,12 +6,13 @@
 
 - name: Continue without unreachable hosts
   ansible.builtin.ping:
+  register: _ddg_ping
 
 # With run_once or any_errors_fatal, an unreachable host would end the play even though it is ignored.
 - name: Inspect all hosts of the cluster, even with --limit
   duckduckgoose_machine:
   delegate_to: "{{ item }}"
-  loop: "{{ _ddg_hosts if inventory_hostname == ansible_play_hosts[0] else [] }}"
+  loop: "{{ _ddg_hosts if inventory_hostname in _ddg_play_hosts[:1] else [] }}"
   any_errors_fatal: false
   ignore_unreachable: true
   register: _ddg_survey

@@ -4,8 +4,14 @@ _ddg_hosts: "{{ groups[duckduckgoose_group] | default([]) | sort }}"
 _ddg_services: "{{ {} if duckduckgoose_witness | bool else duckduckgoose_services or {} }}"
 _ddg_jobs: "{{ {} if duckduckgoose_witness | bool else duckduckgoose_jobs or {} }}"
 
+# The cluster's hosts that run the role. ansible_play_hosts also has those that `when` excludes.
+_ddg_play_hosts: >-
+  {{ ansible_play_hosts | select('in', _ddg_hosts) | map('extract', hostvars)
+     | selectattr('_ddg_ping.ping', 'defined') | map(attribute='inventory_hostname') | list }}
+_ddg_absent: "{{ _ddg_hosts | difference(_ddg_play_hosts) | sort }}"
+
 # What main.yml has found on the hosts that it could reach, whether or not they are in the play.
-_ddg_results: "{{ hostvars[ansible_play_hosts[0]]._ddg_survey.results | default([]) }}"
+_ddg_results: "{{ hostvars[_ddg_play_hosts[0] | default(inventory_hostname)]._ddg_survey.results | default([]) }}"
 _ddg_machines: "{{ _ddg_results | selectattr('machine', 'defined') | items2dict('item', 'machine') }}"
 _ddg_machine: "{{ _ddg_machines[inventory_hostname] }}"
 _ddg_unreachable: "{{ _ddg_hosts | difference(_ddg_machines | list) | sort }}"
