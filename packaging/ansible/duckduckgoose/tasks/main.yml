@@ -17,6 +17,13 @@
   ignore_unreachable: true
   register: _ddg_survey
 
+- name: Gather the facts of excluded hosts, because their addresses might depend on them
+  ansible.builtin.setup:
+  delegate_to: "{{ item }}"
+  delegate_facts: true
+  loop: "{{ _ddg_absent | difference(_ddg_unreachable) if inventory_hostname in _ddg_play_hosts[:1] else [] }}"
+  when: hostvars[inventory_hostname].ansible_facts.module_setup is defined
+
 - name: Set up DuckDuckGoose
   any_errors_fatal: true
   block:
