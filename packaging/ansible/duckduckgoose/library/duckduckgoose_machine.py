@@ -39,6 +39,7 @@ def main() -> None:
         "port": endpoint and endpoint[1],
         "services": services(module),
         "has_cron": any(map(module.get_bin_path, ("cron", "crond"))),
+        "is_debian": os.path.exists("/etc/debian_version"),
     })
 
 

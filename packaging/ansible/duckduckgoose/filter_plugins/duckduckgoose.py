@@ -1,0 +1,61 @@
+"""Checks the parts of a cron job's line. Each filter returns what it expected, or nothing.
+
+Debian's cron ignores a whole file if one line is invalid, and reports that only in its log.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Callable
+
+NICKNAMES = "@hourly @daily @midnight @weekly @monthly @yearly @annually".split()
+MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split()
+WEEKDAYS = "sun mon tue wed thu fri sat".split()
+# Each field's lowest and highest number, and the names of its numbers.
+FIELDS = [(0, 59, []), (0, 23, []), (1, 31, []), (1, 12, MONTHS), (0, 7, WEEKDAYS)]
+VALUE = "([0-9]{1,6}|[a-z]{3})"
+ITEM = re.compile(rf"{VALUE}|(?:\*|{VALUE}-{VALUE})(?:/(?!0+$)[0-9]{{1,6}})?")
+
+PERIOD = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?"
+                    r"([smhdw]|(?:sec|second|min|minute|hour|day|week)s?)")
+UNITS_S = {"s": 1, "m": 60, "h": 3600, "d": 86400, "w": 7 * 86400}
+PERIOD_MIN_S = 2
+PERIOD_MAX_DAYS = 366
+
+
+def item_problem(item: str, low: int, high: int, names: list[str]) -> str:
+    match = ITEM.fullmatch(item)
+    if not match:
+        return f'a form such as *, 5, 1-5, */5 or 1-5/2 instead of "{item}"'
+    for value in filter(None, match.groups()):
+        if value not in names and not (value.isdigit() and low <= int(value) <= high):
+            return f"a number from {low} to {high} instead of {value}"
+    return ""
+
+
+def schedule_problem(schedule: str) -> str:
+    if schedule in NICKNAMES:
+        return ""
+    fields = re.split(" +", schedule.lower())
+    if len(fields) != len(FIELDS) or not schedule.isprintable():
+        return 'five fields, such as "0 3 * * *"'
+    problems = (item_problem(item, *limits)
+                for field, limits in zip(fields, FIELDS) for item in field.split(","))
+    return next(filter(None, problems), "")
+
+
+def period_problem(period: str) -> str:
+    """Applies the limits of `only --every`."""
+    match = PERIOD.fullmatch(period.lower())
+    if not match:
+        return "a number with a unit, such as 5m, 1d or 1w"
+    seconds = float(match[1]) * UNITS_S[match[2][0]]
+    if not PERIOD_MIN_S <= seconds <= PERIOD_MAX_DAYS * UNITS_S["d"]:
+        return f"a period from {PERIOD_MIN_S}s to {PERIOD_MAX_DAYS}d"
+    return ""
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Callable[[str], str]]:
+        return {"duckduckgoose_schedule_problem": schedule_problem,
+                "duckduckgoose_period_problem": period_problem}
