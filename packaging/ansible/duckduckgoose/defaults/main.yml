@@ -9,4 +9,5 @@ duckduckgoose_services: {}
 duckduckgoose_jobs: {}
 duckduckgoose_upgrade_runners: false
 duckduckgoose_allow_downgrade: false
+duckduckgoose_allow_unsigned: false
 duckduckgoose_timeout: 60

@@ -33,4 +33,6 @@ _ddg_commands:
   .rpm:
     version: rpm --query --queryformat '%{VERSION}' --package {{ _ddg_package }}
     is_installed: test "$(rpm --query duckduckgoose)" = "$(rpm --query --package {{ _ddg_package }})"
-    install: rpm --upgrade {{ '--oldpackage' if duckduckgoose_allow_downgrade | bool else '' }}
+    install: >-
+      rpm --upgrade {{ '--nosignature' if duckduckgoose_allow_unsigned | bool else '' }}
+      {{ '--oldpackage' if duckduckgoose_allow_downgrade | bool else '' }}
