@@ -6,7 +6,8 @@ from __future__ import annotations
 import os
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import BINARY, DATA, SECRET, SERVICE_FILES, Node, service_of
+from ansible.module_utils.duckduckgoose import (
+    BINARY, DATA, SECRET, SERVICE_FILES, Node, has_changed_since_start, service_of)
 
 
 def services(module: AnsibleModule) -> list[str]:
@@ -16,6 +17,14 @@ def services(module: AnsibleModule) -> list[str]:
          "duckduckgoose@*.service"], check_rc=True)
     runners = {service_of(line.split()[0]).rpartition(".")[0] for line in output.splitlines()}
     return sorted(runners | {it.name for it in SERVICE_FILES.glob("[!.]*")})
+
+
+def loaded_hash(module: AnsibleModule, service: str) -> str | None:
+    """The hash of the service's file, or None unless the runner is running with that file."""
+    path, properties = SERVICE_FILES / service, Node(module).properties(f"duckduckgoose@{service}")
+    if properties.get("ActiveState") != "active" or has_changed_since_start(path, properties):
+        return None
+    return module.sha256(str(path))
 
 
 def has_cluster(node: Node) -> bool:
@@ -31,13 +40,15 @@ def main() -> None:
     if os.geteuid() != 0:
         module.fail_json(msg="the role must run as root; set `become: true` in the play")
     node = Node(module)
-    endpoint = node.endpoint()
+    endpoint, names = node.endpoint(), services(module)
     module.exit_json(machine={
         "is_installed": BINARY.exists(),
         "secret_hash": module.sha256(str(SECRET)),
         "has_cluster": has_cluster(node),
         "port": endpoint and endpoint[1],
-        "services": services(module),
+        "id": node.record().get("node", {}).get("id"),
+        "services": names,
+        "loaded_hashes": {it: loaded_hash(module, it) for it in names},
         "has_cron": any(map(module.get_bin_path, ("cron", "crond"))),
         "is_debian": os.path.exists("/etc/debian_version"),
     })

@@ -7,23 +7,16 @@ that was interrupted between a change and its restart.
 
 from __future__ import annotations
 
-import calendar
 import os
-import pathlib
 import re
 import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.duckduckgoose import (
-    NODE_FILE, POLL_INTERVAL_S, SECRET, SERVICE_FILES, Node, service_of)
+    NODE_FILE, POLL_INTERVAL_S, SECRET, SERVICE_FILES, Node, has_changed_since_start, service_of)
 
 ELECTION_LIMIT_S = 10
-
-
-def has_changed_since_start(path: pathlib.Path, properties: dict[str, str]) -> bool:
-    started = time.strptime(properties["ExecMainStartTimestamp"], "%a %Y-%m-%d %H:%M:%S UTC")
-    return path.exists() and int(path.stat().st_mtime) > calendar.timegm(started)
 
 
 def runs_old_binary(properties: dict[str, str]) -> bool:
@@ -52,8 +45,9 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     properties = node.properties(unit)
     is_running = properties.get("ActiveState") == "active"
 
-    is_outdated = not is_running or not path.exists() or path.read_bytes() != text.encode()
-    is_outdated = is_outdated or has_changed_since_start(path, properties)
+    has_new_file = (not is_running or not path.exists() or path.read_bytes() != text.encode()
+                    or has_changed_since_start(path, properties))
+    is_outdated = has_new_file
     if not service:
         is_outdated = is_outdated or has_changed_since_start(SECRET, properties)
     if not service or module.params["upgrade_runners"]:
@@ -64,6 +58,7 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     return {
         "name": unit,
         "action": "none" if not is_outdated else "restart" if is_serving else "start",
+        "has_new_file": has_new_file,
         "is_leader": node.is_leader(service),
         "is_enabled": properties.get("UnitFileState") == "enabled",
         "path": str(path),
@@ -79,7 +74,8 @@ def main() -> None:
         "upgrade_runners": {"type": "bool", "required": True},
         "assume_upgrade": {"type": "bool", "required": True},
     }, no_log=True)  # The files might contain passwords, which must not reach the journal.
-    module.exit_json(units=[plan(module, *it) for it in sorted(module.params["files"].items())])
+    module.exit_json(units=[plan(module, *it) for it in sorted(module.params["files"].items())],
+                     id=Node(module).status().get("id"))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ from __future__ import annotations
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import BINARY, POLL_INTERVAL_S, Node, service_of
+from ansible.module_utils.duckduckgoose import BINARY, POLL_INTERVAL_S, Node, has_runner, service_of
 
 # A command that exits right after its start is also `running` for a moment.
 STABLE_POLLS = 4
@@ -58,6 +58,24 @@ CONDITIONS = {"joined": why_not_joined, "running": why_not_running,
               "restartable": why_not_restartable}
 
 
+def require_updated_spares(module: AnsibleModule, service: str) -> None:
+    """Otherwise, the restart would interrupt the service only to start it with an old file."""
+    node = Node(module)
+    entry = node.service(service)
+    # A broken service must not block the change that fixes it.
+    if not node.is_leader(service) or entry.get("state") == "failing":
+        return
+    cordoned = [it["id"] for it in node.status().get("members", []) if it.get("cordoned")]
+    outdated = [it["address"] for it in entry.get("machines", [])
+                if has_runner(it) and it["id"] not in module.params["updated_ids"] + cordoned]
+    if outdated:
+        absent = ", ".join(module.params["absent_hosts"])
+        advice = (f"run the playbook on the missing hosts too: {absent}" if absent
+                  else "add each such machine to the inventory, or stop its runner")
+        module.fail_json(msg=f'cannot restart the active runner of "{service}": the service might '
+                             f'start with an old file on {", ".join(outdated)}; {advice}')
+
+
 def wait(module: AnsibleModule, unit: str) -> None:
     until, timeout, service = module.params["until"], module.params["timeout"], service_of(unit)
     deadline = time.monotonic() + timeout
@@ -80,9 +98,13 @@ def main() -> None:
         "units": {"type": "list", "elements": "str", "required": True},
         "until": {"choices": list(CONDITIONS), "required": True},
         "timeout": {"type": "int", "required": True},
+        "updated_ids": {"type": "list", "elements": "str"},
+        "absent_hosts": {"type": "list", "elements": "str", "default": []},
     })
     for unit in module.params["units"]:
         wait(module, unit)
+        if service_of(unit) and module.params["updated_ids"] is not None:
+            require_updated_spares(module, service_of(unit))
     module.exit_json()
 
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import calendar
 import http.client
 import json
 import pathlib
+import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -22,6 +24,16 @@ POLL_INTERVAL_S = 0.5
 def service_of(unit: str) -> str:
     """`mail` for the runner `duckduckgoose@mail`, and an empty string for the node."""
     return unit.partition("@")[2]
+
+
+def has_changed_since_start(path: pathlib.Path, properties: dict[str, str]) -> bool:
+    started = time.strptime(properties["ExecMainStartTimestamp"], "%a %Y-%m-%d %H:%M:%S UTC")
+    return path.exists() and int(path.stat().st_mtime) > calendar.timegm(started)
+
+
+def has_runner(machine: dict[str, Any]) -> bool:
+    """Whether the runner is up, for an entry of `machines` in GET /names."""
+    return machine.get("state") not in ("failed", "stopped")
 
 
 class Node:

@@ -10,6 +10,8 @@
       duckduckgoose_wait:
         units: ["{{ turn.unit.name }}"]
         until: restartable
+        updated_ids: "{{ lookup('template', 'spares.j2') | from_yaml if turn.unit.has_new_file else omit }}"
+        absent_hosts: "{{ _ddg_absent }}"
         timeout: "{{ duckduckgoose_timeout }}"
 
     # The new file might add a unit to UNIT=.
