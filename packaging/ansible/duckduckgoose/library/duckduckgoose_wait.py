@@ -6,10 +6,12 @@ from __future__ import annotations
 import time
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.duckduckgoose import BINARY, POLL_INTERVAL_S, Node, has_runner, service_of
+from ansible.module_utils.duckduckgoose import POLL_INTERVAL_S, Node, has_runner, service_of
 
 # A command that exits right after its start is also `running` for a moment.
 STABLE_POLLS = 4
+# A runner also considers a command to have exited early if it did not stay up for this long.
+STABLE_S = 10
 
 
 def why_not_joined(node: Node, service: str) -> str | None:
@@ -35,6 +37,17 @@ def why_not_running(node: Node, service: str) -> str | None:
     return "the service is not running on any machine"
 
 
+def why_not_stable(node: Node, service: str) -> str | None:
+    """Relies on the cluster's measurement, because polling would miss a quick restart."""
+    if not service:
+        return why_not_joined(node, service)
+    entry = node.service(service)
+    uptime_ms = entry.get("state_ms", 0) if entry.get("state") == "running" else 0
+    if "disabled" in entry or uptime_ms >= STABLE_S * 1000:
+        return None
+    return f"the service did not stay up for {STABLE_S} s on any machine"
+
+
 def why_not_restartable(node: Node, service: str) -> str | None:
     status = node.status()
     if not status.get("goose") or status["tolerates"] < 1:
@@ -54,7 +67,7 @@ def why_not_restartable(node: Node, service: str) -> str | None:
     return None if has_successor else "it was not restarted, because no machine can take over"
 
 
-CONDITIONS = {"joined": why_not_joined, "running": why_not_running,
+CONDITIONS = {"joined": why_not_joined, "running": why_not_running, "stable": why_not_stable,
               "restartable": why_not_restartable}
 
 
@@ -78,6 +91,8 @@ def require_updated_spares(module: AnsibleModule, service: str) -> None:
 
 def wait(module: AnsibleModule, unit: str) -> None:
     until, timeout, service = module.params["until"], module.params["timeout"], service_of(unit)
+    if service and until == "stable":
+        timeout += STABLE_S
     deadline = time.monotonic() + timeout
     polls_left = polls = STABLE_POLLS if service and until == "running" else 1
     while True:
@@ -86,7 +101,7 @@ def wait(module: AnsibleModule, unit: str) -> None:
         if polls_left == 0:
             return
         if why and time.monotonic() > deadline:
-            _, output, errors = module.run_command([str(BINARY), "status", "--all"])
+            output, errors = Node(module).survey()
             module.fail_json(
                 msg=f"gave up on {unit} after {timeout} s: {why}; see `journalctl -u {unit}`",
                 status=(output + errors).splitlines())

@@ -80,6 +80,12 @@ class Node:
             [str(BINARY), "record", "--json", "--data", str(DATA)])
         return json.loads(output) if code == 0 else {}
 
+    def survey(self, *options: str) -> tuple[str, str]:
+        """The standard output and standard error of `status --all`."""
+        host, port = self.endpoint() or ("localhost", DEFAULT_PORT)
+        address = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+        return self._module.run_command([str(BINARY), "status", address, "--all", *options])[1:]
+
     def _get(self, path: str) -> dict[str, Any]:
         endpoint = self.endpoint()
         if not endpoint:

@@ -59,3 +59,7 @@
     path: /etc/cron.d/duckduckgoose
     state: absent
   when: not _ddg_jobs
+
+- name: Show the findings of `status --all`
+  duckduckgoose_findings:
+  when: inventory_hostname == _ddg_play_hosts[0]

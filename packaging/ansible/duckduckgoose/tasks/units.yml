@@ -68,9 +68,9 @@
         loop_var: turn
         label: "{{ turn.unit.name }} on {{ turn.host }}"
 
-    - name: Wait until the cluster has a goose and the services are running
+    - name: Wait until the cluster has a goose and the services stay up
       duckduckgoose_wait:
         units: "{{ _ddg_files | list }}"
-        until: running
+        until: stable
         timeout: "{{ duckduckgoose_timeout }}"
       when: not ansible_check_mode
