@@ -63,9 +63,13 @@ class Node:
         """The response to GET /status, or {} if the node did not respond."""
         return self._get("/status")
 
+    def services(self) -> list[dict[str, Any]] | None:
+        """The entries of GET /names, or None if there is no goose."""
+        return self._get("/names").get("names")
+
     def service(self, name: str) -> dict[str, Any]:
         """The service's entry in GET /names, or {} if there is no entry or no goose."""
-        return next((it for it in self._get("/names").get("names", []) if it["name"] == name), {})
+        return next((it for it in self.services() or [] if it["name"] == name), {})
 
     def is_leader(self, service: str) -> bool:
         """True on the service's active machine or, without a service, on the goose."""

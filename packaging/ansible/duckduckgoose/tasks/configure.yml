@@ -41,6 +41,13 @@
     _ddg_join: "{{ _ddg_hosts }}"
     _ddg_files: "{{ {'duckduckgoose': lookup('template', 'node.j2')} }}"
 
+- name: Look for services that the inventory does not list
+  duckduckgoose_unlisted:
+    wanted: "{{ _ddg_services | map('string') | list }}"
+    machines: "{{ _ddg_machines }}"
+    timeout: "{{ duckduckgoose_timeout }}"
+  any_errors_fatal: true
+
 - name: Configure the services
   ansible.builtin.include_tasks: units.yml
   vars:
