@@ -10,6 +10,11 @@ install(TARGETS duckduckgoose RUNTIME DESTINATION bin)  # The units and the gene
 file(GLOB electors ${PROJECT_SOURCE_DIR}/examples/electors/*.sh)
 install(PROGRAMS ${electors} DESTINATION share/duckduckgoose/electors)
 install(PROGRAMS ${PROJECT_SOURCE_DIR}/examples/floating-ip.sh DESTINATION share/duckduckgoose)
+# The role's modules start with #!, so package linters expect them to be executable.
+install(DIRECTORY ansible DESTINATION share/duckduckgoose
+  PATTERN __pycache__ EXCLUDE
+  PATTERN duckduckgoose_*.py PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE
+    GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(program ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:duckduckgoose>)
 install(CODE "set(program \"${program}\")")
 install(SCRIPT install_texts.cmake)

@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 from tests.lint import tree
-from tests.support import help_text
+from tests.support import ROOT, help_text
 
 
 class Installed(unittest.TestCase):
@@ -31,6 +31,13 @@ class Installed(unittest.TestCase):
             with self.subTest(page.name):
                 self.assertEqual(list(tree.dead_links(page)), [])
                 self.assertNotIn("<!--", page.read_text(encoding="utf-8"))
+
+    def test_ansible_role_is_complete(self):
+        source, installed = (
+            {str(it.relative_to(role)) for it in role.glob("*/*") if it.is_file()}
+            for role in (ROOT / "packaging/ansible/duckduckgoose",
+                         self.share / "duckduckgoose/ansible/duckduckgoose"))
+        self.assertEqual(installed, source | {"meta/main.yml"})
 
     def test_each_command_has_a_manual_page(self):
         commands = help_text.commands_of(PROGRAM)
