@@ -33,11 +33,20 @@ LogLevel ERROR
 ANSIBLE_CONFIG = """[defaults]
 interpreter_python = auto_silent
 timeout = 30
+vault_password_file = password
 [ssh_connection]
 pipelining = true
 control_path_dir = sockets
 ssh_args = -F ssh_config -o ControlMaster=auto -o ControlPersist=20s -o ServerAliveInterval=5
 """
+
+
+class Encrypted(str):
+    """The output of ansible-vault, which the inventory marks with `!vault`."""
+
+
+yaml.SafeDumper.add_representer(
+    Encrypted, lambda dumper, it: dumper.represent_scalar("!vault", str(it), "|"))
 
 
 class AnsibleTest(machines.MachinesTest):
@@ -59,6 +68,7 @@ class AnsibleTest(machines.MachinesTest):
         shutil.copytree(ROLE, self.project / "roles/duckduckgoose")
         (self.project / "files").symlink_to(files)
         (self.project / "ansible.cfg").write_text(ANSIBLE_CONFIG)
+        (self.project / "password").write_text("test")
         (self.project / "ssh_config").write_text(SSH_CONFIG.format(self.shared) + "".join(
             f"Host {name}\nHostName {ip}\n" for name, ip in machines.IPS.items()))
         self.inventory, self.playbook = map(yaml.safe_load, re.findall(
@@ -68,6 +78,15 @@ class AnsibleTest(machines.MachinesTest):
         self.variables["duckduckgoose_settings"] = {"DUCK_PROMISE": f"{upgrade_test.PROMISE_S}s"}
         self.services = self.variables["duckduckgoose_services"]
 
+    def environment(self):
+        return os.environ | {"ANSIBLE_HOME": str(self.shared / "home"), "LC_ALL": "C.UTF-8",
+                             "ANSIBLE_CONFIG": "ansible.cfg"}
+
+    def encrypted(self, text):
+        return Encrypted(subprocess.run(
+            ["ansible-vault", "encrypt"], input=text, cwd=self.project, env=self.environment(),
+            capture_output=True, text=True, check=True).stdout)
+
     def ansible(self, *words):
         """Returns the exit code and the output of ansible-playbook."""
         for file, content in ("inventory.yml", self.inventory), ("site.yml", self.playbook):
@@ -76,9 +95,7 @@ class AnsibleTest(machines.MachinesTest):
         with open(log, "wb") as output, subprocess.Popen(
                 ["ansible-playbook", "--inventory", "inventory.yml", "site.yml", *words],
                 cwd=self.project, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                env=os.environ | {"ANSIBLE_HOME": str(self.shared / "home"), "LC_ALL": "C.UTF-8",
-                                  "ANSIBLE_CONFIG": "ansible.cfg"},
-                start_new_session=True) as self.process:
+                env=self.environment(), start_new_session=True) as self.process:
             try:
                 code = self.process.wait(PLAY_LIMIT_S)
             finally:

@@ -9,6 +9,7 @@ without asking the cluster.
 
 import base64
 import json
+import runpy
 import shutil
 import subprocess
 import unittest
@@ -21,6 +22,17 @@ NODE, MAIL = "duckduckgoose", "duckduckgoose@mail"
 SECRET = "/etc/duckduckgoose/secret"
 QUICKLY = "--extra-vars", "duckduckgoose_timeout=10"
 YAML_LINES_LIMIT = 350
+EMPTY_RPM = f"""
+printf '%s\\n' 'Name: {NODE}' 'Version: 0.2.0' 'Release: 1' 'Summary: Empty' 'License: MIT' \\
+  %description %files >empty.spec
+rpmbuild -bb --define "_rpmdir $PWD" --define '_rpmfilename empty.rpm' empty.spec
+"""
+# The role identifies a machine by its node, so a second node on c is outside the inventory.
+OUTSIDER = f"{machines.IPS['c']}:4002"
+START_OUTSIDER = f"""
+systemd-run --setenv=DUCK_PORT=4002 {NODE} --join a:4001 --advertise {OUTSIDER} --data /srv/outside
+systemd-run --setenv=DUCK_PORT=4002 {NODE} run --name old -- sleep infinity
+"""
 
 
 class Source(unittest.TestCase):
@@ -33,6 +45,15 @@ class Source(unittest.TestCase):
     def test_role_stays_below_the_line_limit(self):
         lines = sum(it.read_text().count("\n") for it in ansible_hosts.ROLE.rglob("*.yml"))
         self.assertIn(lines, range(1, YAML_LINES_LIMIT))
+
+    def test_accepts_only_valid_schedules_and_periods(self):
+        filters = runpy.run_path(str(ansible_hosts.ROLE / "filter_plugins/duckduckgoose.py"))
+        for name, valid, invalid in (
+                ("schedule_problem", ["@daily", "*/90  0-23/2 01,15 Jan-jun mon-fri,7"],
+                 ["@DAILY", "* * * *", "* * * * *\n", "* * 0 * *", "* * * * montue",
+                  *(f"{it} * * * *" for it in "0/5 */0 */ 1, ,1 1- -1 1-* 5-60 jan".split())]),
+                ("period_problem", ["5m", "1.5 Hours", "366d"], ["1", "0m", "1.2.3m", "53w"])):
+            self.assertEqual(list(filter(filters[name], valid + invalid)), invalid)
 
 
 class RoleTest(ansible_hosts.AnsibleTest):
@@ -84,10 +105,17 @@ class NewCluster(RoleTest):
     def refuses_bad_input(self):
         bad = {"duckduckgoose_services": {"Web": {"HOLD": True}}, "duckduckgoose_jobs": {
             "late": {"schedule": "0 24 * * *", "every": "1d", "command": "true"},
-            "unitless": {"schedule": "@daily", "every": 1, "command": "true"}}}
+            "unitless": {"schedule": "@daily", "every": 1, "command": "true"},
+            "poll": {"schedule": "0/5 * * * *", "every": "5m", "command": "true"},
+            "long": {"schedule": "@daily", "every": "1d", "command": "%" * 500},
+            "split": {"schedule": "@daily", "every": "1d", "command": "true", "user": "admin\n"}}}
+        self.hosts["b"] = {"duckduckgoose_address": "{{ ansible_facts.missing }}"}
         output = self.play_fails("cannot create a cluster without b, c", "--limit", "a",
                                  "--extra-vars", json.dumps(bad))
-        for reason in "invalid service name", "from 0 to 23 instead of 24", "invalid period":
+        self.hosts["b"] = None
+        for reason in ("invalid service name", "from 0 to 23 instead of 24", "invalid period",
+                       "1-5/2 instead of", "is too long", "invalid user",
+                       "cannot determine the address of b"):
             self.assertIn(reason, output)
         for key, value, reason in ("serial", 1, "remove `serial`"), ("strategy", "free", "free"):
             self.playbook[0][key] = value
@@ -135,6 +163,63 @@ class ChangedService(RoleTest):
         block, = machines.readme.blocks_of(
             pages.section("ansible.md", "Remove or rename a service"))
         self.machines[name].run(block.text)
+
+
+class Rpm(RoleTest):
+    def test_is_installed_only_with_permission_and_if_it_can_run_the_jobs(self):
+        self.a.run(EMPTY_RPM)
+        # RPM 6 has this policy by default.
+        self.on_each("mkdir -p /etc/rpm; echo '%_pkgverify_level all' >/etc/rpm/macros")
+        self.variables["duckduckgoose_package"] = "empty.rpm"
+        self.hosts["b"] = {"duckduckgoose_allow_unsigned": True}
+        self.hosts["c"] = self.hosts["b"] | {"duckduckgoose_jobs": {"dump": {"service": "mail"}}}
+        self.playbook[0] |= {"gather_facts": False, "roles": [], "tasks": [
+            {"import_role": {"name": NODE, "tasks_from": "package"}}]}
+        self.assertIn("needs version 0.3.0", self.play_fails("no signature"))
+        self.assertEqual(self.on_each("HOME=/root rpm --query --all --queryformat '%{NAME}'"),
+                         ["", NODE, ""])
+
+
+class Success(RoleTest):
+    def test_is_reported_only_if_the_cluster_matches_the_inventory(self):
+        self.use_a_condition_facts_and_the_vault()
+        active = self.shows_findings()
+        self.assertIn("DUCK_ON_CHANGE=true TOKEN\n", self.files()[0])
+        self.assertIn("sh -c 'true TOKEN'\n", self.a.run(f"cat /etc/cron.d/{NODE}"))
+        self.adds_no_service_while_an_outsider_runs_an_unlisted_one()
+
+        spare = "b" if active == "a" else "a"
+        self.services["mail"]["CMD"] = "sleep 8; exit 1"
+        self.play_is_refused(f"old file on {spare}:4001", "--limit", active)
+        self.assertIn(f'[WARNING]: {OUTSIDER} has the service "old"', self.play("--limit", spare))
+        self.assertEqual(len(self.starts()["mailer"]), 1)
+        self.assert_no_overlap()
+        self.play_fails("did not stay up for 10 s", "--limit", active, *QUICKLY)
+
+    def use_a_condition_facts_and_the_vault(self):
+        """With --limit, an address that lacked its fact would change the node's file."""
+        self.inventory["all"] = {"hosts": {"0-other": {"ansible_host": "c"}}}
+        self.playbook[0] |= {"hosts": "all", "order": "sorted", "roles": [
+            {"role": NODE, "when": f"'{NODE}' in group_names"}]}
+        self.variables["duckduckgoose_address"] = "{{ ansible_facts.hostname }}"
+        command = self.encrypted("true TOKEN")
+        self.variables["duckduckgoose_settings"]["DUCK_ON_CHANGE"] = command
+        self.variables["duckduckgoose_jobs"]["backup"]["command"] = command
+        self.services["web"] = self.encrypted("UNIT=nginx.service\nDUCK_READY=test -e /run/up\n")
+
+    def shows_findings(self):
+        """Returns the active machine of `mail`."""
+        self.a.run("touch /run/up")
+        self.assertRegex(self.play(), r"\[WARNING\]: status --all: [^[]*\bweb\b")
+        return self.starts()["mailer"][-1].machine
+
+    def adds_no_service_while_an_outsider_runs_an_unlisted_one(self):
+        self.c.run(START_OUTSIDER)
+        self.a.until_printed(["old ... running ..."], f"{NODE} status")
+        self.services["new"] = {"HOLD": True}
+        output = self.play_is_refused("cannot add the service", "--limit", "a")
+        self.assertIn(f"{OUTSIDER} has the service", output)
+        del self.services["new"]
 
 
 class SecondAttempt(RoleTest):
