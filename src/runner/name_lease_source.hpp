@@ -71,6 +71,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] std::optional<Instant> until() const override { return lease_state_.until(); }
   [[nodiscard]] bool has_successor() const override { return lease_state_.must_end(); }
   void end_lease() override;
+  void record_lapse() override;
   void on_aside_changed() override;
   void arm_timer() override;
 
@@ -80,7 +81,6 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void request_or_decline();
   void on_offer_timeout();
   void on_timer();
-  void record_lapse();
 
   names::RunnerHello hello_;  ///< The first message on each connection to the node.
   LocalNodeConnection node_;

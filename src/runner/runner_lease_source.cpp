@@ -15,6 +15,11 @@ void RunnerLeaseSource::on_work_ended(bool ok) {
   if (is_offer_taken) std::exchange(on_answer_, {})(true);
   if (!ok) {
     stop_has_failed_ = true;
+    // If the machine was frozen past its lease, the watchdog thread has probably killed the hook.
+    if (!release_reason_ && !has_successor() && net::Loop::now() >= *until()) {
+      record_lapse();
+      release_reason_ = ReleaseReason::lease_ran_low;
+    }
     if (!release_reason_) release_reason_ = ReleaseReason::command_failed;
     stop_renewing();
     arm_timer();

@@ -118,6 +118,8 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   [[nodiscard]] virtual bool has_successor() const = 0;
   /// Releases the lease immediately. All programs must be dead.
   virtual void end_lease() = 0;
+  /// Notes that the turn is ending because its lease was not renewed in time.
+  virtual void record_lapse() {}
   /// Stops renewing the lease, so that it expires.
   virtual void stop_renewing() {}
   /// Requests or declines a lease, because aside_until() might have changed.

@@ -102,6 +102,16 @@ TEST(Lapse, comes_with_the_election_timeout_that_would_have_prevented_it) {
   }
 }
 
+TEST(Lapse, is_reported_even_if_the_on_duck_hook_is_killed_after_a_freeze) {
+  DisturbedCluster it{{.adapt = [](auto& workload) { workload.programs.on_duck = "on-duck"; }}};
+  it.cluster.world.programs.behaviour = [](const fake::Program& /*program*/) {
+    return fake::Behaviour{.runs_for = 1ms, .exit_code = 128 + SIGKILL};
+  };
+  it.freeze_holder(4s);
+  it.cluster.run_for(1s);
+  EXPECT_EQ(lapses_of(it).size(), 1U);
+}
+
 TEST(Lapse, is_reported_once_for_a_day_even_if_the_node_restarts) {
   DisturbedCluster it{{}};
   it.cut_holder(4s);
