@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 
@@ -16,7 +17,9 @@ void note_lapses(const ProbedNodes& members, Findings& found) {
     const wire::Lapse& last = lapses.back();
     const Duration promise = capped_duration(member->status->promise_ms.value_or(0));
     std::set<std::string> services;  // Those that the latest disturbance stopped.
+    Duration needed{0};
     for (const wire::Lapse& it : lapses) {
+      needed = std::max<Duration>(needed, capped_duration(it.needed_promise_ms.value_or(0)));
       if (last.at - it.at < promise) services.insert(it.name);
     }
     const auto offset =
@@ -26,15 +29,18 @@ void note_lapses(const ProbedNodes& members, Findings& found) {
                                    local_time_text(last.at - offset));
     if (last.gap_ms) text += " (no renewal for " + duration_text(*last.gap_ms) + ")";
     if (const std::size_t earlier = lapses.size() - services.size(); earlier > 0)
-      text += ", after " + count_text(earlier, "other such stop") + " in 24 h";
+      text += ", after " + count_text(earlier, "earlier service stop") + " in 24 h";
     Remedy remedy;
-    if (const Duration needed = capped_duration(last.needed_promise_ms.value_or(0));
-        needed > promise) {
+    if (last.gap_ms && !last.needed_promise_ms) {
+      text += "; no election timeout would have been long enough";
+    } else if (needed > promise) {
       remedy = {"duckduckgoose set promise " + wire::to_text(needed)};
       text += fmt::format(
-          "; to ride out such a disturbance, run `{}`, but a failover then takes {} instead of {}",
+          "; to ride out such disturbances, run `{}`, but a failover then takes {} instead of {}",
           *remedy.command, wire::format_duration(names::grant_length(needed)),
           wire::format_duration(names::grant_length(promise)));
+    } else if (last.needed_promise_ms) {
+      text += "; the current election timeout should be long enough";
     }
     found.add("lapsed", member->address, text, remedy);
   }

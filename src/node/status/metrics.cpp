@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "names/messages.hpp"
 #include "supervise/keeper_core/keeper_core.hpp"
 #include "wire/cause.hpp"
 #include "wire/duration.hpp"
@@ -136,12 +137,16 @@ std::optional<std::string> why_promise_is_too_short(Duration promise,
     if (count < delays_min) return std::nullopt;
     std::size_t enough = i;
     while (enough + 1 < bounds.size() && count_above(delays, enough) >= delays_min) ++enough;
-    return fmt::format(
+    const std::string stalls = fmt::format(
         "this node has stalled {} times for more than {} while waiting for the CPU or disk, which "
-        "can cause unnecessary failovers; raise the election timeout (promise) from {} to at least "
-        "{}",
-        count, wire::format_duration(bounds.at(i)), wire::to_text(promise),
-        wire::to_text(4 * stall_of_delay * bounds.at(enough)));
+        "can cause unnecessary failovers",
+        count, wire::format_duration(bounds.at(i)));
+    const Duration needed = 4 * stall_of_delay * bounds.at(enough);
+    // Such long stalls are pauses of the whole machine, for which that margin is far too large.
+    if (promise >= promise_default && needed > names::promise_max_with_names)
+      return stalls + "; `duckduckgoose status --all` shows whether any service was stopped";
+    return fmt::format("{}; raise the election timeout (promise) from {} to at least {}", stalls,
+                       wire::to_text(promise), wire::to_text(needed));
   }
   return std::nullopt;
 }
