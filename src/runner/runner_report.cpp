@@ -46,6 +46,7 @@ std::string why_not_ready(const RunnerFacts& facts) {
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
   if (facts.lease_source.stop_has_failed()) {
+    if (facts.driver.supervisor().last_hook().is_interrupted()) return {stopping};
     const std::string why = unit_stop_failure(facts.settings);
     return {stopping, why.empty() ? facts.settings.last_hook_name + " failed" : why};
   }
