@@ -105,6 +105,7 @@ class Docs(harness.ClusterTest):
                                                ("name_state", "gauge", ""),
                                                ("name_settings", "gauge", ""),
                                                ("name_failures", "counter", "_total"),
+                                               ("name_lapses", "counter", "_total"),
                                                ("name_changes", "counter", "_total"),
                                                ("job_state", "gauge", ""),
                                                ("store_up", "gauge", ""),
