@@ -13,7 +13,7 @@ TEST(LapseNote, names_the_machine_and_the_time_and_gives_advice_until_it_is_foll
   results.nodes[0].diagnostics.lapses = {{"dns", Token{1}, night - std::chrono::hours{1}},
                                          {"web", Token{2}, night, 4100, 3000},
                                          {"mail", Token{3}, night, 4100, 3000}};
-  const std::string facts = "a:4001 had to stop mail and web at " + local_time_text(night) +
+  const std::string facts = "a:4001 had to stop mail, web at " + local_time_text(night) +
                             " because the lease was not renewed in time (no renewal for 4.1 s), "
                             "after 1 earlier service stop in 24 h";
   EXPECT_EQ(collect_notes(results).at(0).what,
