@@ -1,17 +1,15 @@
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstddef>
-#include <ctime>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "config/console.hpp"
-#include "net/loop.hpp"
+#include "net/wall_clock.hpp"
 #include "os/clock.hpp"
 #include "os/descriptor.hpp"
 #include "os/process/cgroup.hpp"
@@ -149,11 +147,9 @@ class UnitFollower {
     if (ended == polled_.end() || std::ranges::any_of(polled_, has_crashed)) return;
     const auto written = os::RunDirectory{name_}.write(
         os::RunDirectory::outside_stop,
-        fmt::format(
-            "{0} was stopped by hand or exited at {1:%F %T} UTC, which restarts service {2}; to "
-            "keep it stopped, use `duckduckgoose disable {2}` instead of `systemctl stop`",
-            property_of(ended->properties, "Id"),
-            fmt::gmtime(static_cast<std::time_t>(net::Loop::unix_ms() / 1000)), name_));
+        fmt::format("{0} was stopped by hand or exited at {1}, which restarts service {2}; to "
+                    "keep it stopped, use `duckduckgoose disable {2}` instead of `systemctl stop`",
+                    property_of(ended->properties, "Id"), wire::to_text(wall_now()), name_));
     if (!written) config::print_error(written.error());
   }
 
