@@ -91,9 +91,10 @@ void DialAttempt::Impl::try_to_connect(Duration next) {
                   [self = shared_from_this(), there] { self->knock(*there); });
   }
   const bool hurries = options.retry_interval > Duration{0};
+  const Duration backoff = hurries ? next : 2 * next;
   repeat_timer =
       loop.wake_at(Loop::now() + (hurries ? options.retry_interval : next),
-                   [self = shared_from_this(), next] { self->try_to_connect(2 * next); });
+                   [self = shared_from_this(), backoff] { self->try_to_connect(backoff); });
 }
 
 /// The SYN arrives at the other machine, and its kernel responds.
