@@ -325,6 +325,8 @@ class WithTakeoverDelay(Upgrade):
         self.machines["a"].run(f"duckduckgoose set promise {PROMISE_S}s")
         (self.shared / "package/slow").write_text(SLOW_TO_STOP)
         self.on_each(GROUP)
+        # The setup can stop nginx just as it starts, which leaves that unused unit failed.
+        self.on_each("systemctl reset-failed 'nginx*'")
         self.machines["a"].until_printed(["group ... running ... 3"], "duckduckgoose status")
         self.until_all_run(2)
 
