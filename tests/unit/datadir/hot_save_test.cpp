@@ -22,7 +22,7 @@ using testing::Contains;
 using testing::ElementsAre;
 using How = FakeDisk::Fault::How;
 
-constexpr const char* version = "0.3.0";
+constexpr const char* version = "0.4.0";
 
 /// Opens the directory and saves once.
 Directory saved_once(Files& files, const std::string& path, std::uint64_t saves = 1) {
