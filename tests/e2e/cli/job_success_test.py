@@ -11,6 +11,25 @@ from tests.e2e.cli import job_idioms, job_idioms_test
 from tests.e2e.cli.job_retry_test import ServiceJobTest
 from tests.e2e.cli.job_test import UNTIL_DONE
 from tests.support import ROOT, harness, processes
+from tests.support.runner_fixture import Runner
+
+# This erases our marks as `su -` does. `--contain sweep` stands in for leaving the control group.
+UNMARKED_WORK = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
+
+
+def await_scans(job: Runner) -> int:
+    """Waits until the job's watchdog has scanned for new processes, and returns its PID."""
+    watchdog = harness.until("the watchdog has started",
+                             lambda: processes.child_named(job.process.pid, "ddg-standby"))
+
+    def sleeps() -> int:
+        status = pathlib.Path(f"/proc/{watchdog}/status").read_text().split()
+        return int(status[status.index("voluntary_ctxt_switches:") + 1])
+
+    # It sleeps after each scan, and occasionally on a lock in the kernel.
+    enough = sleeps() + 10
+    harness.until("the watchdog has scanned", lambda: sleeps() >= enough)
+    return watchdog
 
 
 class Success(ServiceJobTest):
@@ -82,13 +101,32 @@ class Success(ServiceJobTest):
         self.assertEqual(job.wait(), 0)
         self.assertEqual([it for it in titles if "--job" in it], [])
 
-    def test_work_without_our_marks_dies_with_the_keeper_and_the_runner(self) -> None:
-        """The script does what `su -` does, which also leaves the control group."""
-        work = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
-        job = self.invoke(self.a, f"({work}; true); true", options="--contain sweep")
+    def test_orphaned_work_without_our_marks_dies_with_the_keeper_and_the_runner(self) -> None:
+        job = self.invoke(self.a, f"({UNMARKED_WORK} &); {UNTIL_DONE}", options="--contain sweep")
         worker = self.noted_pid()
         self.addCleanup(processes.kill, worker)
+        await_scans(job)
         job.kill()
+        harness.until("the work is dead", lambda: not processes.alive(worker))
+
+    def suspend(self, pid: int) -> None:
+        self.addCleanup(processes.send, pid, signal.SIGCONT)
+        processes.send(pid, signal.SIGSTOP)
+        harness.until("the process is suspended", lambda: processes.stands_still(pid))
+
+    def test_work_that_started_after_the_last_scan_is_found_through_its_parent(self) -> None:
+        job = self.invoke(self.a, f"{UNTIL_DONE}; ({UNMARKED_WORK}; true); true",
+                          options="--contain sweep")
+        self.until_starts(1)
+        watchdog, node = await_scans(job), self.a.pid()
+        self.suspend(watchdog)
+        self.finish()
+        worker = self.noted_pid()
+        self.addCleanup(processes.kill, worker)
+        # The node also kills marked processes, and might otherwise reach the parent first.
+        self.suspend(node)
+        job.kill()
+        processes.send(watchdog, signal.SIGCONT)
         harness.until("the work is dead", lambda: not processes.alive(worker))
 
     def test_a_job_inside_plain_only_leaves_no_process_behind(self) -> None:
