@@ -73,15 +73,18 @@ TEST(Reach, local_firewall_is_suspected_if_no_node_accepts_new_connections) {
                           "$ nft list ruleset"));
 }
 
-TEST(Reach, name_resolution_failure_is_not_blamed_on_a_firewall) {
+TEST(Reach, name_resolution_failure_mentions_a_firewall_only_if_the_node_is_not_connected) {
   ProbeResults results = asked_on_a(QueryError::unresolved, "cannot be resolved");
   EXPECT_THAT(told(results), ElementsAre("c:4001 cannot be resolved; on this machine, check the "
                                          "name server and /etc/hosts $ getent hosts c"));
-  for (const std::size_t i : {0U, 1U}) results.nodes[i].status->members[2].connected = false;
+  results.nodes[0].status->members[2].connected = false;
+  EXPECT_THAT(told(results), ElementsAre(testing::HasSubstr("machine is behind NAT and blocked")));
+  results.nodes[1].status->members[2].connected = false;
   EXPECT_THAT(told(results), ElementsAre(testing::HasSubstr("unless the node's machine is down")));
   test::silence(results.nodes[1], QueryError::unresolved, "cannot be resolved");
   results.nodes[0].status->members[1].connected = false;
   EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("the network, the name server")));
+  EXPECT_THAT(told(results), testing::Each(testing::HasSubstr("behind NAT")));
 }
 
 TEST(Relay, prefers_the_local_node_and_falls_back_to_any_connected_node) {
