@@ -160,8 +160,10 @@ void NameHistory::begin_turn(const wire::ServiceStatus& name, NameState& last, T
     return;
   }
   if (!longer && !last.ended_at && !turns.empty()) infer_turn_end(name, turns.front(), last);
-  if (const auto& [token, machine] = last.lapse; token == name.token)
+  if (const auto& [token, machine] = last.lapse; token == name.token) {
     last.end_cause = {"lease_ran_low", "its lease was not renewed in time on " + machine};
+    last.is_estimate = true;  // The service might have kept running after its machine fell silent.
+  }
   if (std::exchange(last.was_disabled, false))
     last.end_cause = {"enabled", "an operator enabled it"};
   wire::PastTenure turn{

@@ -88,6 +88,13 @@ TEST(Lapse, is_the_cause_of_an_early_return_in_the_history) {
       HasSubstr("its lease was not renewed in time on 10.0.0." + std::to_string(it.holder + 1)));
 }
 
+TEST(Lapse, has_only_an_estimate_of_the_downtime_in_the_history) {
+  DisturbedCluster it{{.role = DisturbedCluster::Holder::goose}};
+  it.cut_all(4s);
+  it.cluster.run_for(3s);
+  EXPECT_THAT(it.get(it.holder, "/names/web/history?limit=1"), HasSubstr(R"("about":["gap_ms"])"));
+}
+
 TEST(Lapse, comes_with_the_election_timeout_that_would_have_prevented_it) {
   for (const auto disturb : {&DisturbedCluster::cut_holder, &DisturbedCluster::cut_all,
                              &DisturbedCluster::freeze_holder, &DisturbedCluster::pause_holder}) {
