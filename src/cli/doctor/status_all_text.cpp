@@ -9,6 +9,7 @@
 #include "cli/client/job_status.hpp"
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
+#include "node/history/history.hpp"
 #include "os/exit_code.hpp"
 #include "wire/duration.hpp"
 
@@ -50,7 +51,9 @@ std::string day_text(const ProbeResults& results, std::uint64_t unix_ms) {
   if (results.tenures.empty()) return {};
   if (changes == 0) return "no goose changes in the last 24 h";
   std::string text = count_text(changes, "goose change") + " in 24 h";
-  if (without_ms > 0) {
+  if (changes >= node::History::tenures_max) {
+    text.insert(0, "at least ");
+  } else if (without_ms > 0) {
     text += std::string{", "} + (is_estimate ? "up to " : "") +
             wire::format_duration(capped_duration(without_ms)) + " without a goose";
   }

@@ -62,6 +62,16 @@ TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum
       << "a is cut off, and the others are not";
 }
 
+TEST(StatusAllText, lists_failed_jobs_before_doubtful_successes) {
+  ProbeResults results = test::three_nodes();
+  results.jobs = std::vector<wire::JobStatus>{
+      {.name = "archive", .exit_code = 0, .killed = "gpg-agent"},
+      {.name = "backup", .state = jobs::RunState::failed, .exit_code = 1}};
+  const auto notes = collect_notes(results);
+  EXPECT_EQ(notes.at(0).code, "job_failed");
+  EXPECT_EQ(notes.at(1).code, "job_in_doubt");
+}
+
 TEST(StatusAllText, summarises_goose_changes_in_the_last_24_hours) {
   ProbeResults results = test::three_nodes();
   const wire::WallTime now{std::chrono::milliseconds{now_ms}};
@@ -80,6 +90,8 @@ TEST(StatusAllText, summarises_goose_changes_in_the_last_24_hours) {
   EXPECT_THAT(lines_for(results)[3], HasSubstr(", up to 1.5 s without a goose"));
   results.tenures.erase(results.tenures.begin(), results.tenures.begin() + 2);
   EXPECT_EQ(lines_for(results)[3], "no goose changes in the last 24 h");
+  results.tenures.assign(100, began(hours{2}, 300));
+  EXPECT_THAT(lines_for(results)[3], HasSubstr("at least 100 goose changes in 24 h; see"));
 }
 
 TEST(StatusAllText, shows_each_finding_with_the_command_that_fixes_it) {
