@@ -16,7 +16,7 @@ from tests.support.runner_fixture import Runner
 
 HOSTS = {"node1": 1, "node2": 2, "node3": 3}
 # The preferred machine of each service.
-HOMES = {"web": "node1", "db": "node2", "mail": "node3", "backup": "node3"}
+HOMES = {"web": "node1", "proxy": "node2", "mail": "node3", "worker": "node3"}
 WIDTH, SCALE = 1120, 1.5
 
 
@@ -32,9 +32,9 @@ class Machine:
         self.fault = pathlib.Path(folder, "fault")
         self.services = {
             "web": ["--vip", "10.0.0.7@net0", "--", "sleep", "infinity"],
-            "db": ["--vip", "10.0.0.8@net0", "--", "sleep", "infinity"],
+            "proxy": ["--vip", "10.0.0.8@net0", "--", "sleep", "infinity"],
             "mail": ["--", "sh", "-c", f"until [ -e {self.fault} ]; do sleep 0.1; done; exit 1"],
-            "backup": ["--", "sleep", "infinity"]}
+            "worker": ["--", "sleep", "infinity"]}
         self.runners = {name: Runner(self.folder, namespaces.PORT) for name in self.services}
         # All hosts use the same port, so each needs its own runtime directories under /run.
         mounts = ""
