@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "datadir/directory.hpp"
@@ -124,9 +125,11 @@ class Engine {
   [[nodiscard]] std::uint64_t saves_on_disk() const { return context_.directory.saves(); }
   /// The latency of saving the record.
   [[nodiscard]] const wire::Histogram& save_latency() const { return save_latency_; }
-  /// How long the slowest of the last few saves took. 0: there was no save in the last minute.
+  /// The faster of the last two saves, so that a single stall, such as a frozen file system, does
+  /// not count as a slow disk. 0: there was no save in the last minute.
   [[nodiscard]] Duration save_time() const {
-    return net::Loop::now() - saved_at_ < std::chrono::minutes{1} ? save_time_ : Duration{0};
+    if (net::Loop::now() - saved_at_ >= std::chrono::minutes{1}) return Duration{0};
+    return std::min(last_saves_.first, last_saves_.second);
   }
   /// Tells the keeper how to prove this node's death, and to which voters. With the proof, failover
   /// after a crash takes milliseconds. Without it, the voters wait a second for their promises to
@@ -226,8 +229,9 @@ class Engine {
   std::optional<Instant> wake_at_;  ///< When the core's next Tick is due. None: no Tick is needed.
   /// An estimate of how long saving the record takes.
   Duration save_time_{0};
-  Instant saved_at_;    ///< When the last save completed.
-  Instant refresh_at_;  ///< When refresh_record() next checks the record.
+  std::pair<Duration, Duration> last_saves_{};  ///< How long the last two saves took, oldest first.
+  Instant saved_at_;                            ///< When the last save completed.
+  Instant refresh_at_;                          ///< When refresh_record() next checks the record.
   /// The record as of the last refresh_record(), which skips the save if nothing has changed.
   std::optional<Record> last_refreshed_;
   wire::Histogram save_latency_;

@@ -109,6 +109,23 @@ TEST(Lapse, comes_with_the_election_timeout_that_would_have_prevented_it) {
   }
 }
 
+TEST(Lapse, needs_a_longer_timeout_if_the_disks_are_slow) {
+  DisturbedCluster it{{}};
+  it.cluster.world.faults.save_time = 400ms;
+  it.cluster.pause(it.goose, 10s);
+  EXPECT_EQ(lapses_of(it).at(0).needed_promise_ms, 4000U);
+}
+
+TEST(Lapse, does_not_mistake_a_frozen_file_system_for_a_slow_disk) {
+  DisturbedCluster it{{.role = DisturbedCluster::Holder::goose}};
+  it.freeze_holder(1500ms);
+  const Duration usual = std::exchange(it.cluster.world.faults.save_time, 5s);
+  it.cluster.run_for(300ms);
+  it.cluster.world.faults.save_time = usual;
+  it.cluster.run_for(10s);
+  EXPECT_EQ(lapses_of(it).at(0).needed_promise_ms, 5000U);
+}
+
 TEST(Lapse, is_reported_even_if_the_on_duck_hook_is_killed_after_a_freeze) {
   DisturbedCluster it{{.adapt = [](auto& workload) { workload.programs.on_duck = "on-duck"; }}};
   it.cluster.world.programs.behaviour = [](const fake::Program& /*program*/) {
