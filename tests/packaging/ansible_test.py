@@ -21,6 +21,7 @@ from tests.support import harness, pages, skips
 NODE, MAIL = "duckduckgoose", "duckduckgoose@mail"
 SECRET = "/etc/duckduckgoose/secret"
 QUICKLY = "--extra-vars", "duckduckgoose_timeout=10"
+FILTERS = ansible_hosts.ROLE / "filter_plugins/duckduckgoose.py"
 YAML_LINES_LIMIT = 350
 EMPTY_RPM = f"""
 printf '%s\\n' 'Name: {NODE}' 'Version: 0.2.0' 'Release: 1' 'Summary: Empty' 'License: MIT' \\
@@ -47,13 +48,20 @@ class Source(unittest.TestCase):
         self.assertIn(lines, range(1, YAML_LINES_LIMIT))
 
     def test_accepts_only_valid_schedules_and_periods(self):
-        filters = runpy.run_path(str(ansible_hosts.ROLE / "filter_plugins/duckduckgoose.py"))
+        filters = runpy.run_path(str(FILTERS))
         for name, valid, invalid in (
                 ("schedule_problem", ["@daily", "*/90  0-23/2 01,15 Jan-jun mon-fri,7"],
                  ["@DAILY", "* * * *", "* * * * *\n", "* * 0 * *", "* * * * montue",
                   *(f"{it} * * * *" for it in "0/5 */0 */ 1, ,1 1- -1 1-* 5-60 jan".split())]),
                 ("period_problem", ["5m", "1.5 Hours", "366d"], ["1", "0m", "1.2.3m", "53w"])):
             self.assertEqual(list(filter(filters[name], valid + invalid)), invalid)
+
+    def test_accepts_the_malformed_schedules_that_cron_tolerates(self):
+        """The expected results come from `crontab -n` on Debian 12."""
+        problem = runpy.run_path(str(FILTERS))["schedule_problem"]
+        tolerated = "1-2-3 ** *5 *-5 1* */2/3 1-2-3,0/5 0000001 */1000000".split()
+        rejected = "10/5 1-20/0 1-60-3 1--2 */0/3 */2x 0/5,1-2-3".split()
+        self.assertEqual([it for it in tolerated + rejected if problem(f"{it} * * * *")], rejected)
 
 
 class RoleTest(ansible_hosts.AnsibleTest):

@@ -13,8 +13,8 @@ MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split()
 WEEKDAYS = "sun mon tue wed thu fri sat".split()
 # Each field's lowest and highest number, and the names of its numbers.
 FIELDS = [(0, 59, []), (0, 23, []), (1, 31, []), (1, 12, MONTHS), (0, 7, WEEKDAYS)]
-VALUE = "([0-9]{1,6}|[a-z]{3})"
-ITEM = re.compile(rf"{VALUE}|(?:\*|{VALUE}-{VALUE})(?:/(?!0+$)[0-9]{{1,6}})?")
+VALUE = r"(\w+)\b"
+ITEM = re.compile(rf"{VALUE}(?![-/])|(?:\*|{VALUE}-{VALUE})(?:/0*[1-9][0-9]*\b|(?!/))")
 
 PERIOD = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?"
                     r"([smhdw]|(?:sec|second|min|minute|hour|day|week)s?)")
@@ -23,13 +23,16 @@ PERIOD_MIN_S = 2
 PERIOD_MAX_DAYS = 366
 
 
-def item_problem(item: str, low: int, high: int, names: list[str]) -> str:
-    match = ITEM.fullmatch(item)
-    if not match:
-        return f'a form such as *, 5, 1-5, */5 or 1-5/2 instead of "{item}"'
-    for value in filter(None, match.groups()):
-        if value not in names and not (value.isdigit() and low <= int(value) <= high):
-            return f"a number from {low} to {high} instead of {value}"
+def field_problem(field: str, low: int, high: int, names: list[str]) -> str:
+    for item in field.split(","):
+        match = ITEM.match(item)
+        if not match:
+            return f'a form such as *, 5, 1-5, */5 or 1-5/2 instead of "{item}"'
+        for value in filter(None, match.groups()):
+            if value not in names and not (value.isdigit() and low <= int(value) <= high):
+                return f"a number from {low} to {high} instead of {value}"
+        if match[0] != item:
+            break  # Cron ignores the rest of the field, so it reads 1-2-3 as 1-2.
     return ""
 
 
@@ -37,10 +40,9 @@ def schedule_problem(schedule: str) -> str:
     if schedule in NICKNAMES:
         return ""
     fields = re.split(" +", schedule.lower())
-    if len(fields) != len(FIELDS) or not schedule.isprintable():
+    if len(fields) != len(FIELDS) or re.search("[^0-9A-Za-z*,/ -]", schedule):
         return 'five fields, such as "0 3 * * *"'
-    problems = (item_problem(item, *limits)
-                for field, limits in zip(fields, FIELDS) for item in field.split(","))
+    problems = (field_problem(field, *limits) for field, limits in zip(fields, FIELDS))
     return next(filter(None, problems), "")
 
 
