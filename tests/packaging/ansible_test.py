@@ -199,6 +199,10 @@ class Success(RoleTest):
         spare = "b" if active == "a" else "a"
         self.services["mail"]["CMD"] = "sleep 8; exit 1"
         self.play_is_refused(f"old file on {spare}:4001", "--limit", active)
+        # An interrupted play can leave the spare with a new file that its runner has not loaded.
+        self.machines[spare].run(f"sed --in-place '/^CMD=/c CMD={self.services['mail']['CMD']}' "
+                                 f"/etc/{NODE}/names.d/mail")
+        self.play_is_refused(f"old file on {spare}:4001", "--limit", active)
         self.assertIn(f'[WARNING]: {OUTSIDER} has the service "old"', self.play("--limit", spare))
         self.assertEqual(len(self.starts()["mailer"]), 1)
         self.assert_no_overlap()
