@@ -194,6 +194,9 @@ class Success(RoleTest):
         active = self.shows_findings()
         self.assertIn("DUCK_ON_CHANGE=true TOKEN\n", self.files()[0])
         self.assertIn("sh -c 'true TOKEN'\n", self.a.run(f"cat /etc/cron.d/{NODE}"))
+        logged = self.a.run("journalctl --output=cat | grep 'Invoked with'")
+        self.assertIn("upgrade_runners=", logged)
+        self.assertNotIn("TOKEN", logged)
         self.adds_no_service_while_an_outsider_runs_an_unlisted_one()
 
         spare = "b" if active == "a" else "a"

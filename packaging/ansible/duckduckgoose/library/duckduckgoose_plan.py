@@ -70,10 +70,11 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
 
 def main() -> None:
     module = AnsibleModule(supports_check_mode=True, argument_spec={
-        "files": {"type": "dict", "required": True},
+        # The files might contain passwords, which must not reach the journal.
+        "files": {"type": "dict", "required": True, "no_log": True},
         "upgrade_runners": {"type": "bool", "required": True},
         "assume_upgrade": {"type": "bool", "required": True},
-    }, no_log=True)  # The files might contain passwords, which must not reach the journal.
+    })
     module.exit_json(units=[plan(module, *it) for it in sorted(module.params["files"].items())],
                      id=Node(module).status().get("id"))
 
