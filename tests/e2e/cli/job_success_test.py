@@ -5,16 +5,27 @@ import pathlib
 import shlex
 import signal
 import subprocess
+import sys
 import unittest
 
 from tests.e2e.cli import job_idioms, job_idioms_test
 from tests.e2e.cli.job_retry_test import ServiceJobTest
 from tests.e2e.cli.job_test import UNTIL_DONE
 from tests.support import ROOT, harness, processes
+from tests.support.fake_socket_node import Connection, FakeSocketNode
 from tests.support.runner_fixture import Runner
 
 # This erases our marks as `su -` does. `--contain sweep` stands in for leaving the control group.
 UNMARKED_WORK = "env -i setsid bash -c 'ulimit -Sx hard; echo $$ >pid; exec sleep 1000'"
+# The keeper would undo a SIGSTOP. If the system forbids ptrace, the process just keeps running.
+STALL_UNTIL_CTRL_C = """
+import ctypes, signal, sys
+PTRACE_ATTACH = 16
+ctypes.CDLL(None).ptrace(PTRACE_ATTACH, int(sys.argv[1]), None, None)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+print("working")
+signal.sigwait([signal.SIGINT])
+"""
 
 
 def await_scans(job: Runner) -> int:
@@ -30,6 +41,21 @@ def await_scans(job: Runner) -> int:
     enough = sleeps() + 10
     harness.until("the watchdog has scanned", lambda: sleeps() >= enough)
     return watchdog
+
+
+class UnsteadyNode(FakeSocketNode):
+    """Fails to save a job's notes the first time, as during a change of goose."""
+
+    notes_heard = 0
+
+    def hear(self, line: Connection, said: dict) -> None:
+        super().hear(line, said)
+        if said["type"] != "job":
+            return
+        verdict = "finished" if "exit_code" in said else "start" if "token" in said else "waiting"
+        self.notes_heard += "killed" in said
+        line.say(type="run", number=said["number"], clock_us=1, run=1, attempt=1, age_us=0, why="",
+                 verdict="unconfirmed" if self.notes_heard == 1 else verdict)
 
 
 class Success(ServiceJobTest):
@@ -56,6 +82,12 @@ class Success(ServiceJobTest):
         result = self.in_terminal(f"trap 'exit 0' INT; {job_idioms.WORK}",
                                   ("working", job_idioms.CTRL_C))
         self.assertEqual(result.codes, [0])
+        self.assert_cancelled()
+
+    def test_ctrl_c_cancels_a_job_that_exits_before_our_helper_gets_to_run(self) -> None:
+        self.in_terminal("until helper=$(pgrep -g 0 ddg-terminal); do sleep 0.05; done; "
+                         f"exec {sys.executable} -c '{STALL_UNTIL_CTRL_C}' $helper",
+                         ("working", job_idioms.CTRL_C))
         self.assert_cancelled()
 
     def assert_survives_ctrl_z(self, options: str = "") -> None:
@@ -92,6 +124,20 @@ class Success(ServiceJobTest):
         self.assert_ends(self.beside(self.b, f"kill -9 {server}"), 0, "went down", "pipefail")
         self.assertEqual((self.record()["state"], len(self.starts())), ("succeeded", 1))
         self.assertRegex("".join(self.notes()), "job_in_doubt .*its service went down")
+
+    def test_killed_processes_do_not_hide_a_crash_of_the_service(self) -> None:
+        server = processes.child_named(self.service_on(self.b).process.pid, "sleep")
+        self.assertEqual(self.beside(self.b, f"sleep 1000 & kill -9 {server}").wait(), 0)
+        self.assertRegex("".join(self.notes()), "were killed.*its service went down")
+
+    def test_notes_are_sent_again_until_they_are_saved(self) -> None:
+        machine = self.node()
+        node = UnsteadyNode(self.home / f"duckduckgoose/{machine.port}.sock", token=7, jobs=True)
+        self.addCleanup(node.close)
+        node.lasts_us = 2 * harness.PROMISE_S * 1_000_000
+        job = self.invoke(machine, "sleep 1000 &", XDG_RUNTIME_DIR=self.folder)
+        self.assertEqual(job.wait(), 0)
+        self.assertGreater(node.notes_heard, 1)
 
     def test_no_helper_process_repeats_the_command_line(self) -> None:
         job = self.running(self.a)
