@@ -43,6 +43,12 @@ def await_scans(job: Runner) -> int:
     return watchdog
 
 
+def server_of(service: Runner) -> int:
+    """A service counts as running slightly before its process has the command's name."""
+    return harness.until("the server has started",
+                         lambda: processes.child_named(service.process.pid, "sleep"))
+
+
 class UnsteadyNode(FakeSocketNode):
     """Fails to save a job's notes the first time, as during a change of goose."""
 
@@ -120,13 +126,13 @@ class Success(ServiceJobTest):
         self.assert_names_leftovers("--contain pidns")
 
     def test_a_success_is_in_doubt_if_the_service_crashed(self) -> None:
-        server = processes.child_named(self.service_on(self.b).process.pid, "sleep")
+        server = server_of(self.service_on(self.b))
         self.assert_ends(self.beside(self.b, f"kill -9 {server}"), 0, "went down", "pipefail")
         self.assertEqual((self.record()["state"], len(self.starts())), ("succeeded", 1))
         self.assertRegex("".join(self.notes()), "job_in_doubt .*its service went down")
 
     def test_killed_processes_do_not_hide_a_crash_of_the_service(self) -> None:
-        server = processes.child_named(self.service_on(self.b).process.pid, "sleep")
+        server = server_of(self.service_on(self.b))
         self.assertEqual(self.beside(self.b, f"sleep 1000 & kill -9 {server}").wait(), 0)
         self.assertRegex("".join(self.notes()), "were killed.*its service went down")
 
@@ -204,7 +210,7 @@ class Success(ServiceJobTest):
         service = self.service_on(self.a)
         self.assertEqual(self.cold_backup(self.b, "exit 9"), 0)
         for work, code in ("true", 0), ("(exit 7)", 7), ("kill $$", 1):
-            server = processes.child_named(service.process.pid, "sleep")
+            server = server_of(service)
             self.assertEqual(self.cold_backup(self.a, f"test ! -e /proc/{server}; {work}"), code)
             self.assertEqual(self.a.command("wait", "--name", f"{self.name}.db", "--running",
                                             "--timeout", "30s")[0], 0)
