@@ -388,8 +388,8 @@ class WithTakeoverDelay(Upgrade):
         self.assertEqual(visits, [machine for machine, _ in itertools.groupby(starts)])
 
 
-class WithJob(WithEachKindOfService):
-    """Also checks that the record of a job's run survives the upgrade and the rollback."""
+class WithData(WithEachKindOfService):
+    """Also checks that job records, the history and a disabled service survive both directions."""
 
     job = "duckduckgoose only --job backup --every 1d --"
 
@@ -398,16 +398,54 @@ class WithJob(WithEachKindOfService):
         # A second invocation on one machine starts a new run, so each machine invokes the job once.
         first, *self.not_invoked = self.machines.values()
         first.run(f"{self.job} true")
+        first.run("duckduckgoose disable render --because migration")
+
+    def get(self, path):
+        """Retries, because a busy cluster might be unable to respond in time."""
+        def body():
+            code, output = self.a.call(f"curl -fsS 'localhost:4001{path}'")
+            return code == 0 and json.loads(output)
+        return harness.until(f"GET {path} succeeds", body)
+
+    def data(self):
+        """Returns a set of saved facts. It omits times, because nodes estimate them."""
+        history = self.get("/history?names&limit=100")
+        render, = (it for it in self.get("/names")["names"] if it["name"] == "render")
+        return {
+            ("disabled", render["disabled"]["because"]),
+            *(("was disabled", it["name"]) for it in history["disabled"]),
+            *(("goose", it["term"], it["goose"]["id"]) for it in history["tenures"]),
+            *((service["name"], it["token"], it["goose"]["id"])
+              for service in history["names"] for it in service["tenures"]),
+            *((it["name"], it["state"], it["id"], it["lasted_ms"], "last_success" in it)
+              for it in self.get("/jobs")["jobs"])}
+
+    def run_job_with_notes(self):
+        """Saves a record with the fields that 0.3.0 does not know."""
+        self.a.until_printed(["mail ... running ... 3"], "duckduckgoose status")
+        (_, pid, _), _, _ = self.beats.starts("mailer")[-1]
+        self.restarts("mailer", "duckduckgoose only --job dump --every 1d --name mail -- "
+                                f"sh -c 'sleep 1000 & kill -9 {pid}'")
+        for machine in self.machines.values():
+            machine.until_printed(
+                ['[["sleep",true]]'], "jq -c '[.. | select(.killed?) | [.killed, .service_down]]' "
+                                      "/var/lib/duckduckgoose/jobs")
 
     def replace(self, folder):
+        if folder == self.packages:
+            self.run_job_with_notes()
+        data = self.data()
         super().replace(folder)
+        self.assertEqual(data - self.data(), set(), "expected no data to be lost")
+        # The other nodes would make up for a file that one node could not read.
+        self.assertEqual({event for _, event in self.complaints()} & {"jobs", "history"}, set())
         self.not_invoked.pop().run(f"{self.job} false")  # Fails if the finished run is repeated.
 
 
 def upgrades_from_releases():
     """Yields the classes for the numbered releases, whose docs have the current headings."""
     for version, commit in building.RELEASES.items():
-        services = WithEachKindOfService if version == "0.1.0" else WithJob
+        services = WithEachKindOfService if version == "0.1.0" else WithData
         for name, base in ("Services", services), ("Group", WithTakeoverDelay):
             yield type(f"{name}From{version.replace('.', '')}", (base,), {
                 "commit": commit, "install_heading": machines.NamesTest.install_heading,
