@@ -9,13 +9,23 @@
 #include <utility>
 
 #include "os/clock.hpp"
+#include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
 
 /// One SIGCONT is not enough, because a pager catches SIGTSTP and stops itself a little later.
 void PipelineResumer::on_suspend() { until_ = now() + std::chrono::seconds{1}; }
 
-bool PipelineResumer::resume() const { return until_ && now() < *until_ && kill(0, SIGCONT) == 0; }
+/// With `use_pty`, sudo runs this process in a new session, and the rest of the pipeline stays in
+/// sudo's process group. Source: sudo(8), "Process model".
+bool PipelineResumer::resume() const {
+  if (!until_ || now() >= *until_) return false;
+  for (auto it = find_process(getppid()); it; it = find_process(it->parent)) {
+    if (read_pseudo_file(proc_path(it->id, "comm")) != "sudo\n") continue;
+    if (const pid_t group = getpgid(it->id); group > 1) killpg(group, SIGCONT);
+  }
+  return kill(0, SIGCONT) == 0;
+}
 
 ControllingTerminal::ControllingTerminal()
     : terminal_{open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC)} {

@@ -96,15 +96,19 @@ class Success(ServiceJobTest):
                          ("working", job_idioms.CTRL_C))
         self.assert_cancelled()
 
-    def assert_survives_ctrl_z(self, options: str = "") -> None:
+    def assert_survives_ctrl_z(self, options: str = "", guard: str = "guard") -> None:
         pager = "{ head -1; read -r key </dev/tty; touch done; cat; }"
         result = self.in_terminal(f"echo working; {UNTIL_DONE}; echo finished",
                                   ("working", job_idioms.CTRL_Z), ("^Z", "q\n"),
-                                  options=options, line=f"guard ./job | {pager}")
+                                  options=options, line=f"{guard} ./job | {pager}")
         self.assertIn("finished", result.output)
 
     def test_ctrl_z_does_not_hang_a_pipeline(self) -> None:
         self.assert_survives_ctrl_z()
+
+    @unittest.skipIf(os.geteuid() != 0, "sudo without a password needs root")
+    def test_ctrl_z_does_not_hang_a_pipeline_under_sudo(self) -> None:
+        self.assert_survives_ctrl_z(guard="sudo -E ~/guard")
 
     def test_ctrl_z_does_not_hang_a_pipeline_without_a_job(self) -> None:
         self.service_on(self.a)
