@@ -50,8 +50,10 @@ class Source(unittest.TestCase):
     def test_accepts_only_valid_schedules_and_periods(self):
         filters = runpy.run_path(str(FILTERS))
         for name, valid, invalid in (
-                ("schedule_problem", ["@daily", "*/90  0-23/2 01,15 Jan-jun mon-fri,7"],
+                ("schedule_problem", ["@daily", "0 22-2,5 * * *",
+                                      "*/90  0-23/2 01,15 Jan-jun mon-fri,7"],
                  ["@DAILY", "* * * *", "* * * * *\n", "* * 0 * *", "* * * * montue",
+                  "* * * * mon-sun", "* 22-2 * * *",
                   *(f"{it} * * * *" for it in "0/5 */0 */ 1, ,1 1- -1 1-* 5-60 jan".split())]),
                 ("period_problem", ["5m", "1.5 Hours", "366d"], ["1", "0m", "1.2.3m", "53w"])):
             self.assertEqual(list(filter(filters[name], valid + invalid)), invalid)

@@ -24,16 +24,20 @@ PERIOD_MAX_DAYS = 366
 
 
 def field_problem(field: str, low: int, high: int, names: list[str]) -> str:
+    is_empty = True
     for item in field.split(","):
         match = ITEM.match(item)
         if not match:
             return f'a form such as *, 5, 1-5, */5 or 1-5/2 instead of "{item}"'
-        for value in filter(None, match.groups()):
+        values = list(filter(None, match.groups()))
+        for value in values:
             if value not in names and not (value.isdigit() and low <= int(value) <= high):
                 return f"a number from {low} to {high} instead of {value}"
+        numbers = [low + names.index(it) if it in names else int(it) for it in values]
+        is_empty = is_empty and numbers != sorted(numbers)
         if match[0] != item:
             break  # Cron ignores the rest of the field, so it reads 1-2-3 as 1-2.
-    return ""
+    return f'an ascending range instead of "{field}", which never matches' if is_empty else ""
 
 
 def schedule_problem(schedule: str) -> str:
