@@ -436,8 +436,8 @@ void Supervisor::warn_if_outlived(Step& step, Instant dead) const {
   step.out.log.emplace_back(
       LogLevel::error, "outlived",
       fmt::format("the command kept running for up to {} after its lease expired because {} and "
-                  "its keeper both stalled; check whether the command also ran on another "
-                  "machine during that time",
+                  "its keeper both stalled, or a process was stuck in disk I/O; check whether the "
+                  "command also ran on another machine during that time",
                   wire::format_duration(dead - fallback_.lease_end()), phrases_.self));
 }
 
