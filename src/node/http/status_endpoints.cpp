@@ -93,6 +93,11 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   } else if (old_kernel) {
     figures.notes.push_back({std::nullopt, *old_kernel});
   }
+  if (inputs.context.settings.witness && inputs.engine.record().node.may_lead) {
+    figures.notes.push_back({std::nullopt,
+                             "DUCK_WITNESS is ignored because it was set after the node's first "
+                             "start; see the node's log for the fix"});
+  }
   for (const std::string& it : inputs.work.notes()) figures.notes.push_back({std::nullopt, it});
   return figures;
 }

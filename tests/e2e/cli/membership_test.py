@@ -379,6 +379,8 @@ class Witness(harness.ClusterTest):
         node.start(DUCK_WITNESS="yes")
         harness.until("the node warns", lambda: "ignoring --witness" in node.words())
         self.assertRegex(node.words(), "DUCK_WITNESS.*can still become the goose")
+        harness.until("status has a note",
+                      lambda: "DUCK_WITNESS is ignored" in str(node.survey()["notes"]))
 
     def test_votes_and_never_leads(self):
         first = self.first()
