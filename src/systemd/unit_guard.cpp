@@ -38,6 +38,9 @@ namespace {
 /// The guard refuses with this exit code if systemd does not report which codes the unit counts as
 /// success.
 constexpr int rarely_listed_exit_code = 173;
+/// The same, if the unit must also fail. The only exit code that does that is 255, and a unit that
+/// lists it in SuccessExitStatus= would start.
+constexpr ExitStatus rarely_listed_signal{.number = SIGVTALRM, .is_signal = true};
 /// A daemon-reload can keep systemd busy for longer than one call's timeout.
 constexpr int recorder_attempts = 5;
 
@@ -94,8 +97,12 @@ bool does_node_permit_start(const std::string& name) {
 /// Exits in a way that the unit does not count as a success. `must_fail`: the unit must end up
 /// failed even if this process is its ExecCondition=.
 int refuse_in(const std::optional<UnitProperties>& unit, bool must_fail) {
-  const UnitProperties settings = unit.value_or(UnitProperties{});
-  const auto exit = must_fail ? failure_status(settings) : refusal_status(settings);
+  std::optional<ExitStatus> exit;
+  if (unit) {
+    exit = must_fail ? failure_status(*unit) : refusal_status(*unit);
+  } else if (must_fail) {
+    exit = rarely_listed_signal;
+  }
   if (exit && exit->is_signal) std::raise(exit->number);
   return exit ? exit->number : exit_code::no;
 }

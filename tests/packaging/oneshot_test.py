@@ -48,6 +48,11 @@ SLOW_SYSTEMCTL = """#!/bin/sh
 if [ "$1" = show ] && [ -e /shared/hold-busy-show ]; then sleep 4; fi
 exec /bin/systemctl "$@"
 """
+# This one leaves the guard of one unit without a response.
+FAILING_SYSTEMCTL = """#!/bin/sh
+if [ -e /shared/fail-hidden-show ] && grep -q /hidden.service /proc/self/cgroup; then exit 1; fi
+exec /bin/systemctl "$@"
+"""
 # Like the real virsh, this one only requests the shutdown. Another unit stands in for the guest.
 VIRSH = """#!/bin/sh
 case $1 in
@@ -211,7 +216,11 @@ class Case:
         self.switch("fail", "end", True)
         self.begin_move()
         self.until_finding(f"`systemctl reset-failed {self.name}.service`")
-        self.a.run(f"! systemctl start {self.name}; systemctl is-failed {self.name}")
+        refused_start = f"! systemctl start {self.name}; systemctl is-failed {self.name}"
+        self.a.run(refused_start)
+        self.switch("fail", "show", True)
+        self.a.run(refused_start)
+        self.switch("fail", "show", False)
         self.switch("fail", "end", False)
         self.a.run(f"work {self.name} end; systemctl reset-failed {self.name}")
         self.until_lines(MOVED)
@@ -306,6 +315,8 @@ class Oneshot(machines.MachinesTest):
         (self.shared / "package/work").write_text(WORK)
         (self.shared / "package/virsh").write_text(VIRSH)
         (self.shared / "package/slow-systemctl").write_text(SLOW_SYSTEMCTL)
+        (self.shared / "package/failing-systemctl").write_text(FAILING_SYSTEMCTL)
+        self.a.run("install failing-systemctl /usr/local/bin/systemctl")
         for name, text in UNITS.items():
             (self.shared / f"package/{name}.service").write_text(text)
         self.on_each("install work virsh /usr/local/bin; cp *.service /usr/lib/systemd/system")
