@@ -227,8 +227,8 @@ class Engine {
   std::optional<membership::Reconciliation> refused_change_;
   net::Timer timer_;
   std::optional<Instant> wake_at_;  ///< When the core's next Tick is due. None: no Tick is needed.
-  /// An estimate of how long saving the record takes.
-  Duration save_time_{0};
+  /// How long the slowest recent save took.
+  Duration peak_save_time_{0};
   std::pair<Duration, Duration> last_saves_{};  ///< How long the last two saves took, oldest first.
   Instant saved_at_;                            ///< When the last save completed.
   Instant refresh_at_;                          ///< When refresh_record() next checks the record.
