@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "os/clock.hpp"
+#include "os/process/process_tree.hpp"
 #include "os/process/processes.hpp"
 
 namespace duckduckgoose::os {
@@ -20,9 +21,9 @@ void PipelineResumer::on_suspend() { until_ = now() + std::chrono::seconds{1}; }
 /// sudo's process group. Source: sudo(8), "Process model".
 bool PipelineResumer::resume() const {
   if (!until_ || now() >= *until_) return false;
-  for (auto it = find_process(getppid()); it; it = find_process(it->parent)) {
-    if (read_pseudo_file(proc_path(it->id, "comm")) != "sudo\n") continue;
-    if (const pid_t group = getpgid(it->id); group > 1) killpg(group, SIGCONT);
+  for (const pid_t it : self_and_ancestors()) {
+    if (read_pseudo_file(proc_path(it, "comm")) != "sudo\n") continue;
+    if (const pid_t group = getpgid(it); group > 1) killpg(group, SIGCONT);
   }
   return kill(0, SIGCONT) == 0;
 }

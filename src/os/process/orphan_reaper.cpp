@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "os/process/process_tree.hpp"
 #include "os/thread.hpp"
 
 namespace duckduckgoose::os {
@@ -47,15 +48,6 @@ std::optional<Process> parse_process(const std::string& text) {
   std::istringstream fields{text};
   if (fields >> process.id >> process.start_ticks) return process;
   return std::nullopt;
-}
-
-std::vector<pid_t> self_and_ancestors() {
-  std::vector<pid_t> line;
-  for (auto it = find_process(getpid()); it; it = find_process(it->parent)) {
-    line.push_back(it->id);
-    if (it->parent == 0) break;
-  }
-  return line;
 }
 
 std::string name_of(pid_t process) {

@@ -60,11 +60,15 @@ std::string process_names(std::vector<pid_t> roots) {
   return list.empty() ? "unknown" : list;
 }
 
+std::vector<pid_t> self_and_ancestors() {
+  std::vector<pid_t> ids;
+  for (auto it = find_process(getpid()); it; it = find_process(it->parent)) ids.push_back(it->id);
+  return ids;
+}
+
 bool has_inherited(const std::string& entry) {
-  for (auto it = find_process(getpid()); it; it = find_process(it->parent)) {
-    if (has_in_environment(it->id, entry)) return true;
-  }
-  return false;
+  return std::ranges::any_of(self_and_ancestors(),
+                             [&entry](pid_t it) { return has_in_environment(it, entry); });
 }
 
 void ProcessSet::add_trees(std::vector<pid_t> roots) {

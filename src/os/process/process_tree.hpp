@@ -18,6 +18,8 @@ inline constexpr std::size_t process_names_bytes_max = 64;
 /// ASCII: "sh, pg_dump". A list that would exceed `process_names_bytes_max` ends in "...".
 [[nodiscard]] std::string process_names(std::vector<pid_t> roots);
 
+[[nodiscard]] std::vector<pid_t> self_and_ancestors();
+
 /// True if this process or one of its ancestors was started with `entry` ("NAME=value") in its
 /// environment. The ancestors matter because su(1) and sudo(8) clear the environment.
 [[nodiscard]] bool has_inherited(const std::string& entry);
