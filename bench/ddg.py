@@ -66,6 +66,8 @@ class Node(Member):
         self._status.close()
         super().end()
         wait_for(lambda: not is_alive(self._node))
+        with contextlib.suppress(OSError):  # A killed node cannot remove its own socket.
+            os.unlink(f"/run/duckduckgoose/{self.port}.sock")
 
 
 class DdgCluster(Cluster):
