@@ -59,19 +59,6 @@ CRONTAB = f"""crontab - <<END
 END"""
 
 
-@contextlib.contextmanager
-def partitioned(*victims: machines.Machine) -> Iterator[None]:
-    """The switch drops the packets of these machines, but they keep their carrier."""
-    def set_ports(change: str) -> None:
-        subprocess.run(["ip", "-batch", "-"], check=True, text=True,
-                       input="".join(f"link set {it.link} {change}\n" for it in victims))
-    set_ports("nomaster")
-    try:
-        yield
-    finally:
-        set_ports("master net0")
-
-
 class Guest(machines.Machine):
     """A machine whose root is its own ext4 file system, because an overlay cannot be frozen."""
 
@@ -102,7 +89,7 @@ class Guest(machines.Machine):
     def paused(self) -> Iterator[None]:
         """Also partitions the machine, because the kernel would keep answering for it."""
         control, = (file for it in self.groups for file in it.glob("cgroup.freeze"))
-        with partitioned(self):
+        with machines.partitioned(self):
             try:
                 control.write_text("1")
                 yield
@@ -223,8 +210,8 @@ class BadNight(machines.Rounds):
             victim = next(self.turns[fault])
             seconds *= self.chance.choice([1, self.chance.uniform(0.1, 1)])
             disturbance = {"pause": victim.paused(), "freeze": victim.frozen(),
-                           "cut": partitioned(victim),
-                           "outage": partitioned(*self.machines.values())}[fault]
+                           "cut": machines.partitioned(victim),
+                           "outage": machines.partitioned(*self.machines.values())}[fault]
         self.old_goose, self.client.longest_wait_s = self.goose(), 0
         roles = [f"goose {self.old_goose['goose']['address']}",
                  *(f"{it} on {self.active(it).name}" for it in SERVICES)]
@@ -283,7 +270,8 @@ class BadNight(machines.Rounds):
             back.update({name: time.monotonic() - began for name, probe in probes.items()
                          if name not in back and probe()})
             return len(back) == len(probes)
-        with partitioned(victim):  # Otherwise the dying processes would close their connections.
+        # Without the partition, the dying processes would close their connections.
+        with machines.partitioned(victim):
             began = time.monotonic()
             victim.cut_power()
             self.until("the services have moved", are_back, lambda: back)

@@ -13,6 +13,7 @@ Its writes stay in memory. The only host directory that it sees is the test's, a
 """
 
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import re
@@ -159,6 +160,10 @@ class Machine:
         command = f"duckduckgoose status {options} --json"
         return status_client.printed_by(lambda: self.call(command)[1])
 
+    def get(self, path):
+        """Returns the parsed body of the local node's response."""
+        return status_client.printed_by(lambda: self.call(f"curl -fsS 'localhost:4001{path}'")[1])
+
     def until_connected(self):
         self.until_printed(["... 3 of 3 voters, survives 1 failure"], "duckduckgoose status")
 
@@ -195,6 +200,19 @@ class Machine:
             scratch.check_logs(self.disk / "var/log/journal")  # Short messages are not compressed.
         finally:
             namespaces.do(f"umount --recursive {DISKS / self.name}")
+
+
+@contextlib.contextmanager
+def partitioned(*victims):
+    """Partitions these machines. Their links stay up, so they notice only through timeouts."""
+    def set_ports(change):
+        subprocess.run(["ip", "-batch", "-"], check=True, text=True,
+                       input="".join(f"link set {it.link} {change}\n" for it in victims))
+    set_ports("nomaster")
+    try:
+        yield
+    finally:
+        set_ports("master net0")
 
 
 class MachinesTest(harness.ClusterTest):

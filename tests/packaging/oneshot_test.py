@@ -10,7 +10,7 @@ import concurrent.futures
 import re
 import threading
 
-from tests.packaging import machines, takeover_faults
+from tests.packaging import machines
 from tests.support import harness, pages
 
 # `work CASE begin` and `work CASE end` stand in for `docker compose up` and `down`. `work CASE
@@ -334,7 +334,7 @@ class Oneshot(machines.MachinesTest):
             case.switch("hold", "end", True)
         self.a.run("systemctl restart --no-block slow")
         self.a.until_printed(["deactivating"], "systemctl is-active slow")
-        with takeover_faults.cut_off(self.a):
+        with machines.partitioned(self.a):
             for case in cases:
                 case.until_lines(case.lines()[:3 if case.name == "slow" else 1] + ["b begin"])
                 self.assertEqual(self.a.call(f"pgrep --full '[w]ork {case.name} daemon'"), (1, ""))

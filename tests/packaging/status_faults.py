@@ -65,19 +65,15 @@ class Faults:
         victim.until_up()
 
     def all_links_cut(self):
-        for it in self._all:
-            namespaces.do(f"ip link set {it.link} nomaster")
-        self._last()
-        yield "NO GOOSE"
-        for it in self._all:
-            namespaces.do(f"ip link set {it.link} master net0")
+        with machines.partitioned(*self._all):
+            self._last()
+            yield "NO GOOSE"
 
     def link_cut(self):
         victim = self._holder()
-        namespaces.do(f"ip link set {victim.link} nomaster")
-        self._last()
-        yield f"{victim.name}:4001"
-        namespaces.do(f"ip link set {victim.link} master net0")
+        with machines.partitioned(victim):
+            self._last()
+            yield f"{victim.name}:4001"
 
     def main_process_killed(self):
         self._holder().call("systemctl kill --signal=KILL --kill-whom=main duckduckgoose@web")

@@ -1,11 +1,11 @@
 """The faults that takeover_rounds.py injects. The victim is the machine that runs all services."""
 
 import concurrent.futures
-import contextlib
 import time
 
 from tests.packaging import takeover_services, unit_faults
-from tests.support import harness, namespaces
+from tests.packaging.machines import partitioned
+from tests.support import harness
 
 PATIENCE_S = 120  # After three failures on a machine, a service is retried there a minute later.
 # These faults give every program time to shut down cleanly, so a killed program fails the test.
@@ -18,16 +18,6 @@ GENTLE = {"cut_with_the_goose", "cut_without_the_goose", "short_cuts", "all_cut"
 def at_once(action, things):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(action, things))
-
-
-@contextlib.contextmanager
-def cut_off(*victims):
-    """Partitions these machines. Their links stay up, so they notice only through timeouts."""
-    for it in victims:
-        namespaces.do(f"ip link set {it.link} nomaster")
-    yield
-    for it in victims:
-        namespaces.do(f"ip link set {it.link} master net0")
 
 
 class Faults:
@@ -74,31 +64,31 @@ class Faults:
 
     def cut_with_the_goose(self, victim):
         self._make_goose(victim)
-        with cut_off(victim):
+        with partitioned(victim):
             self._until_elsewhere(victim)
 
     def cut_without_the_goose(self, victim):
         self._make_goose(self._other(victim))
-        with cut_off(victim):
+        with partitioned(victim):
             self._until_elsewhere(victim)
 
     def short_cuts(self, victim):
         """The victim reconnects while its services are still stopping."""
         for _ in range(2):
-            with cut_off(victim):
+            with partitioned(victim):
                 self._wait(1, 4)
             self._wait(0, 4)
 
     def all_cut(self, victim):
-        with cut_off(victim):
-            with cut_off(self._other(victim)):
+        with partitioned(victim):
+            with partitioned(self._other(victim)):
                 self._wait(1, 4)
             self._until_elsewhere(victim)
 
     def cut_then_new_goose(self, victim):
         goose = self._other(victim)
         self._make_goose(goose)
-        with cut_off(victim):
+        with partitioned(victim):
             self._wait(1, 4)
             goose.call(self._chance.choice((
                 "duckduckgoose handover", "systemctl restart duckduckgoose",
@@ -109,16 +99,16 @@ class Faults:
         """The victim is needed for the quorum while its services are still stopping."""
         goose = self._other(victim)
         self._make_goose(goose)
-        with cut_off(victim):
+        with partitioned(victim):
             self._wait(1, 4)
-        with cut_off(goose):
+        with partitioned(goose):
             self._until_elsewhere(goose)
 
     def cut_then_handover(self, victim):
         """An operator tries to bypass the takeover delay with two more handovers."""
         first = self._other(victim)
         second = self._other(victim, first)
-        with cut_off(victim):
+        with partitioned(victim):
             self._wait(1, 3)
             self._begin_handover(first, first)
             self._wait(0, 1)
@@ -130,7 +120,7 @@ class Faults:
     def handover_then_cut(self, victim):
         self._begin_handover(victim)
         self._wait(0, 3)
-        with cut_off(victim):
+        with partitioned(victim):
             self._until_elsewhere(victim)
 
     def next_machine_cut(self, victim):
@@ -138,7 +128,7 @@ class Faults:
         successor = self._other(victim)
         self._begin_handover(victim, successor)
         self._wait(1, 6)
-        with cut_off(successor):
+        with partitioned(successor):
             self._until_elsewhere(successor)
 
     def handover(self, victim):
@@ -157,7 +147,7 @@ class Faults:
 
     def cut_then_power_cut(self, victim):
         """The victim reboots during the takeover delay, and loses all knowledge of its services."""
-        with cut_off(victim):
+        with partitioned(victim):
             self._wait(1, 4)
             self.power_cut(victim)
 
@@ -171,7 +161,7 @@ class Faults:
         self._for_each(self._for_one.runner_and_keeper_killed, victim)
 
     def killed_while_they_stop(self, victim):
-        with cut_off(victim):
+        with partitioned(victim):
             self._wait(1, 3)
             self._kill_in_any_way(victim)
             self._until_elsewhere(victim)

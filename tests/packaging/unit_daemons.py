@@ -15,7 +15,7 @@ import concurrent.futures
 import re
 import time
 
-from tests.packaging import machines, observers, takeover_faults
+from tests.packaging import machines, observers
 from tests.support import debian, harness
 
 IS_DEBIAN_12 = debian.SUITE == "bookworm"
@@ -125,7 +125,7 @@ class Daemons(machines.MachinesTest):
             for it in DAEMONS) + "systemctl daemon-reload")
         self.for_each(self.start)
         handovers = self.for_each(self.hand_over)
-        with takeover_faults.cut_off(self.b):
+        with machines.partitioned(self.b):
             partitions = self.for_each(self.fail_over)
         print("| unit | settings | stop in a handover | stop in a partition |", "|---|---|---|---|",
               sep="\n")

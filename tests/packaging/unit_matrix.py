@@ -26,7 +26,7 @@ import threading
 import time
 import unittest
 
-from tests.packaging import machines, observers, takeover_faults, unit_matrix_rows
+from tests.packaging import machines, observers, unit_matrix_rows
 from tests.packaging import unit_matrix_work as work
 from tests.support import driver, harness
 
@@ -276,7 +276,7 @@ class Batch(machines.MachinesTest):
         self.trials = [Trial(self, it) for it in self.rows]
         self.play(Trial.start)  # Run separately, or daemon-reloads could use up a JobTimeoutSec=.
         self.play(Trial.manual_start)
-        with takeover_faults.cut_off(self.machines["a"]):
+        with machines.partitioned(self.machines["a"]):
             self.play(Trial.partition)
         self.play(Trial.rejoin)  # Run separately, so no daemon-reload disturbs a unit's stop.
         self.play(Trial.handover, Trial.kill_runner, Trial.kill_runner_and_keeper)

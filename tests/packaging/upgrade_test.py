@@ -400,17 +400,10 @@ class WithData(WithEachKindOfService):
         first.run(f"{self.job} true")
         first.run("duckduckgoose disable render --because migration")
 
-    def get(self, path):
-        """Retries, because a busy cluster might be unable to respond in time."""
-        def body():
-            code, output = self.a.call(f"curl -fsS 'localhost:4001{path}'")
-            return code == 0 and json.loads(output)
-        return harness.until(f"GET {path} succeeds", body)
-
     def data(self):
         """Returns a set of saved facts. It omits times, because nodes estimate them."""
-        history = self.get("/history?names&limit=100")
-        render, = (it for it in self.get("/names")["names"] if it["name"] == "render")
+        history = self.a.get("/history?names&limit=100")
+        render, = (it for it in self.a.get("/names")["names"] if it["name"] == "render")
         return {
             ("disabled", render["disabled"]["because"]),
             *(("was disabled", it["name"]) for it in history["disabled"]),
@@ -418,7 +411,7 @@ class WithData(WithEachKindOfService):
             *((service["name"], it["token"], it["goose"]["id"])
               for service in history["names"] for it in service["tenures"]),
             *((it["name"], it["state"], it["id"], it["lasted_ms"], "last_success" in it)
-              for it in self.get("/jobs")["jobs"])}
+              for it in self.a.get("/jobs")["jobs"])}
 
     def run_job_with_notes(self):
         """Saves a record with the fields that 0.3.0 does not know."""

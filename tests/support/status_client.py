@@ -28,13 +28,13 @@ def get(address, query="", limit=None):
 
 
 def parse(output):
-    """Returns the object that `status --json` printed, or None if it printed only an error."""
+    """Returns the object that a command printed, or None if it printed only an error."""
     return json.loads(output.partition("\n")[0]) if output.startswith("{") else None
 
 
 def printed_by(command):
-    """Retries `command`, which returns the output of `status --json`, until the node responds."""
-    return until("`status --json` prints a status", lambda: parse(command()), show=command)
+    """Retries `command`, which returns a line of JSON or an error, until the node responds."""
+    return until("the node responds with a JSON object", lambda: parse(command()), show=command)
 
 
 def problems(survey):
