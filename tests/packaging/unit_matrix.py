@@ -164,6 +164,8 @@ class Trial:
             f"systemctl is-active {self.name}")[1] in ("inactive\n", "failed\n"))
         may_fail = "1" in self.row.settings["success"].partition("=")[2].split()
         assert code == 0 or may_fail, f"expected `systemctl start` to succeed, got {code}: {output}"
+
+    def start_neighbours(self):
         for machine in self.machines:
             self.start_neighbour(machine)
 
@@ -262,9 +264,9 @@ class Batch(machines.MachinesTest):
         for machine in b, c:
             workload.kill(machine)
 
-    def play(self, *steps):
+    def play(self, *steps, at_a_time=None):
         began = time.monotonic()
-        with concurrent.futures.ThreadPoolExecutor(len(self.trials)) as pool:
+        with concurrent.futures.ThreadPoolExecutor(at_a_time or len(self.trials)) as pool:
             list(pool.map(lambda it: it.play(*steps), self.trials))
         print(f"{', '.join(it.__name__ for it in steps)}: {time.monotonic() - began:.0f} s",
               flush=True)
@@ -274,8 +276,11 @@ class Batch(machines.MachinesTest):
         self.check_observer()
         self.survey = Survey(self.machines["c"])
         self.trials = [Trial(self, it) for it in self.rows]
-        self.play(Trial.start)  # Run separately, or daemon-reloads could use up a JobTimeoutSec=.
-        self.play(Trial.manual_start)
+        self.play(Trial.start)
+        # JobTimeoutSec= includes the time in systemd's queue, so systemd must be idle here: no
+        # daemon-reload, no other row's start, and no neighbour that retries its Upholds=.
+        self.play(Trial.manual_start, at_a_time=1)
+        self.play(Trial.start_neighbours)
         with machines.partitioned(self.machines["a"]):
             self.play(Trial.partition)
         self.play(Trial.rejoin)  # Run separately, so no daemon-reload disturbs a unit's stop.
