@@ -5,6 +5,7 @@ usage: observers_test.py PROGRAM WORKER; needs root
 
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -85,6 +86,13 @@ while not time.sleep(0.02):
 """)
         return observers.Recorder()
 
+    def test_a_late_heartbeat_is_not_an_overlap(self):
+        with observers.Recorder() as recorder, socket.socket(type=socket.SOCK_DGRAM) as sender:
+            for beat in b"web a 1 1 10", b"web b 2 2 30", b"web a 1 1 20":
+                sender.sendto(beat, ("127.0.0.1", observers.RECORDER_PORT))
+            recorder.until_heard("web", ["a"], since=20)
+            recorder.assert_no_violations()
+
 
 class FakeMachine:
     """Its /proc has links to real processes, and to many that have exited since it was listed."""
@@ -105,7 +113,7 @@ class Scanner(Checks, harness.ClusterTest):
     def observer(self):
         machines = [FakeMachine(self.folder, it) for it in "ab"]
         machines[0].add(self.start("sleep", "1000"))
-        return observers.Scanner(machines, {"web": "sleep"})
+        return observers.Scanner(machines, {"web": "sleep", "stopped": "absent"})
 
     def plant(self, observer):
         observer.machines[1].add(self.start("sleep", "1000"))

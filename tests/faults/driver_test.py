@@ -1,0 +1,106 @@
+"""Tests driver.py and observer.py with a scripted cluster, which has no processes."""
+
+import contextlib
+import io
+import time
+import unittest
+
+from tests.faults import sabotage
+from tests.support import driver, harness
+from tests.support.observer import Observer
+
+
+class ScriptedObserver(Observer):
+    def __init__(self):
+        super().__init__()
+        self.is_blind, self.found = False, []
+
+    def look(self):
+        return not self.is_blind
+
+    def violations(self):
+        return self.found
+
+
+class Healthy:
+    """A mixin for driver.Rounds. unittest would try to run a subclass as a test."""
+
+    fault_names = "crash", "pause"
+    rounds_per_cluster = 2
+
+    def setUp(self):
+        super().setUp()
+        _, self.observer, _ = (self.observe(ScriptedObserver()) for _ in range(3))
+
+    def inject(self, _fault):
+        self.totals["faults"] += 1
+
+
+class Driver(unittest.TestCase):
+    def assert_exits(self, code, text, **overrides):
+        """Plays three rounds of Healthy, with these methods and attributes replaced."""
+        options = driver.parser(__doc__, rounds=3).parse_args(["unused"])
+        output = io.StringIO()
+        with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output), \
+                self.assertRaises(SystemExit) as exited:
+            driver.main("scripted", type("Scripted", (Healthy, driver.Rounds), overrides), options)
+        self.assertIn(text, output.getvalue())
+        self.assertEqual(exited.exception.code, code, output.getvalue())
+
+    def test_plays_every_round_even_if_they_do_not_divide_evenly_among_clusters(self):
+        self.assert_exits(0, "3 rounds from seed 1, 3 faults, 0 wrong")
+
+    def test_counts_every_failed_check(self):
+        self.assert_exits(1, "3 wrong", check=lambda *_: ["too late"])
+
+    def test_reports_a_violation_in_the_round_that_caused_it(self):
+        self.assert_exits(1, "round 0, crash: overlap", fault_names=["crash"],
+                          inject=lambda it, _: it.observer.found.append("overlap"))
+
+    def test_reports_a_violation_after_the_last_round(self):
+        self.assert_exits(1, "after the last round: overlap",
+                          finish=lambda it: it.observer.found.append("overlap"))
+
+    def test_fails_if_the_cluster_does_not_recover(self):
+        def inject(rounds, _fault):
+            rounds.is_settled, rounds.patience_s = lambda: False, 0.1
+        self.assert_exits(1, "'settled': False", inject=inject)
+
+    def test_fails_if_one_observer_goes_blind(self):
+        def inject(rounds, _fault):
+            rounds.observer.verify()  # A sighting during the fault is not enough.
+            rounds.observer.is_blind, rounds.patience_s = True, 0.1
+        self.assert_exits(1, "'seeing nothing': ['the observer ScriptedObserver'", inject=inject)
+
+
+class Observers(unittest.TestCase):
+    def test_an_earlier_sighting_does_not_hide_blindness(self):
+        with ScriptedObserver() as observer:
+            observer.verify()
+            observer.is_blind = True
+            self.assertRaisesRegex(AssertionError, "sees something", observer.verify, 0.1)
+
+    def test_a_sighting_dates_from_the_start_of_its_look(self):
+        observer, times = ScriptedObserver(), []
+        observer.look = lambda: times.append(time.monotonic()) or True
+        with observer:
+            observer.verify()
+        self.assertFalse(observer.is_seeing(times[-1]), "expected no sighting after the last look")
+
+    def test_each_violation_is_reported_once(self):
+        observer = ScriptedObserver()
+        for violation in "first", "second":
+            observer.found.append(violation)
+            self.assertEqual(observer.new_violations(), [violation])
+
+    def test_a_dead_observer_can_neither_report_nor_stop_cleanly(self):
+        sabotage.kill(observer := ScriptedObserver())
+        observer.__enter__()
+        with self.assertRaisesRegex(AssertionError, "died of"):
+            harness.until("the observer dies", observer.assert_alive)
+        for method in observer.new_violations, observer.stop:
+            self.assertRaisesRegex(AssertionError, "died of", method)
+
+
+if __name__ == "__main__":
+    unittest.main()
