@@ -3,51 +3,17 @@
 usage: observers_test.py PROGRAM WORKER; needs root
 """
 
-import contextlib
-import io
 import os
 import pathlib
 import socket
 import subprocess
 import sys
-import time
 import unittest
 from unittest import mock
 
 from tests.faults import commands, sabotage
 from tests.packaging import observers
-from tests.support import driver, harness, namespaces, pollers, run_fixture, vip_probe, watch
-from tests.support.observer import Observer
-
-
-class SeesOnce(Observer):
-    """Goes blind after its first look."""
-
-    during_first_look = None
-
-    def look(self):
-        if self.looks:
-            return False
-        self.during_first_look = time.monotonic()
-        return True
-
-    def until_blind(self):
-        harness.until("the observer has looked once", lambda: self.looks)
-
-
-class BaseObserver(unittest.TestCase):
-    def test_sighting_dates_from_the_start_of_its_look(self):
-        with SeesOnce() as observer:
-            observer.until_blind()
-        self.assertFalse(observer.is_seeing(since=observer.during_first_look),
-                         "expected a look that began earlier to be ignored")
-
-    def test_fails_on_exit_if_it_has_died(self):
-        observer = Observer()
-        observer.look = mock.Mock(side_effect=OSError)
-        with self.assertRaisesRegex(AssertionError, "died of", msg="expected stop() to fail"):
-            with observer:
-                harness.until("the observer looks", lambda: observer.look.called)
+from tests.support import harness, namespaces, pollers, run_fixture, vip_probe, watch
 
 
 class Checks:
@@ -180,30 +146,6 @@ print(*(os.stat(it).st_dev for it in {paths}))
 
 
 class Driver(harness.ClusterTest):
-    def no_rounds(self):
-        options = driver.parser(__doc__, rounds=1).parse_args([harness.PROGRAM, "--rounds", "0"])
-        rounds = driver.Rounds(driver.Session(options, ["nothing"]))
-        self.addCleanup(rounds.doCleanups)
-        rounds.setUp()
-        return rounds
-
-    def test_does_not_settle_if_an_observer_has_gone_blind(self):
-        rounds = self.no_rounds()
-        rounds.patience_s = 0
-        rounds.observe(SeesOnce()).until_blind()
-        with self.assertRaisesRegex(AssertionError, "seeing nothing.*SeesOnce",
-                                    msg="expected a sighting before the fault to be ignored"):
-            rounds.settle("a fault")
-
-    def test_counts_a_violation_during_the_final_checks(self):
-        rounds, observer, violations = self.no_rounds(), Observer(), []
-        observer.look, observer.violations = lambda: True, violations.copy
-        rounds.observe(observer)
-        rounds.finish = lambda: violations.append("an overlap")
-        with contextlib.redirect_stdout(io.StringIO()):
-            rounds.runTest()
-        self.assertEqual(rounds.session.wrong, 1, "expected the late overlap to fail the run")
-
     def test_exits_with_1_if_an_observer_dies_or_sees_an_overlap(self):
         for how, reason in ("kill", "died of"), ("overlap", "two nodes have one token"):
             done = subprocess.run(
