@@ -13,7 +13,7 @@ from unittest import mock
 
 from tests.faults import commands, sabotage
 from tests.packaging import observers
-from tests.support import harness, namespaces, pollers, run_fixture, vip_probe, watch
+from tests.support import fake_runner, harness, namespaces, pollers, run_fixture, vip_probe, watch
 
 
 class Checks:
@@ -72,6 +72,21 @@ class Starts(Checks, run_fixture.RunTest):
     def observer(self):
         self.run_one()
         return run_fixture.Starts(self.book)
+
+
+class Book(Checks, harness.ClusterTest):
+    def observer(self):
+        sabotage.begin_turn(book := fake_runner.Book(), token=1, is_holder=False)
+        return book
+
+    def test_fails_if_a_token_is_reused(self):
+        sabotage.begin_turn(book := self.observer(), token=1)
+        self.assertRaisesRegex(AssertionError, "stale token 1", book.assert_no_violations)
+
+    def test_fails_if_a_runner_dies(self):
+        with mock.patch.object(fake_runner, "connect_to", side_effect=KeyError("token")):
+            fake_runner.FakeRunner(book := self.observer(), self.node(), "mail").join(harness.LIMIT)
+        self.assertRaisesRegex(AssertionError, "died of KeyError", book.assert_no_violations)
 
 
 class Probe(Checks, harness.ClusterTest):

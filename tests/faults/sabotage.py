@@ -12,6 +12,7 @@ import socket
 import subprocess
 import sys
 import time
+from unittest import mock
 
 from tests.support import harness, namespaces, run_fixture
 from tests.support.observer import Observer
@@ -70,9 +71,20 @@ def second_start(starts):
     subprocess.run(["sh", "-c", script], env=harness.environment(BOOK=starts.book), check=True)
 
 
+def begin_turn(book, token, is_holder=True):
+    runner = mock.Mock(is_holder=lambda: is_holder)
+    runner.name = "planted"
+    book.begin(runner, token)
+
+
+def second_turn(book):
+    for token in 2, 3:
+        begin_turn(book, token)
+
+
 PLANTS = {"Pollers": second_goose, "Watch": second_goose, "Commands": second_command,
           "Probe": second_address, "Scanner": second_process, "Recorder": second_heartbeat,
-          "Operator": second_process, "Starts": second_start}
+          "Operator": second_process, "Starts": second_start, "Book": second_turn}
 
 
 def kill(observer):

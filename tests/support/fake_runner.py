@@ -14,6 +14,7 @@ import threading
 import time
 
 from . import harness
+from .observer import Observer
 
 QUESTIONS_IN_GRANT = 8
 
@@ -49,23 +50,32 @@ def hello(node, user, **more):
         return json.loads(answers.readline())
 
 
-class Book:
+class Book(Observer):
     """Records each start of a service on a runner, and detects overlaps and stale tokens."""
 
+    interval_s = 0.05
+
     def __init__(self):
+        super().__init__()
         self.lock = threading.Lock()
         self.turns = []  # (service, token, runner), in chronological order.
         self.running = {}  # Maps each service to the runner that started it last.
         self.errors = []
 
+    def look(self):
+        return bool(self.turns)
+
+    def violations(self):
+        return list(self.errors)
+
     def begin(self, runner, token):
         with self.lock:
             other = self.running.get(runner.name)
             if other and other is not runner and other.is_holder():
-                self.errors.append(f"{runner.name} is at {runner.node.address}, and still at "
-                                   f"{other.node.address}")
+                self.errors.append(f"{runner.name} started on {runner.node.address} while it was "
+                                   f"still running on {other.node.address}")
             if any(name == runner.name and token <= last for name, last, _ in self.turns):
-                self.errors.append(f"{runner.name} has the old token {token}")
+                self.errors.append(f"{runner.name} started with the stale token {token}")
             self.turns.append((runner.name, token, runner))
             self.running[runner.name] = runner
 
@@ -73,10 +83,6 @@ class Book:
         with self.lock:
             runner = self.running.get(name)
             return runner if runner and runner.is_holder() else None
-
-    def count(self, name):
-        with self.lock:
-            return sum(it[0] == name for it in self.turns)
 
 
 class FakeRunner(threading.Thread):
@@ -110,14 +116,15 @@ class FakeRunner(threading.Thread):
         self.join(harness.LIMIT)
 
     def run(self):
-        while not (self.is_over or self.is_killed):
-            line = connect_to(self.node)
-            if line is None:
-                self.lapse()
-                time.sleep(harness.PAUSE)
-                continue
-            with line, contextlib.suppress(OSError):
-                self.talk(line)
+        with self.book.reporting_errors():  # A dead runner could never cause an overlap.
+            while not (self.is_over or self.is_killed):
+                line = connect_to(self.node)
+                if line is None:
+                    self.lapse()
+                    time.sleep(harness.PAUSE)
+                    continue
+                with line, contextlib.suppress(OSError):
+                    self.talk(line)
         self.until = None
         self.wakes.close()
         self.waker.close()
@@ -198,11 +205,12 @@ class FakeRunnersTest(harness.ClusterTest):
 
     def setUp(self):
         super().setUp()
-        self.book = Book()
+        self.book = self.enterContext(Book())
         self.runners = []
 
     def tearDown(self):
         for it in self.runners:
             it.kill()
         super().tearDown()
-        self.assertEqual(self.book.errors, [])
+        if self.runners:
+            self.book.verify()

@@ -4,6 +4,7 @@
 dies, or if it sees nothing while something is running.
 """
 
+import contextlib
 import threading
 import time
 
@@ -44,15 +45,21 @@ class Observer:
     def __exit__(self, *_):
         self.stop()
 
-    def _repeat(self, task):
+    @contextlib.contextmanager
+    def reporting_errors(self):
+        """Wraps a thread that the observer depends on. If the thread dies, so does the observer."""
         try:
+            yield
+        except BaseException as error:
+            self._error = error
+
+    def _repeat(self, task):
+        with self.reporting_errors():
             while not self._is_stopping.wait(self.interval_s):
                 began = time.monotonic()
                 if task():
                     self._seen_at = max(self._seen_at, began)
                 self.looks += 1
-        except BaseException as error:
-            self._error = error
 
     def stop(self):
         self._is_stopping.set()
