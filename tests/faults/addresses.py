@@ -64,6 +64,10 @@ class Addresses(AddressTest):
                        DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
         self.until_voters(self.nodes, 3)
 
+    def tearDown(self):
+        super().tearDown()
+        self.probe.verify()
+
     def until_held_by_goose(self, other_than=None):
         """Waits until only the goose responds on the virtual IPs, and returns the goose."""
         return harness.until("only the goose responds on the VIP", lambda: next((

@@ -8,7 +8,7 @@ import time
 
 from tests.support import fake_store, harness
 from tests.support.processes import alive, kill
-from tests.support.run_fixture import RunTest
+from tests.support.run_fixture import NO_OTHER, RunTest, Starts
 from tests.support.runner_fixture import Runner
 
 # Long enough that a test of an immediate takeover cannot pass by waiting for the lease to expire.
@@ -23,8 +23,7 @@ class ElectorTest(RunTest):
 
     def tearDown(self):
         super().tearDown()
-        tokens = [int(line.split()[1]) for line in self.lines() if line.startswith("start ")]
-        self.assertEqual(tokens, sorted(tokens))
+        Starts(self.book).assert_no_violations()  # Each test has waited for its starts.
 
     def run_one(self, lease=LEASE, runner=None, options=()):
         if runner is None:
@@ -32,7 +31,7 @@ class ElectorTest(RunTest):
             self.nodes.append(runner)
         return runner.start_as(
             [harness.PROGRAM, "run", "--elector", self.store.elector, "--name", "mail", "--lease",
-             f"{lease}s", *options, "--", *self.stays()], DUCK_DATA=runner.data)
+             f"{lease}s", *options, "--", *self.stays(NO_OTHER)], DUCK_DATA=runner.data)
 
     def two(self, lease=LEASE, options=()):
         """Starts an active runner and a spare. `options` applies only to the active runner."""
