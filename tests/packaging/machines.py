@@ -222,6 +222,7 @@ class MachinesTest(harness.ClusterTest):
     package_files = "*.deb"  # The pattern for the package file that the test installs.
     programs = ()  # Extra Debian packages to preinstall on the machines.
     nspawn_options = ()  # Extra arguments for systemd-nspawn.
+    machines = {}
 
     def setUp(self):
         super().setUp()
@@ -245,7 +246,7 @@ class MachinesTest(harness.ClusterTest):
     def make_machine(self, name, root):
         return Machine(name, self.shared, root, self.nspawn_options)
 
-    def tearDown(self):
+    def collect_logs(self):
         logs = self.on_each("journalctl --identifier=duckduckgoose --output=cat")
         self.logs_text = "\n".join(logs)
 

@@ -231,7 +231,7 @@ class Batch(machines.MachinesTest):
         super().__init__()
         self.rows, self.trials = rows, []
 
-    def tearDown(self):
+    def collect_logs(self):
         """Prints no logs, because the journals of all rows would bury those of the failed rows."""
 
     def install(self):

@@ -190,7 +190,7 @@ class Rounds(harness.ClusterTest):
             print(*(f"{label}: {it}" for it in problems[:20]), sep="\n", flush=True)
             print(self.logs(), file=sys.stderr)
 
-    def tearDown(self):
+    def collect_logs(self):
         """Collects no logs, because a failure has already printed them."""
 
     def end_all(self):

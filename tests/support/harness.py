@@ -178,6 +178,7 @@ class Node:
 class ClusterTest(unittest.TestCase):
     """A test with its own temporary directory. Its nodes are killed when it finishes."""
 
+    nodes = ()
     logs_text = ""  # The logs of the nodes, printed if the test fails.
 
     def setUp(self):
@@ -202,7 +203,11 @@ class ClusterTest(unittest.TestCase):
             # truncated.
             print(*(trace for _, trace in problems), self.logs_text, sep="\n", file=sys.stderr)
 
-    def tearDown(self):
+    def doCleanups(self):
+        self.addCleanup(self.collect_logs)  # Unlike tearDown(), this runs even if setUp() fails.
+        return super().doCleanups()
+
+    def collect_logs(self):
         self.logs_text = "\n".join(f"--- {node.log.name}\n{node.words()}"
                                    for node in self.nodes if node.log.exists())
 
