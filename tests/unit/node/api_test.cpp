@@ -174,7 +174,8 @@ TEST_F(ThreeNodes, report_and_persist_the_history_of_tenures) {
   ASSERT_EQ(history->tenures.size(), 2U);
   EXPECT_EQ(history->tenures[0].token, cluster.status(goose).token);
   EXPECT_EQ(history->tenures[0].cause, cluster.status(goose).cause);
-  EXPECT_GE(history->tenures[0].gap_ms, promise_ms / 2) << "it was silent for most of a promise";
+  EXPECT_GE(history->tenures[0].gap_ms, promise_ms / 2)
+      << "expected the gap to include the wait for the election timeout";
   EXPECT_TRUE(history->tenures[1].until);
   EXPECT_TRUE(cluster.until([&] { return cluster.disk().has("/" + goose + "/history"); }));
   for (const char* limit : {"0", "101", "x"}) {
@@ -224,7 +225,7 @@ TEST(Api, never_reports_a_lease_longer_than_the_promise_minus_clock_drift) {
   for (int i = 0; i < 20; ++i) {
     const auto status = wire::parse_status(cluster.ask("a", "GET", "/status").body);
     ASSERT_TRUE(status);
-    EXPECT_LE(status->lease_ms, promise_ms * 99 / 100) << "longer than the promise less the drift";
+    EXPECT_LE(status->lease_ms, promise_ms * 99 / 100);
   }
 }
 

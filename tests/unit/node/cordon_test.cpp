@@ -32,13 +32,15 @@ TEST(Cordon, cordoned_duck_still_votes_but_never_leads) {
   ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "c", "b"); }));
   EXPECT_EQ(cluster.goose(), "a");
   EXPECT_EQ(cluster.status("a").voters_connected, 3U);
-  EXPECT_EQ(cluster.status("b").role, NodeRole::follower) << "it is no witness";
+  EXPECT_EQ(cluster.status("b").role, NodeRole::follower)
+      << "expected a cordoned voter to remain a follower, not become a witness";
   const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");
   EXPECT_EQ(to_b.status, 409U);
   EXPECT_THAT(to_b.body, HasSubstr("duckduckgoose uncordon"));
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));
-  EXPECT_EQ(cluster.goose(), "c") << "b voted for it";
+  EXPECT_EQ(cluster.goose(), "c")
+      << "expected c to be elected with the vote of the cordoned node b";
 }
 
 TEST(Cordon, cordoned_goose_hands_over) {
@@ -78,7 +80,7 @@ TEST(Cordon, uncordon_lets_the_node_lead_again_but_does_not_trigger_a_handover) 
   const auto answer = cluster.ask("c", "POST", "/uncordon", naming(cluster.id("b")));
   EXPECT_EQ(answer.status, 200U) << answer.body;
   EXPECT_THAT(answer.body, HasSubstr("duckduckgoose handover"));
-  EXPECT_EQ(cluster.goose(), "a") << "nothing moves by itself";
+  EXPECT_EQ(cluster.goose(), "a");
   ASSERT_TRUE(cluster.until([&] { return !is_shown_cordoned(cluster, "b", "b"); }));
   cluster.run_for(2s);  // the node might still be catching up with the change
   const auto to_b = cluster.ask("a", "POST", "/handover", R"({"to":")" + cluster.id("b") + R"("})");

@@ -31,7 +31,8 @@ bool is_believed(const Release& release) {
   Message alone;
   alone.body = release;
   Message request = asking_for_a_vote(release);
-  EXPECT_TRUE(drop_invalid_proof(request)) << "its sender asks for a vote all the same";
+  EXPECT_TRUE(drop_invalid_proof(request))
+      << "expected the vote request to be kept even if its proof of death is invalid";
   const bool is_carried = std::get<VoteRequest>(request.body).release == release;
   EXPECT_EQ(drop_invalid_proof(alone), is_carried);
   return is_carried;

@@ -95,7 +95,8 @@ TEST(EventStream, replaces_the_events_that_a_slow_reader_missed_with_one_state_e
     return found;
   };
   EXPECT_TRUE(text.ends_with(last));
-  EXPECT_EQ(count("event: state\n"), 2U) << "in the beginning, and instead of what was left out";
+  EXPECT_EQ(count("event: state\n"), 2U)
+      << "expected one initial state event and one that replaces the missed events";
   EXPECT_LT(count("event: goose\n"), changes);
 }
 

@@ -58,7 +58,8 @@ TEST_F(Flock, observers_learn_of_the_new_goose_after_the_old_one_is_stopped_or_k
     } else {
       cluster.kill(old);
     }
-    ASSERT_TRUE(cluster.until([&] { return cluster.agree(); })) << "a duck is left behind";
+    ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }))
+        << "expected all running nodes to agree on a successor to " << old;
     EXPECT_GT(cluster.status("duck0").term, term);
     cluster.restart(old);
     ASSERT_TRUE(cluster.until([this] { return is_whole(); }));
@@ -233,7 +234,7 @@ TEST_F(ManyDucks, appear_exactly_once_in_the_paginated_member_list) {
   EXPECT_EQ(ids.size(), 101U);
   EXPECT_TRUE(std::ranges::is_sorted(ids));
   EXPECT_EQ(std::set(ids.begin(), ids.end()).size(), ids.size());
-  EXPECT_TRUE(std::ranges::binary_search(ids, cluster.id("a"))) << "with itself";
+  EXPECT_TRUE(std::ranges::binary_search(ids, cluster.id("a"))) << "expected node a to list itself";
   const auto last =
       wire::parse_members(cluster.ask("a", "GET", "/members?after=" + ids.back()).body);
   ASSERT_TRUE(last);

@@ -71,7 +71,8 @@ TEST_F(Founding, is_repeated_if_quorum_is_lost_before_the_first_election) {
   ASSERT_TRUE(
       cluster.until([this] { return cluster.agree() && cluster.status("b").voters == 3U; }));
   EXPECT_NE(cluster.id("b"), wire::to_text(NodeId{2}));
-  EXPECT_EQ(cluster.status("b").role, wire::NodeRole::restarting) << "rule 6: what it had promised";
+  EXPECT_EQ(cluster.status("b").role, wire::NodeRole::restarting)
+      << "expected b to wait out the promise it made under its old ID before voting (rule 6)";
   EXPECT_THAT(cluster.log("b"), HasSubstr("lost its quorum before it ever elected a goose"));
   EXPECT_EQ(cluster.status("a").cluster_id, cluster.status("b").cluster_id);
 }

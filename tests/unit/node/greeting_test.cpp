@@ -78,9 +78,10 @@ TEST(Greeting, rejects_a_join_across_machines_if_either_node_advertises_a_loopba
     const wire::Hello founder = at(loopback, member);
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(founder, fresh, true)));
     EXPECT_TRUE(std::holds_alternative<RefusePeer>(greet(fresh, founder, true)));
-    EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(founder, lost, false))) << "one machine";
+    EXPECT_TRUE(std::holds_alternative<WelcomePeer>(greet(founder, lost, false)))
+        << "expected a loopback address to be accepted if both nodes are on the same machine";
     EXPECT_TRUE(std::holds_alternative<BindLink>(greet(founder, at(loopback, hello(2)), true)))
-        << "an older program let it in: it must not lose its goose now";
+        << "expected an existing member to be accepted, because an older version let it join";
   }
 }
 
@@ -152,7 +153,8 @@ TEST(PreferredLink, is_the_one_dialled_by_the_lower_id_after_a_simultaneous_dial
   EXPECT_FALSE(is_preferred(mine, theirs, false));
   const LinkSerials uncounted{.mine = 3, .theirs = 0, .dialled = true};
   const LinkSerials uncounted_too{.mine = 4, .theirs = 0, .dialled = false};
-  EXPECT_TRUE(is_preferred(uncounted, uncounted_too, true)) << "the other node does not count";
+  EXPECT_TRUE(is_preferred(uncounted, uncounted_too, true))
+      << "expected the link dialled by the lower ID to win even if the peer sends no link numbers";
 }
 
 // If the two nodes chose different links, each would close the link that the other one uses.

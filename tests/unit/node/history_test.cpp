@@ -63,9 +63,10 @@ TEST_F(SavedHistory, is_restored_after_a_restart) {
   EXPECT_GE(first.lasted_ms, 3U);
   EXPECT_EQ(first.until, first.from + std::chrono::milliseconds{*first.lasted_ms});
   EXPECT_EQ(first.about, std::nullopt);
-  EXPECT_EQ(said, "") << "a new node has nothing to complain about";
+  EXPECT_EQ(said, "") << "expected a new node to log nothing about its missing history file";
   run([&first](History& it) {
-    EXPECT_FALSE(it.record_start(cluster, tenure(2), false)) << "it is the goose still";
+    EXPECT_FALSE(it.record_start(cluster, tenure(2), false))
+        << "expected no new tenure, because the goose of term 2 is already in the saved history";
     const auto tenures = it.latest(cluster, 100).tenures;
     ASSERT_EQ(tenures.size(), 2U);
     EXPECT_EQ(tenures[0].because, "kernel update");
@@ -85,7 +86,8 @@ TEST_F(SavedHistory, estimates_the_end_of_a_tenure_that_was_open_at_shutdown) {
     EXPECT_GE(*last.until, before - 1min);
     EXPECT_TRUE(last.is_estimate("until") && last.is_estimate("lasted_ms"));
     it.record_start(cluster, tenure(1), false);
-    EXPECT_FALSE(it.latest(cluster, 1).tenures.front().until) << "it is the goose still";
+    EXPECT_FALSE(it.latest(cluster, 1).tenures.front().until)
+        << "expected the tenure to be reopened, because the same goose is still leading";
   });
 }
 
@@ -129,7 +131,8 @@ TEST_F(SavedHistory, carries_over_into_a_recovered_cluster) {
   run([](History& it) { it.record_start(cluster, tenure(1), true); });
   run([](History& it) {
     it.continue_in_next_cluster();
-    EXPECT_EQ(it.latest(recovered, 100).tenures.size(), 1U) << "it has had no goose yet";
+    EXPECT_EQ(it.latest(recovered, 100).tenures.size(), 1U)
+        << "expected the old cluster's tenure to be listed before the new cluster has a goose";
     it.record_start(recovered, tenure(2), true);
   });
   run([](History& it) { EXPECT_EQ(it.latest(recovered, 100).tenures.size(), 2U); });

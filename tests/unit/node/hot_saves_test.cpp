@@ -68,7 +68,8 @@ TEST_F(HotSaves, election_updates_the_state_files_in_place_without_replacing_the
     ASSERT_TRUE(cluster.until(
         [&] { return cluster.agree() && std::ranges::all_of(cluster.names(), has_installed); }));
     for (const std::string& name : cluster.names()) {
-      EXPECT_EQ(file_of(name), files[name]) << name << " was replaced in round " << round;
+      EXPECT_EQ(file_of(name), files[name])
+          << "expected the state file of " << name << " to keep its inode in round " << round;
       EXPECT_GT(record_of(name).saves, before[name].saves) << name;
     }
     cluster.restart(goose);
@@ -83,7 +84,7 @@ TEST_F(HotSaves, recording_a_peers_restart_does_not_increase_the_save_count) {
   cluster.restart("c");
   ASSERT_TRUE(cluster.until([&] { return knows("a", "c") && knows("b", "c"); }));
   const Record after = record_of("a");
-  EXPECT_EQ(after.saves, before.saves) << "no message rests on it";
+  EXPECT_EQ(after.saves, before.saves);
   EXPECT_EQ(critical_fields_of(after), critical_fields_of(before));
 }
 

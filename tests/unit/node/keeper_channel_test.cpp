@@ -140,7 +140,8 @@ TEST_F(NodeWithKeeper, reports_itself_as_unguarded_while_the_keeper_is_unrespons
   const Instant since = net::Loop::now();
   ASSERT_TRUE(cluster.until([this] { return !cluster.status("a").guarded; }));
   EXPECT_GE(net::Loop::now() - since, keeper::leader_hang_timeout(promise_default) - 20ms);
-  EXPECT_EQ(cluster.goose(), "a") << "there is no other node";
+  EXPECT_EQ(cluster.goose(), "a")
+      << "expected node a to remain the goose, because no other node can take over";
   lives = true;
   EXPECT_TRUE(cluster.until([this] { return cluster.status("a").guarded; }));
 }

@@ -27,7 +27,8 @@ TEST(LogThrottle, backs_off_exponentially_for_a_repeated_line) {
     if (written(repeats, "the same", start + second * 1s)) seconds.push_back(second);
   }
   EXPECT_THAT(seconds, ElementsAre(0, 1, 3, 7, 15, 31, 63, 127, 255, 511, 1023, 1623, 2223));
-  EXPECT_EQ(written(repeats, "the same", start + 2823s), 177U) << "counts what was left out";
+  EXPECT_EQ(written(repeats, "the same", start + 2823s), 177U)
+      << "expected the next line to report how many repeats were suppressed";
 }
 
 // Without the backoff, a link that flaps ten times a second would log a line every second
@@ -39,7 +40,7 @@ TEST(LogThrottle, backs_off_for_two_alternating_lines) {
     const char* const message = i % 2 == 0 ? "linked" : "no link";
     if (written(repeats, message, start + i * 100ms)) ++lines;
   }
-  EXPECT_LE(lines, 7) << "in a minute";
+  EXPECT_LE(lines, 7) << "expected at most 7 lines in one minute";
 }
 
 TEST(LogThrottle, does_not_delay_a_new_message) {
@@ -57,7 +58,7 @@ TEST(LogThrottle, limits_the_rate_even_if_every_line_differs) {
   for (int second = 0; second < 600; ++second) {
     if (written(repeats, std::to_string(second), start + second * 1s)) ++lines;
   }
-  EXPECT_LE(lines, 20) << "in ten minutes";
+  EXPECT_LE(lines, 20) << "expected at most 20 lines in ten minutes";
 }
 
 // The log must not end with "no link" if the link has come back.
@@ -67,7 +68,8 @@ TEST(LogThrottle, writes_the_last_suppressed_line_after_a_delay) {
   EXPECT_EQ(written(repeats, "no link", start), 0U);
   EXPECT_FALSE(written(repeats, "linked", start + 100ms));
   EXPECT_FALSE(written(repeats, "no link", start + 200ms));
-  EXPECT_EQ(repeats.wake_at(), std::nullopt) << "that was the last line already";
+  EXPECT_EQ(repeats.wake_at(), std::nullopt)
+      << "expected no delayed line, because the last suppressed line equals the last written one";
   EXPECT_FALSE(written(repeats, "linked", start + 300ms));
   ASSERT_EQ(repeats.wake_at(), start + 1s);
   EXPECT_TRUE(repeats.take_overdue(start + 999ms).empty());
@@ -84,7 +86,8 @@ TEST(LogThrottle, resets_the_backoff_after_a_quiet_period) {
     static_cast<void>(written(repeats, "no link", start + second * 1s));
   }
   EXPECT_EQ(written(repeats, "no link", start + 80s), 0U);
-  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U) << "after a second again";
+  EXPECT_EQ(written(repeats, "no link", start + 81s), 0U)
+      << "expected the line to be written, because the backoff is 1 s again";
   repeats.forget("topic");
   EXPECT_EQ(written(repeats, "no link", start + 81s), 0U);
 }

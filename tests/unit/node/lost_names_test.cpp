@@ -57,7 +57,8 @@ TEST_F(LostNames, history_identifies_a_dead_service_holder_that_was_also_the_goo
   EXPECT_FALSE(all[0].is_estimate("gap_ms"));
   ASSERT_TRUE(all[0].gap_ms);
   EXPECT_GT(*all[0].gap_ms, 2000U);
-  EXPECT_LE(*all[0].gap_ms, away + 100) << "since the last heartbeat";
+  EXPECT_LE(*all[0].gap_ms, away + 100)
+      << "expected the gap to start no earlier than the last heartbeat before the crash";
   EXPECT_EQ(all[1].goose.address, machine);
 }
 
@@ -99,7 +100,8 @@ TEST(NameHistory, records_that_a_service_stopped_while_there_was_no_goose) {
   const wire::PastTenure turn = turns.turns_for("mail").front();
   EXPECT_EQ(turn.cause, "the service stopped on a:4001 while there was no goose");
   EXPECT_EQ(turn.gap_ms, 11250U);
-  EXPECT_TRUE(turn.is_estimate("gap_ms")) << "the longest time that is possible";
+  EXPECT_TRUE(turn.is_estimate("gap_ms"))
+      << "expected the gap to be marked as an estimate, because it is only an upper bound";
 }
 
 // The current goose can only estimate when the tenure began, but its predecessor reported the exact

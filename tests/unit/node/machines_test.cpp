@@ -133,7 +133,7 @@ TEST_F(Machines, handover_to_a_node_without_the_command_is_refused) {
   const auto refused = post("/handover", "to", watcher);
   EXPECT_EQ(refused.status, 409U);
   EXPECT_THAT(refused.body, HasSubstr("was started without a command"));
-  EXPECT_EQ(cluster.goose(), 0U) << "the command was not interrupted";
+  EXPECT_EQ(cluster.goose(), 0U) << "expected n1 to remain the goose after the refused handover";
   EXPECT_EQ(post("/handover", "to", able).status, 200U);
 }
 
@@ -164,7 +164,8 @@ TEST_F(Machines, highest_priority_node_takes_over_but_never_preempts_a_goose) {
   const std::size_t best = start(preferred);
   ASSERT_TRUE(has_voters(5));
   cluster.run_for(2s);
-  ASSERT_EQ(cluster.goose(), 0U) << "a preference is no reason for another goose";
+  ASSERT_EQ(cluster.goose(), 0U)
+      << "expected n1 to remain the goose after a higher-priority node joined";
   cluster.stop(0);
   ASSERT_TRUE(becomes_goose(best));
   cluster.kill(best);

@@ -22,7 +22,8 @@ TEST(Members, duck_can_be_removed_through_any_node_and_reports_its_removal) {
   ASSERT_TRUE(cluster.until([&] { return cluster.status("c").role == NodeRole::removed; }));
   EXPECT_EQ(cluster.status("c").cause_code, "removed");
   EXPECT_THAT(cluster.status("c").cause, HasSubstr("duckduckgoose reset"));
-  EXPECT_EQ(cluster.status("a").voters, 1U) << "a cluster never keeps two voters";
+  EXPECT_EQ(cluster.status("a").voters, 1U)
+      << "expected one voter, because a cluster never stays at two voters";
   EXPECT_EQ(cluster.goose(), "a");
   // Removal is idempotent.
   EXPECT_EQ(cluster.ask("a", "DELETE", "/members/" + gone).status, 200U);
@@ -77,7 +78,8 @@ TEST(Members, removed_observer_never_becomes_a_voter) {
   cluster.start("c", {"a"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == 1U; }));
   cluster.run_for(300ms);
-  EXPECT_EQ(cluster.status("a").voters, 1U) << "a removed id was promoted again";
+  EXPECT_EQ(cluster.status("a").voters, 1U)
+      << "expected node a to remain the only voter, with the removed node b not promoted";
 }
 
 TEST(Members, removal_of_the_last_voter_or_an_unknown_node_is_refused) {
@@ -205,7 +207,8 @@ TEST(Members, automatically_dropped_node_rejoins_with_a_new_id) {
     ASSERT_TRUE(directory->save(record));
   }
   cluster.restart("c");
-  EXPECT_EQ(cluster.status("c").role, NodeRole::joining) << "no operator has removed it";
+  EXPECT_EQ(cluster.status("c").role, NodeRole::joining)
+      << "expected c to be rejoining, because it was dropped automatically, not by an operator";
   ASSERT_TRUE(cluster.until([&] { return cluster["c"].id() != old && cluster.agree(); }));
   EXPECT_EQ(cluster.status("c").starts, 1U);
   EXPECT_THAT(cluster.log("c"), HasSubstr("event=new_id"));

@@ -70,7 +70,8 @@ TEST_F(LoneGoose, reports_the_minimum_lease_slack) {
   go_on(500ms);
   EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat - 500ms);
   go_on();
-  EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat - 500ms) << "the worst stays";
+  EXPECT_EQ(metrics.min_slack.get(now), lease - heartbeat - 500ms)
+      << "expected a later, punctual heartbeat to leave the minimum unchanged";
   EXPECT_EQ(metrics.lease_slack.sum(), 3 * (lease - heartbeat) - 500ms);
 }
 
@@ -93,7 +94,8 @@ TEST_F(LoneGoose, records_zero_slack_and_the_time_without_a_goose_when_its_lease
   while (core.leader() == nullptr) go_on();
   EXPECT_EQ(metrics.goose_changes.at("lost_majority"), 1U);
   EXPECT_EQ(metrics.gaps.sum(), now - lost);
-  EXPECT_EQ(metrics.time_without_goose(now + 1h), now - lost) << "it founded its cluster at once";
+  EXPECT_EQ(metrics.time_without_goose(now + 1h), now - lost)
+      << "expected only the time after the lease expired, because bootstrapping took no time";
 }
 
 /// A duck that observes a series of leader changes.
@@ -112,10 +114,12 @@ class Duck : public ::testing::Test {
 
 TEST_F(Duck, counts_a_goose_change_only_when_a_different_goose_takes_over) {
   hear(NodeId{2}, Term{7}, 1s);
-  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U) << "it was there before this node";
+  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U)
+      << "expected the first goose that the node sees not to count as a change";
   hear(std::nullopt, Term{7}, 5s);
   hear(NodeId{2}, Term{7}, 7s);
-  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U) << "the same as before";
+  EXPECT_EQ(metrics.goose_changes.at("proof_of_death"), 0U)
+      << "expected the return of the same goose not to count as a change";
   hear(std::nullopt, Term{7}, 10s);
   hear(std::nullopt, Term{8}, 12s);
   hear(NodeId{3}, Term{8}, 13s);
@@ -123,7 +127,8 @@ TEST_F(Duck, counts_a_goose_change_only_when_a_different_goose_takes_over) {
   EXPECT_EQ(metrics.gaps.sum(), 3s);
   EXPECT_EQ(metrics.time_without_goose(start + 1h), 1s + 2s + 3s);
   hear(std::nullopt, Term{8}, 20s);
-  EXPECT_EQ(metrics.time_without_goose(start + 24s), 10s) << "it still lasts";
+  EXPECT_EQ(metrics.time_without_goose(start + 24s), 10s)
+      << "expected the total to include the 4 s of the current period without a goose";
 }
 
 }  // namespace

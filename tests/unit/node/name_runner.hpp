@@ -27,7 +27,7 @@ class NameRunner {
     line_ = net::LocalConnection::connect(
         loop_, net::runner_socket_paths(port, "/" + node).front(),
         {.on_line = [this](std::string_view text) { read(text); }, .on_end = [] {}});
-    EXPECT_TRUE(line_) << node << " does not listen for runners";
+    EXPECT_TRUE(line_) << "expected to connect to the runner socket of node " << node;
     hello.name = name;
     if (line_) line_->send(wire::encode_line(hello));
   }

@@ -72,7 +72,8 @@ TEST_F(SharedNames, goose_still_knows_a_services_state_after_its_holder_reconnec
   cluster.run_for(20ms);
   cluster.cut_off(duck, false);
   cluster.run_for(5s);
-  ASSERT_EQ(cluster.status(goose).term, term) << "a new goose would be told everything anyway";
+  ASSERT_EQ(cluster.status(goose).term, term)
+      << "expected no election, because a new goose would be sent every service's state anyway";
   EXPECT_EQ(names(goose).names.at(0).state, names::ServiceState::running);
 }
 
@@ -114,7 +115,8 @@ TEST_F(SharedNames, all_nodes_report_the_same_holder_for_a_service) {
     EXPECT_EQ(mail.runners, 2U);
     EXPECT_EQ(mail.waiting.front().id, cluster["c"].id());
     EXPECT_FALSE(mail.free_in_ms);
-    EXPECT_FALSE(mail.longer) << "this goose has given it";
+    EXPECT_FALSE(mail.longer)
+        << "expected since_ms to be exact, because the current goose granted the service";
     const bool is_here = node == std::string{"b"};
     const wire::NameStatus it = status(node, "mail");
     EXPECT_EQ(it.mode, is_here ? wire::Mode::goose : wire::Mode::duck) << node;
@@ -152,11 +154,13 @@ TEST_F(SharedNames, holder_reports_a_failing_service_as_unhealthy) {
   NameRunner runner{cluster, "b", "mail"};
   ASSERT_TRUE(cluster.until([&] { return runner.has_name(); }));
   EXPECT_EQ(status("b", "mail").healthy, true);
-  EXPECT_EQ(status("a", "mail").healthy, std::nullopt) << "it has no runner";
+  EXPECT_EQ(status("a", "mail").healthy, std::nullopt)
+      << "expected no health status on node a, because it has no runner for the service";
   runner.report("its command fails");
   ASSERT_TRUE(cluster.until([&] { return status("b", "mail").healthy == false; }));
   EXPECT_EQ(status("b", "mail").cause, "its command fails");
-  EXPECT_EQ(status("b", "mail").mode, wire::Mode::goose) << "it still has the name";
+  EXPECT_EQ(status("b", "mail").mode, wire::Mode::goose)
+      << "expected b to keep the service while it is unhealthy";
   EXPECT_EQ(status("a", "mail").cause, "");
   EXPECT_THAT(cluster.ask("b", "GET", "/metrics").body,
               HasSubstr("\nduckduckgoose_name_healthy{name=\"mail\"} 0\n"));
@@ -204,7 +208,8 @@ TEST_F(SharedNames, handover_moves_a_service_to_the_requested_spare) {
   EXPECT_TRUE(second.has_name());
   EXPECT_FALSE(first.has_name());
   EXPECT_EQ(status("b", "mail").was_goose_ms.has_value(), true);
-  EXPECT_EQ(code("a", "POST", "/names/mail/handover"), 200U) << "to any other machine";
+  EXPECT_EQ(code("a", "POST", "/names/mail/handover"), 200U)
+      << "expected a handover without a target to succeed, because b is now a spare";
   EXPECT_TRUE(first.has_name());
 }
 
@@ -358,7 +363,8 @@ TEST_F(SharedNames, are_all_listed_right_after_a_goose_change) {
   const wire::NamesPage page = names("a");
   ASSERT_EQ(page.names.size(), 2U);
   EXPECT_EQ(page.names[0].goose->id, cluster["b"].id());
-  EXPECT_EQ(page.names[0].longer, true) << "an earlier goose has given it";
+  EXPECT_EQ(page.names[0].longer, true)
+      << "expected since_ms to be only a lower bound, because an earlier goose granted the service";
   EXPECT_EQ(page.names[1].goose->id, cluster["c"].id());
 }
 
@@ -370,7 +376,8 @@ TEST_F(SharedNames, duck_fetches_a_long_service_list_from_the_goose_in_pages) {
   }
   ASSERT_TRUE(cluster.until([&] { return names("a").names.size() == runners.size(); }));
   const auto first = cluster.ask("b", "GET", "/names");
-  EXPECT_GT(first.body.size(), wire::body_bytes_max / 2) << "one page is enough: test nothing";
+  EXPECT_GT(first.body.size(), wire::body_bytes_max / 2)
+      << "expected a list longer than one page, because paging would otherwise go untested";
   const wire::NamesPage page = names("b");
   EXPECT_EQ(page.names.size(), runners.size());
   EXPECT_TRUE(std::ranges::is_sorted(page.names, {}, &wire::ServiceStatus::name));

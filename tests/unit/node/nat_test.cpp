@@ -95,10 +95,11 @@ TEST_P(BehindNat, nodes_bootstrap_and_restart_in_any_order) {
   for (std::uint64_t seed = 1; seed <= 18; ++seed) {
     std::ranges::next_permutation(order);
     NatCluster cluster{GetParam(), seed};
-    ASSERT_TRUE(cluster.start(order)) << "seed " << seed;
+    ASSERT_TRUE(cluster.start(order)) << "expected the cluster to bootstrap, seed " << seed;
     const auto id = cluster.nodes.status(0).cluster_id;
     for (const std::size_t place : order) cluster.nodes.cut_power(place);
-    ASSERT_TRUE(cluster.start(order)) << "seed " << seed;
+    ASSERT_TRUE(cluster.start(order))
+        << "expected the cluster to re-form after a power cut, seed " << seed;
     EXPECT_EQ(cluster.nodes.status(0).cluster_id, id);
   }
 }
@@ -110,7 +111,8 @@ TEST_P(BehindNat, any_node_is_replaced_after_losing_its_disk) {
   for (const std::size_t place : StartOrder{0, 1, 2}) {
     cluster.nodes.wipe(place);
     ASSERT_TRUE(cluster.nodes.start(place));
-    ASSERT_TRUE(cluster.becomes_whole(60s)) << "place " << place;
+    ASSERT_TRUE(cluster.becomes_whole(60s))
+        << "expected all three nodes to be connected voters again after wiping n" << place + 1;
     EXPECT_EQ(cluster.nodes.status(place).cluster_id, id);
   }
 }
@@ -170,7 +172,8 @@ TEST_P(BehindNat, connection_test_tells_which_direction_is_open_and_leaves_the_l
     for (const std::size_t to : {(from + 1) % 3, (from + 2) % 3}) {
       const auto reach = wire::parse_reach(cluster.reach(from, to).body);
       ASSERT_TRUE(reach);
-      EXPECT_EQ(reach->reached, cluster.nodes.world.may_dial(from, to)) << from << " to " << to;
+      EXPECT_EQ(reach->reached, cluster.nodes.world.may_dial(from, to))
+          << "from n" << from + 1 << " to n" << to + 1;
     }
   }
   cluster.nodes.run_for(10s);
@@ -227,12 +230,14 @@ TEST(WitnessBehindNat, makes_a_reinstalled_pair_advise_a_reset_once_it_has_been_
   cluster.nodes.wipe(NatCluster::witness);
   cluster.nodes.run_for(10s);
   EXPECT_FALSE(cluster.nodes.status(0).cause.contains("duckduckgoose reset"))
-      << "n3 might only be down";
+      << "expected no advice to reset, because n3 might only be down; got: "
+      << cluster.nodes.status(0).cause;
   ASSERT_TRUE(cluster.nodes.start(NatCluster::witness));
   cluster.nodes.run_for(60s);
   EXPECT_THAT(cluster.nodes.status(0).cause, HasSubstr("duckduckgoose reset"));
   EXPECT_FALSE(cluster.nodes.status(0).cause.contains("recover"));
-  EXPECT_EQ(cluster.nodes.status(0).cluster_id, id) << "an incoming hello must not end the cluster";
+  EXPECT_EQ(cluster.nodes.status(0).cluster_id, id)
+      << "expected n1 to stay in its cluster despite the hello from the wiped witness";
   for (const std::size_t place : StartOrder{0, 1, 2}) cluster.nodes.wipe(place);
   EXPECT_TRUE(cluster.start());
 }

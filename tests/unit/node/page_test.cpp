@@ -24,7 +24,7 @@ TEST(Page, is_self_contained_and_no_larger_than_60_kB) {
   const net::Response page =
       page_response({.id = NodeId{1}, .members = {{.id = NodeId{1}, .address = "a:4001"}}});
   EXPECT_LE(page.body.size(), 60'000U);
-  EXPECT_THAT(page.body, Not(HasSubstr("@PAGE"))) << "a part is missing";
+  EXPECT_THAT(page.body, Not(HasSubstr("@PAGE"))) << "expected every placeholder to be replaced";
   EXPECT_THAT(page.body, Not(HasSubstr("src=")));
   EXPECT_THAT(policy_of(page), HasSubstr("default-src 'none'; script-src 'sha256-"));
   EXPECT_THAT(policy_of(page), HasSubstr("connect-src 'self';"));

@@ -33,7 +33,8 @@ TEST_F(Past, tenure_duration_is_unaffected_by_a_wall_clock_step) {
   EXPECT_EQ(tenure.token, before.token);
   EXPECT_GE(tenure.lasted_ms, 5000U);
   EXPECT_LE(tenure.lasted_ms, *before.lasted_ms + 7000);
-  EXPECT_GE(tenure.from - before.from, 3h - 1s) << "as if the clock had been right all the time";
+  EXPECT_GE(tenure.from - before.from, 3h - 1s)
+      << "expected the tenure's start time to move forward with the 3 h clock step";
   EXPECT_EQ(tenure.until, tenure.from + std::chrono::milliseconds{*tenure.lasted_ms});
 }
 
@@ -62,7 +63,8 @@ TEST_F(Past, newly_started_goose_learns_from_a_witness_why_the_previous_tenure_e
   EXPECT_FALSE(tenures[0].is_estimate("gap_ms"));
   EXPECT_GE(tenures[0].gap_ms, 800U);
   EXPECT_LE(tenures[0].gap_ms, 1500U);
-  EXPECT_TRUE(tenures[1].is_estimate("lasted_ms")) << "it was off";
+  EXPECT_TRUE(tenures[1].is_estimate("lasted_ms"))
+      << "expected node a to estimate the length of b's tenure, because it was down at the time";
   EXPECT_FALSE(seen_by("c")[1].is_estimate("lasted_ms"));
 
   cluster.restart("b");
@@ -74,7 +76,8 @@ TEST_F(Past, newly_started_goose_learns_from_a_witness_why_the_previous_tenure_e
   ASSERT_TRUE(cluster.until([&] { return !cluster.status("c").goose; }));
   cluster.cut_off("c", false);
   ASSERT_TRUE(leads("a"));
-  EXPECT_EQ(cluster.status("c").cause, cause) << "it is the same goose";
+  EXPECT_EQ(cluster.status("c").cause, cause)
+      << "expected node c to report the same cause after the partition, under the same goose";
 }
 
 TEST_F(Past, partitioned_goose_learns_when_its_successor_was_elected) {
@@ -94,7 +97,8 @@ TEST_F(Past, partitioned_goose_learns_when_its_successor_was_elected) {
   EXPECT_GT(by_old[0].lasted_ms, 4000U);
   EXPECT_FALSE(by_new[0].is_estimate("gap_ms"));
   EXPECT_LT(by_new[0].gap_ms, 1500U);
-  EXPECT_EQ(by_old[1].about, std::nullopt) << "it knows how long it led itself";
+  EXPECT_EQ(by_old[1].about, std::nullopt)
+      << "expected the old goose to have exact times for its own tenure";
 }
 
 }  // namespace

@@ -137,13 +137,15 @@ TEST_F(OneNode, encodes_a_broadcast_message_only_once_for_all_peers) {
   EXPECT_EQ(peers.counts().encoded_messages, 1U);
   const auto has_heard = [](const Other& it) { return it.heard.size() == 2; };  // after the hello
   ASSERT_TRUE(until([&] { return std::ranges::count_if(others, has_heard) == ducks - 2; }));
-  EXPECT_FALSE(has_heard(others.front())) << "it is one of those that the notice leaves out";
+  EXPECT_FALSE(has_heard(others.front()))
+      << "expected no notice for node 100, because the broadcast excludes it";
   for (const Other& it : others) {
     if (!has_heard(it)) continue;
     EXPECT_EQ(it.heard.back(), wire::encode(notice()));
   }
   peers.send_to_others(notice(), peers.ids());
-  EXPECT_EQ(peers.counts().encoded_messages, 1U) << "there was no other peer to tell";
+  EXPECT_EQ(peers.counts().encoded_messages, 1U)
+      << "expected no further encoding for a broadcast that excludes every peer";
 }
 
 TEST_F(OneNode, accepts_new_peers_beyond_the_link_limit_only_if_they_are_voters) {
@@ -155,7 +157,8 @@ TEST_F(OneNode, accepts_new_peers_beyond_the_link_limit_only_if_they_are_voters)
   join(NodeId{1001});
   EXPECT_TRUE(until([&] { return peers.has(NodeId{1001}); }));
   const Other& again = join(NodeId{100});
-  EXPECT_TRUE(until([&] { return others.front().is_over; })) << "the other link is used";
+  EXPECT_TRUE(until([&] { return others.front().is_over; }))
+      << "expected node 100's old link to be closed in favour of its new link";
   EXPECT_FALSE(again.is_over);
   EXPECT_FALSE(peers.has(NodeId{1000}));
 }
@@ -168,7 +171,8 @@ TEST_F(OneNode, drops_the_oldest_link_when_too_many_peers_have_not_sent_a_hello)
   EXPECT_EQ(std::ranges::count(others, true, &Other::is_over), 1);
   EXPECT_EQ(peers.counts().refused_links, 1U);
   join(NodeId{100});
-  EXPECT_TRUE(until([&] { return peers.size() == 1; })) << "silent links keep no node out";
+  EXPECT_TRUE(until([&] { return peers.size() == 1; }))
+      << "expected a peer that sends a hello to be accepted despite the idle links";
 }
 
 // If the node kept those links open, the peer would wait 20 s before redialling.
@@ -192,7 +196,8 @@ TEST_F(OneNode, fails_pending_calls_when_the_peer_restarts) {
   join(NodeId{100}, 2);
   ASSERT_TRUE(until([&] { return was_answered.has_value(); }));
   EXPECT_FALSE(*was_answered);
-  EXPECT_EQ(owner.met.size(), 2U) << "the address is noted for each incarnation";
+  EXPECT_EQ(owner.met.size(), 2U)
+      << "expected the peer's address to be recorded both before and after its restart";
 }
 
 // The older link's packets are being dropped, so no reply arrives on it.
@@ -205,7 +210,7 @@ TEST_F(OneNode, fails_pending_calls_on_a_dead_link_even_if_a_newer_link_exists) 
   }));
   join(NodeId{100}, 1, 2);
   ASSERT_TRUE(until([&] { return owner.anew.size() == 1; }));
-  EXPECT_FALSE(was_answered) << "the answer may still come";
+  EXPECT_FALSE(was_answered) << "expected the call to stay pending while the older link is open";
   older.link.close(1000, "the cable is out");
   ASSERT_TRUE(until([&] { return was_answered.has_value(); }));
   EXPECT_FALSE(*was_answered);
@@ -235,7 +240,8 @@ TEST_F(OneNode, records_the_address_at_which_a_dialled_peer_listens) {
   join(NodeId{2});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}); }));
   peers.set_targets({{two.address(), std::nullopt}}, {});
-  ASSERT_TRUE(until([&] { return owner.met.size() == 2; })) << "by the second link, too";
+  ASSERT_TRUE(until([&] { return owner.met.size() == 2; }))
+      << "expected the peer's address to be recorded for both the inbound and the dialled link";
   EXPECT_THAT(owner.met.back().second, ::testing::ElementsAre("127.0.0.1"));
 }
 
@@ -257,7 +263,8 @@ TEST_F(OneNode, sends_on_the_link_dialled_by_the_lower_id_after_a_simultaneous_d
   peers.set_targets({{two.address(), NodeId{2}}}, {});
   ASSERT_TRUE(until([&] { return peers.has(NodeId{2}) && two.frames == 1; }));
   const Other& other = join(NodeId{2}, 1, 5);
-  ASSERT_TRUE(until([&] { return owner.met.size() == 1 && other.is_over; })) << "it is not used";
+  ASSERT_TRUE(until([&] { return owner.met.size() == 1 && other.is_over; }))
+      << "expected the inbound link to be closed without the peer's address being recorded again";
   peers.introduce(NodeId{2}, "localhost:3");
   EXPECT_TRUE(until([&] { return two.frames == 2; }));
   EXPECT_TRUE(owner.anew.empty());
@@ -272,7 +279,7 @@ TEST_F(OneNode, observer_renews_an_inbound_link_from_a_voter_after_secret_rotati
   peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   peers.renew_one_link();
   world.run_until(world.now() + 1s);
-  ASSERT_EQ(two.frames, 0U) << "it has the present certificate";
+  ASSERT_EQ(two.frames, 0U) << "expected no redial before the secret is rotated";
   keyring = Keyring{*trust::Secrets::parse(trust::Secret::generate().text()), true};
   peers.renew_one_link();
   EXPECT_TRUE(until([&] { return two.frames == 1; }));
@@ -287,7 +294,8 @@ TEST_F(OneNode, redials_a_voter_that_received_an_outdated_hello) {
   ASSERT_TRUE(until([&] { return two.frames == 2; }));
   peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   world.run_until(world.now() + 1s);
-  EXPECT_EQ(two.frames, 2U) << "it has heard the present one";
+  EXPECT_EQ(two.frames, 2U)
+      << "expected no further hello, because the voter has received the current one";
 }
 
 // Every machine has the same loopback addresses, so a node learns nothing from reaching itself at
@@ -333,7 +341,8 @@ TEST_F(OneNode, detects_an_unresponsive_peer_by_pinging_it) {
   const auto peer = peers.find(NodeId{2});
   ASSERT_TRUE(peer->pinged_at);
   EXPECT_TRUE(peer->is_responsive(10ms, *peer->pinged_at + 4ms));
-  EXPECT_FALSE(peer->is_responsive(10ms, *peer->pinged_at + 5ms)) << "half a promise is over";
+  EXPECT_FALSE(peer->is_responsive(10ms, *peer->pinged_at + 5ms))
+      << "expected the peer to be unresponsive once a ping is unanswered for half a promise";
   EXPECT_TRUE(until([&] { return peers.find(NodeId{2})->last_heard > linked; }));
   EXPECT_FALSE(peers.find(NodeId{2})->pinged_at);
 }
@@ -348,7 +357,8 @@ TEST_F(OneNode, observer_closes_extra_links_once_it_has_found_the_goose) {
   ASSERT_TRUE(until([&] { return peers.size() == 2; }));
   peers.set_targets({{two.address(), NodeId{2}}}, {.timeout = 2ms});
   ASSERT_TRUE(until([&] { return three.is_over; }));
-  EXPECT_FALSE(two.is_over) << "it is the one that was searched for";
+  EXPECT_FALSE(two.is_over)
+      << "expected the link to node 2 to stay open, because that node is still a dial target";
 }
 
 }  // namespace

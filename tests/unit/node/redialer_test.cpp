@@ -149,7 +149,8 @@ TEST_F(OneRoute, urgent_redial_does_not_back_off_after_network_failures) {
     reach({.is_urgent = true});
     routes.on_bound(target, NodeId{2});
   }
-  EXPECT_LT(net::Loop::now() - begin, 15s) << "growing waits are as long together, at least";
+  EXPECT_LT(net::Loop::now() - begin, 15s)
+      << "expected 20 redials in less than 15 s, the minimum that they would take with backoff";
 }
 
 TEST_F(OneRoute, voter_delays_redialling_a_lost_peer_just_long_enough_for_an_election) {

@@ -112,7 +112,8 @@ TEST(Reporter, status_shows_when_an_unreachable_voter_was_last_heard_from) {
   const auto a = std::ranges::find(members, lost, &wire::MemberStatus::id);
   ASSERT_NE(a, members.end());
   EXPECT_FALSE(a->connected);
-  EXPECT_TRUE(a->heard_ms) << "it was the goose a moment ago";
+  EXPECT_TRUE(a->heard_ms)
+      << "expected a last-heard time for node a, because it was the goose until it was killed";
 }
 
 }  // namespace

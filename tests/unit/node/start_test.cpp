@@ -43,7 +43,7 @@ TEST(Start, requires_a_secret_or_the_insecure_flag_to_listen_on_a_non_loopback_a
   settings.insecure = true;
   const ProcessExit how = cluster.why_not(settings);
   EXPECT_EQ(how.exit_code, exit_code::configuration)
-      << "beyond loopback a node founds only after init";
+      << "expected a node on a non-loopback address to refuse to bootstrap without init";
   EXPECT_THAT(how.message, HasSubstr("duckduckgoose init"));
 }
 
@@ -104,7 +104,8 @@ TEST(Start, fails_if_the_state_file_is_damaged) {
   cluster.kill("a");
   cluster.disk().text_at("/a/record")[40] = '#';
   const ProcessExit failure = cluster.why_not(cluster.settings("a"));
-  EXPECT_EQ(failure.exit_code, exit_code::configuration) << "no restart can mend it";
+  EXPECT_EQ(failure.exit_code, exit_code::configuration)
+      << "expected a configuration error, because a restart cannot repair the state file";
   EXPECT_THAT(failure.message, HasSubstr("/a"));
 }
 
@@ -124,7 +125,8 @@ TEST(Start, logs_the_data_directory_the_settings_and_the_cluster) {
   cluster.restart("c");
   EXPECT_THAT(cluster.log("c"), HasSubstr("rejoining cluster default; to form a quorum, this node "
                                           "must reach 1 of the other voters (localhost:"));
-  EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset"))) << "an operator might type it in a hurry";
+  EXPECT_THAT(cluster.log("c"), Not(HasSubstr("reset")))
+      << "expected the log not to mention reset, because an operator might run it in a hurry";
 }
 
 // "a" was waiting to join a cluster that has since been lost, and now bootstraps a new one. Fenced

@@ -25,13 +25,15 @@ class Stranger {
                link_.start([this](std::string_view text) { heard_.emplace_back(text); },
                            [this](net::LinkEnd, std::string_view text) { end_ = text; });
              }};
-    EXPECT_TRUE(cluster.until([this] { return !heard_.empty(); })) << "no hello";
+    EXPECT_TRUE(cluster.until([this] { return !heard_.empty(); }))
+        << "expected a hello from node " << name;
   }
 
   void say(std::string frame) { link_.send(std::move(frame)); }
   /// Waits until the node closes the link, and returns the reason.
   [[nodiscard]] std::string end() {
-    EXPECT_TRUE(cluster_.until([this] { return end_.has_value(); })) << "the link lives on";
+    EXPECT_TRUE(cluster_.until([this] { return end_.has_value(); }))
+        << "expected the node to close the link";
     return end_.value_or("");
   }
   [[nodiscard]] bool hears(const std::string& text) {

@@ -59,7 +59,7 @@ void TestCluster::start_as(const std::string& name, Settings settings) {
   }
   if (nodes_.start(places_[name])) return;
   const auto& why = ended(name);
-  throw std::runtime_error{name + " did not start: " + (why ? why->message : "it runs already")};
+  throw std::runtime_error{name + " did not start: " + (why ? why->message : "already running")};
 }
 
 void TestCluster::restart(const std::string& name) {
@@ -70,12 +70,13 @@ void TestCluster::restart(const std::string& name) {
 
 ProcessExit TestCluster::why_not(Settings settings) {
   const std::size_t place = nodes_.add_to(machine, std::move(settings));
-  return nodes_.start(place) ? ProcessExit{0, "it started"} : *nodes_[place].ended;
+  return nodes_.start(place) ? ProcessExit{0, "expected the start to fail"} : *nodes_[place].ended;
 }
 
 void TestCluster::stop(const std::string& name) {
   begin_to_stop(name);
-  EXPECT_TRUE(until([&] { return ended(name).has_value(); })) << name << " does not stop";
+  EXPECT_TRUE(until([&] { return ended(name).has_value(); }))
+      << "expected node " << name << " to exit after being told to stop";
 }
 
 void TestCluster::cut_off(const std::string& name, bool is_cut) {
@@ -96,7 +97,10 @@ void TestCluster::found(const std::vector<std::string>& names, std::size_t voter
   // round has confirmed it.
   const bool is_founded =
       until(is_there) && ask(names.front(), "GET", "/status?confirm=quorum").status == 200;
-  if (!is_founded) throw std::runtime_error{"the cluster did not come about"};
+  if (!is_founded) {
+    throw std::runtime_error{"expected a confirmed goose and " + std::to_string(voters) +
+                             " voters after bootstrapping"};
+  }
 }
 
 std::string TestCluster::id(const std::string& name) { return wire::to_text((*this)[name].id()); }
@@ -127,7 +131,7 @@ net::Response TestCluster::ask(const std::string& name, const std::string& metho
     is_over = true;
   });
   while (!is_over) world().run_once();
-  EXPECT_TRUE(answer) << "no answer";
+  EXPECT_TRUE(answer) << "expected node " << name << " to respond to " << method << " " << target;
   return answer.value_or(net::Response{.status = 0});
 }
 

@@ -106,14 +106,16 @@ TEST_P(SlowCommand, eventually_passes_its_health_check_and_is_not_restarted_afte
   const int before = starts["command"];
   EXPECT_TRUE(before == 1 || GetParam() >= 10s) << before;
   cluster.run_for(1min);
-  EXPECT_EQ(starts["command"], before) << "it works, and stays where it is";
+  EXPECT_EQ(starts["command"], before)
+      << "expected no restart or failover once the health check passes";
 }
 INSTANTIATE_TEST_SUITE_P(All, SlowCommand, ::testing::Values(6s, 25s));
 
 TEST_F(WorkOfGoose, fails_over_if_the_health_check_does_not_pass_within_ten_seconds) {
   behaviour["check"] = [](const Program& it) { return ends(it.machine != 0); };
   start(3, workload({"command"}, "", "", "check"));
-  ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s)) << "it has 10 s";
+  ASSERT_TRUE(cluster.run_until([this] { return age(0, "command") > 9s; }, 20s))
+      << "expected the command to run on n1 for over 9 s, because the start timeout is 10 s";
   EXPECT_THAT(log, HasSubstr("has not passed yet: exit code 1; there is no failover during the "
                              "first 10 s after startup (--start-timeout)"));
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 2s));
@@ -128,9 +130,11 @@ TEST_F(WorkOfGoose, fails_over_quickly_when_a_previously_passing_health_check_fa
   EXPECT_TRUE(cluster.run_until([this] { return cluster.goose().value_or(0) != 0; }, 7s));
   EXPECT_FALSE(cluster.status(0).healthy);
   cluster.run_for(50s);
-  EXPECT_FALSE(cluster.status(0).healthy) << "it stays a duck for 1 min";
+  EXPECT_FALSE(cluster.status(0).healthy)
+      << "expected n1 to stay unhealthy for 1 min after the failover";
   cluster.run_for(11s);
-  EXPECT_TRUE(cluster.status(0).healthy) << "it may be the goose again, and runs no checks";
+  EXPECT_TRUE(cluster.status(0).healthy)
+      << "expected n1 to be healthy again after 1 min, because a duck runs no health checks";
 }
 
 TEST_F(WorkOfGoose, does_not_fail_over_on_intermittent_check_failures) {
@@ -216,7 +220,8 @@ TEST_F(WorkOfGoose, starts_elsewhere_only_after_a_slow_on_duck_hook_has_finished
   EXPECT_TRUE(cluster.run_until([this] { return runs.contains({0, "down"}); }, 2s));
   while (runs.contains({0, "down"})) {
     cluster.run_for(100ms);
-    ASSERT_TRUE(starts["up"] == before || !runs.contains({0, "down"})) << "two are at work";
+    ASSERT_TRUE(starts["up"] == before || !runs.contains({0, "down"}))
+        << "expected no on-goose hook to start while the on-duck hook is still running on n1";
   }
   EXPECT_TRUE(cluster.run_until([&] { return starts["up"] > before; }, 5s));
   EXPECT_THAT(log, Not(HasSubstr("hook failed")));

@@ -31,7 +31,8 @@ void expect_no_interruption(Disturbance disturb) {
         (it.*disturb)(has_command ? limit.of_command : limit.of_vip);
         it.cluster.run_for(3 * limit.promise);
         EXPECT_TRUE(it.token() == it.first_token && it.starts.empty())
-            << fmt::format("interrupted: promise {} s, role {}, seed {}", limit.promise / 1s,
+            << "expected the same token and no restart; restarts: " << it.starts.size()
+            << fmt::format(" (promise {} s, role {}, seed {})", limit.promise / 1s,
                            std::to_underlying(role), seed);
       }
     }

@@ -50,7 +50,9 @@ class Machine {
   Duration until(const auto& holds) {
     const Instant began = world.now();
     while (!holds()) {
-      if (world.now() > began + 100s) throw std::runtime_error{"it never happens:\n" + log};
+      if (world.now() > began + 100s) {
+        throw std::runtime_error{"timed out after 100 s; runner log:\n" + log};
+      }
       run_for(1ms);
     }
     return world.now() - began;

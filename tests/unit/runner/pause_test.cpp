@@ -109,7 +109,8 @@ TEST(ResumedMachine, ignores_the_takeover_delay_but_runs_the_on_duck_hook) {
   PausableCluster it{Holder::duck, 1, add_delay_and_hook};
   it.cluster.pause(it.holder, 10s);
   EXPECT_LT(it.time_until_end_of("web"), 800ms);
-  EXPECT_GT(it.ended_at.at("web") - it.ended_at.at("vip"), 120ms) << "half of the grace period";
+  EXPECT_GT(it.ended_at.at("web") - it.ended_at.at("vip"), 120ms)
+      << "expected the command to get half of the 250 ms grace period after the VIP was removed";
   EXPECT_GT(it.ended_at.at("on-duck"), it.ended_at.at("web"));
 }
 

@@ -23,7 +23,9 @@ struct SpareAndActive {
     cluster.on_program = [this](const fake::Program& it) {
       if (it.what.argv.back() != "web") return;
       if (it.exit_code) return static_cast<void>(running.erase(it.machine));
-      EXPECT_TRUE(running.empty()) << "the service runs twice";
+      EXPECT_TRUE(running.empty())
+          << "expected no other copy of the service to be running when it starts on machine "
+          << it.machine;
       running.insert(it.machine);
       starts.push_back(it.machine);
     };
@@ -62,7 +64,7 @@ TEST(Placement, moves_a_service_whose_link_has_been_down_for_6_s) {
   EXPECT_FALSE(it.runs_on(1, 6s));
   EXPECT_TRUE(it.runs_on(1, 3s));
   it.links_down = {};
-  EXPECT_FALSE(it.runs_on(0, 30s)) << "there is no failback";
+  EXPECT_FALSE(it.runs_on(0, 30s)) << "expected no failback to machine 0 after its link came back";
 }
 
 TEST(Placement, does_not_move_a_service_when_a_switch_reboot_takes_all_links_down) {
@@ -110,7 +112,8 @@ TEST(Placement, settles_on_a_machine_with_a_working_link_after_random_faults) {
     const std::size_t plugged_in = prng.below(2);
     it.broken = {};
     it.links_down = {1 - plugged_in};
-    EXPECT_TRUE(it.runs_on(plugged_in, 80s)) << "seed " << seed;
+    EXPECT_TRUE(it.runs_on(plugged_in, 80s))
+        << "expected the service to run on machine " << plugged_in << ", seed " << seed;
   }
 }
 

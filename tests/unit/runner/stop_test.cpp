@@ -66,7 +66,8 @@ TEST(Stop, does_not_release_the_name_if_the_on_duck_hook_has_failed) {
   it.until([&] { return it.programs.back() == "on-duck ends"; });
   it.run_for(100ms);
   EXPECT_LT(until_ended(it), 10ms);
-  EXPECT_EQ(it.said.back(), "runs 7") << "the time of the turn is not over";
+  EXPECT_EQ(it.said.back(), "runs 7")
+      << "expected the runner to exit without releasing the service";
   EXPECT_EQ(it.runner.ended->exit_code, exit_code::try_again);
 }
 

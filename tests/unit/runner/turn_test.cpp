@@ -36,7 +36,8 @@ TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_wakes_the_runne
     it.run_for(100ms);
   }
   EXPECT_EQ(it.said.back(), "over 7");
-  EXPECT_GT(lasted, 3500ms) << "so long the next machine must wait";
+  EXPECT_GT(lasted, 3500ms)
+      << "expected the runner to hold the service until its 4 s lease had almost expired";
   EXPECT_LT(lasted, 4500ms);
 }
 
@@ -61,7 +62,8 @@ TEST(Turn, continues_if_no_other_machine_takes_over_a_failing_command) {
   it.give(7);
   it.until_said("leaves 7");
   EXPECT_EQ(std::ranges::count(it.programs, "command starts"), 3);
-  EXPECT_EQ(it.until_said("runs 7"), 1s) << "half a promise";
+  EXPECT_EQ(it.until_said("runs 7"), 1s)
+      << "expected the runner to withdraw its handover offer after half of the 2 s promise";
   it.end_node();
   it.start_node();  // the restarted node must also learn of the problem
   it.trouble.clear();
@@ -154,11 +156,13 @@ TEST(Turn, in_progress_makes_the_runner_try_to_reconnect_to_its_node_every_10_ms
     if (name == Name::here) {
       EXPECT_LE(found_after, 11ms);
     } else {
-      EXPECT_GT(found_after, 500ms) << "the pauses grow from 50 ms to 1 s";
+      EXPECT_GT(found_after, 500ms)
+          << "expected a runner that does not hold the service to back off from 50 ms to 1 s";
     }
     it.run_for(1ms);
     it.say("quack\n");  // not a valid message
-    EXPECT_LE(it.until([&] { return it.hellos == 3; }), 51ms) << "they begin anew";
+    EXPECT_LE(it.until([&] { return it.hellos == 3; }), 51ms)
+        << "expected a reconnect within 50 ms, because a successful connection resets the backoff";
   }
 }
 
@@ -190,7 +194,9 @@ TEST(Turn, of_an_unhealthy_command_ends_even_if_the_handover_is_cancelled) {
   it.told.end = false;
   const std::size_t known = it.said.size();
   EXPECT_GT(it.until_said("last resort 7"), 2500ms);
-  EXPECT_EQ(it.said.size(), known + 1) << "it has said that it runs";
+  EXPECT_EQ(it.said.size(), known + 1)
+      << "expected only 'last resort 7' to follow the cancelled handover; all requests: "
+      << ::testing::PrintToString(it.said);
 }
 
 TEST(Turn, ends_immediately_when_a_command_that_needs_no_cleanup_exits_successfully) {
@@ -279,7 +285,9 @@ TEST(Turn, neither_continues_nor_starts_while_the_keeper_is_frozen) {
     }
     it.runner.freeze_keeper();
     it.until_said(has_name ? "over 7" : "over");
-    EXPECT_EQ(it.programs.size(), has_name ? 2U : 0U) << "the command is dead";
+    EXPECT_EQ(it.programs.size(), has_name ? 2U : 0U)
+        << "expected a running command to be stopped and no new one to start; got "
+        << ::testing::PrintToString(it.programs);
     it.runner.resume();
     EXPECT_LT(it.until_said(has_name ? "waits 7" : "waits"), 150ms);
     it.give(8);
@@ -297,7 +305,7 @@ TEST(Turn, can_start_after_the_node_first_refused_the_runner) {
   it.give(7);
   EXPECT_EQ(it.said.size(), 0U);
   it.until_runs();
-  EXPECT_EQ(it.hellos, 2) << "it asks again after 5 s";
+  EXPECT_EQ(it.hellos, 2) << "expected the runner to connect exactly once more after being refused";
 }
 
 }  // namespace
