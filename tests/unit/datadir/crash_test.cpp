@@ -35,7 +35,8 @@ int expect_refusal_of_torn_sectors(const FakeDisk& crashed) {
   const auto torn = crashed.after_torn_sector();
   for (const FakeDisk& left : torn) {
     const auto found = load(left);
-    EXPECT_TRUE(!found && found.error().kind == ErrorKind::damaged) << "a torn sector was read";
+    EXPECT_TRUE(!found && found.error().kind == ErrorKind::damaged)
+        << "expected a state file with a torn sector to be reported as corrupt";
     if (testing::Test::HasFailure()) break;
   }
   return static_cast<int>(torn.size());
@@ -99,7 +100,9 @@ TEST(Crash, during_an_in_place_save_leaves_the_old_record_or_the_new_one) {
     is_new = is_new || found == saved_record(2);
     EXPECT_TRUE(found == saved_record(1) || found == saved_record(2));
   }
-  EXPECT_TRUE(is_old && is_new) << "the disk left no choice";
+  EXPECT_TRUE(is_old && is_new)
+      << "expected the power cut to be able to leave either record; old record seen: " << is_old
+      << ", new record seen: " << is_new;
   EXPECT_GT(expect_refusal_of_torn_sectors(disk), 50);
 }
 
@@ -144,7 +147,7 @@ TEST(Crash, does_not_prevent_detecting_a_later_loss_of_the_record) {
     for (FakeDisk left : crashed.after_power_cut()) {
       left.remove_at("/var/lib/duck/record");
       const auto found = load(left);
-      ASSERT_FALSE(found) << "a node that had voted started empty";
+      ASSERT_FALSE(found) << "expected the load to fail, because the saved state file was deleted";
       EXPECT_EQ(found.error().kind, ErrorKind::vanished);
     }
   });

@@ -18,7 +18,7 @@ Error refusal_of(const std::string& text) {
   FakeDisk disk = whole;
   disk.text_at(record_path) = text;
   const auto loaded = load(disk);
-  if (loaded) ADD_FAILURE() << "a damaged record was read";
+  if (loaded) ADD_FAILURE() << "expected the load to fail, because the state file is invalid";
   return loaded ? Error{} : loaded.error();
 }
 
@@ -36,10 +36,10 @@ TEST(Damage, to_any_single_bit_is_detected) {
 TEST(Damage, by_truncation_at_any_length_is_detected) {
   const std::string whole = whole_text();
   for (std::size_t length = 0; length < whole.size(); ++length) {
-    ASSERT_EQ(refusal_of(whole.substr(0, length)).kind, ErrorKind::damaged) << length;
+    ASSERT_EQ(refusal_of(whole.substr(0, length)).kind, ErrorKind::damaged) << "length " << length;
     ASSERT_EQ(refusal_of(whole.substr(0, length) + std::string(whole.size() - length, '\0')).kind,
               ErrorKind::damaged)
-        << length;
+        << "length " << length;
   }
 }
 
@@ -47,8 +47,8 @@ TEST(Damage, by_prepending_or_appending_bytes_is_detected) {
   const std::string whole = whole_text();
   for (int byte = 0; byte < 256; ++byte) {
     const std::string one(1, static_cast<char>(byte));
-    ASSERT_EQ(refusal_of(whole + one).kind, ErrorKind::damaged) << byte;
-    ASSERT_EQ(refusal_of(one + whole).kind, ErrorKind::damaged) << byte;
+    ASSERT_EQ(refusal_of(whole + one).kind, ErrorKind::damaged) << "byte " << byte;
+    ASSERT_EQ(refusal_of(one + whole).kind, ErrorKind::damaged) << "byte " << byte;
   }
   EXPECT_EQ(refusal_of(whole + whole).kind, ErrorKind::damaged);
 }
@@ -60,7 +60,7 @@ TEST(Damage, to_any_single_byte_is_detected) {
     for (const char byte : {'\0', ' ', '.', '0', '9', '\n', '\xff'}) {
       if (whole[at] == byte) continue;
       changed[at] = byte;
-      ASSERT_EQ(refusal_of(changed).kind, ErrorKind::damaged) << at;
+      ASSERT_EQ(refusal_of(changed).kind, ErrorKind::damaged) << "offset " << at;
     }
   }
 }
@@ -74,7 +74,7 @@ TEST(Damage, by_splicing_two_records_is_detected) {
     for (const std::string& mixed :
          {one.substr(0, at) + other.substr(at), other.substr(0, at) + one.substr(at)}) {
       if (mixed == one || mixed == other) continue;
-      ASSERT_EQ(refusal_of(mixed).kind, ErrorKind::damaged) << at;
+      ASSERT_EQ(refusal_of(mixed).kind, ErrorKind::damaged) << "offset " << at;
     }
   }
 }

@@ -61,7 +61,7 @@ TEST(FailingCall, does_not_corrupt_a_save_of_the_next_process) {
       for (FakeDisk& left : next.after_power_cut()) {
         ASSERT_EQ(load(left).value(), second.saved);
         left.remove_at("/var/lib/duck/record");
-        ASSERT_FALSE(load(left)) << "nobody missed the record";
+        ASSERT_FALSE(load(left)) << "expected the load to fail, because the state file was deleted";
       }
     });
   }
@@ -106,7 +106,7 @@ TEST(FailingCall, during_a_save_always_makes_the_save_fail) {
         FakeDisk failing = disk_after(saves);
         failing.plan({.call = call, .how = how});
         const NodeInstance life = live(failing, saves_made);
-        ASSERT_TRUE(life.error) << "call " << call << " failed, and nobody saw it";
+        ASSERT_TRUE(life.error) << "expected an error, because system call " << call << " failed";
         EXPECT_EQ(life.attempted.size(), 1U);
       }
     }
@@ -157,7 +157,7 @@ TEST(FailingCall, m35_a_failed_fsync_is_never_retried_or_ignored) {
     EXPECT_THAT(again.error().message, HasSubstr(saved.error().message));
     EXPECT_EQ(directory->load().error().kind, ErrorKind::must_stop);
     EXPECT_EQ(directory->reset().error().kind, ErrorKind::must_stop);
-    EXPECT_EQ(disk.calls(), calls) << "a call was made after a save had failed";
+    EXPECT_EQ(disk.calls(), calls) << "expected no further system calls after the failed save";
   }
 }
 

@@ -17,7 +17,7 @@ using testing::HasSubstr;
 
 std::string with(std::string text, const std::string& what, const std::string& instead) {
   const auto at = text.find(what);
-  EXPECT_NE(at, std::string::npos) << what;
+  EXPECT_NE(at, std::string::npos) << "expected the sample text to contain " << what;
   return text.replace(at, what.size(), instead);
 }
 
@@ -235,7 +235,7 @@ TEST(Format, can_parse_only_the_first_sector_if_the_rest_of_the_record_is_known)
   for (std::size_t at = 0; at < text.size(); ++at) {
     std::string flipped = text;
     flipped[at] = static_cast<char>(flipped[at] ^ 1);
-    EXPECT_FALSE(from_hot_part(flipped, known)) << at;
+    EXPECT_FALSE(from_hot_part(flipped, known)) << "offset " << at;
   }
   Record stranger = known;
   stranger.seen.clear();
@@ -310,10 +310,10 @@ TEST(Format, reads_legacy_format_1_and_detects_corruption_in_it) {
   for (std::size_t bit = 0; bit < text.size() * 8; ++bit) {
     std::string flipped = text;
     flipped[bit / 8] = static_cast<char>(flipped[bit / 8] ^ (1 << bit % 8));
-    ASSERT_FALSE(from_text(flipped)) << bit;
+    ASSERT_FALSE(from_text(flipped)) << "bit " << bit;
   }
   for (std::size_t length = 0; length < text.size(); ++length) {
-    ASSERT_FALSE(from_text(text.substr(0, length))) << length;
+    ASSERT_FALSE(from_text(text.substr(0, length))) << "length " << length;
   }
   EXPECT_FALSE(from_text(text + "\n"));
 }

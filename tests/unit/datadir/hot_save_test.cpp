@@ -68,9 +68,10 @@ TEST(HotSave, still_works_after_a_refresh_ran_out_of_space) {
                .how = How::error,
                .error = std::errc::no_space_on_device});
     const auto refreshed = directory.refresh(learnt);
-    ASSERT_FALSE(refreshed) << call;
+    ASSERT_FALSE(refreshed) << "call " << call;
     EXPECT_EQ(refreshed.error().kind, ErrorKind::full);
-    EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), can_save_in_place()) << call;
+    EXPECT_THAT(calls_of_save(disk, directory, saved_record(2)), can_save_in_place())
+        << "call " << call;
   }
 }
 
@@ -164,7 +165,8 @@ TEST(HotSave, is_predicted_by_can_save_in_place) {
   FakeDisk disk;
   auto directory = Directory::open(disk, data_path);
   ASSERT_TRUE(directory->load());
-  EXPECT_FALSE(directory->can_save_in_place(saved_record(1))) << "nothing is written yet";
+  EXPECT_FALSE(directory->can_save_in_place(saved_record(1)))
+      << "expected the first save to need a full write, because there is no state file yet";
   for (std::uint64_t saves = 1; saves < 10; ++saves) {
     EXPECT_EQ(directory->can_save_in_place(saved_record(saves)), saves > 1 && saves % 3 != 0);
     ASSERT_TRUE(directory->save(saved_record(saves)));
@@ -321,7 +323,7 @@ TEST_F(HotSaveOnDisk, reuses_the_file_until_data_beyond_the_first_sector_changes
     ASSERT_EQ(stat(record_.c_str(), &before), 0);
     ASSERT_TRUE(directory.save(saved_record(saves)));
     ASSERT_EQ(stat(record_.c_str(), &after), 0);
-    EXPECT_EQ(before.st_ino == after.st_ino, saves % 3 != 0) << saves;
+    EXPECT_EQ(before.st_ino == after.st_ino, saves % 3 != 0) << "save " << saves;
     EXPECT_EQ(bytes_of(record_), to_text(saved_record(saves), version));
     EXPECT_EQ(directory.load().value(), saved_record(saves));
   }

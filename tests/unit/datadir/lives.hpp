@@ -67,7 +67,7 @@ inline FakeDisk disk_after(int saves) {
   for (FakeDisk& left : disk.after_power_cut()) {
     if (const auto loaded = load(left); loaded && *loaded == life.saved) return left;
   }
-  ADD_FAILURE() << "no save survived";
+  ADD_FAILURE() << "expected the last completed save to survive a power cut";
   return disk;
 }
 

@@ -30,7 +30,8 @@ class Room : public testing::Test {
   std::optional<LeaseRecord> writes(LeaseElector& claim, Duration now) {
     const auto swap = claim.take_write(at(now), clock_now, ++nonce_);
     if (!swap) return std::nullopt;
-    EXPECT_EQ(swap->version, store_.version) << "it replaces what it has read";
+    EXPECT_EQ(swap->version, store_.version)
+        << "expected the write to replace the store's current version of the lease record";
     store_ = {.version = std::to_string(nonce_), .record = swap->record};
     return swap->record;
   }
@@ -66,26 +67,26 @@ struct Taking {
 TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
   const LeaseRecord held{.holder = "b.1", .token = Token{7}, .ttl = 60s};
   const std::vector<Taking> cases{
-      {{.token = Token{7}}, 0s, true, "it is free"},
-      {held, 0s, false, "the command of b may run"},
-      {held, 60s - 1us, false, "the clock of b may be slow"},
-      {held, 60s, true, "b was silent for the wait"},
-      {{.holder = "b.1", .token = Token{7}, .ttl = 90s}, 60s, false, "b counts on its own wait"},
-      {{.holder = "b.1", .token = Token{7}, .ttl = 5s}, 5s, true, "b counts on its own wait"},
-      {{.token = Token{7}, .ttl = 60s}, 59s, false, "an earlier holder may still run"},
-      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 4s, false, "b is the heir"},
-      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 5s, true, "the heir did not come"},
-      {{.token = Token{7}, .ttl = 5s, .successor = "a.2"}, 0s, true, "a is the heir"},
+      {{.token = Token{7}}, 0s, true, "the lease is free"},
+      {held, 0s, false, "the command of b.1 might be running"},
+      {held, 60s - 1us, false, "the lease of b.1 has 1 us left"},
+      {held, 60s, true, "b.1 has not renewed it for 60 s"},
+      {{.holder = "b.1", .token = Token{7}, .ttl = 90s}, 60s, false, "its TTL is 90 s"},
+      {{.holder = "b.1", .token = Token{7}, .ttl = 5s}, 5s, true, "its TTL is only 5 s"},
+      {{.token = Token{7}, .ttl = 60s}, 59s, false, "an earlier holder might still be running"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 4s, false, "it is reserved for b.1"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "b.1"}, 5s, true, "its reservation has expired"},
+      {{.token = Token{7}, .ttl = 5s, .successor = "a.2"}, 0s, true, "a.2 is the successor"},
       {{.holder = "b.1", .token = Token{7}, .ttl = 60s, .successor = "a.2"},
        0s,
        false,
-       "the command of b has not ended yet"},
-      {{.holder = "a.2", .token = Token{7}, .ttl = 60s}, 0s, true, "a late write of this start"},
-      {{.holder = "a.1", .token = Token{7}, .ttl = 60s}, 0s, true, "all of the last start is dead"},
+       "b.1 has not released it yet"},
+      {{.holder = "a.2", .token = Token{7}, .ttl = 60s}, 0s, true, "a.2 itself is the holder"},
+      {{.holder = "a.1", .token = Token{7}, .ttl = 60s}, 0s, true, "a.1 is known to be dead"},
       {{.holder = "a.0", .token = Token{7}, .ttl = 60s},
        0s,
        false,
-       "nobody knows about that start"},
+       "a.0 is an unknown runner that might still be alive"},
   };
   for (const Taking& it : cases) {
     LeaseElector claim = start("a.2", "a.1");
@@ -93,8 +94,10 @@ TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
     claim.on_read(at(0s), store_);
     claim.on_read(at(it.seen_for), store_);
     const auto record = writes(claim, it.seen_for);
-    EXPECT_EQ(record && record->holder == "a.2", it.may) << to_text(it.record) << ": " << it.why;
-    EXPECT_FALSE(claim.until()) << "only a read counts";
+    EXPECT_EQ(record && record->holder == "a.2", it.may)
+        << "expected a.2 " << (it.may ? "to" : "not to") << " acquire the lease, because " << it.why
+        << "; record: " << to_text(it.record);
+    EXPECT_FALSE(claim.until()) << "expected no lease yet, because only a read can confirm a write";
   }
 }
 
@@ -138,7 +141,8 @@ TEST_F(Room, expired_turn_is_not_revived) {
   acts(a_, 10s);
   a_.on_read(at(minus_clock_drift(ttl)), store_);
   EXPECT_EQ(a_.until(), at(minus_clock_drift(ttl)));
-  EXPECT_FALSE(writes(a_, minus_clock_drift(ttl))) << "the command may not be dead yet";
+  EXPECT_FALSE(writes(a_, minus_clock_drift(ttl)))
+      << "expected no write after the lease expired, because the command might still be running";
   a_.end_turn("late");
   a_.on_read(at(minus_clock_drift(ttl)), store_);
   EXPECT_FALSE(a_.until());
@@ -199,7 +203,8 @@ TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
   put({});
   settles(a_, 0s);
   a_.set_wants_lease(false);
-  EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1") << "the command is still ending";
+  EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1")
+      << "expected a.1 to keep the lease, because its command is still stopping";
   a_.end_turn("stopped");
   const auto freed = acts(a_, 7s);
   EXPECT_EQ(
@@ -207,7 +212,7 @@ TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
       (LeaseRecord{
           .token = clock_now, .nonce = nonce_, .end_reason = "stopped", .previous_holder = "a.1"}));
   EXPECT_EQ(in(acts(b_, 7s)).holder, "b.1");
-  EXPECT_FALSE(acts(a_, 7s)) << "the record is not its own any more";
+  EXPECT_FALSE(acts(a_, 7s)) << "expected no write from a.1, because b.1 now holds the lease";
 }
 
 // The turn's last renewal reaches the store after the first attempt to release the lease.
@@ -233,7 +238,8 @@ TEST_F(Room, missing_corrupt_or_older_record_is_replaced_by_an_empty_one) {
     store_ = bad;
     const auto empty = acts(claim, 1s);
     EXPECT_EQ(empty, (LeaseRecord{.token = Token{7}, .ttl = 60s, .nonce = nonce_})) << bad.version;
-    EXPECT_FALSE(acts(claim, 60s)) << "an earlier holder may still run";
+    EXPECT_FALSE(acts(claim, 60s))
+        << "expected no write yet, because an earlier holder's command might still be running";
     claim.on_read(at(61s), store_);
     EXPECT_EQ(in(writes(claim, 120s)).holder, "a.1");
   }
@@ -243,7 +249,8 @@ TEST_F(Room, holder_keeps_its_turn_after_the_record_is_lost) {
   put({});
   settles(a_, 0s);
   store_ = {};
-  EXPECT_EQ(in(acts(a_, 1s)).holder, "") << "a candidate may do the same at this time";
+  EXPECT_EQ(in(acts(a_, 1s)).holder, "")
+      << "expected even the holder to write an empty record first (rule E6)";
   EXPECT_EQ(in(acts(a_, 1s)).holder, "a.1");
   a_.on_read(at(1s), store_);
   EXPECT_EQ(a_.until(), at(1s + minus_clock_drift(ttl)));
@@ -264,16 +271,20 @@ TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
   expected.handover_to = "";
   expected.successor = "b.1";
   expected.nonce = nonce_;
-  EXPECT_EQ(*told, expected) << "the heir changes nothing else";
-  EXPECT_FALSE(acts(b_, 2s)) << "the command of the holder runs";
+  EXPECT_EQ(*told, expected)
+      << "expected b.1 to volunteer as successor and leave the rest of the record unchanged";
+  EXPECT_FALSE(acts(b_, 2s))
+      << "expected no further write from b.1, because a.1 still holds the lease";
   EXPECT_FALSE(acts(a_, 2s));
   EXPECT_TRUE(a_.has_successor());
-  EXPECT_EQ(in(acts(a_, 7s)).successor, "b.1") << "the holder goes on until its command has ended";
+  EXPECT_EQ(in(acts(a_, 7s)).successor, "b.1")
+      << "expected a.1 to keep the successor in the record when it renews the lease";
   a_.end_turn("handover");
   const auto freed = acts(a_, 8s);
   EXPECT_EQ(freed->successor, "b.1");
   EXPECT_EQ(freed->ttl, successor_timeout);
-  EXPECT_FALSE(acts(a_, 8s)) << "it is for the heir";
+  EXPECT_FALSE(acts(a_, 8s))
+      << "expected no write from a.1, because the released lease is reserved for b.1";
   EXPECT_EQ(in(acts(b_, 8s)).holder, "b.1");
   b_.on_read(at(8s), store_);
   EXPECT_FALSE(b_.took_over_expired());
@@ -309,7 +320,8 @@ TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
   EXPECT_EQ(a_.sought_successor(), "b");
   a_.seek_successor("");
   a_.on_read(at(6s), store_);
-  EXPECT_EQ(a_.sought_successor(), "") << "each request is heard once";
+  EXPECT_EQ(a_.sought_successor(), "")
+      << "expected a.1 to ignore a handover request that it has already seen";
   put(asked);
   a_.on_read(at(7s), store_);
   EXPECT_EQ(a_.sought_successor(), "b");
@@ -335,11 +347,11 @@ TEST_F(Room, turn_ends_when_another_machine_has_taken_the_lease) {
   };
   const std::uint64_t mine = clock_now.value;
   const std::vector<Case> cases{
-      {{.holder = "b.1", .token = Token{mine + 1}, .ttl = ttl}, true, "b has a turn"},
-      {{.holder = "b.1", .token = Token{mine}, .ttl = ttl}, true, "another elector has written it"},
-      {{.token = Token{mine + 1}, .ttl = ttl}, true, "another machine has had a turn"},
-      {{.token = Token{mine}, .ttl = ttl}, false, "somebody has cleared the holder"},
-      {{.holder = "b.1", .token = Token{mine - 1}, .ttl = ttl}, false, "this is an old answer"},
+      {{.holder = "b.1", .token = Token{mine + 1}, .ttl = ttl}, true, "b.1 has taken the lease"},
+      {{.holder = "b.1", .token = Token{mine}, .ttl = ttl}, true, "b.1 holds the same token"},
+      {{.token = Token{mine + 1}, .ttl = ttl}, true, "a higher token has been issued"},
+      {{.token = Token{mine}, .ttl = ttl}, false, "only the holder was cleared"},
+      {{.holder = "b.1", .token = Token{mine - 1}, .ttl = ttl}, false, "the read is stale"},
   };
   for (const Case& it : cases) {
     LeaseElector claim = start("a.1");
@@ -347,8 +359,11 @@ TEST_F(Room, turn_ends_when_another_machine_has_taken_the_lease) {
     settles(claim, 0s);
     put(it.record);
     claim.on_read(at(1s), store_);
-    EXPECT_EQ(claim.until() == at(1s), it.ends) << it.why;
-    EXPECT_EQ(!writes(claim, 1s), it.ends) << it.why;
+    EXPECT_EQ(claim.until() == at(1s), it.ends)
+        << "expected the lease of a.1 " << (it.ends ? "to" : "not to") << " end, because "
+        << it.why;
+    EXPECT_EQ(!writes(claim, 1s), it.ends)
+        << "expected " << (it.ends ? "no" : "a") << " write from a.1, because " << it.why;
   }
 }
 
@@ -402,9 +417,11 @@ TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
   acts(a_, 0s);
   a_.on_read(at(1s), free);
   EXPECT_FALSE(a_.take_write(at(2s - 1us), clock_now, 5));
-  EXPECT_EQ(a_.take_write(at(2s), clock_now, 5)->record.nonce, 5U) << "the first may still arrive";
+  EXPECT_EQ(a_.take_write(at(2s), clock_now, 5)->record.nonce, 5U)
+      << "expected a retry with the new nonce, because the first write has timed out";
   store_ = {.version = "7", .record = LeaseRecord{.nonce = 7}};
-  EXPECT_TRUE(acts(a_, 2s)) << "another write was earlier, so that one cannot arrive";
+  EXPECT_TRUE(acts(a_, 2s))
+      << "expected an immediate retry, because a conflicting write has changed the record";
 }
 
 TEST_F(Room, lease_is_renewed_immediately_if_an_older_write_landed_instead_of_the_latest) {
@@ -416,23 +433,28 @@ TEST_F(Room, lease_is_renewed_immediately_if_an_older_write_landed_instead_of_th
   EXPECT_TRUE(a_.take_write(at(16s), clock_now, ++nonce_));
   ASSERT_TRUE(late);
   put(late->record);
-  EXPECT_TRUE(acts(a_, 17s)) << "the turn still counts from the first second";
+  EXPECT_TRUE(acts(a_, 17s))
+      << "expected a renewal, because the last confirmed write is still the one sent at 0 s";
 }
 
 TEST_F(Room, next_read_is_scheduled_for_when_an_action_is_due) {
   a_.on_read(at(0s), {});
-  EXPECT_EQ(a_.next_read_at(at(0s), true), at(2s)) << "it waits for its first write";
+  EXPECT_EQ(a_.next_read_at(at(0s), true), at(2s))
+      << "expected a read after 2 s, because the lease record does not exist yet";
   put({});
   settles(a_, 0s);
-  EXPECT_EQ(a_.next_read_at(at(1s), false), at(6s)) << "the next write is due";
-  EXPECT_EQ(a_.next_read_at(at(7s), false), at(9s)) << "the store gives no answers";
+  EXPECT_EQ(a_.next_read_at(at(1s), false), at(6s))
+      << "expected the holder's next read when its renewal is due";
+  EXPECT_EQ(a_.next_read_at(at(7s), false), at(9s))
+      << "expected a read after 2 s, because the renewal is overdue";
   a_.seek_successor(any_machine);
   EXPECT_EQ(a_.next_read_at(at(1s), true), at(3s));
 
   settles(b_, 1s);
   EXPECT_EQ(b_.next_read_at(at(1s), true), at(7s));
   EXPECT_EQ(b_.next_read_at(at(1s), false), at(3s));
-  EXPECT_EQ(b_.next_read_at(at(60s), true), at(61s)) << "then it may take the record";
+  EXPECT_EQ(b_.next_read_at(at(60s), true), at(61s))
+      << "expected b.1 to read the record when the lease of a.1 expires";
 }
 
 }  // namespace

@@ -82,7 +82,8 @@ TEST_F(Scripts, can_read_and_swap_the_lease_record) {
     read) cat $F/$DUCK_NAME 2>/dev/null; exit 0 ;;
     swap) [ "$(cat $F/mail 2>/dev/null)" != "$2" ] || echo "$3" >$F/mail ;;
     esac)sh");
-  EXPECT_EQ(read(), ReadResult{}) << "there is no record";
+  EXPECT_EQ(read(), ReadResult{})
+      << "expected an empty result, because no record has been written yet";
   swap("");
   EXPECT_EQ(read(), (ReadResult{.version = to_text(record), .record = record}));
   swap("another one");
@@ -159,7 +160,7 @@ TEST_F(Scripts, report_record_changes_in_watch_mode) {
   until([&] { return changes == 2; });
   std::ofstream{directory_ + "/end"} << "";
   until([&] { return !script_->is_watched(); });
-  EXPECT_EQ(changes, 3) << "the loss of the watch must trigger a read";
+  EXPECT_EQ(changes, 3) << "expected two reported changes, plus one when the watch script exits";
 }
 
 TEST_F(Scripts, can_be_read_even_if_they_do_not_support_watch_mode) {

@@ -36,7 +36,8 @@ TEST_F(Jobs, window_for_joining_a_run_is_half_the_period_and_at_most_an_hour) {
     table.advance(window);
     EXPECT_EQ(send({.period = period}).run, run);
     table.advance(1ms);
-    EXPECT_EQ(send({.period = period, .age = 1ms}).run, run) << "its beginning counts";
+    EXPECT_EQ(send({.period = period, .age = 1ms}).run, run)
+        << "expected the invocation to join the run, because it began within the window";
     EXPECT_EQ(send({.period = period}).run, run + 1);
   }
 }
@@ -60,7 +61,8 @@ TEST_F(Jobs, full_table_refuses_new_jobs_but_accepts_existing_ones) {
   table.advance(24h);
   EXPECT_EQ(send({.name = "job0"}).verdict, waiting);
   table.advance(retention_min);
-  EXPECT_EQ(send({.name = "other"}).verdict, waiting) << "the unused ones make room";
+  EXPECT_EQ(send({.name = "other"}).verdict, waiting)
+      << "expected the new job to be accepted, because the unused jobs have expired";
 }
 
 TEST_F(Jobs, job_with_a_long_period_is_kept_for_three_periods) {
@@ -73,7 +75,8 @@ TEST_F(Jobs, forgotten_job_does_not_reuse_run_numbers) {
   const std::uint64_t run = send({}).run;
   table.advance(retention_min + 1h);
   const std::uint64_t next = send({.after = run}).run;
-  EXPECT_EQ(send({.after = run}).run, next) << "the second machine joins";
+  EXPECT_EQ(send({.after = run}).run, next)
+      << "expected the second machine to join the run that the first one created";
 }
 
 TEST_F(Jobs, superseded_attempt_counts_as_a_success_but_does_not_finish_the_run) {
@@ -154,7 +157,9 @@ TEST_F(Jobs, only_one_machine_reports_each_skipped_run) {
     EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet);
     const JobResponse other = send({.node = NodeId{3}}, Token{1});
     EXPECT_TRUE(other.verdict == skipped && other.quiet);
-    EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet) << "its response might be lost";
+    EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet)
+        << "expected the first machine to be told again to report the skip, in case of a lost "
+           "reply";
   }
 }
 

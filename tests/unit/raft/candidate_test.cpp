@@ -43,7 +43,8 @@ TEST(PreCandidate, campaigns_once_a_majority_would_vote_for_it) {
   EXPECT_TRUE(is<Candidate>(it.raft));
   EXPECT_EQ(it.effects.persist.value().term, Term{2});
   EXPECT_EQ(it.effects.persist.value().voted_for, n1);
-  EXPECT_EQ(it.effects.persist.value().promise_max, 1s) << "it promises itself (rule 4)";
+  EXPECT_EQ(it.effects.persist.value().promise_max, 1s)
+      << "expected the candidate to save its promise to itself (rule 4)";
   EXPECT_EQ(sent<VoteRequest>(it.effects).size(), 2U);
   EXPECT_FALSE(sent<VoteRequest>(it.effects).front().pre);
 }
@@ -248,7 +249,7 @@ TEST(Candidate, requests_a_longer_promise_after_votes_arrived_too_late) {
     return sent<VoteRequest>(effects).front().promise;
   };
   EXPECT_EQ(give_up_in_vain(900ms), 2700ms);
-  EXPECT_EQ(give_up_in_vain(1min), 6s) << "and not more";
+  EXPECT_EQ(give_up_in_vain(1min), 6s) << "expected the requested promise to be capped at 6 s";
 }
 
 // Thesis 3.4: a candidate that hears from the leader of its term follows it. It also releases its
@@ -306,7 +307,8 @@ TEST(Candidate, becomes_leader_immediately_as_the_only_voter) {
   Raft raft = node({.config = voters({n1})});
   const Effects effects = raft.step(at(0ms), Tick{});
   EXPECT_EQ(effects.announce.value().own_tenure.value().term, Term{2});
-  EXPECT_EQ(effects.persist.value().promise_max, 0s) << "nobody relies on its lease yet (rule 6)";
+  EXPECT_EQ(effects.persist.value().promise_max, 0s)
+      << "expected no saved promise, because nothing relies on the lease yet (rule 6)";
 }
 
 }  // namespace

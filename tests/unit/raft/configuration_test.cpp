@@ -28,7 +28,8 @@ TEST(Change, takes_effect_once_a_majority_of_the_new_voters_has_acknowledged_it)
   EXPECT_TRUE(effects.persist.value().config.has(n4));
   EXPECT_EQ(sent<Heartbeat>(effects).size(), 3U);
   EXPECT_TRUE(effects.answers.empty());
-  EXPECT_TRUE(acknowledge(raft, now, n2, round_in(effects)).answers.empty()) << "two of four";
+  EXPECT_TRUE(acknowledge(raft, now, n2, round_in(effects)).answers.empty())
+      << "expected no response yet, because two of four voters are not a majority";
   const Effects in_force = acknowledge(raft, now, n4, round_in(effects));
   EXPECT_EQ(in_force.answers, (std::vector{Answer{Ticket{3}, Outcome::in_force, {}}}));
 }
@@ -54,7 +55,7 @@ TEST(Change, is_refused_until_a_majority_has_the_current_configuration) {
   static_cast<void>(raft.step(now, Tick{}));
   const Effects effects = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{3}});
   EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::voters_silent, {n2, n3}}}))
-      << "the new leader's rewrite of the term is itself a change to be acknowledged";
+      << "expected a refusal, because n2 and n3 have not acknowledged the new term's configuration";
 }
 
 // Rule 7: it is not enough that a majority has acknowledged the configuration of an earlier term.
@@ -97,7 +98,7 @@ TEST(Change, is_refused_while_another_change_is_in_flight) {
 TEST(Change, is_refused_if_it_would_cost_the_leader_its_lease) {
   auto [alone, now] = leader({.config = voters({n1})});
   EXPECT_EQ(ask(alone, now, AddVoter{member(n2)}), Outcome::lease_would_end)
-      << "n2 has acknowledged nothing: the leader would lose its lease by its own change";
+      << "expected a refusal, because the lease would depend on n2, which has acknowledged nothing";
   EXPECT_TRUE(alone.leader());
 }
 
@@ -110,7 +111,7 @@ TEST(Change, that_adds_a_voter_counts_its_earlier_acknowledgements_towards_the_l
   const Effects changed = alone.step(now, ChangeRequest{AddVoter{member(n2)}, Ticket{1}});
   EXPECT_EQ(alone.lease_end(), now + minus_clock_drift(1s));
   EXPECT_EQ(changed.persist.value().promise_max, 1s)
-      << "from now on somebody relies on its promise to itself";
+      << "expected the leader to save its promise to itself, because there is now a second voter";
 }
 
 // n1 grants a 9 s hold and then lowers the promise to 1 s. n2 can join only once its promise covers
@@ -134,7 +135,7 @@ TEST(Change, of_voters_is_refused_during_a_hold_granted_under_a_longer_promise) 
     beat = alone.leader()->heartbeat_at;
   }
   EXPECT_EQ(join(alone.leader()->heartbeat_at), std::nullopt)
-      << "made, and waiting to be acknowledged";
+      << "expected the change to be accepted and pending, because n2's promise now covers the hold";
 }
 
 /// n1 was elected with a 10 s promise, has granted a 9 s hold, and has lowered the promise to 1 s.
@@ -248,8 +249,9 @@ TEST(Change, that_bars_an_observer_notifies_the_observer_and_stops_sending_it_he
   auto [raft, now] = leader_with_observer();
   const Effects effects = raft.step(now, ChangeRequest{BarNode{n4}, Ticket{1}});
   EXPECT_EQ(effects.persist.value().config.removed_by(n4), RemovedBy::operator_);
-  EXPECT_EQ(sent<Heartbeat>(effects).size(), 2U) << "a barred node gets no rounds";
-  ASSERT_TRUE(effects.notice) << "but it is told";
+  EXPECT_EQ(sent<Heartbeat>(effects).size(), 2U)
+      << "expected heartbeats only for n2 and n3, because n4 is barred";
+  ASSERT_TRUE(effects.notice) << "expected a notice that tells n4 that it is barred";
   EXPECT_TRUE(effects.notice.value().config.value().removed_by(n4));
 }
 
@@ -270,7 +272,8 @@ TEST(Undo, restores_the_previous_members_under_the_next_version) {
   EXPECT_EQ(effects.answers, (std::vector{Answer{Ticket{3}, Outcome::leadership_lost, {}}}));
   EXPECT_EQ(raft.record().config.stamp, (ConfigVersion{Term{2}, 4}));
   EXPECT_FALSE(raft.record().config.has(n4));
-  EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo) << "an undo is not undone";
+  EXPECT_EQ(ask(raft, now, Undo{}), Outcome::nothing_to_undo)
+      << "expected a refusal, because an undo cannot itself be undone";
 }
 
 TEST(Undo, is_refused_once_the_change_has_taken_effect) {
@@ -392,13 +395,15 @@ TEST(Observers, beyond_the_first_eight_get_notices_instead_of_heartbeats) {
   auto [raft, now] = settled_leader();
   for (std::uint64_t i = 10; i < 30; ++i) {
     const Effects linked = raft.step(now, LinkUp{life(NodeId{i}), 10, "localhost:1", true});
-    EXPECT_EQ(sent<Notice>(linked).size(), 1U) << "a node that links up is told who leads";
+    EXPECT_EQ(sent<Notice>(linked).size(), 1U)
+        << "expected one notice that tells the newly connected observer who the leader is";
   }
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   EXPECT_EQ(sent<Heartbeat>(round).size(), 2U + Raft::heartbeat_observers_max);
   const Effects changed =
       raft.step(raft.leader()->heartbeat_at, ChangeRequest{ChangeSettings{.promise = 2s}, {}});
-  EXPECT_TRUE(changed.notice) << "the others hear of a change at once";
+  EXPECT_TRUE(changed.notice)
+      << "expected an immediate notice of the change for the observers that get no heartbeats";
 }
 
 // n2 acknowledges the change, and then its reply to an earlier heartbeat arrives.

@@ -21,7 +21,8 @@ TEST(Follower, persists_a_longer_promise_before_acknowledging) {
   EXPECT_EQ(first.persist.value().promise_max, 1s);
   EXPECT_TRUE(reply_in<HeartbeatReply>(first));
   const Effects same = follower.step(at(2ms), heartbeat({.id = n2}, Round{2}, 1s));
-  EXPECT_FALSE(same.persist) << "nothing new to save";
+  EXPECT_FALSE(same.persist)
+      << "expected no save, because the promise has the same length as before";
   const Effects longer = follower.step(at(3ms), heartbeat({.id = n2}, Round{3}, 3s));
   EXPECT_EQ(longer.persist.value().promise_max, 3s);
 }
@@ -64,7 +65,7 @@ TEST(Follower, adopts_the_term_and_configuration_of_a_new_leader) {
   EXPECT_EQ(effects.persist.value().term, Term{4});
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{Term{4}, 2}));
   EXPECT_EQ(effects.send.front().stamp, (ConfigVersion{Term{4}, 2}))
-      << "the acknowledgement names what it holds";
+      << "expected the acknowledgement to carry the version of the new configuration";
 }
 
 // Rule 1: a sender can raise the term if its message carries a newer configuration that lists the
@@ -131,7 +132,8 @@ TEST(Follower, that_is_an_observer_does_not_forget_the_leader_when_the_connectio
   Message notice = message({.id = n2, .to = n4}, Notice{life(n2), {}}, true);
   static_cast<void>(observer.step(at(1ms), Received{std::move(notice)}));
   const Effects cut = observer.step(at(10ms), LinkDown{n2});
-  EXPECT_EQ(cut.wake_at, at(2001ms)) << "two promises after the notice";
+  EXPECT_EQ(cut.wake_at, at(2001ms))
+      << "expected the observer to time out two promise periods after the notice";
   EXPECT_EQ(observer.leadership().leader, life(n2));
 }
 
@@ -166,7 +168,8 @@ TEST(Follower, that_is_an_observer_never_campaigns) {
   Raft observer = node({.self = n4});
   const Effects late = observer.step(at(1h), Tick{});
   EXPECT_EQ(told_configuration(late, voters(three)), three);
-  EXPECT_LE(late.wake_at, at(1h + 8s)) << "again within eight promises";
+  EXPECT_LE(late.wake_at, at(1h + 8s))
+      << "expected the observer to contact the voters again within eight promise periods";
   EXPECT_TRUE(is<Follower>(observer));
 }
 
@@ -188,7 +191,8 @@ TEST(Follower, votes_but_does_not_campaign_while_it_stands_aside) {
   static_cast<void>(follower.step(at(1ms), heartbeat({.id = n2}, Round{1}, 1s)));
   static_cast<void>(follower.step(at(2ms), StandAside{at(10s)}));
   const Effects told = follower.step(at(3ms), heartbeat({.id = n2}, Round{2}, 1s));
-  EXPECT_EQ(reply_in<HeartbeatReply>(told).value().aside, 1s) << "no longer than the promise";
+  EXPECT_EQ(reply_in<HeartbeatReply>(told).value().aside, 1s)
+      << "expected the reported stand-aside time to be capped at one promise period";
   std::optional<Instant> wake = follower.step(at(4ms), Tick{}).wake_at;
   int asked = 0;
   while (wake && *wake < at(10s)) {
@@ -220,7 +224,7 @@ TEST(Follower, campaigns_immediately_if_it_stops_standing_aside_early) {
   Raft follower = node();
   static_cast<void>(follower.step(at(1ms), StandAside{Instant::max()}));
   const Instant wake = follower.step(at(10s), Tick{}).wake_at.value();
-  EXPECT_EQ(wake, at(11s)) << "it looks again after a promise";
+  EXPECT_EQ(wake, at(11s)) << "expected the node to wake up again after one promise period";
   const Effects ended = follower.step(at(10100ms), StandAside{at(10100ms)});
   EXPECT_LE(ended.wake_at.value(), at(10102ms));
   EXPECT_FALSE(sent<VoteRequest>(follower.step(*ended.wake_at, Tick{})).empty());
@@ -242,9 +246,11 @@ TEST(Follower, that_is_a_witness_sends_its_configuration_instead_of_campaigning)
   Raft witness = node({.config = config});
   static_cast<void>(witness.step(at(0ms), heartbeat({.id = n2, .config = config})));
   const Effects late = witness.step(at(10s), Tick{});
-  EXPECT_FALSE(late.announce.value().leader) << "it still notices that the leader is gone";
+  EXPECT_FALSE(late.announce.value().leader)
+      << "expected the witness to announce that there is no leader, because the heartbeats stopped";
   EXPECT_EQ(told_configuration(late, config), (std::vector{n2, n3}));
-  EXPECT_EQ(late.wake_at, at(11s)) << "again after a promise";
+  EXPECT_EQ(late.wake_at, at(11s))
+      << "expected the witness to contact the voters again after one promise period";
 }
 
 // An observer's acknowledgement is a promise too, although nobody requests its vote.

@@ -53,7 +53,7 @@ TEST(Handover, waits_for_the_workload_to_stop) {
   EXPECT_TRUE(sent<Release>(drains).empty());
   EXPECT_TRUE(raft.leader());
   EXPECT_EQ(raft.step(now + 2ms, Hold{1s}).held_until, now + 2ms)
-      << "no new hold is given while draining";
+      << "expected the leader to grant no new hold during a handover";
   EXPECT_FALSE(sent<Heartbeat>(raft.step(raft.leader()->heartbeat_at, Tick{})).empty());
   const Effects ended = raft.step(raft.leader()->heartbeat_at, WorkEnded{});
   EXPECT_EQ(outcome_in(ended), Outcome::in_force);
@@ -88,7 +88,7 @@ TEST(Handover, is_refused_if_all_other_voters_stand_aside) {
   EXPECT_EQ(refused.answers.front().outcome, Outcome::no_successor);
   EXPECT_NE(raft.leader(), nullptr);
   EXPECT_FALSE(sent<Release>(raft.step(then + 100ms, DrainRequest{})).empty())
-      << "now they can lead";
+      << "expected the handover to succeed once the voters no longer stand aside";
 }
 
 // If the on-duck hook fails, the Release is delayed until the lease, as it stood at the time of the
@@ -222,7 +222,8 @@ TEST(Handover, fails_with_leadership_lost_if_the_lease_expires_first) {
   static_cast<void>(raft.step(now, DrainRequest{.ticket = Ticket{4}}));
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
   EXPECT_EQ(outcome_in(lapsed), Outcome::leadership_lost);
-  EXPECT_TRUE(sent<Release>(lapsed).empty()) << "the command may still live";
+  EXPECT_TRUE(sent<Release>(lapsed).empty())
+      << "expected no Release, because the command might still be running";
 }
 
 // Delayed heartbeats from n1 would bind n2 and n3 for another promise period, although n1 is no
@@ -232,7 +233,7 @@ TEST(Leader, releases_its_voters_when_its_lease_expires) {
   const Effects lapsed = raft.step(raft.lease_end().value(), Tick{});
   EXPECT_TRUE(lapsed.withdraw);
   const Release expected{raft.self(), Term{2}, ReleaseReason::lease_ran_low, std::nullopt};
-  EXPECT_EQ(sent<Release>(lapsed), (std::vector{expected, expected})) << "to n2 and n3";
+  EXPECT_EQ(sent<Release>(lapsed), (std::vector{expected, expected}));
 }
 
 // The command can outlive the lease if no process was able to kill it in time.

@@ -26,7 +26,7 @@ TEST(Message, addressed_to_another_node_is_refused) {
   Raft raft = node();
   EXPECT_EQ(refused(raft, beat({.id = n2, .to = n3})), Refusal::other_node);
   EXPECT_EQ(refused(raft, beat({.id = n2, .to = NodeId{}})), Refusal::other_node)
-      << "only a notice may name no receiver";
+      << "expected a heartbeat without a recipient to be refused, because only notices can omit it";
 }
 
 TEST(Message, to_a_node_that_has_not_joined_a_cluster_is_refused) {
@@ -60,9 +60,9 @@ TEST(Message, from_an_old_copy_of_the_data_directory_is_refused_even_after_more_
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 21})), Refusal::old_copy);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 4, .saves = 31})), Refusal::old_copy);
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 14, .saves = 31})), Refusal::old_copy)
-      << "nor however often it is started: it has forgotten votes";
+      << "expected the old copy to be refused even after more restarts, because it has lost votes";
   EXPECT_EQ(refused(raft, beat({.id = n2, .starts = 3, .saves = 31})), std::nullopt)
-      << "the start that was met before the copy is still heard";
+      << "expected messages from n2's original incarnation to still be accepted";
 }
 
 TEST(Message, that_arrives_out_of_order_is_accepted_despite_its_lower_save_count) {

@@ -15,14 +15,16 @@ Lease lease_with(std::vector<SentRound> rounds) {
 TEST(Lease, starts_when_the_round_is_sent_and_allows_for_clock_drift) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}});
   EXPECT_TRUE(lease.on_acknowledged(n2, Round{1}));
-  EXPECT_EQ(lease.expires_at(voters(three), n1), at(989ms)) << "1010 ms * 0.99 / 1.01, less 1 ms";
+  EXPECT_EQ(lease.expires_at(voters(three), n1), at(989ms))
+      << "expected the lease to last 1010 ms * 0.99 / 1.01, minus 1 ms";
 }
 
 TEST(Lease, lasts_as_long_as_the_promises_of_a_majority) {
   Lease lease = lease_with({{Round{1}, at(0ms), 1010ms}, {Round{2}, at(100ms), 1010ms}});
   const Configuration five = voters({n1, n2, n3, n4, n5});
   lease.on_acknowledged(n2, Round{2});
-  EXPECT_EQ(lease.expires_at(five, n1), Instant{}) << "two of five are no majority";
+  EXPECT_EQ(lease.expires_at(five, n1), Instant{})
+      << "expected no lease, because two of five voters are not a majority";
   lease.on_acknowledged(n3, Round{1});
   EXPECT_EQ(lease.expires_at(five, n1), at(989ms));
   lease.on_acknowledged(n4, Round{2});
@@ -90,8 +92,7 @@ TEST(Leader, renews_its_lease_from_the_send_time_of_the_acknowledged_round) {
   const Instant sent_at = raft.leader()->heartbeat_at;
   const Effects round = raft.step(sent_at, Tick{});
   static_cast<void>(acknowledge(raft, sent_at + 300ms, n3, round_in(round)));
-  EXPECT_EQ(raft.lease_end(), sent_at + minus_clock_drift(1s))
-      << "not from the arrival of the acknowledgement";
+  EXPECT_EQ(raft.lease_end(), sent_at + minus_clock_drift(1s));
 }
 
 // A late reply to an old round only proves that the voter was alive when that round was sent.

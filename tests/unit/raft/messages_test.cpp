@@ -134,7 +134,7 @@ TEST(EveryMessage, has_the_expected_effect_in_every_role) {
   for (const Case& it : cases) {
     for (std::size_t role = 0; role < roles.size(); ++role) {
       EXPECT_EQ(met(roles.at(role), it.term, it.body), it.expected.at(role))
-          << it.message << ", role " << role;
+          << "after delivering " << it.message << " to roles[" << role << "]";
     }
   }
 }

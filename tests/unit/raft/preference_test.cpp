@@ -27,7 +27,8 @@ TEST(Preference, decides_the_successor_in_a_handover) {
   static_cast<void>(acknowledge(raft, now + 101ms, n2, round_in(round)));
   static_cast<void>(raft.step(now + 102ms, Preference{{n1, n3, n2}}));
   const Effects effects = raft.step(now + 102ms, DrainRequest{});
-  EXPECT_EQ(sent<Release>(effects).front().successor, n3) << "although n2 was heard later";
+  EXPECT_EQ(sent<Release>(effects).front().successor, n3)
+      << "expected the preferred voter n3 as successor, even though n2 responded more recently";
 }
 
 TEST(Preference, decides_who_campaigns_first_after_a_reported_crash) {
@@ -38,7 +39,8 @@ TEST(Preference, decides_who_campaigns_first_after_a_reported_crash) {
   static_cast<void>(raft.step(at(0ms), Preference{{n2, n1, n3}}));
   const Effects effects = raft.step(at(1ms), released(death, {.id = n3}));
   EXPECT_FALSE(has_trace(effects, TraceKind::campaigns));
-  EXPECT_EQ(effects.wake_at, at(51ms)) << "the turn of n2 is a twentieth of the promise";
+  EXPECT_EQ(effects.wake_at, at(51ms))
+      << "expected n1 to wait a twentieth of the promise period, so that n2 can campaign first";
 }
 
 // If n3's machine loses power, nothing can prove that n3 is dead.
@@ -74,11 +76,13 @@ TEST(Preference, decides_which_observers_get_heartbeats) {
     static_cast<void>(raft.step(now, LinkUp{life(NodeId{number}), 10, "", true}));
     if (number < 18) expected.push_back(NodeId{number});
   }
-  EXPECT_EQ(raft.heartbeat_targets(), expected) << "those with the lowest ids";
+  EXPECT_EQ(raft.heartbeat_targets(), expected)
+      << "expected the voters and the eight observers with the lowest ids";
   static_cast<void>(raft.step(now, Preference{{NodeId{29}, NodeId{28}, NodeId{99}, n2}}));
   expected.resize(expected.size() - 2);
   expected.insert(expected.end(), {NodeId{28}, NodeId{29}});
-  EXPECT_EQ(raft.heartbeat_targets(), expected) << "n99 is not linked";
+  EXPECT_EQ(raft.heartbeat_targets(), expected)
+      << "expected n28 and n29 to replace n16 and n17; n99 is also preferred, but is not connected";
 }
 
 TEST(Observer, in_observer_only_mode_follows_the_leader_without_acknowledging) {
@@ -124,7 +128,8 @@ TEST(Change, cannot_bar_the_current_leader_from_leading) {
     return outcome_in(raft.step(now, ChangeRequest{SetMayLead{id, may_lead}, Ticket{3}}));
   };
   EXPECT_EQ(ask(n1, false), Outcome::is_leader);
-  EXPECT_EQ(ask(n1, true), Outcome::in_force) << "it may already";
+  EXPECT_EQ(ask(n1, true), Outcome::in_force)
+      << "expected immediate success, because n1 is already allowed to lead";
   EXPECT_EQ(ask(n4, false), Outcome::unknown_node);
 }
 

@@ -31,8 +31,9 @@ TEST(Release, lets_the_named_successor_request_pre_votes_immediately) {
   release.successor = n1;
   const Effects effects = it.raft.step(at(10ms), released(release, {.id = n2}));
   ASSERT_EQ(sent<VoteRequest>(effects).size(), 2U);
-  EXPECT_EQ(sent<VoteRequest>(effects).front().release, release) << "it carries the Release on";
-  EXPECT_TRUE(sent<VoteRequest>(effects).front().pre) << "it is linked to nobody";
+  EXPECT_EQ(sent<VoteRequest>(effects).front().release, release);
+  EXPECT_TRUE(sent<VoteRequest>(effects).front().pre)
+      << "expected a pre-vote request, because n1 is not connected to a majority";
 }
 
 // Thesis 3.10: a successor can skip the pre-vote.
@@ -46,7 +47,7 @@ TEST(Release, lets_the_successor_skip_the_pre_vote_if_it_is_connected_to_a_major
     EXPECT_EQ(effects.persist.value().voted_for, n1);
     ASSERT_EQ(sent<VoteRequest>(effects).size(), 2U);
     EXPECT_FALSE(sent<VoteRequest>(effects).front().pre);
-    EXPECT_EQ(sent<VoteRequest>(effects).front().release, release) << "it carries the Release on";
+    EXPECT_EQ(sent<VoteRequest>(effects).front().release, release);
   }
 }
 
@@ -71,7 +72,8 @@ TEST(Release, after_a_lost_election_or_lease_does_not_let_a_voter_skip_the_pre_v
     static_cast<void>(it.raft.step(at(1ms), LinkUp{life(n3), 10, "", true}));
     const Effects effects = it.raft.step(at(10ms), released(of(n2, Term{2}, reason), {.id = n2}));
     EXPECT_FALSE(effects.persist);
-    EXPECT_EQ(effects.wake_at.value(), at(10ms)) << "it asks";
+    EXPECT_EQ(effects.wake_at.value(), at(10ms))
+        << "expected n1 to wake up immediately to request pre-votes";
   }
 }
 
@@ -111,7 +113,8 @@ TEST(Release, lets_connected_voters_with_lower_ids_campaign_first) {
     const Effects effects = raft.step(at(10ms), released(release, {.id = n1, .to = n3}));
     EXPECT_EQ(sent<VoteRequest>(effects).size(), is_named ? 2U : 0U);
     if (is_named) continue;
-    EXPECT_EQ(effects.wake_at.value(), at(60ms)) << "a promise/20 for the first";
+    EXPECT_EQ(effects.wake_at.value(), at(60ms))
+        << "expected n3 to wait a twentieth of the promise period, so that n1 can campaign first";
   }
 }
 
@@ -147,7 +150,8 @@ TEST(Release, is_not_needed_for_the_first_election_to_count_as_a_clean_leader_ch
   const Elected first = leader({.config = voters(three, {}), .term = {}});
   EXPECT_EQ(first.raft.unclean_change_at(), Instant{});
   const Elected second = leader();
-  EXPECT_EQ(second.raft.unclean_change_at(), second.now) << "somebody has led in term 1";
+  EXPECT_EQ(second.raft.unclean_change_at(), second.now)
+      << "expected an unclean leader change, because the leader of term 1 sent no Release";
 }
 
 TEST(Release, of_a_dead_incarnation_ends_promises_regardless_of_their_term) {
@@ -180,7 +184,7 @@ TEST(Release, for_an_earlier_term_does_not_end_a_promise_made_in_a_later_term) {
   const Sender goose{.id = n2, .term = Term{3}};
   static_cast<void>(raft.step(at(0ms), heartbeat(goose)));
   const Effects effects = raft.step(at(1ms), released(of(n2, Term{2}), goose));
-  EXPECT_FALSE(effects.announce) << "it still follows n2";
+  EXPECT_FALSE(effects.announce);
   EXPECT_EQ(ballot_in(raft.step(at(2ms), request_vote({.id = n3, .term = Term{4}}))),
             Ballot::promised_to_another);
 }
@@ -230,10 +234,11 @@ TEST(Release, applies_to_the_incarnation_it_names_and_not_to_its_sender) {
   Following it;
   const Effects effects = it.raft.step(at(10ms), request_pre_vote({.id = n3}, of(n2, Term{1})));
   EXPECT_EQ(ballot_in(effects), Ballot::granted)
-      << "the Release is read before the request (rule 0)";
+      << "expected the pre-vote to be granted, because the attached Release applies first (rule 0)";
   static_cast<void>(it.raft.step(at(11ms), request_vote({.id = n3, .term = Term{2}})));
   const Effects other = it.raft.step(at(12ms), request_vote({.id = n2, .term = Term{3}}));
-  EXPECT_EQ(ballot_in(other), Ballot::promised_to_another) << "n3 itself has released nothing";
+  EXPECT_EQ(ballot_in(other), Ballot::promised_to_another)
+      << "expected n1 to keep its promise to n3, because n3 only forwarded n2's Release";
 }
 
 // n2 has restarted, and messages from its new incarnation can arrive before the Release of the old

@@ -17,7 +17,8 @@ TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_the_promise_expi
   Raft voter = node({.promised = 3s});
   EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_vote({.id = n2, .term = Term{2}}))),
             Ballot::restarted);
-  EXPECT_EQ(voter.record().term, Term{1}) << "a promise that it has forgotten may be live (4.2.3)";
+  EXPECT_EQ(voter.record().term, Term{1})
+      << "expected an unchanged term, because a pre-restart promise might still apply (4.2.3)";
   EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_pre_vote({.id = n2}))), Ballot::restarted);
   EXPECT_EQ(ballot_in(voter.step(at(3s), request_vote({.id = n2, .term = Term{2}}))),
             Ballot::granted);
@@ -50,7 +51,8 @@ TEST(SingleVoter, leads_immediately_after_a_restart_unless_its_lease_was_relied_
   EXPECT_TRUE(idle.step(now, Tick{}).announce.value().own_tenure);
 
   const Effects held = raft.step(now, Hold{10ms});
-  EXPECT_EQ(held.persist.value().promise_max, 1s) << "saved with the step that gives the hold";
+  EXPECT_EQ(held.persist.value().promise_max, 1s)
+      << "expected the promise to be saved in the step that grants the hold";
   Raft relied_on{count_start(raft.record()), {.nonce = {9}, .seed = 9}, now};
   EXPECT_FALSE(relied_on.step(now, Tick{}).announce);
   EXPECT_GE(wait_until_it_asks(relied_on, now), now + 1s);

@@ -96,7 +96,7 @@ TEST(Voter, ignores_a_higher_term_during_a_promise_even_if_the_senders_configura
   const Effects effects = voter.step(at(2ms), request_pre_vote({.id = n3, .term = Term{9}}));
   EXPECT_EQ(ballot_in(effects), Ballot::promised_to_another);
   EXPECT_EQ(effects.send.front().config.value().stamp, (ConfigVersion{Term{1}, 4}))
-      << "it is handed on all the same";
+      << "expected the refusal to carry the voter's newer configuration";
   EXPECT_EQ(voter.record().term, Term{1});
 }
 
@@ -126,7 +126,8 @@ TEST(Voter, refuses_a_candidate_outside_its_configuration) {
   Raft voter = node();
   const Effects effects = voter.step(at(5ms), request_vote({.id = n4, .term = Term{2}}));
   EXPECT_EQ(ballot_in(effects), Ballot::candidate_is_no_voter);
-  EXPECT_EQ(voter.record().term, Term{1}) << "a foreign node raises nobody's term (rule 1)";
+  EXPECT_EQ(voter.record().term, Term{1})
+      << "expected an unchanged term, because n4 is not in the configuration (rule 1)";
 }
 
 TEST(Voter, refuses_to_vote_for_a_witness) {
