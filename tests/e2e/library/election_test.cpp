@@ -128,7 +128,8 @@ ddg_options in_memory() {
 }
 
 TEST(Options, struct_keeps_its_size_for_abi_compatibility) {
-  EXPECT_EQ(sizeof(ddg_options), 56) << "programs that were compiled before would break";
+  EXPECT_EQ(sizeof(ddg_options), 56)
+      << "expected the same size, because already compiled programs depend on it";
 }
 
 TEST(Election, rejects_invalid_names_and_options) {
@@ -209,7 +210,7 @@ TEST(Election, wait_does_not_return_a_second_turn_while_one_is_in_progress) {
   const auto turn = mail.wait_for(limit);
   ASSERT_TRUE(turn);
   EXPECT_TRUE(turn->goes_on());
-  EXPECT_FALSE(mail.wait()) << "it has one already";
+  EXPECT_FALSE(mail.wait()) << "expected no second turn while the first is in progress";
 }
 
 TEST(Election, wake_interrupts_the_current_or_next_wait) {
@@ -229,7 +230,7 @@ TEST(Election, simulated_lease_loss_ends_the_turn_immediately) {
   EXPECT_FALSE(turn->goes_on());
   EXPECT_EQ(turn->left(), 0ms);
   const auto next = b.wait_for(limit);
-  ASSERT_TRUE(next) << "although the work of a goes on";
+  ASSERT_TRUE(next) << "expected b to get a turn, even though a has not ended its turn";
   EXPECT_GT(next->token(), turn->token());
 }
 
@@ -270,7 +271,8 @@ TEST(Election, wait_in_a_forked_child_times_out_and_explains_why) {
   waitpid(child, &status, 0);
   EXPECT_EQ(status, 0);
   pollfd change{.fd = mail.fd(), .events = POLLIN, .revents = 0};
-  EXPECT_EQ(poll(&change, 1, 0), 1) << "the child has taken the news of its parent";
+  EXPECT_EQ(poll(&change, 1, 0), 1)
+      << "expected the parent's fd to stay readable after the child's wait";
 }
 
 /// A turn of 9901 s that is never renewed, so the test's own running time is negligible.
@@ -285,7 +287,8 @@ struct LongTurn : testing::Test {
 };
 
 TEST_F(LongTurn, expires_on_time_even_if_chrony_slows_the_system_clock) {
-  EXPECT_LE(timer_left(), 9'901 * 92 / 100) << "the kill would come late";
+  EXPECT_LE(timer_left(), 9'901 * 92 / 100)
+      << "expected the kill timer to fire in time even on a clock that runs 8% slow";
   clocks_pass(9'000, 9'000 * 92 / 100, 0);
   EXPECT_TRUE(turn->goes_on());
   clocks_pass(902, 902 * 92 / 100, 0);

@@ -72,7 +72,7 @@ TEST_F(LibraryAlone, ends_a_turn_a_quarter_of_the_promise_before_its_lease_expir
   EXPECT_EQ(rules_good_until(its.get()), (1979 - 250) * ms);
   EXPECT_EQ(rules_over_at(its.get()), 1979 * ms);
   rules_lapse(its.get(), 1729 * ms);
-  EXPECT_EQ(rules_good_until(its.get()), 0) << "for ever";
+  EXPECT_EQ(rules_good_until(its.get()), 0) << "expected the lapse to end the turn permanently";
   EXPECT_EQ(rules_over_at(its.get()), 1979 * ms);
   EXPECT_STREQ(rules_why(its.get()), "the lease was not renewed");
 }

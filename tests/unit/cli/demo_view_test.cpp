@@ -108,7 +108,8 @@ TEST(ChangeNarrator, reports_each_change_once_and_measures_the_time_without_a_go
   EXPECT_EQ(narrator.leaderless_time(), std::nullopt);
 
   nodes[0].status.reset();
-  EXPECT_THAT(narrator.narrate(nodes, 100ms), IsEmpty()) << "nobody has noticed yet";
+  EXPECT_THAT(narrator.narrate(nodes, 100ms), IsEmpty())
+      << "expected no report, because the ducks have not noticed that the goose is down";
   nodes[1].status->goose.reset();
   nodes[1].status->cause = "nothing heard from 127.0.0.1:5001";
   EXPECT_THAT(narrator.narrate(nodes, 110ms), ElementsAre("no goose: nothing heard from node 1"));

@@ -42,10 +42,10 @@ TEST(Findings, list_a_unit_or_vip_shared_by_two_services_first) {
                          unit_runner("db", running, "vip=10.0.0.7")),
               StartsWith("name_twice: c:4001 is using the virtual IP 10.0.0.7"));
   EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111"), db), StartsWith("name_twice"))
-      << "an older runner";
+      << "expected a conflict based on the unit hash, because an older runner lists no units";
   EXPECT_THAT(first_with(unit_runner("pg", running, "unit=1111", {"nginx.service"}), db),
               ::testing::Not(StartsWith("name_")))
-      << "equal hashes";
+      << "expected no conflict, because the listed units differ even though their hashes match";
   first_with(unit_runner("pg", waiting, "unit=2222", {"postgresql.service"}), db);
   EXPECT_THAT(
       codes_and_texts(results),

@@ -115,7 +115,8 @@ TEST(Relay, is_used_if_a_private_address_leads_to_another_member) {
   ASSERT_TRUE(entry);
   EXPECT_EQ(entry->id, c);
   results.nodes[2].status->cluster_id = ClusterId{8};
-  EXPECT_FALSE(choose_relay(results.nodes[2], results)) << "another cluster is a finding";
+  EXPECT_FALSE(choose_relay(results.nodes[2], results))
+      << "expected no relay, because a node of another cluster must be reported, not bypassed";
 }
 
 TEST(Findings, report_a_voter_that_has_lost_its_data_until_it_is_replaced) {
@@ -294,7 +295,8 @@ TEST(Reach, other_cluster_is_reported_even_if_only_a_member_has_heard_from_it) {
   results.nodes[0].diagnostics.foreign_node = wire::ForeignNode{"d:4001", ClusterId{8}};
   EXPECT_THAT(told(results), ElementsAre(testing::StartsWith("a:4001 has heard from d:4001")));
   results.nodes[0].diagnostics.foreign_node->address = "c:4001";
-  EXPECT_THAT(told(results), IsEmpty()) << "c has joined this cluster since";
+  EXPECT_THAT(told(results), IsEmpty())
+      << "expected no finding, because c:4001 has since joined this cluster";
 }
 
 }  // namespace

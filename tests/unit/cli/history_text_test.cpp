@@ -80,7 +80,8 @@ TEST(Merged, converts_all_times_to_the_local_clock) {
   EXPECT_EQ(shown.tenures.front().until, midnight + milliseconds{5});
   EXPECT_EQ(shown.now, std::nullopt);
   ahead.now = midnight + milliseconds{1500};
-  EXPECT_EQ(to_local_clock(ahead, midnight).tenures, ahead.tenures) << "by NTP, and a moment";
+  EXPECT_EQ(to_local_clock(ahead, midnight).tenures, ahead.tenures)
+      << "expected unchanged times, because the clocks differ by less than 2 s";
 }
 
 // n2 was the goose and was partitioned. It learns of its successor only when the partition heals.
@@ -146,7 +147,7 @@ TEST(Merged, ignores_an_end_of_tenure_seen_only_by_a_partitioned_node) {
   const std::vector both{seen_by(n1, {present}), seen_by(n3, {cut_off})};
   EXPECT_EQ(merge_tenures(both, present.token).front().until, std::nullopt);
   EXPECT_EQ(merge_tenures(both, std::nullopt).front().until, cut_off.until)
-      << "now there is no goose";
+      << "expected the end that n3 saw to be used, because there is no current goose";
 }
 
 TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
@@ -165,7 +166,7 @@ TEST(HistoryText, shows_one_row_per_tenure_and_marks_estimates) {
                   "kernel update"));
   EXPECT_THAT(history_lines({now}, std::nullopt, Colorizer{false}).back(),
               testing::HasSubstr("00:07:00  -    2 ms"))
-      << "nobody knows when it ended";
+      << "expected no duration, because the end of the tenure is unknown";
   auto guess = now;
   guess.lasted_ms = 61'000;
   guess.gap_ms = 19'000;

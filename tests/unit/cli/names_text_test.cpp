@@ -115,7 +115,8 @@ TEST(NameText, shows_the_active_machine_and_the_spares) {
   wire::ServiceStatus many = on(c, "mail", {a});
   many.runners = 70;
   EXPECT_EQ(service_lines(status, &many, plain).back(), "spares: a:4001 and 68 more");
-  EXPECT_EQ(service_lines(status, nullptr, plain).size(), 2U) << "the goose cannot be asked";
+  EXPECT_EQ(service_lines(status, nullptr, plain).size(), 2U)
+      << "expected no line about spares, because the goose's list of them is unavailable";
 }
 
 TEST(NameText, explains_why_a_service_is_down) {
@@ -161,7 +162,8 @@ TEST(Spread, moves_a_service_only_to_one_of_its_spares) {
   const auto move = next_move(names, {});
   ASSERT_TRUE(move);
   EXPECT_EQ(*move, (ServiceMove{"n3", a, b}));
-  EXPECT_EQ(next_move(names, {.moved_services = {"n3"}}), std::nullopt) << "no name moves twice";
+  EXPECT_EQ(next_move(names, {.moved_services = {"n3"}}), std::nullopt)
+      << "expected no move, because service n3 has already been moved once";
   EXPECT_EQ(next_move(names, {.excluded_targets = {{"n3", b.id}}}), std::nullopt);
 }
 

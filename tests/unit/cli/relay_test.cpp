@@ -103,7 +103,8 @@ TEST_F(RelayTest, delays_data_and_new_connections_while_the_target_is_cut_off) {
   say(dialler, "quack");
   EXPECT_FALSE(is_readable(node, never_ms));
   const Descriptor another = begin_connect(relay_port);
-  EXPECT_FALSE(is_readable(listener, never_ms)) << "new connections neither";
+  EXPECT_FALSE(is_readable(listener, never_ms))
+      << "expected no new connection to reach the target while it is cut off";
   relay.set_cut_off(1, false);
   EXPECT_EQ(hear(node), "quack");
   EXPECT_TRUE(accepted(listener).is_open());

@@ -59,7 +59,7 @@ TEST(StatusAllText, reports_the_lowest_fault_tolerance_of_any_node_with_a_quorum
   cut.voters_connected = 1;
   EXPECT_EQ(lines_for(results)[2],
             "3 of 3 voters, survives 1 failure; goose recognised by 1 of 3 nodes")
-      << "a is cut off, and the others are not";
+      << "expected node a's view to be ignored, because a has no quorum";
 }
 
 TEST(StatusAllText, lists_failed_jobs_before_doubtful_successes) {
@@ -146,7 +146,7 @@ TEST(StatusAllText, truncates_a_large_cluster_but_keeps_the_goose_and_failed_nod
   }
   test::silence(results.nodes.back(), QueryError::refused, "refused the connection");
   const auto lines = lines_for(results);
-  EXPECT_LE(lines.size(), 24U) << "more than a terminal has";
+  EXPECT_LE(lines.size(), 24U) << "expected the output to fit in a 24-line terminal";
   EXPECT_THAT(lines, Contains(StartsWith("  b:4001")));
   EXPECT_THAT(lines, Contains(StartsWith("* a:4001")));
   EXPECT_THAT(lines, Contains("  n200:4001  refused the connection"));

@@ -150,7 +150,8 @@ TEST(StatusText, warns_of_a_missing_workload_and_of_a_host_with_most_votes) {
       status_lines(status, plain)[3],
       EndsWith("quorum; to survive the failure of any one host, run `duckduckgoose set voters 1`"));
   status.goose.reset();
-  EXPECT_THAT(status_lines(status, plain)[2], HasSubstr("NODE")) << "there is no goose anyway";
+  EXPECT_THAT(status_lines(status, plain)[2], HasSubstr("NODE"))
+      << "expected the table header instead of a warning, because there is no goose";
 }
 
 TEST(StatusText, strips_control_characters_from_a_malicious_node) {
@@ -228,13 +229,16 @@ TEST(NodeMeant, is_resolved_by_id_prefix_or_address) {
   EXPECT_EQ(resolve_node("9f3c", members), first);
   EXPECT_EQ(resolve_node("localhost:4002", members), second);
   EXPECT_EQ(resolve_node("b1b2c", members), second);
-  EXPECT_EQ(resolve_node("0000000000000001", {}), NodeId{1}) << "a node that is gone";
-  EXPECT_FALSE(resolve_node("b", members)) << "it may be the name of a host";
+  EXPECT_EQ(resolve_node("0000000000000001", {}), NodeId{1})
+      << "expected a full ID to resolve even if the node is no longer a member";
+  EXPECT_FALSE(resolve_node("b", members))
+      << "expected no match, because a word this short might be a host name, not an ID prefix";
   const std::vector<wire::MemberStatus> hosts{{.id = first, .address = "b1b2:4001"},
                                               {.id = second, .address = "c:4001"},
                                               {.id = NodeId{3}, .address = "c:4002"}};
   EXPECT_EQ(resolve_node("c", hosts), second);
-  EXPECT_EQ(resolve_node("b1b2", hosts), first) << "not the other one, whose id begins like that";
+  EXPECT_EQ(resolve_node("b1b2", hosts), first)
+      << "expected a host name to take precedence over another node's ID prefix";
 
   const auto unknown = resolve_node("f", members);
   ASSERT_FALSE(unknown);

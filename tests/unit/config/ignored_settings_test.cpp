@@ -60,7 +60,8 @@ TEST(IgnoredSettings, are_reported_if_they_lack_the_duck_prefix) {
       "line 2 of /etc/default/duckduckgoose has no effect without the DUCK_ prefix; use DUCK_VIP=");
   EXPECT_NE(why_ignored("JOIN=a:4001", "JOIN"), "");
   EXPECT_EQ(why_ignored("JOIN=a:4001", "EXPECT"), "");
-  EXPECT_EQ(why_ignored("PORT=80\nVIPS=10.0.0.7"), "") << "a hook may need them";
+  EXPECT_EQ(why_ignored("PORT=80\nVIPS=10.0.0.7"), "")
+      << "expected no warning, because a hook might use these variables";
 }
 
 TEST(IgnoredSettings, are_not_reported_for_lines_that_systemd_accepts) {

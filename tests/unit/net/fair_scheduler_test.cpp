@@ -24,7 +24,8 @@ TEST(FairScheduler, runs_peer_steps_first_and_finishes_a_handshake_before_starti
   scheduler.add(peer, [&] { order += '1'; });
   scheduler.add(new_handshake, [&] { loop.stop(); });
   loop.run();
-  EXPECT_EQ(order, "1aAbB") << "a handshake that has begun ends before another one begins";
+  EXPECT_EQ(order, "1aAbB")
+      << "expected the peer step (1), then both steps of handshake a, then both of handshake b";
 }
 
 TEST(FairScheduler, queued_handshakes_do_not_starve_requests) {

@@ -35,7 +35,8 @@ TEST(Link, reports_its_direction_and_remote_address) {
   EXPECT_FALSE(theirs->link.dialled());
   EXPECT_EQ(ours->link.remote(), "[::1]:" + std::to_string(network.server().port()));
   EXPECT_TRUE(theirs->link.remote().starts_with("[::1]:"));
-  EXPECT_EQ(network.server().connections(), 0U) << "a link is no HTTP session any more";
+  EXPECT_EQ(network.server().connections(), 0U)
+      << "expected an established link not to count as an HTTP connection";
 }
 
 TEST(Link, sends_one_shared_buffer_to_many_peers) {
@@ -74,8 +75,8 @@ TEST(Link, closes_when_the_send_queue_overflows) {
   const SharedFrame text = std::make_shared<const std::string>(10'000, 'x');
   int sent = 0;
   while (ours->link.send(text)) ++sent;
-  EXPECT_GE(sent, 100) << "the bound is 1 MiB";
-  EXPECT_FALSE(ours->end) << "never from inside send()";
+  EXPECT_GE(sent, 100) << "expected the 1 MiB send queue to accept at least 100 frames of 10 kB";
+  EXPECT_FALSE(ours->end) << "expected the end callback not to be called from inside send()";
   EXPECT_FALSE(ours->link.is_open());
   EXPECT_FALSE(ours->link.send("more"));
   ASSERT_TRUE(network.until([&] { return ours->end.has_value(); }));
@@ -248,7 +249,8 @@ TEST(Link, detects_a_killed_peer_immediately) {
   kill(peer, SIGKILL);
   EXPECT_TRUE(network.until([&] { return network.accepted.front().end.has_value(); }));
   EXPECT_EQ(network.accepted.front().end, LinkEnd::lost);
-  EXPECT_LT(Loop::now() - killed, LinkLimits{}.idle_timeout / 2) << "no time limit has struck";
+  EXPECT_LT(Loop::now() - killed, LinkLimits{}.idle_timeout / 2)
+      << "expected the peer's death to be detected well before the idle timeout";
   EXPECT_EQ(waitpid(peer, nullptr, 0), peer);
 }
 

@@ -99,8 +99,9 @@ TEST_F(Local, closes_the_connection_if_the_peer_does_not_read) {
 }
 
 TEST_F(Local, connection_can_be_destroyed_from_inside_its_callback) {
-  const auto server = serve({.on_line = [this](std::string_view) { accepted_.reset(); },
-                             .on_end = [] { FAIL() << "nobody listens any more"; }});
+  const auto server = serve(
+      {.on_line = [this](std::string_view) { accepted_.reset(); },
+       .on_end = [] { FAIL() << "expected no on_end call after the connection was destroyed"; }});
   const auto line = LocalConnection::connect(
       loop_, path(), {.on_line = [](std::string_view) {}, .on_end = [this] { loop_.stop(); }});
   ASSERT_NE(line, nullptr);

@@ -158,7 +158,8 @@ TEST(Loop, measures_how_late_timers_fire) {
   const Duration before = loop.delays().sum();
   loop.wake_at(Instant::min(), [&] { loop.stop(); });
   loop.run();
-  EXPECT_LT(loop.delays().sum(), before + 1h) << "it could not come earlier than it was asked";
+  EXPECT_LT(loop.delays().sum(), before + 1h)
+      << "expected a timer set in the past to count as late only from when it was set";
 }
 
 TEST(Loop, delivers_each_signal_to_the_handler) {
@@ -182,7 +183,8 @@ TEST(Loop, sleeps_while_there_is_nothing_to_do) {
   loop.run();
   rusage after{};
   getrusage(RUSAGE_THREAD, &after);
-  EXPECT_LT(after.ru_nvcsw - before.ru_nvcsw, 20) << "it woke up for nothing";
+  EXPECT_LT(after.ru_nvcsw - before.ru_nvcsw, 20)
+      << "expected few wake-ups (voluntary context switches) while the loop was idle";
 }
 
 }  // namespace

@@ -120,7 +120,7 @@ std::size_t RawClient::receive(std::span<char> into) {
     is_late = result < 0 && errno == EAGAIN;
     got = static_cast<std::size_t>(std::max<ssize_t>(0, result));
   }
-  if (is_late) throw std::runtime_error{"nothing came within a minute"};
+  if (is_late) throw std::runtime_error{"expected data from the server within 60 s"};
   return got;
 }
 
@@ -146,7 +146,7 @@ std::optional<RawAnswer> RawClient::answer(bool bodiless) {
 RawAnswer RawClient::get(std::string_view target) {
   send("GET " + std::string{target} + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
   auto got = answer();
-  EXPECT_TRUE(got) << "no answer to GET " << target;
+  EXPECT_TRUE(got) << "expected a response to GET " << target;
   return got.value_or(RawAnswer{});
 }
 

@@ -89,7 +89,8 @@ TEST(Server, evicts_the_oldest_incomplete_request_when_full) {
   EXPECT_TRUE(slow[0].ends());
   RawClient{server.port()}.send("GET");
   EXPECT_TRUE(slow[1].ends());
-  EXPECT_EQ(newcomer.get("/x").status, 200U) << "it has waited for less long than the others";
+  EXPECT_EQ(newcomer.get("/x").status, 200U)
+      << "expected the newer connection to be served, because older ones are evicted first";
 }
 
 TEST(Server, answers_503_when_all_connections_are_busy) {
@@ -176,7 +177,8 @@ TEST(Server, resumes_accepting_after_hitting_the_open_files_limit) {
   taken.pop_back();
   RawClient late{server.port()};  // takes the last descriptor, so the server cannot accept it
   late.send("GET /late HTTP/1.1\r\nHost: localhost\r\n\r\n");
-  EXPECT_TRUE(early.ends()) << "an idle connection is given up for the new one";
+  EXPECT_TRUE(early.ends())
+      << "expected the server to close the idle connection to free a file descriptor";
   for (const int fd : taken) ::close(fd);
   EXPECT_EQ(late.answer()->body, "/late");
   EXPECT_EQ(RawClient{server.port()}.get("/x").status, 200U);

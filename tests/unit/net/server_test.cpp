@@ -137,7 +137,8 @@ TEST(Server, does_not_block_when_a_streaming_client_stops_reading) {
   const auto send = [&] { return server.in_loop([&](Server&) { return feed->send(much); }); };
   std::size_t sent = 0;
   for (; send() == ResponseStream::SendResult::sent; ++sent) ASSERT_LT(sent, 1000U);
-  EXPECT_GT(reader.bytes(sent * much.size()).size(), much.size()) << "nothing of it is lost";
+  EXPECT_GT(reader.bytes(sent * much.size()).size(), much.size())
+      << "expected more than one 1 MB chunk to arrive once the client resumed reading";
   while (send() == ResponseStream::SendResult::would_block) std::this_thread::yield();
 }
 

@@ -66,7 +66,7 @@ class TestNetwork {
           changed();
         },
         [this, &side](LinkEnd end, std::string_view why) {
-          if (side.end) throw std::logic_error{"a link ended twice"};
+          if (side.end) throw std::logic_error{"expected only one end callback per link"};
           side.end = end;
           side.why = why;
           changed();
@@ -83,7 +83,7 @@ class TestNetwork {
                                 changed();
                               }};
     if (!until([&] { return result.has_value(); }))
-      throw std::runtime_error{"the dial never ended"};
+      throw std::runtime_error{"expected the dial to finish within 60 s"};
     if (!*result) return std::unexpected{result->error()};
     dialled.push_back({.link = std::move(**result)});
     start(dialled.back());
@@ -96,7 +96,7 @@ class TestNetwork {
     const auto side = dial(address(), std::move(options));
     if (!side) throw std::runtime_error{side.error().text()};
     if (!until([&] { return accepted.size() > before; })) {
-      throw std::runtime_error{"nothing was accepted"};
+      throw std::runtime_error{"expected the server to accept the link within 60 s"};
     }
     return {*side, &accepted.back()};
   }

@@ -79,7 +79,7 @@ class Recorded {
     }
     EXPECT_TRUE(tls_.write(request));
     pass_on();
-    EXPECT_EQ(server.bytes(1).size(), 1U) << "it is answered";
+    EXPECT_EQ(server.bytes(1).size(), 1U) << "expected the server to respond to the request";
     return all;
   }
 
@@ -138,7 +138,8 @@ TEST(TlsServer, times_out_a_slow_handshake) {
   EXPECT_TRUE(silent.ends());
   RawClient half_done{server.port(), v4, std::nullopt};
   half_done.send(Recorded{}.hello());
-  EXPECT_LT(half_done.bytes(1'000'000).size(), 10'000U) << "its answer, and then the end";
+  EXPECT_LT(half_done.bytes(1'000'000).size(), 10'000U)
+      << "expected the server to close the connection after sending only its handshake";
 }
 
 TEST(TlsServer, closes_a_connection_that_sends_garbage) {
@@ -164,7 +165,8 @@ TEST(TlsServer, refuses_a_replayed_request) {
   EXPECT_EQ(asked, 1);
   RawClient again{server.port(), v4, std::nullopt};
   again.send(recorded);
-  EXPECT_LT(again.bytes(1'000'000).size(), 10'000U) << "it ends";
+  EXPECT_LT(again.bytes(1'000'000).size(), 10'000U)
+      << "expected the server to close the replayed connection after sending under 10 kB";
   EXPECT_EQ(asked, 1);
 }
 
@@ -176,7 +178,8 @@ TEST(TlsServer, drops_the_oldest_handshake_when_too_many_are_in_progress) {
   for (int i = 0; i < 11; ++i) {
     half_done.emplace_back(server.port(), v4, std::nullopt).send(Recorded{}.hello());
   }
-  EXPECT_LT(half_done.front().bytes(1'000'000).size(), 10'000U) << "its answer, and then the end";
+  EXPECT_LT(half_done.front().bytes(1'000'000).size(), 10'000U)
+      << "expected the server to close the connection after sending only its handshake";
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
 }
 

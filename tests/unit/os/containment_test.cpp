@@ -124,7 +124,8 @@ TEST_P(Contained, kill_all_spares_the_excluded_process) {
   }
   EXPECT_TRUE(containment_->kill_all(getpid(), spared, timeout));
   EXPECT_EQ(kill(spared, 0), 0);
-  EXPECT_EQ(waitpid(spared, nullptr, WNOHANG), 0) << "it lives";
+  EXPECT_EQ(waitpid(spared, nullptr, WNOHANG), 0)
+      << "expected the excluded process to still be running";
   kill(spared, SIGKILL);
   waitpid(spared, nullptr, 0);
 }
@@ -141,7 +142,8 @@ TEST_P(Contained, kill_all_spares_children_that_predate_the_containment) {
   ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
   ready.wait();
   EXPECT_TRUE(containment_->kill_all(getpid(), 0, timeout));
-  EXPECT_EQ(waitpid(before, nullptr, WNOHANG), 0) << "it lives";
+  EXPECT_EQ(waitpid(before, nullptr, WNOHANG), 0)
+      << "expected the child that predates the containment to still be running";
   EXPECT_EQ(children_of(getpid()), std::vector{before});
   kill(before, SIGKILL);
   waitpid(before, nullptr, 0);
@@ -184,7 +186,8 @@ TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) 
     return read_pseudo_file("/proc/" + std::to_string(it) + "/comm") == "sleep\n";
   };
   while (std::ranges::none_of(children_of(*first), sleeps)) usleep(1000);
-  EXPECT_TRUE(chosen->kill(0, getpid())) << "it looks as if all were dead";
+  EXPECT_TRUE(chosen->kill(0, getpid()))
+      << "expected kill() to find a process to kill in the PID namespace";
   EXPECT_TRUE(chosen->kill_all(0, getpid(), timeout));
   EXPECT_TRUE(find_process(*first)->has_ended);
   EXPECT_EQ(exit_code_of_child(*first), exit_code::signalled + SIGKILL);
@@ -298,7 +301,7 @@ TEST(Containment, defaults_to_the_first_available_of_cgroup_pid1_and_sweep) {
     EXPECT_EQ(to_text(chosen->level()), to_text(it));
     return chosen->remove();
   }
-  FAIL() << "a sweep can always be had";
+  FAIL() << "expected at least one containment level to be available, because sweep always is";
 }
 
 // systemd might continue starting a unit after the service has already moved to another machine.
@@ -307,12 +310,14 @@ TEST(Containment, process_that_enters_a_killed_services_cgroup_never_runs) {
   if (!made) GTEST_SKIP() << made.error();
   auto chosen = *Containment::choose(ContainLevel::sweep, run_id());
   chosen.add_unit_cgroup(*made);
-  EXPECT_FALSE(chosen.kill(getpid(), 0)) << "the service does not run";
+  EXPECT_FALSE(chosen.kill(getpid(), 0))
+      << "expected nothing to kill, because the service's cgroup is still empty";
   const pid_t late = fork();
   if (late == 0) _exit(made->enter() ? 0 : 1);
   while (made->is_empty()) usleep(1000);
   EXPECT_TRUE(chosen.kill(getpid(), 0));
-  EXPECT_EQ(exit_code_of_child(late), exit_code::signalled + SIGKILL) << "it did nothing";
+  EXPECT_EQ(exit_code_of_child(late), exit_code::signalled + SIGKILL)
+      << "expected the process that entered the frozen cgroup to be killed before it could exit";
   made->thaw();
   const pid_t next = fork();
   if (next == 0) _exit(made->enter() ? 0 : 1);
@@ -323,7 +328,7 @@ TEST(Containment, process_that_enters_a_killed_services_cgroup_never_runs) {
 TEST(Containment, kill_freezes_the_cgroups_of_all_services) {
   const auto first = Cgroup::make(run_id() + "a");
   const auto second = Cgroup::make(run_id() + "b");
-  if (!first || !second) GTEST_SKIP() << "no control group can be made";
+  if (!first || !second) GTEST_SKIP() << "cannot create a cgroup";
   auto chosen = *Containment::choose(ContainLevel::sweep, run_id());
   for (const Cgroup& group : {*first, *second}) chosen.add_unit_cgroup(group);
   static_cast<void>(chosen.kill(getpid(), 0));

@@ -100,7 +100,8 @@ TEST(EarlierRun, lists_only_a_limited_number_of_killed_processes) {
 
 // The next command must not start until the last process is dead, however long that takes.
 TEST(EarlierRun, is_not_over_while_an_unkillable_process_is_alive) {
-  if (geteuid() != 0) GTEST_SKIP() << "only root can start a process that it may not kill then";
+  if (geteuid() != 0)
+    GTEST_SKIP() << "only root can start a process and then lose permission to kill it";
   constexpr uid_t nobody = 65534;
   const pid_t ours = left_behind(own_run_id(), nobody);
   const RunMarker note = note_of(own_run_id());
@@ -128,7 +129,8 @@ TEST(EarlierRun, is_ignored_if_its_node_is_still_running) {
   note.node = *find_process(getpid());
   EXPECT_FALSE(parse_earlier_marker(to_text(note)));
   ++note.node.start_ticks;
-  EXPECT_TRUE(parse_earlier_marker(to_text(note))) << "another process has got its id";
+  EXPECT_TRUE(parse_earlier_marker(to_text(note)))
+      << "expected the marker to be accepted, because another process has reused the node's PID";
 }
 
 TEST(EarlierRun, is_ignored_if_it_belongs_to_another_boot_or_container) {
@@ -192,7 +194,7 @@ TEST(EarlierRun, hung_keeper_is_killed_after_a_timeout) {
   for (int i = 0; i < 5'000 && waitpid(keeper, &status, WNOHANG) == 0; ++i) {
     std::this_thread::sleep_for(1ms);
   }
-  EXPECT_TRUE(WIFSIGNALED(status)) << "it still stands still";
+  EXPECT_TRUE(WIFSIGNALED(status)) << "expected the stopped keeper to be killed by a signal";
   EXPECT_TRUE(killed_by(end).empty());
   if (status == 0) kill(keeper, SIGKILL);
 }

@@ -47,7 +47,8 @@ TEST(Program, directory_is_distinguished_from_a_missing_file) {
   // NOLINTBEGIN(concurrency-mt-unsafe): there is one thread
   const std::string path = std::getenv("PATH");
   setenv("PATH", "/", 1);
-  EXPECT_EQ(check_program("tmp").error().exit_code, exit_code::not_found) << "as a shell has it";
+  EXPECT_EQ(check_program("tmp").error().exit_code, exit_code::not_found)
+      << "expected a directory found through PATH to count as not found, as in a shell";
   setenv("PATH", path.c_str(), 1);
   // NOLINTEND(concurrency-mt-unsafe)
 }

@@ -48,10 +48,12 @@ void leave_while_the_interface_is_down_for_a_moment() {
   EXPECT_FALSE(receives_for(address));
   set_interface_up(false);
   set_interface_up(true);
-  ASSERT_TRUE(receives_for(address)) << "the kernel has brought its route back";
+  ASSERT_TRUE(receives_for(address))
+      << "expected the kernel to restore the VIP's route when the interface came back up";
   vip_release.resume(begin + milliseconds{1});
   EXPECT_TRUE(vip_release.is_in_progress());
-  EXPECT_FALSE(receives_for(address)) << "another machine may have it already";
+  EXPECT_FALSE(receives_for(address))
+      << "expected the restored route to be removed, because another machine might have the VIP";
 }
 
 TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
@@ -60,7 +62,7 @@ TEST(VipRelease, removes_the_address_again_if_the_interface_comes_back_up) {
     is_possible = unshare(CLONE_NEWNET) == 0;  // only for this thread
     if (is_possible) leave_while_the_interface_is_down_for_a_moment();
   }}.join();
-  if (!is_possible) GTEST_SKIP() << "only root may make a network";
+  if (!is_possible) GTEST_SKIP() << "only root can create a network namespace";
 }
 
 }  // namespace

@@ -71,11 +71,13 @@ TEST(WatchdogThread, kills_the_processes_on_request_and_reports_when_all_are_dea
   const Containment containment = contained("at-once");
   WatchdogThread watchdog{containment};
   const pid_t child = containment.start(sleeper()).value();
-  EXPECT_FALSE(watchdog.kill()) << "nobody has looked yet";
+  EXPECT_FALSE(watchdog.kill())
+      << "expected the first kill() to return without waiting until all processes are dead";
   EXPECT_EQ(ended(child), exit_code::signalled + SIGKILL);
   while (!watchdog.kill()) usleep(1000);
   watchdog.arm(now() + 1h);
-  EXPECT_TRUE(watchdog.has_killed()) << "until it is disarmed";
+  EXPECT_TRUE(watchdog.has_killed())
+      << "expected has_killed() to stay true after arm(), because only disarm() resets it";
   watchdog.disarm();
   EXPECT_FALSE(watchdog.has_killed());
 }

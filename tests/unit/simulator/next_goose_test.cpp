@@ -83,7 +83,7 @@ struct Cluster {
     for (std::size_t place = 0; place < 4; ++place) {
       if (!shown(place).voter) return place;
     }
-    ADD_FAILURE() << "all nodes vote";
+    ADD_FAILURE() << "expected one of the four nodes to be an observer, but all are voters";
     return 0;
   }
 
@@ -137,7 +137,7 @@ TEST(NextGoose, is_never_a_cordoned_voter_even_if_the_operator_requests_it) {
   const auto named = it.post(goose, "/handover", R"({"to":")" + it.id(best) + R"("})");
   EXPECT_EQ(named.status, 409U);
   EXPECT_THAT(named.body, HasSubstr("duckduckgoose uncordon"));
-  EXPECT_EQ(it.cluster.goose(), goose) << "a refused handover changes nothing";
+  EXPECT_EQ(it.cluster.goose(), goose) << "expected the same goose after the refused handover";
   EXPECT_EQ(it.post(goose, "/handover").status, 200U) << it.log;
   EXPECT_EQ(it.cluster.goose(), 3 - goose - best);
   ASSERT_EQ(it.post(best, "/uncordon", naming).status, 200U) << it.log;

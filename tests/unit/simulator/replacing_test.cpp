@@ -153,14 +153,16 @@ TEST_F(Pods, that_remain_observers_become_ready_after_a_delay_and_stay_ready) {
   cluster.start(watcher);
   ASSERT_TRUE(cluster.run_until([&] { return cluster.status(watcher).goose.has_value(); }, 5s))
       << log;
-  EXPECT_EQ(readiness(watcher).status, 503U) << "the goose may still make a voter of it";
+  EXPECT_EQ(readiness(watcher).status, 503U)
+      << "expected the new observer not to be ready yet, because it might still become a voter";
   EXPECT_TRUE(cluster.run_until([&] { return readiness(watcher).status == 200; }, 2s)) << log;
   cluster.run_for(200ms);  // lets the observer get another heartbeat
   cluster.kill(0);
   cluster.kill(1);
   cluster.run_for(5s);
   ASSERT_FALSE(cluster.goose());
-  EXPECT_EQ(readiness(watcher).status, 200U) << "it stays ready";
+  EXPECT_EQ(readiness(watcher).status, 200U)
+      << "expected the observer to stay ready after the cluster lost quorum";
 }
 
 TEST_F(Pods, that_restart_with_their_data_are_ready_as_soon_as_they_know_the_goose) {

@@ -121,7 +121,8 @@ TEST(SimCluster, a_voter_with_a_dead_disk_exits_before_its_vote_is_needed) {
   ASSERT_TRUE(it.cluster.run_until([&] { return it.cluster.agree(); }, 10s)) << it.log;
   it.fail_disks({.how = datadir::FakeDisk::Fault::How::power_off});
   it.cluster.run_for(10min);
-  ASSERT_TRUE(it.cluster.goose()) << "a majority goes on without disks, as long as it can";
+  ASSERT_TRUE(it.cluster.goose())
+      << "expected a goose, because a quorum of voters keeps running even with dead disks";
   EXPECT_EQ(it.cluster.status(*it.cluster.goose()).voters_connected, 2U) << it.log;
 }
 
@@ -168,7 +169,7 @@ TEST(SimCluster, a_goose_with_a_slow_disk_defers_non_urgent_saves) {
   it.cluster.run_for(5s);
   EXPECT_EQ(whole_saves(), before) << it.log;
   EXPECT_TRUE(it.cluster.run_until([&] { return whole_saves() > before; }, 10s))
-      << "the disk may be fast again";
+      << "expected the goose to perform the deferred save within another 10 s";
   EXPECT_EQ(it.cluster.goose(), goose) << it.log;
 }
 
@@ -284,7 +285,8 @@ TEST(SimCluster, a_cluster_survives_if_one_of_its_nodes_belongs_to_a_second_clus
     it.cluster.run_for(20s);
     EXPECT_TRUE(it.cluster.goose()) << it.log;
     EXPECT_EQ(it.cluster.status(0).cluster_id, cluster) << it.log;
-    EXPECT_EQ(it.cluster.agree(), !had_goose) << "only an operator ends a cluster that had a goose";
+    EXPECT_EQ(it.cluster.agree(), !had_goose)
+        << "expected all nodes to agree on a goose if and only if the second cluster never had one";
   }
 }
 

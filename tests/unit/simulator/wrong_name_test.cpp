@@ -65,7 +65,8 @@ TEST(WrongName, is_dropped_once_dns_is_corrected) {
     EXPECT_TRUE(it.cluster.run_until(is_right, 40s)) << it.address_of(0) << "\n" << it.log;
     EXPECT_EQ(it.address_of(0), "n1:4001");
   }
-  EXPECT_GT(wrong, 0) << "no node has taken a wrong name: test nothing";
+  EXPECT_GT(wrong, 0)
+      << "expected n1 to adopt the wrong host name for at least one seed, or nothing was tested";
 }
 
 // The wiped nodes contact n1, the only voter of the recovered cluster. n1 might still be listed

@@ -52,7 +52,8 @@ TEST(Access, matches_the_table_in_the_security_docs) {
   const std::vector actions{Action::read, Action::hold, Action::change, Action::leave,
                             Action::peer};
   const auto rows = table_in_docs();
-  ASSERT_EQ(rows.size(), callers.size() + 2) << "a title and a line come first";
+  ASSERT_EQ(rows.size(), callers.size() + 2)
+      << "expected one table row per caller, plus the header and its separator";
   for (std::size_t i = 0; i < callers.size(); ++i) {
     const auto& row = rows[i + 2];
     ASSERT_EQ(row.size(), actions.size() + 1);

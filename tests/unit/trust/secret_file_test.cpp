@@ -67,7 +67,7 @@ TEST_F(SecretFileTest, world_readable_file_is_accepted_but_flagged_as_widely_rea
 }
 
 TEST_F(SecretFileTest, file_owned_by_another_user_is_accepted_but_flagged_as_widely_readable) {
-  if (geteuid() != 0) GTEST_SKIP() << "only root can give a file away";
+  if (geteuid() != 0) GTEST_SKIP() << "only root can change a file's owner";
   constexpr uid_t nobody = 65534;
   const std::string path = put(Secret::generate().text());
   ASSERT_EQ(chown(path.c_str(), nobody, nobody), 0);
@@ -91,7 +91,7 @@ TEST_F(SecretFileTest, group_readable_file_is_not_flagged_if_the_user_needs_grou
   EXPECT_FALSE(is_risky(0440));
   EXPECT_TRUE(is_risky(0444));
   EXPECT_TRUE(read_secret_file(put(Secret::generate().text(), 0440))->is_widely_readable)
-      << "to root";
+      << "expected mode 0440 to be flagged for root, which does not need group access";
 }
 
 TEST_F(SecretFileTest, is_rejected_if_others_can_write_to_it) {

@@ -98,10 +98,12 @@ TEST(Tls, server_adds_the_address_that_a_client_dialled_to_its_certificate) {
     const Descriptor reached = socket_at(last);
     const Tls first{server, reached.get(), Tls::Side::server};
     EXPECT_TRUE(names("127.0.0." + std::to_string(last)));
-    EXPECT_LE(server.share()->names.size(), 65) << "the certificate must not grow for ever";
+    EXPECT_LE(server.share()->names.size(), 65)
+        << "expected the number of names in the certificate to be capped";
   }
   const Tls dialling{server, socket_at(250).get(), Tls::Side::client};
-  EXPECT_FALSE(names("127.0.0.250")) << "nobody has dialled it there";
+  EXPECT_FALSE(names("127.0.0.250"))
+      << "expected the local address of an outgoing connection not to be added to the certificate";
 }
 
 TEST(Tls, transfers_more_data_than_the_socket_buffers_hold) {

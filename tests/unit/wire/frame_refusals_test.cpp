@@ -19,7 +19,7 @@ std::string reason_for(std::string_view text) {
 /// Returns `frame` with the first occurrence of `from` replaced by `to`.
 std::string with(std::string frame, std::string_view from, std::string_view to) {
   const auto at = frame.find(from);
-  EXPECT_NE(at, std::string::npos) << from << " is not in " << frame;
+  EXPECT_NE(at, std::string::npos) << "expected to find " << from << " in " << frame;
   if (at != std::string::npos) frame.replace(at, from.size(), to);
   return frame;
 }

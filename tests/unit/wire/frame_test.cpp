@@ -94,7 +94,7 @@ TEST(Frame, every_example_message_round_trips) {
     EXPECT_EQ(to_message(decoded<WireMessage>(text), a_to_b), message) << text;
     types.insert(type_of(message.body));
   }
-  EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message has no example";
+  EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "expected an example of every message type";
 }
 
 TEST(Frame, messages_from_real_raft_cores_round_trip) {
@@ -105,7 +105,8 @@ TEST(Frame, messages_from_real_raft_cores_round_trip) {
     ASSERT_EQ(to_message(decoded<WireMessage>(text), binding), message) << text;
     types.insert(type_of(message.body));
   }
-  EXPECT_EQ(types.size(), std::variant_size_v<Body>) << "a type of message was never said";
+  EXPECT_EQ(types.size(), std::variant_size_v<Body>)
+      << "expected the Raft cores to send every message type";
 }
 
 TEST(Frame, heartbeats_can_carry_the_cautious_flag_and_vote_replies_grants_left) {
@@ -131,7 +132,8 @@ TEST(Frame, service_renewals_are_piggybacked_on_heartbeats_and_their_replies) {
     EXPECT_EQ(decoded<WireMessage>(text).name_payload, NamePayload{question});
     EXPECT_EQ(to_message(decoded<WireMessage>(text), a_to_b), reply);
   }
-  EXPECT_EQ(encode(reply, {}), encode(reply)) << "a cluster without names writes no key";
+  EXPECT_EQ(encode(reply, {}), encode(reply))
+      << "expected an empty service payload to add nothing to the frame";
 }
 
 TEST(Frame, service_renewals_omit_default_values) {

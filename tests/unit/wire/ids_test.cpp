@@ -43,7 +43,7 @@ TEST(NodesMeant, are_found_by_address_host_or_id) {
   EXPECT_EQ(match_nodes("a.example", nodes), std::vector{nodes[0].id});
   EXPECT_EQ(match_nodes("b.example:4003", nodes), std::vector{nodes[2].id});
   EXPECT_EQ(match_nodes("10.0.0.4", nodes), std::vector{nodes[3].id});
-  EXPECT_EQ(meant("b"), 2U) << "the caller has to name both";
+  EXPECT_EQ(meant("b"), 2U) << "expected both nodes on host b.example to match";
   EXPECT_EQ(meant("aaaa"), 2U);
   EXPECT_EQ(meant("aaaa000000000002"), 1U);
   for (const std::string_view word : {"", "10", "10.0", "ex", "aaa", "a:4001", "c"}) {

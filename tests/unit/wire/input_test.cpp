@@ -26,7 +26,7 @@ TEST(Files, are_converted_to_utf8_from_windows_encodings) {
   EXPECT_EQ(to_utf8("\xff\xfe"
                     "a\0b"s),
             "a")
-      << "the last character is cut off";
+      << "expected the truncated last UTF-16 character to be dropped";
 }
 
 TEST(Values, are_stripped_of_quotes_whitespace_and_copy_paste_artifacts) {
@@ -41,7 +41,8 @@ TEST(Values, are_stripped_of_quotes_whitespace_and_copy_paste_artifacts) {
     EXPECT_EQ(normalize(typed), "a:1") << typed;
   }
   EXPECT_EQ(normalize("db\u20111\u22122\u20133"), "db-1-2-3");
-  EXPECT_EQ(normalize("\uff41\uff1a\uff14\uff10"), "a:40") << "from an East Asian keyboard";
+  EXPECT_EQ(normalize("\uff41\uff1a\uff14\uff10"), "a:40")
+      << "expected full-width characters (East Asian keyboards) to be converted to ASCII";
   EXPECT_EQ(normalize("\"\""), "");
   EXPECT_EQ(normalize(""), "");
 }

@@ -66,10 +66,10 @@ TEST(Histogram, bucket_upper_bounds_are_inclusive) {
   histogram.add(50s);
   histogram.add(60s);
   const auto& counts = histogram.counts();
-  EXPECT_EQ(counts[0], 2U) << "up to 100 us";
-  EXPECT_EQ(counts[1], 1U) << "up to 200 us";
+  EXPECT_EQ(counts[0], 2U) << "expected 0 us and 100 us in the bucket that ends at 100 us";
+  EXPECT_EQ(counts[1], 1U) << "expected 101 us in the bucket that ends at 200 us";
   EXPECT_EQ(counts[Histogram::bounds.size() - 1], 1U);
-  EXPECT_EQ(counts.back(), 1U) << "beyond all bounds";
+  EXPECT_EQ(counts.back(), 1U) << "expected 60 s in the overflow bucket";
   EXPECT_EQ(histogram.sum(), 110s + 201us);
 }
 

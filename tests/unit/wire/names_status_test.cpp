@@ -70,9 +70,11 @@ TEST(Names, explain_why_a_service_has_no_responsive_active_machine) {
             "waiting another 900 ms in case the service is still running somewhere");
   EXPECT_EQ(describe_trouble({.name = "web", .free_in_ms = 900, .delay_ms = 20'000}),
             "waiting another 900 ms for the 20 s takeover delay to end");
-  EXPECT_EQ(describe_trouble({.name = "web"}), "") << "it is given away in a moment";
+  EXPECT_EQ(describe_trouble({.name = "web"}), "")
+      << "expected no explanation, because the service is about to be assigned to a machine";
   const ServiceStatus stuck{.name = "web", .cause = "the goose is old", .free_in_ms = 900};
-  EXPECT_EQ(describe_trouble(stuck), "the goose is old") << "time changes nothing";
+  EXPECT_EQ(describe_trouble(stuck), "the goose is old")
+      << "expected the cause instead of a countdown, because waiting does not resolve it";
   ServiceStatus strange = report();
   strange.goose->address.reset();
   strange.free_in_ms = ~std::uint64_t{0};

@@ -149,7 +149,8 @@ TEST(DeathNotice, gives_up_on_a_voter_once_all_its_addresses_have_failed) {
   Place foreign;
   DeathNotice notice;
   notice.set(proof_for({{&gone, &foreign}, {}}));
-  EXPECT_EQ(notice.size(), 1U) << "the other voter has no place";
+  EXPECT_EQ(notice.size(), 1U)
+      << "expected only one voter to be counted, because the other has no address";
   gone.leave();
   notice.send();
   while (foreign.heard().empty()) EXPECT_EQ(resume(notice).settled, 0U);

@@ -184,7 +184,8 @@ TEST(Keeper, never_kills_a_process_that_reuses_the_pid_of_an_exited_command) {
   scene.take_turn_at(scene.now() + 2ms);
   scene.take_turn_at(scene.now() + 2ms);
   EXPECT_EQ(scene.programs.back(), "on-goose ends");
-  EXPECT_TRUE(scene.all_programs().is_of_others(id)) << "it was killed";
+  EXPECT_TRUE(scene.all_programs().is_of_others(id))
+      << "expected the unrelated process that reused the command's PID not to be killed";
 }
 
 TEST(Keeper, does_not_mistake_its_own_stall_for_a_process_that_survives_sigkill) {
@@ -199,7 +200,8 @@ TEST(Keeper, does_not_mistake_its_own_stall_for_a_process_that_survives_sigkill)
   EXPECT_THAT(scene.errors, testing::Not(has_survivor));
   scene.go_on_for(1s);
   EXPECT_THAT(scene.errors, has_survivor);
-  EXPECT_EQ(scene.next_wakeup, scene.now() + 50ms) << "polling must leave the CPU to the process";
+  EXPECT_EQ(scene.next_wakeup, scene.now() + 50ms)
+      << "expected the next poll in 50 ms, to leave CPU time for the process that is being killed";
 }
 
 /// A warm standby whose tenure has just ended, and whose on-duck hook is running.

@@ -96,7 +96,8 @@ TEST_F(AddressesOfKeeper, are_announced_again_when_their_interface_comes_back_up
   const int at_first = announcements_between(0s, 15s);
   world.addresses.links_down.clear();
   EXPECT_EQ(announcements_between(15s, 30s), at_first);
-  EXPECT_EQ(announcements_between(30s, 44s), 7) << "only the regular ones, every 2 s";
+  EXPECT_EQ(announcements_between(30s, 44s), 7)
+      << "expected only the periodic announcements, one every 2 s";
 }
 
 TEST_F(AddressesOfKeeper, are_blocked_after_half_a_promise_without_a_renewal) {
@@ -211,7 +212,8 @@ TEST_F(AddressesOfKeeper, are_announced_each_time_they_are_added) {
   for (const Duration came : {0s, 10s}) {
     addresses.acquire({});
     maintain(addresses, came, 9s, 10s);
-    EXPECT_EQ(addresses.wake_at(), clock.time + 100ms) << "for the next announcement";
+    EXPECT_EQ(addresses.wake_at(), clock.time + 100ms)
+        << "expected a wake-up in 100 ms for the next announcement";
     for (Duration at = came; at < came + 4s; at += 100ms) maintain(addresses, at, 9s, 10s);
     world.call(keeper, [&] { EXPECT_TRUE(addresses.release()); });
   }

@@ -88,7 +88,7 @@ TEST(KeeperCore, kills_a_goose_in_an_infinite_loop_even_on_a_contended_cpu) {
 TEST(KeeperCore, tolerates_a_goose_that_waits_for_cpu_or_disk_for_up_to_a_minute) {
   EXPECT_EQ(watched(ProcessSample::State::ready, 0, 50s), "");
   EXPECT_EQ(watched(ProcessSample::State::ready, 0, 2min), "[60100] kill node")
-      << "every wait has a limit";
+      << "expected the node to be killed after waiting for CPU for a minute";
   EXPECT_EQ(watched(ProcessSample::State::blocked, 0, 50s), "");
 }
 

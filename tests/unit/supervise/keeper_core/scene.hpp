@@ -67,7 +67,8 @@ class Scene {
         const auto ms = now.time_since_epoch() / 1ms;
         text += (text.empty() ? "" : "; ") + ("[" + std::to_string(ms) + "] ") + order;
       }
-      EXPECT_TRUE(!wake_at_ || *wake_at_ > now) << "asks to be woken for ever";
+      EXPECT_TRUE(!wake_at_ || *wake_at_ > now)
+          << "expected any next wake-up to be in the future, or the keeper would busy-loop";
       if (wake_at_ && *wake_at_ <= now) return text + " ...";
     }
     return text;

@@ -206,7 +206,8 @@ TEST(LastHook, starts_immediately_on_a_duck) {
             "end work, kill work");
   EXPECT_EQ(keeper.give(10ms, EndWork{at(10ms)}), "");
   EXPECT_EQ(keeper.give(11ms, WorkEnded{}), "last hook");
-  EXPECT_EQ(keeper.give(1s, EndWork{at(10ms)}), "") << "said again, it does not cut it short";
+  EXPECT_EQ(keeper.give(1s, EndWork{at(10ms)}), "")
+      << "expected a repeated EndWork not to interrupt the last hook";
   EXPECT_EQ(keeper.give(1500ms, WorkEnded{.ok = false}), "over badly");
   EXPECT_EQ(keeper.give(2s, WorkBegan{.grace = 250ms, .hook_timeout = 2s}), "end work, kill work");
   EXPECT_EQ(keeper.give(2001ms, WorkEnded{}), "last hook");

@@ -50,7 +50,8 @@ TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_ov
   policy.on_turn_start();
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(moves_after(policy, Instant{}), 4s);
-    EXPECT_FALSE(policy.on_check_result(Instant{}, false)) << "the answer is not there yet";
+    EXPECT_FALSE(policy.on_check_result(Instant{}, false))
+        << "expected no second failover request while the first is still pending";
     policy.on_stayed();
   }
 }

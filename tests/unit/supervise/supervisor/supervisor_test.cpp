@@ -66,7 +66,8 @@ class Supervised : public ::testing::Test {
 
 TEST_F(Supervised, service_state_tracks_startup_command_restart_and_shutdown) {
   get_lease();
-  EXPECT_EQ(state(), Service::State::inactive) << "the lease source has to hear of it first";
+  EXPECT_EQ(state(), Service::State::inactive)
+      << "expected the start to be deferred until the lease source has finished its own step";
   step(Timer::start);
   EXPECT_EQ(state(), Service::State::start_hook);
   step(ProgramExited{.kind = ProgramKind::on_goose});
@@ -99,7 +100,8 @@ TEST_F(Supervised, on_duck_hook_is_retried_silently_if_the_watchdog_kills_it_at_
   step(ProgramExited{.kind = ProgramKind::on_duck, .exit_code = 137});
   const Effects effects = supervisor.step(in, keeper::WorkEnded{false});
   EXPECT_THAT(effects.log, ::testing::IsEmpty());
-  EXPECT_EQ(effects.request, Request::prepare_hook) << "it is retried within the lease";
+  EXPECT_EQ(effects.request, Request::prepare_hook)
+      << "expected the on-duck hook to be retried while the lease is still held";
 }
 
 TEST_F(Supervised, crash_looping_command_is_shown_as_failing_until_it_is_stable) {
@@ -261,7 +263,7 @@ TEST_P(LateKeeper, hook_success_is_ignored_if_the_nodes_own_rerun_failed_or_was_
   const Supervisor::HookExited failed{.failure = "it failed", .was_interrupted = GetParam()};
   EXPECT_EQ(step(failed).aside_until, Instant::max());
   EXPECT_FALSE(step(Supervisor::LeaseChanged{}).aside_until)
-      << "a lone node would keep the lease for ever";
+      << "expected the node to keep standing aside, or a lone node would never give up the lease";
   step(ProgramExited{.kind = ProgramKind::on_duck});
   step(keeper::WorkEnded{});
   EXPECT_FALSE(supervisor.is_clean());
@@ -284,15 +286,18 @@ TEST_F(WarmCommand, releases_the_service_when_it_exits_and_restarts_after_the_le
   ASSERT_THAT(started, ElementsAre(Request::start_hook, Request::start_check));
   EXPECT_TRUE(step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1}).give_back);
   EXPECT_FALSE(supervisor.is_clean());
-  EXPECT_FALSE(supervisor.step(in, Timer::warm_restart).request) << "no hook would tell it";
+  EXPECT_FALSE(supervisor.step(in, Timer::warm_restart).request)
+      << "expected no restart during the turn, because no hook would activate the new process";
   step(keeper::WorkStopping{});
   const Effects over = step(keeper::WorkEnded{});
   EXPECT_EQ(over.work_ended, true);
-  EXPECT_EQ(over.aside_until, Instant::max()) << "the name would come back";
+  EXPECT_EQ(over.aside_until, Instant::max())
+      << "expected the machine to stand aside, or it would get the service back immediately";
   in.lease.reset();
   step(Timer::warm_restart);
   EXPECT_EQ(started.back(), Request::start_warm_command);
-  EXPECT_FALSE(supervisor.is_clean()) << "it has not heard that it is a standby";
+  EXPECT_FALSE(supervisor.is_clean())
+      << "expected an unclean state until the on-duck hook has put the new process on standby";
   step(ProgramExited{.kind = ProgramKind::on_duck});
   step(keeper::WorkEnded{});
   EXPECT_TRUE(supervisor.is_clean());
