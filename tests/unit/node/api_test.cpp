@@ -15,8 +15,7 @@ constexpr std::uint64_t promise_ms = promise_default / 1ms;
 
 class ThreeNodes : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 TEST_F(ThreeNodes, report_their_role_and_the_cluster_in_status) {
@@ -208,8 +207,7 @@ TEST(Api, answers_health_probes_before_the_node_has_joined_a_cluster) {
 }
 
 TEST(Api, rejects_unknown_paths_wrong_methods_and_malformed_requests) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   EXPECT_EQ(cluster.ask("a", "GET", "/nothing").status, 404U);
   EXPECT_EQ(cluster.ask("a", "GET", "/members/").status, 404U);
   EXPECT_EQ(cluster.ask("a", "POST", "/status", "{}").status, 405U);
@@ -220,8 +218,7 @@ TEST(Api, rejects_unknown_paths_wrong_methods_and_malformed_requests) {
 }
 
 TEST(Api, never_reports_a_lease_longer_than_the_promise_minus_clock_drift) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   for (int i = 0; i < 20; ++i) {
     const auto status = wire::parse_status(cluster.ask("a", "GET", "/status").body);
     ASSERT_TRUE(status);

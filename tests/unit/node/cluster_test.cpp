@@ -40,8 +40,7 @@ TEST(Cluster, grows_from_one_voter_to_three_when_the_third_node_joins) {
 
 // A node can join through any member, and joining does not trigger an election.
 TEST(Cluster, nodes_can_join_through_a_duck_without_triggering_an_election) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto term = cluster.status("a").term;
   cluster.start("d", {"b"});
   cluster.start("e", {"d"});
@@ -55,8 +54,7 @@ TEST(Cluster, nodes_can_join_through_a_duck_without_triggering_an_election) {
 }
 
 TEST(Cluster, killed_goose_rejoins_as_a_duck_after_a_restart) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const wire::Status before = cluster.status("a");
   const std::string id = cluster.id("a");
   cluster.kill("a");
@@ -77,8 +75,7 @@ TEST(Cluster, killed_goose_rejoins_as_a_duck_after_a_restart) {
 
 // A node with a state file rejoins its cluster even if it is started without --join.
 TEST(Cluster, restarted_nodes_rejoin_without_the_join_option) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto token = cluster.status("a").token;
   for (const char* name : {"a", "b", "c"}) cluster.kill(name);
   for (const char* name : {"a", "b", "c"}) cluster.restart(name);
@@ -89,8 +86,7 @@ TEST(Cluster, restarted_nodes_rejoin_without_the_join_option) {
 }
 
 TEST(Cluster, goose_that_loses_quorum_steps_down_and_reports_why) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.kill("b");
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
@@ -104,8 +100,7 @@ TEST(Cluster, goose_that_loses_quorum_steps_down_and_reports_why) {
 }
 
 TEST(Cluster, stopped_goose_hands_over_and_stays_a_member) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   // Without a handover, the other nodes would have to wait out this long election timeout.
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"promise_ms":60000})").status, 200U);
   const std::string address = cluster["a"].address();
@@ -122,8 +117,7 @@ TEST(Cluster, stopped_goose_hands_over_and_stays_a_member) {
 
 // The old goose remains a duck after the partition heals, because another node has taken over.
 TEST(Cluster, partitioned_goose_steps_down) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.cut_off("a", true);
   ASSERT_TRUE(cluster.until([&] { return cluster.goose() == "b" || cluster.goose() == "c"; }));
   EXPECT_EQ(cluster.status("a").mode, wire::Mode::duck);
@@ -138,8 +132,7 @@ TEST(Cluster, partitioned_goose_steps_down) {
 // By the time the partition heals, every voter that "c" knows is dead or has been replaced. Node
 // "c" must find the cluster through the other addresses that it has saved.
 TEST(Cluster, partitioned_node_rejoins_after_all_voters_were_replaced) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string limits = R"({"voters":3,"replace_after_ms":1000})";
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", limits).status, 200U);
   for (const char* name : {"d", "e", "f"}) cluster.start(name, {cluster["a"].address()});
@@ -168,8 +161,7 @@ TEST(Cluster, partitioned_node_rejoins_after_all_voters_were_replaced) {
 
 // A duck that returns from a partition must not disrupt the goose (Ongaro's thesis, section 9.6).
 TEST(Cluster, partitioned_duck_rejoins_without_an_election) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto term = cluster.status("a").term;
   cluster.cut_off("c", true);
   ASSERT_TRUE(cluster.until([&] { return cluster.status("c").cause_code == "no_majority"; }));
@@ -181,8 +173,7 @@ TEST(Cluster, partitioned_duck_rejoins_without_an_election) {
 
 // Two nodes might dial each other simultaneously. They must agree on one link and keep it.
 TEST(Cluster, nodes_that_reconnect_simultaneously_settle_on_one_link) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   for (int round = 0; round < 5; ++round) {
     for (const char* name : {"b", "c"}) cluster.cut_off(name, true);
     for (const char* name : {"b", "c"}) cluster.cut_off(name, false);

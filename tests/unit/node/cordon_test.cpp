@@ -24,8 +24,7 @@ bool is_shown_cordoned(TestCluster& cluster, const std::string& by, const std::s
 }
 
 TEST(Cordon, cordoned_duck_still_votes_but_never_leads) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto answer = cluster.ask("c", "POST", "/cordon", naming(cluster["b"].address()));
   EXPECT_EQ(answer.status, 200U) << answer.body;
   EXPECT_THAT(answer.body, HasSubstr("duckduckgoose uncordon " + cluster["b"].address()));
@@ -45,8 +44,7 @@ TEST(Cordon, cordoned_duck_still_votes_but_never_leads) {
 
 TEST(Cordon, cordoned_goose_hands_over) {
   for (const std::string asked : {"a", "b"}) {
-    TestCluster cluster;
-    cluster.found({"a", "b", "c"}, 3);
+    ThreeNodeCluster cluster;
     const auto answer = cluster.ask(asked, "POST", "/cordon", naming(cluster.id("a")));
     EXPECT_EQ(answer.status, 200U) << answer.body;
     EXPECT_THAT(answer.body, HasSubstr("is cordoned"));
@@ -57,8 +55,7 @@ TEST(Cordon, cordoned_goose_hands_over) {
 }
 
 TEST(Cordon, defaults_to_the_receiving_node_and_survives_restarts) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   EXPECT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
   for (const std::string name : {"a", "b", "c"}) {
     cluster.kill(name);
@@ -74,8 +71,7 @@ TEST(Cordon, defaults_to_the_receiving_node_and_survives_restarts) {
 }
 
 TEST(Cordon, uncordon_lets_the_node_lead_again_but_does_not_trigger_a_handover) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
   const auto answer = cluster.ask("c", "POST", "/uncordon", naming(cluster.id("b")));
   EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -91,8 +87,7 @@ TEST(Cordon, uncordon_lets_the_node_lead_again_but_does_not_trigger_a_handover) 
 }
 
 TEST(Cordon, is_shown_in_status_and_can_be_lifted_while_the_node_is_down) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
   const std::string id = cluster.id("b");
   cluster.kill("b");
@@ -107,8 +102,7 @@ TEST(Cordon, is_shown_in_status_and_can_be_lifted_while_the_node_is_down) {
 }
 
 TEST(Cordon, is_refused_for_the_last_node_that_can_lead) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
   const auto second = cluster.ask("c", "POST", "/cordon");
   ASSERT_EQ(second.status, 200U);
@@ -120,8 +114,7 @@ TEST(Cordon, is_refused_for_the_last_node_that_can_lead) {
 }
 
 TEST(Cordon, is_refused_for_the_goose_if_no_node_can_take_over) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.cut_off("b", true);
   ASSERT_EQ(cluster.ask("a", "POST", "/cordon", naming(cluster.id("c"))).status, 200U);
   const auto answer = cluster.ask("a", "POST", "/cordon");
@@ -171,8 +164,7 @@ TEST(Cordon, cordon_of_an_observer_survives_a_restart_and_appears_in_the_gooses_
 }
 
 TEST(Cordon, survives_when_a_dropped_node_rejoins_with_a_new_id) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("b", "POST", "/cordon").status, 200U);
   ASSERT_TRUE(cluster.until([&] { return is_shown_cordoned(cluster, "b", "b"); }));
   const NodeId old = cluster["b"].id();

@@ -1,7 +1,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "datadir/directory.hpp"
 #include "name_runner.hpp"
 #include "wire/names_status.hpp"
 #include "wire/request.hpp"
@@ -14,8 +13,6 @@ using ::testing::HasSubstr;
 /// Node "a" is the goose.
 class DisabledService : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
-
   net::Response post(const std::string& node, const std::string& verb,
                      const std::string& body = "{}") {
     return cluster.ask(node, "POST", "/names/db/" + verb, body);
@@ -25,7 +22,7 @@ class DisabledService : public ::testing::Test {
     return page && !page->names.empty() ? page->names.front() : wire::ServiceStatus{};
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 TEST_F(DisabledService, is_reported_as_stopped_by_a_new_goose_only_after_the_takeover_delay) {

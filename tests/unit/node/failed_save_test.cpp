@@ -54,8 +54,7 @@ class Caller {
 // count that included the failed save, they would permanently reject the restarted node as an old
 // copy of the data.
 TEST(FailedSave, is_not_included_in_the_save_count_sent_to_peers) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   const std::string address = cluster["a"].address();
   std::list<Caller> callers;
   callers.emplace_back(cluster.loop(), address);
@@ -74,8 +73,7 @@ TEST(FailedSave, is_not_included_in_the_save_count_sent_to_peers) {
 }
 
 TEST(FailedSave, is_reported_in_status_until_the_node_exits) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   fail_a_save(cluster);
   wire::Status last;
   while (!cluster.ended("a")) {

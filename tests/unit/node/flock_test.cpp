@@ -26,7 +26,6 @@ static_assert(flock_size > Engine::eager_links_max, "else they count as few");
 class Flock : public ::testing::Test {
  protected:
   void SetUp() override {
-    cluster.found({"a", "b", "c"}, 3);
     ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"voters":3})").status, 200U);
     for (std::size_t i = 0; i < flock_size; ++i) {
       cluster.start("duck" + std::to_string(i), {"a"});
@@ -46,7 +45,7 @@ class Flock : public ::testing::Test {
     return cluster.agree();
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 TEST_F(Flock, observers_learn_of_the_new_goose_after_the_old_one_is_stopped_or_killed) {
@@ -144,13 +143,11 @@ class WatchingDucks {
 
 class ManyDucks : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a"}, 1); }
-
   void await_ducks(std::size_t count) {
     ASSERT_TRUE(cluster.until([&] { return cluster.status("a").observers == count; }));
   }
 
-  TestCluster cluster;
+  SingleNodeCluster cluster;
 };
 
 // The goose sends a notice to each observer that connects. Otherwise the observer would have to
@@ -168,8 +165,7 @@ TEST(WatchingDucks, learn_which_node_is_the_goose_as_soon_as_they_connect) {
 // After a handover, the old goose waits briefly before announcing that there is no goose, because a
 // successor is usually elected within milliseconds.
 TEST(WatchingDucks, are_not_notified_of_the_brief_gap_during_a_handover) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const WatchingDucks ducks{cluster, "a", 20};
   ASSERT_TRUE(cluster.until([&] { return ducks.told() == 20; }));
   ASSERT_EQ(cluster.ask("a", "POST", "/handover", "{}").status, 200U);
@@ -178,8 +174,7 @@ TEST(WatchingDucks, are_not_notified_of_the_brief_gap_during_a_handover) {
 }
 
 TEST(WatchingDucks, are_notified_if_no_successor_is_elected) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const WatchingDucks ducks{cluster, "a", 20};
   ASSERT_TRUE(cluster.until([&] { return ducks.told() == 20; }));
   cluster.cut_off("b", true);
@@ -194,8 +189,7 @@ TEST(WatchingDucks, are_notified_if_no_successor_is_elected) {
 // Many nodes leave simultaneously when a group of machines is scaled down. The goose queues only a
 // limited number of removals and rejects the rest, so those nodes must retry.
 TEST(WatchingDucks, do_not_prevent_other_nodes_from_leaving_when_all_leave_at_once) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"voters":3})").status, 200U);
   const std::vector<std::string> last{"x", "y", "z"};
   for (const std::string& name : last) {

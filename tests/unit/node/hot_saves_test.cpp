@@ -46,11 +46,10 @@ class HotSaves : public ::testing::Test {
     return true;
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 TEST_F(HotSaves, election_updates_the_state_files_in_place_without_replacing_them) {
-  cluster.found({"a", "b", "c"}, 3);
   for (int round = 1; round <= 2; ++round) {
     ASSERT_TRUE(cluster.until([&] { return cluster.agree() && all_know_each_other(); }));
     cluster.run_for(4 * promise_default);  // lets each node prepare its state file for hot saves
@@ -77,7 +76,6 @@ TEST_F(HotSaves, election_updates_the_state_files_in_place_without_replacing_the
 }
 
 TEST_F(HotSaves, recording_a_peers_restart_does_not_increase_the_save_count) {
-  cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   const Record before = record_of("a");
   cluster.kill("c");
@@ -89,7 +87,6 @@ TEST_F(HotSaves, recording_a_peers_restart_does_not_increase_the_save_count) {
 }
 
 TEST_F(HotSaves, idle_cluster_does_not_write_its_state_files) {
-  cluster.found({"a", "b", "c"}, 3);
   ASSERT_TRUE(cluster.until([&] { return all_know_each_other(); }));
   cluster.run_for(History::save_delay + 4 * promise_default);
   const std::uint64_t saves = cluster.world().tally.saves;

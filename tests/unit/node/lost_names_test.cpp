@@ -3,7 +3,6 @@
 #include "name_runner.hpp"
 #include "node/history/history.hpp"
 #include "wire/history.hpp"
-#include "wire/ids.hpp"
 
 /// Tests what a service's history shows if no goose saw the service stop on its previous machine.
 namespace duckduckgoose::node::testing {
@@ -12,7 +11,6 @@ namespace {
 class LostNames : public ::testing::Test {
  protected:
   void SetUp() override {
-    cluster.found({"a", "b", "c"}, 3);
     goose = cluster.goose();
     others = cluster.names();
     std::erase(others, goose);
@@ -31,7 +29,7 @@ class LostNames : public ::testing::Test {
     cluster.run_for(200ms);
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
   std::string goose;
   std::vector<std::string> others;
 };

@@ -4,7 +4,6 @@
 #include "datadir/directory.hpp"
 #include "datadir/system_files.hpp"
 #include "test_cluster.hpp"
-#include "wire/ids.hpp"
 
 namespace duckduckgoose::node::testing {
 namespace {
@@ -14,8 +13,7 @@ using ::testing::HasSubstr;
 using wire::NodeRole;
 
 TEST(Members, duck_can_be_removed_through_any_node_and_reports_its_removal) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string gone = cluster.id("c");
   const auto answer = cluster.ask("b", "DELETE", "/members/" + gone);
   EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -30,8 +28,7 @@ TEST(Members, duck_can_be_removed_through_any_node_and_reports_its_removal) {
 }
 
 TEST(Members, removed_node_never_campaigns_and_never_votes_again) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string gone = cluster.id("c");
   ASSERT_EQ(cluster.ask("a", "DELETE", "/members/" + gone).status, 200U);
   cluster.start("d", {"a"});
@@ -49,8 +46,7 @@ TEST(Members, removed_node_never_campaigns_and_never_votes_again) {
 }
 
 TEST(Members, goose_hands_over_first_when_a_duck_forwards_a_request_to_remove_the_goose) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto answer = cluster.ask("b", "DELETE", "/members/" + cluster.id("a"));
   EXPECT_EQ(answer.status, 200U) << answer.body;
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == NodeRole::removed; }));
@@ -61,8 +57,7 @@ TEST(Members, goose_hands_over_first_when_a_duck_forwards_a_request_to_remove_th
 }
 
 TEST(Members, goose_can_leave_the_cluster) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto answer = cluster.ask("a", "POST", "/leave", "{}");
   EXPECT_EQ(answer.status, 200U) << answer.body;
   ASSERT_TRUE(cluster.until([&] { return cluster.status("a").role == NodeRole::removed; }));
@@ -83,8 +78,7 @@ TEST(Members, removed_observer_never_becomes_a_voter) {
 }
 
 TEST(Members, removal_of_the_last_voter_or_an_unknown_node_is_refused) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   const auto last = cluster.ask("a", "DELETE", "/members/" + cluster.id("a"));
   EXPECT_EQ(last.status, 409U);
   EXPECT_THAT(last.body, HasSubstr("last voter that can be the goose"));
@@ -93,8 +87,7 @@ TEST(Members, removal_of_the_last_voter_or_an_unknown_node_is_refused) {
 }
 
 TEST(Members, removal_that_would_lose_quorum_is_refused) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string silent = cluster["c"].address();
   cluster.kill("c");
   const auto answer = cluster.ask("a", "DELETE", "/members/" + cluster.id("b"));
@@ -104,8 +97,7 @@ TEST(Members, removal_that_would_lose_quorum_is_refused) {
 }
 
 TEST(Members, handover_request_is_rejected_with_503_if_there_is_no_goose) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.kill("b");
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
@@ -115,8 +107,7 @@ TEST(Members, handover_request_is_rejected_with_503_if_there_is_no_goose) {
 }
 
 TEST(Handover, goes_to_the_requested_node) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto term = cluster.status("a").term;
   const auto answer =
       cluster.ask("b", "POST", "/handover", R"({"to":")" + cluster["c"].address() + R"("})");
@@ -132,8 +123,7 @@ TEST(Handover, goes_to_the_requested_node) {
 }
 
 TEST(Handover, goes_to_any_voter_if_no_node_is_specified) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto term = cluster.status("a").term;
   const auto answer = cluster.ask("a", "POST", "/handover", R"({"to":null})");
   EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -157,8 +147,7 @@ TEST(Handover, is_refused_if_no_other_node_can_become_the_goose) {
 
 // The new node cannot reach its --join addresses, so an operator has the cluster invite the node.
 TEST(Invitation, sent_through_a_duck_lets_a_waiting_node_join) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.start("d", {"localhost:1"});
   ASSERT_TRUE(cluster.until([&] { return cluster.status("d").cause.contains("refused"); }));
   EXPECT_EQ(cluster.status("d").role, NodeRole::waiting);
@@ -169,8 +158,7 @@ TEST(Invitation, sent_through_a_duck_lets_a_waiting_node_join) {
 }
 
 TEST(Invitation, is_refused_for_an_unreachable_or_removed_node_or_one_in_another_cluster) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.start("lone");
   const std::string body = R"({"address":")" + cluster["lone"].address() + R"("})";
   const auto other = cluster.ask("a", "POST", "/members", body);
@@ -192,8 +180,7 @@ TEST(Invitation, is_refused_for_an_unreachable_or_removed_node_or_one_in_another
 // The goose drops a voter that has been unreachable for a long time. When that node returns, it
 // automatically takes a new ID.
 TEST(Members, automatically_dropped_node_rejoins_with_a_new_id) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const NodeId old = cluster["c"].id();
   cluster.kill("c");
   {

@@ -8,8 +8,7 @@ namespace {
 // Each configuration version provides 999 tokens, so 2100 grants need two new versions. The second
 // configuration change can start only if the first has completed.
 TEST(Name, can_be_granted_and_released_thousands_of_times) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   for (int turn = 0; turn < 2100; ++turn) {
     NameRunner runner{cluster, "a", "mail"};
     for (int i = 0; i < 10'000 && !runner.has_name(); ++i) cluster.run_for(1ms);

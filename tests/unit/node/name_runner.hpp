@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,10 +21,8 @@ class NameRunner {
   NameRunner(TestCluster& cluster, const std::string& node, const std::string& name,
              names::RunnerHello hello = {})
       : loop_{cluster.loop()} {
-    const std::string address = cluster[node].address();
-    const auto port = static_cast<std::uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
     line_ = net::LocalConnection::connect(
-        loop_, net::runner_socket_paths(port, "/" + node).front(),
+        loop_, net::runner_socket_paths(cluster[node].port(), "/" + node).front(),
         {.on_line = [this](std::string_view text) { read(text); }, .on_end = [] {}});
     EXPECT_TRUE(line_) << "expected to connect to the runner socket of node " << node;
     hello.name = name;

@@ -17,8 +17,6 @@ using ::testing::HasSubstr;
 
 class SharedNames : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
-
   wire::NamesPage names(const std::string& node) {
     const auto answer = cluster.ask(node, "GET", "/names");
     EXPECT_EQ(answer.status, 200U) << answer.body;
@@ -34,7 +32,7 @@ class SharedNames : public ::testing::Test {
     return cluster.ask(node, method, target, body).status;
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 TEST_F(SharedNames, service_list_is_empty_in_a_cluster_without_services) {
@@ -290,7 +288,7 @@ TEST_F(SharedNames, shortening_the_promise_completes_across_a_handover) {
   std::optional<unsigned> answered;
   fake::ask({.from = 0,
              .to = 0,
-             .port = static_cast<std::uint16_t>(std::stoi(cluster["c"].address().substr(10))),
+             .port = cluster["c"].port(),
              .method = net::Method::post,
              .target = "/settings",
              .body = R"({"promise_ms":100})"},
@@ -399,7 +397,7 @@ TEST_F(SharedNames, concurrent_requests_share_one_query_to_the_goose) {
   for (int i = 0; i < 100; ++i) {
     fake::ask({.from = 0,
                .to = 0,
-               .port = static_cast<std::uint16_t>(std::stoi(cluster["c"].address().substr(10))),
+               .port = cluster["c"].port(),
                .method = net::Method::get,
                .target = "/names/mail/status"},
               10s, [&](const std::optional<net::Response>& it) {

@@ -8,8 +8,6 @@ namespace {
 
 class PromiseOfNames : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a", "b", "c"}, 3); }
-
   void hand_over(const std::string& to) {
     const std::string body = R"({"to":")" + cluster.id(to) + R"("})";
     ASSERT_TRUE(cluster.until([&] {
@@ -18,7 +16,7 @@ class PromiseOfNames : public ::testing::Test {
     ASSERT_TRUE(cluster.until([&] { return cluster.goose() == to; }));
   }
 
-  TestCluster cluster;
+  ThreeNodeCluster cluster;
 };
 
 // Node "c" is dead but its command is still running. Later geese have never heard of the service,

@@ -42,8 +42,7 @@ TEST(Page, content_security_policy_allows_a_limited_number_of_other_nodes) {
 }
 
 TEST(Page, lists_valid_endpoints_for_clients_other_than_browsers) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   std::istringstream lines{cluster.ask("a", "GET", "/").body};
   std::size_t paths = 0;
   for (std::string line; std::getline(lines, line);) {

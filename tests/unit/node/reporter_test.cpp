@@ -27,8 +27,7 @@ std::vector<std::string> lines_with(const std::string& log, const std::vector<st
 }
 
 TEST(Reporter, warns_about_an_unreachable_voter) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string lost = cluster.status("c").address;
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] {
@@ -38,8 +37,7 @@ TEST(Reporter, warns_about_an_unreachable_voter) {
 }
 
 TEST(Reporter, repeats_the_no_goose_warning_at_growing_intervals) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.kill("b");
   cluster.kill("c");
   std::vector<std::string> warnings;
@@ -61,8 +59,7 @@ TEST(Reporter, repeats_the_no_goose_warning_at_growing_intervals) {
 // The cluster would have dropped a single voter that was unreachable for this long. It cannot drop
 // a majority, so the operator has to act.
 TEST(Reporter, suggests_the_recover_command_after_a_long_loss_of_quorum) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.ask("a", "POST", "/settings", R"({"shrink_after_ms":1000})").status, 200U);
   cluster.kill("b");
   cluster.kill("c");
@@ -73,8 +70,7 @@ TEST(Reporter, suggests_the_recover_command_after_a_long_loss_of_quorum) {
 }
 
 TEST(Reporter, does_not_warn_about_a_missing_goose_in_a_healthy_cluster) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::size_t before = cluster.log("a").size();
   cluster.run_for(2500ms);
   EXPECT_EQ(cluster.log("a").substr(before).find("event=no_goose"), std::string::npos);
@@ -83,8 +79,7 @@ TEST(Reporter, does_not_warn_about_a_missing_goose_in_a_healthy_cluster) {
 // The restored data directory has a lower start count than the peers have already seen, so they
 // reject the node and close every link immediately.
 TEST(Reporter, reports_an_outdated_copy_of_a_data_directory_without_flooding_the_log) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.stop("c");
   cluster.disk().copy_directory("/c", "/backup");
   for (int i = 0; i < 3; ++i) {
@@ -103,8 +98,7 @@ TEST(Reporter, reports_an_outdated_copy_of_a_data_directory_without_flooding_the
 }
 
 TEST(Reporter, status_shows_when_an_unreachable_voter_was_last_heard_from) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const NodeId lost = cluster["a"].id();
   cluster.kill("a");
   ASSERT_TRUE(cluster.until([&] { return cluster.agree(); }));

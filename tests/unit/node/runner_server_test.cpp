@@ -19,9 +19,9 @@ using ::testing::HasSubstr;
 
 /// A local process that connects to the runner socket and sends whatever the test tells it to.
 struct Caller {
-  explicit Caller(TestCluster& cluster) : port{cluster["a"].port()} {
+  explicit Caller(TestCluster& cluster) {
     line = net::LocalConnection::connect(
-        cluster.loop(), net::runner_socket_paths(port, "/a").front(),
+        cluster.loop(), net::runner_socket_paths(cluster["a"].port(), "/a").front(),
         {.on_line = [this](std::string_view text) { heard += std::string{text} + "\n"; },
          .on_end = [this] { has_ended = true; }});
   }
@@ -30,7 +30,6 @@ struct Caller {
     line->send(wire::encode_line(names::RunnerHello{.versions = versions, .name = name}));
   }
 
-  std::uint16_t port;
   std::unique_ptr<net::LocalConnection> line;
   std::string heard;
   bool has_ended = false;
@@ -38,9 +37,7 @@ struct Caller {
 
 class RunnerServer : public ::testing::Test {
  protected:
-  void SetUp() override { cluster.found({"a"}, 1); }
-
-  TestCluster cluster;
+  SingleNodeCluster cluster;
 };
 
 TEST_F(RunnerServer, closes_a_connection_that_does_not_send_a_hello_in_time) {
@@ -84,8 +81,7 @@ TEST_F(RunnerServer, rejects_a_job_request_for_a_job_that_the_runner_did_not_ann
 }
 
 TEST(JobRecords, are_not_confirmed_until_a_quorum_has_saved_them) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   ASSERT_EQ(cluster.goose(), "a");
   cluster.run_for(10s);
   Caller job{cluster};

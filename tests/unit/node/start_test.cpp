@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "test_cluster.hpp"
-#include "wire/ids.hpp"
 
 namespace duckduckgoose::node::testing {
 namespace {
@@ -88,8 +87,7 @@ TEST(Start, wildcard_address_is_shown_as_localhost) {
 }
 
 TEST(Start, fails_if_the_cluster_name_differs_from_the_state_file) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   cluster.kill("a");
   Settings settings = cluster.settings("a");
   settings.cluster = "prod";
@@ -99,8 +97,7 @@ TEST(Start, fails_if_the_cluster_name_differs_from_the_state_file) {
 }
 
 TEST(Start, fails_if_the_state_file_is_damaged) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   cluster.kill("a");
   cluster.disk().text_at("/a/record")[40] = '#';
   const ProcessExit failure = cluster.why_not(cluster.settings("a"));
@@ -158,8 +155,7 @@ TEST(Joiner, keeps_waiting_and_reports_which_join_addresses_are_unreachable) {
 // A node with --join never bootstraps its own cluster. It joins even if the cluster has lost
 // quorum.
 TEST(Joiner, joins_a_cluster_that_has_no_quorum) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.kill("b");
   cluster.kill("c");
   ASSERT_TRUE(cluster.until([&] { return cluster.goose().empty(); }));
@@ -170,8 +166,7 @@ TEST(Joiner, joins_a_cluster_that_has_no_quorum) {
 }
 
 TEST(Joiner, exits_if_the_cluster_has_a_different_name) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Settings settings = cluster.settings("b", {"a"});
   settings.cluster = "prod";
   cluster.start_as("b", settings);
@@ -182,8 +177,7 @@ TEST(Joiner, exits_if_the_cluster_has_a_different_name) {
 
 // All nodes might share the same --join list, which then includes each node's own address.
 TEST(Joiner, ignores_its_own_address_in_the_join_list) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Settings settings = cluster.settings("b", {"a"});
   settings.join.push_back("localhost:" + std::to_string(settings.port));
   cluster.start_as("b", settings);

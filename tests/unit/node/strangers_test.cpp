@@ -31,8 +31,7 @@ wire::Hello member_of(const wire::Hello& theirs) {
 }
 
 TEST(Strangers, malformed_frame_closes_only_the_senders_link) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   const auto token = cluster.status("a").token;
   const std::vector<std::pair<std::string, std::string>> malformed{
       {"", "invalid JSON at byte 0: incomplete JSON"},
@@ -57,8 +56,7 @@ TEST(Strangers, malformed_frame_closes_only_the_senders_link) {
 
 // `recover` relies on this if the only node that it hears from is a witness behind NAT.
 TEST(Strangers, every_node_says_in_its_hello_whether_it_sees_a_goose) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const auto sees_goose = [&cluster](const std::string& name) {
     Stranger stranger{cluster, name};
     return stranger.has_heard("sees-goose");
@@ -74,8 +72,7 @@ TEST(Strangers, every_node_says_in_its_hello_whether_it_sees_a_goose) {
 
 // Unknown frame types are counted and answered (docs/protocol.md, section 7).
 TEST(Strangers, unknown_frame_type_does_not_close_the_link) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Stranger stranger{cluster, "a"};
   stranger.say(wire::encode(member_of(stranger.theirs())));
   stranger.say(R"({"type":"from_the_future","what":[1,2,3]})");
@@ -86,8 +83,7 @@ TEST(Strangers, unknown_frame_type_does_not_close_the_link) {
 // A restarted node numbers its calls from 1 again, so it would mistake the reply to an old call for
 // the reply to a new one.
 TEST(Strangers, restarted_peer_does_not_receive_replies_to_calls_made_before_its_restart) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.kill("c");
   const std::string needed = "/members/" + wire::to_text(cluster["b"].id());
   Stranger first{cluster, "a"};
@@ -107,8 +103,7 @@ TEST(Strangers, restarted_peer_does_not_receive_replies_to_calls_made_before_its
 // A joining node from a newer release might send a frame type that the receiver does not know. The
 // receiver replies `unsupported` and keeps the link open.
 TEST(Strangers, unknown_frame_type_from_a_joining_peer_does_not_close_the_link) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Stranger stranger{cluster, "a"};
   wire::Hello fresh = member_of(stranger.theirs());
   fresh.cluster_id.reset();
@@ -121,8 +116,7 @@ TEST(Strangers, unknown_frame_type_from_a_joining_peer_does_not_close_the_link) 
 }
 
 TEST(Strangers, must_send_exactly_one_hello_as_their_first_frame) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Stranger silent{cluster, "a"};
   silent.say(wire::encode(wire::Invite{"localhost:9"}));
   EXPECT_THAT(silent.end(), HasSubstr("first frame must be a hello"));
@@ -135,8 +129,7 @@ TEST(Strangers, must_send_exactly_one_hello_as_their_first_frame) {
 // "b" had not joined a cluster when it sent its hello on this link. The peer has seen only that
 // hello, so it would not use the link for cluster messages.
 TEST(Strangers, node_closes_a_link_that_was_opened_before_it_joined_the_cluster) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   const std::string address = cluster["a"].address();
   const wire::Hello member = member_of(Stranger{cluster, "a"}.theirs());
   cluster.kill("a");
@@ -150,8 +143,7 @@ TEST(Strangers, node_closes_a_link_that_was_opened_before_it_joined_the_cluster)
 }
 
 TEST(Strangers, from_another_cluster_are_rejected_with_a_reason) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Stranger stranger{cluster, "a"};
   wire::Hello hello = member_of(stranger.theirs());
   hello.cluster_id = ClusterId{99};
@@ -161,8 +153,7 @@ TEST(Strangers, from_another_cluster_are_rejected_with_a_reason) {
 }
 
 TEST(Strangers, peer_without_a_common_protocol_version_is_rejected_with_a_reason) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   Stranger stranger{cluster, "a"};
   wire::Hello hello = member_of(stranger.theirs());
   hello.protocol = {.min = 8, .max = 9};
@@ -193,8 +184,7 @@ std::vector<std::string> claims(const wire::Hello& who, NodeId to, const Release
 // Only the goose's keeper holds the proof of the goose's death. A claim from any other node must
 // have no effect.
 TEST(Strangers, cannot_declare_the_goose_dead_without_a_valid_proof) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const std::string goose = cluster.goose();
   const Incarnation who = Stranger{cluster, goose}.theirs().incarnation;
   for (const std::string& duck : cluster.names()) {
@@ -248,8 +238,7 @@ wire::Hello hello_to_replace(TestCluster& cluster, const std::string& name) {
 /// Impersonates a dead goose and sends a duck one more heartbeat before requesting its vote.
 /// Returns true if the vote reports when the earlier grants expire.
 bool vote_reports_grants(bool is_heartbeat_outdated, std::uint32_t version = 2) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   EXPECT_EQ(cluster.goose(), "a");
   wire::Hello hello = hello_to_replace(cluster, "a");
   ++hello.incarnation.starts;  // Only a new process can speak another version.
@@ -281,8 +270,7 @@ TEST(Strangers, vote_omits_grant_expiry_after_a_heartbeat_from_a_version_1_goose
 /// The goose "a" loses its voters and then votes for "b". Returns true if its vote reports when its
 /// grants expire.
 bool former_goose_reports_grants(bool has_unguarded_vip) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   const NameRunner runner{cluster, "a", "web", {.has_vip = has_unguarded_vip}};
   EXPECT_TRUE(cluster.until([&] { return runner.has_name(); }));
   cluster.run_for(10s);
@@ -302,8 +290,7 @@ TEST(Strangers, former_gooses_vote_omits_grant_expiry_if_a_service_has_an_unguar
 // Terms are finite. If a peer could raise the term arbitrarily, it could leave no term for the next
 // election.
 TEST(Strangers, message_with_a_huge_jump_in_the_term_is_rejected) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   const auto term = cluster.status("a").term;
   Stranger stranger{cluster, "a"};
   const wire::Hello hello = member_of(stranger.theirs());
@@ -324,8 +311,7 @@ TEST(Strangers, message_with_a_huge_jump_in_the_term_is_rejected) {
 // Two clusters with the same name must not merge (rule 9 in docs/protocol.md). A node that lacks a
 // quorum reports the other cluster as the cause.
 TEST(Strangers, foreign_cluster_at_a_voters_address_is_reported_in_status) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   Settings place = cluster.settings("other");
   place.port = cluster["c"].port();
   cluster.kill("c");
@@ -339,8 +325,7 @@ TEST(Strangers, foreign_cluster_at_a_voters_address_is_reported_in_status) {
 // Two clusters can share a name if "a" was recovered while the other nodes kept running. A sole
 // voter needs no peers, but still dials them in order to detect a second cluster.
 TEST(Strangers, sole_voter_detects_another_cluster_with_the_same_name) {
-  TestCluster cluster;
-  cluster.found({"a"}, 1);
+  SingleNodeCluster cluster;
   cluster.kill("a");
   cluster.found({"b"}, 1);
   cluster.start("a", {"b"});
@@ -357,8 +342,7 @@ TEST(Strangers, sole_voter_detects_another_cluster_with_the_same_name) {
 // The other nodes keep dialling the lost voter's address, expecting its old ID, until that voter is
 // replaced.
 TEST(Strangers, new_node_at_a_lost_voters_address_is_dialled_with_backoff) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   Settings place = cluster.settings("new", {"a"});
   place.port = cluster["c"].port();
   cluster.kill("c");
@@ -393,8 +377,7 @@ void copy(TestCluster& cluster, const std::string& of, const std::string& to) {
 // Two processes are running on copies of one data directory (rule 9 in docs/protocol.md). Both
 // report the conflict, and the clone suggests `duckduckgoose reset`.
 TEST(Strangers, node_with_a_cloned_data_directory_is_rejected_and_both_sides_log_the_reason) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   copy(cluster, "c", "clone");
   cluster.start("clone");
   const std::string text = "copies of the same data directory";
@@ -409,8 +392,7 @@ TEST(Strangers, node_with_a_cloned_data_directory_is_rejected_and_both_sides_log
 }
 
 TEST(Strangers, clone_of_the_goose_does_not_change_the_gooses_address) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   copy(cluster, "a", "clone");
   const std::string to_a = R"({"to":")" + wire::to_text(cluster["a"].id()) + R"("})";
   ASSERT_EQ(cluster.ask("b", "POST", "/handover", to_a).status, 200U);
@@ -423,8 +405,7 @@ TEST(Strangers, clone_of_the_goose_does_not_change_the_gooses_address) {
 // The peers detect a node that was restored from an old backup, because they have seen newer state
 // from that node (rule 9 in docs/protocol.md).
 TEST(Strangers, node_restored_from_an_outdated_backup_is_rejected) {
-  TestCluster cluster;
-  cluster.found({"a", "b", "c"}, 3);
+  ThreeNodeCluster cluster;
   cluster.stop("c");
   cluster.disk().copy_directory("/c", "/copy");
   cluster.restart("c");

@@ -100,4 +100,14 @@ class TestCluster {
   net::Loop loop_;
 };
 
+/// A running cluster of the voters "a", "b" and "c". Node "a" is the goose.
+struct ThreeNodeCluster : TestCluster {
+  ThreeNodeCluster() { found({"a", "b", "c"}, 3); }
+};
+
+/// A running cluster whose only node, "a", is the goose.
+struct SingleNodeCluster : TestCluster {
+  SingleNodeCluster() { found({"a"}, 1); }
+};
+
 }  // namespace duckduckgoose::node::testing

@@ -23,12 +23,8 @@ struct DisturbedCluster {
   explicit DisturbedCluster(const Options& options) : cluster{options.seed} {
     watch();
     cluster.world.faults.save_time = 4ms;
-    node::Settings settings;
-    settings.listen = "0.0.0.0";
-    settings.insecure = true;
+    node::Settings settings = voter_settings();
     settings.promise = options.promise;
-    settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
-    settings.expect = 3;
     for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
     settings.expect = {};
     settings.observer = true;

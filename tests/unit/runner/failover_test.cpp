@@ -16,12 +16,7 @@ struct ServiceOnGoose {
       if (it.exit_code) return;
       started[it.machine] = cluster.world.now();
     };
-    node::Settings settings;
-    settings.listen = "0.0.0.0";
-    settings.insecure = true;
-    settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
-    settings.expect = 3;
-    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
+    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(voter_settings()));
     cluster.run_for(3s);
     goose = cluster.goose().value();
     for (const std::size_t machine : {goose, (goose + 1) % 3, (goose + 2) % 3}) {

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <stdexcept>
 #include <variant>
 
 #include "wire/runner_protocol.hpp"
@@ -70,6 +69,11 @@ void Machine::call() const { say(wire::encode_line(names::RunnerWakeup{})); }
 
 void Machine::give(std::uint64_t token) {
   told.token = Token{token};
+  call();
+}
+
+void Machine::revoke() {
+  told.end = true;
   call();
 }
 

@@ -20,6 +20,16 @@ namespace duckduckgoose::runner::testing {
 
 using namespace std::chrono_literals;
 
+/// The settings with which the nodes on the first three machines bootstrap a cluster together.
+inline node::Settings voter_settings() {
+  node::Settings settings;
+  settings.listen = "0.0.0.0";
+  settings.insecure = true;
+  settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
+  settings.expect = 3;
+  return settings;
+}
+
 /// Runs `duckduckgoose run --name mail -- command` and its keeper on a fake machine, using the
 /// production code. The test plays the local node and decides how the programs behave. Time
 /// advances only while the test waits, so every run is deterministic.
@@ -37,6 +47,8 @@ class Machine {
   void call() const;
   /// Grants the name to this machine under `token`.
   void give(std::uint64_t token);
+  /// Tells the runner to give up the name, as in a handover.
+  void revoke();
   /// The node's response while this machine holds the name.
   names::RunnerResponse told{.lasts = 4s, .promise = 2s, .cluster_id = ClusterId{9}};
   std::optional<std::string> refused;  ///< If set, the node refuses new runners for this reason.
@@ -88,5 +100,14 @@ class Machine {
   std::unique_ptr<net::LocalServer> server_;
   std::vector<std::unique_ptr<net::LocalConnection>> lines_;
 };
+
+/// Starts a turn and then a handover, during which the on-duck hook fails.
+inline void leave_work_undone(Machine& it) {
+  it.give(7);
+  it.until_runs();
+  it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = 1};
+  it.revoke();
+  it.until([&] { return it.programs.back() == "on-duck ends"; });
+}
 
 }  // namespace duckduckgoose::runner::testing

@@ -17,11 +17,8 @@ struct MemberAddress : ::testing::Test {
       if (is_here) holders.push_back(machine);
       was_dropped = was_dropped || !is_here;
     };
-    node::Settings settings;
-    settings.listen = "0.0.0.0";
-    settings.insecure = true;
+    node::Settings settings = voter_settings();
     settings.join = {"n1:4001", "n2:4001", "n3:4001"};
-    settings.expect = 3;
     for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
     cluster.run_for(5s);
   }

@@ -18,11 +18,7 @@ struct PausableCluster {
                            const std::function<void(supervise::WorkloadSettings&)>& adapt = {})
       : cluster{seed} {
     watch_holder();
-    node::Settings settings;
-    settings.listen = "0.0.0.0";
-    settings.insecure = true;
-    settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
-    settings.expect = 3;
+    node::Settings settings = voter_settings();
     for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
     settings.expect = {};
     settings.observer = true;

@@ -29,12 +29,7 @@ struct SpareAndActive {
       running.insert(it.machine);
       starts.push_back(it.machine);
     };
-    node::Settings settings;
-    settings.listen = "0.0.0.0";
-    settings.insecure = true;
-    settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
-    settings.expect = 3;
-    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(settings));
+    for (int i = 0; i < 3; ++i) cluster.start(cluster.add(voter_settings()));
     for (const std::size_t machine : {0U, 1U}) {
       sim::SimCluster::Runner& runner = cluster.add_runner(machine, "web");
       runner.on_line = [](std::string_view /*line*/) {};

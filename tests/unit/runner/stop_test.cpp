@@ -58,12 +58,7 @@ TEST(Stop, reports_the_end_of_the_turn_only_when_the_command_is_dead) {
 
 TEST(Stop, does_not_release_the_name_if_the_on_duck_hook_has_failed) {
   Machine it{[](auto& workload) { workload.programs.on_duck = "on-duck"; }};
-  it.give(7);
-  it.until_runs();
-  it.behaviours["on-duck"] = {.runs_for = 1ms, .exit_code = 1};
-  it.told.end = true;
-  it.call();
-  it.until([&] { return it.programs.back() == "on-duck ends"; });
+  leave_work_undone(it);
   it.run_for(100ms);
   EXPECT_LT(until_ended(it), 10ms);
   EXPECT_EQ(it.said.back(), "runs 7")

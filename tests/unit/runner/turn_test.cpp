@@ -16,16 +16,6 @@ constexpr fake::Behaviour badly{.runs_for = 1ms, .exit_code = 1};
 
 void with_hook(supervise::WorkloadSettings& workload) { workload.programs.on_duck = "on-duck"; }
 
-/// Starts a turn and then a handover, during which the on-duck hook fails.
-void leave_work_undone(Machine& it) {
-  it.give(7);
-  it.until_runs();
-  it.behaviours["on-duck"] = badly;
-  it.told.end = true;
-  it.call();
-  it.until([&] { return it.programs.back() == "on-duck ends"; });
-}
-
 // Otherwise each wakeup from the node would renew the name on a machine where nothing is running.
 TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_wakes_the_runner) {
   Machine it{with_hook};
@@ -80,8 +70,7 @@ TEST(Turn, ends_if_another_machine_takes_over_a_failing_command) {
   it.behaviours["command"] = badly;
   it.give(7);
   it.until_said("leaves 7");
-  it.told.end = true;
-  it.call();
+  it.revoke();
   EXPECT_LT(it.until_said("last resort 7"), 100ms);
   it.until([&] {
     return it.trouble ==
@@ -96,8 +85,7 @@ TEST(Turn, is_not_requested_even_as_a_last_resort_while_the_on_duck_hook_fails) 
   it.give(7);
   it.until_said("leaves 7");
   it.behaviours["on-duck"] = badly;
-  it.told.end = true;
-  it.call();
+  it.revoke();
   it.run_for(20s);
   EXPECT_EQ(it.said.back(), "over 7");
   EXPECT_EQ(std::ranges::count(it.said, "last resort 7"), 0);
@@ -188,8 +176,7 @@ TEST(Turn, of_an_unhealthy_command_ends_even_if_the_handover_is_cancelled) {
   it.behaviours["command"].stops_after = 3s;
   it.give(7);
   it.until_said("leaves 7");
-  it.told.end = true;
-  it.call();
+  it.revoke();
   it.run_for(100ms);
   it.told.end = false;
   const std::size_t known = it.said.size();
@@ -209,8 +196,7 @@ TEST(Turn, ends_immediately_when_a_command_that_needs_no_cleanup_exits_successfu
   it.until_said("waits 8");
   it.give(9);
   it.run_for(100ms);
-  it.told.end = true;  // the command has not started yet
-  it.call();
+  it.revoke();  // the command has not started yet
   EXPECT_LT(it.until_said("waits 9"), 10ms);
 }
 
@@ -231,8 +217,7 @@ TEST(Turn, with_hooks_a_health_check_or_a_vip_ends_by_handover_when_the_command_
     it.behaviours["command"] = ok;
     it.give(7);
     it.until_said("leaves 7");
-    it.told.end = true;
-    it.call();
+    it.revoke();
     it.until_said("waits 7");
   }
 }
@@ -267,8 +252,7 @@ TEST(Turn, passes_the_cause_of_its_end_to_the_on_duck_hook) {
     it.behaviours = {{"command", command}, {"health", health}};
     it.give(7);
     it.until_said(health.exit_code + command.exit_code > 0 ? "leaves 7" : "runs 7");
-    it.told.end = true;
-    it.call();
+    it.revoke();
     it.until([&] { return it.programs.back() == "on-duck ends"; });
     EXPECT_EQ(it.variables["CAUSE"], cause);
   }
