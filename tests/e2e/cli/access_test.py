@@ -100,7 +100,7 @@ class Table(AccessTest):
             self.assertEqual(caller.ask(*self.LEAVE)[0], 403)
         caller = self.caller(self.goose.port, pem)
         self.assertEqual(caller.ask(*self.LEAVE)[0], 409,
-                         "expected 409 because the last node cannot leave")
+                         "expected status 409, because the last node cannot leave")
 
 
 class Poor(harness.Node):
@@ -131,7 +131,7 @@ class File(AccessTest):
         self.machine_secret()
         self.assertTrue(self.reachable().status()["secure"])
         self.assertFalse(self.first().status()["secure"],
-                         "expected no secret on a loopback-only node")
+                         "expected a node that listens on loopback to ignore the default secret")
 
     def test_default_secret_that_the_node_does_not_use_does_not_block_the_only_command(self):
         self.machine_secret()
@@ -156,7 +156,8 @@ class File(AccessTest):
             words = ["--secret-file", place] if place == places[0] else []
             found = harness.call("secret", "--for", "node", *words, env=env)[1]
             named = harness.call("secret", "--for", "node", "--secret-file", place)[1]
-            self.assertEqual(self.authority(found), self.authority(named), place)
+            self.assertEqual(self.authority(found), self.authority(named),
+                             f"expected `secret --for node` to use the secret in {place}")
             if place == places[1]:
                 place.unlink()
 
@@ -296,7 +297,7 @@ class Misled(AccessTest):
         trap = ManInTheMiddle(self, duck.port)
         duck.start("--listen", "0.0.0.0", "--advertise", trap.address, "--secret-file", self.secret,
                    DUCK_JOIN=f"{ELSEWHERE}:{self.goose.port}")
-        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the new duck sees a goose", lambda: (duck.status() or {}).get("goose"))
         trap.to = [self.goose.port, duck.port]
         leave = ["leave", "--node", trap.address, "--secret-file", self.secret]
         self.assert_refused(harness.call(*leave), harness.CONFIGURATION, trap.address)

@@ -152,11 +152,11 @@ class Checks(ServiceTest):
         self.started(2)
         self.assert_says(runner, " of 40")
         self.assert_says(runner, "HTTP status 503")
-        harness.until("the history blames the failed health check",
+        harness.until("`history` gives `unhealthy` as the cause of the latest move",
                       lambda: "unhealthy" == json.loads(self.c.command(
                           "history", "--name", self.name, "--json")[1])["tenures"][0]["cause_code"])
         goose = self.goose()
-        harness.until("/metrics counts the move caused by the failed check", lambda: (
+        harness.until("/metrics counts one move of the service with cause `unhealthy`", lambda: (
             f'name="{self.name}",cause="unhealthy"}} 1' in self.text_at(goose, "/metrics")))
         self.assertNotIn(f'name="{self.name}",cause="ended"', self.text_at(goose, "/metrics"))
 
@@ -178,7 +178,7 @@ class Checks(ServiceTest):
         node = self.first(DUCK_HEALTH=url)
 
         def until_notes(at: harness.Node, *variables: str) -> None:
-            harness.until(f"the redirect notes name exactly {variables}",
+            harness.until(f"{at.address} reports a redirect for exactly these checks: {variables}",
                           lambda: list(variables) == re.findall(
                               r"(DUCK_\w+) responds with a redirect", json.dumps(
                                   self.ask(at, "/status?figures")["figures"].get("notes", []))))

@@ -20,7 +20,7 @@ class Condition(RunnersTest):
         self.until_line("up")
         second = self.node().start("--on-goose", self.asks(), DUCK_JOIN=first.address)
         self.until_voters([first], 1)
-        harness.until("the second node has joined", lambda: (second.status() or {}).get("goose"))
+        harness.until("the second node sees a goose", lambda: (second.status() or {}).get("goose"))
         self.assert_no(second)
         self.assertNotIn("hook failed", first.words())
 

@@ -38,7 +38,7 @@ class Cordon(fake_runner.FakeRunnersTest):
             return sum(it["runners"] for it in self.ask(node, "/names")["names"])
         before = runners()
         self.runners.append(kind(self.book, node, name))
-        harness.until("the goose lists the new runner and the service is active",
+        harness.until(f"/names counts the new runner and service {name} is active",
                       lambda: runners() == before + 1 and self.book.holder(name))
         return self.runners[-1]
 
@@ -89,7 +89,7 @@ class Cordon(fake_runner.FakeRunnersTest):
     def test_drains_observers_and_witnesses(self):
         for setting in "DUCK_OBSERVER", "DUCK_WITNESS":
             node = self.joined(self.nodes[0], **{setting: "yes"})
-            harness.until("the new node has joined",
+            harness.until(f"the new node with {setting}=yes sees a goose",
                           lambda it=node: (it.status() or {}).get("goose"))
             name = setting.lower()
             self.wait_for(name, node)
@@ -195,7 +195,7 @@ class Goose(run_fixture.RunTest):
         plain[0].kill()
         spare = plain[0].start("run", "--", *self.stays())
         self.until_voters([goose, *plain], 3)
-        harness.until("the spare is cordoned", lambda: spare.command("cordon")[0] == 0)
+        harness.until("`cordon` succeeds on the spare", lambda: spare.command("cordon")[0] == 0)
         harness.until("the first node is the goose", goose.is_goose)
         self.until_voters([goose, *plain], 3)
         code, out, err = goose.command("cordon")

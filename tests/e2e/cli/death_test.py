@@ -23,7 +23,7 @@ class Death(RunTest):
 
     def assert_dead(self, *pids):
         for pid in pids:
-            self.assertFalse(alive(pid), pathlib.Path(f"/proc/{pid}/stat"))
+            self.assertFalse(alive(pid), f"expected process {pid} of the workload to be dead")
 
     def goose_meets(self, harm, *options, **variables):
         """Calls `harm` on a goose that runs CMD, and asserts that CMD and its daemon are dead
@@ -67,7 +67,7 @@ class Death(RunTest):
             os.kill(pid, signal.SIGSTOP)
         self.until_one_goose(rest)
         self.assert_dead(*pids)
-        harness.until("the frozen node is resumed and exits", lambda: not processes.exists(node))
+        harness.until("the frozen node has exited", lambda: not processes.exists(node))
 
     def test_hundreds_of_processes_die_before_failover_if_node_or_keeper_is_killed(self):
         many = self.script("""for _ in $(seq 300); do setsid sleep 1000 & done
@@ -142,7 +142,7 @@ class Death(RunTest):
         new = self.until_one_goose(rest)
         self.assertIn("got no response from its keeper", new.status()["cause"])
         first.signal(signal.SIGCONT)
-        harness.until("the node reports that its keeper is back", lambda: first.status()["guarded"])
+        harness.until("the old goose reports `guarded` again", lambda: first.status()["guarded"])
         self.until_one_goose([first, *rest])
 
     def test_pid_namespace_dies_if_node_and_keeper_are_killed_together(self):
@@ -152,7 +152,7 @@ class Death(RunTest):
         mine = self.marked(first)
         self.assertGreaterEqual(len(mine), 2, "expected at least the command and its daemon to run")
         first.kill()
-        harness.until("the command and its daemon are dead", lambda: not any(map(alive, mine)))
+        harness.until("all of the workload's processes are dead", lambda: not any(map(alive, mine)))
         self.until_one_goose(rest)
 
     def test_late_kill_is_logged_when_a_frozen_node_and_keeper_resume(self):
@@ -173,7 +173,7 @@ class Death(RunTest):
         command, daemon = self.started()
         for node in rest:
             os.kill(node.pid(), signal.SIGSTOP)
-        harness.until("the command and its daemon die",
+        harness.until("the command and its daemon are dead",
                       lambda: not alive(command) and not alive(daemon))
         self.assert_says(first, "could not renew its lease in time")
         self.assert_says(first, "the lease was not renewed in time; stopping the command")
@@ -191,7 +191,7 @@ class Death(RunTest):
         harness.until("less than 400 ms of the goose's lease remain",
                       lambda: ((first.status() or {}).get("lease_ms") or 0) < 400)
         first.signal(signal.SIGSTOP)
-        harness.until("the command and its daemon die",
+        harness.until("the command and its daemon are dead",
                       lambda: not alive(command) and not alive(daemon))
         first.signal(signal.SIGCONT)
         for node in rest:

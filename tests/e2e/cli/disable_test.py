@@ -34,7 +34,8 @@ class DisableTest(ServiceTest):
             code, out, _ = self.c.command("status", "--name", self.name, "--json")
             return code == harness.TRY_AGAIN and out and json.loads(out).get(
                 "disabled", {}).get("stopped")
-        harness.until("the disabled service has stopped", has_stopped)
+        harness.until("`status` exits with 75 and shows the disabled service as stopped",
+                      has_stopped)
 
 
 class Disable(DisableTest):

@@ -95,7 +95,7 @@ class ElectorTest(RunTest):
             self.store.report_change()
             time.sleep(0.2)
             return sum(it.startswith("start ") for it in self.lines()) == 2
-        harness.until("the other machine runs the command", has_moved)
+        harness.until("the command has started a second time", has_moved)
 
     def test_handover_fails_if_the_on_duck_hook_fails(self):
         self.two(SHORT, ["--on-duck", self.hook("! grep -q start $BOOK")])
@@ -132,7 +132,7 @@ class ElectorTest(RunTest):
         time.sleep(lease)
         self.assertTrue(all(map(alive, pids)))
         self.store.is_away = True
-        harness.until("the store outage stops the command", lambda: not any(map(alive, pids)))
+        harness.until("the command and its daemon are dead", lambda: not any(map(alive, pids)))
         self.assertEqual(len([it for it in self.lines() if it.startswith("start ")]), 1)
         self.store.is_away = False
         self.started(2)

@@ -59,7 +59,7 @@ class Events(EventsTest):
         self.assertEqual(told["goose"], {"id": new["id"], "address": new["address"]})
         self.assertEqual(told["token"], new["token"])
         self.assertEqual(told["previous"], {"id": state["goose"]["id"], "token": state["token"]})
-        self.assertLess(told["gap_ms"], 4000, "expected a handover to skip the election timeout")
+        self.assertLess(told["gap_ms"], 4000, "expected a gap shorter than the election timeout")
 
     def test_report_new_members_and_lost_connections(self):
         goose = self.first()

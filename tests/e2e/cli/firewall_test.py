@@ -46,8 +46,8 @@ class Firewalls(RunnersTest):
             self.addCleanup(it.close)
             it.node.start(DUCK_JOIN=first.address, DUCK_ADVERTISE=it.address, **variables)
         self.until_voters(self.nodes, count + 1)
-        harness.until("all voters are connected", lambda: status_client.are_connected(
-            [it.status() for it in self.nodes], count + 1))
+        harness.until(f"every node sees a goose and {count + 1} connected voters", lambda: (
+            status_client.are_connected([it.status() for it in self.nodes], count + 1)))
         return firewalls
 
     def test_status_reports_two_voters_that_could_not_reconnect(self):
@@ -60,7 +60,7 @@ class Firewalls(RunnersTest):
         one.close()
         self.assertEqual(closed_pairs(), [])
         other.close()
-        finding, = harness.until("the two firewalled nodes are reported as a pair", closed_pairs)
+        finding, = harness.until("`status --all` finds nodes that cannot reconnect", closed_pairs)
         for part in (one.address, other.address, "firewall"):
             self.assertIn(part, finding)
 
@@ -99,7 +99,7 @@ class Firewalls(RunnersTest):
         hidden, other = self.behind_firewalls(first, 2)
         hidden.close()
         self.run_at(other.node.port)
-        harness.until("the service is running", lambda: (
+        harness.until("the service's /running endpoint returns 200 on its node", lambda: (
             harness.code_of(other.node, "GET", f"/names/{self.name}/running") == 200))
         code, _, err = first.command("cordon", other.address)
         self.assertEqual(code, 0, err)

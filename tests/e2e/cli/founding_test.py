@@ -24,7 +24,7 @@ class Founding(harness.ClusterTest):
         return nodes
 
     def until_waits(self, node, *parts):
-        harness.until(f"{node.address} logs what it is waiting for: {parts}",
+        harness.until(f"the log of {node.address} contains all of {parts}",
                       lambda: all(str(part) in node.words() for part in parts))
 
     def cluster_ids(self, nodes):
@@ -86,7 +86,7 @@ class Founding(harness.ClusterTest):
                 self.start(first, second)
                 self.start(odd, **variables)
                 wanted = f"{odd.address} ({why}); found: {second.address}"
-                harness.until(f"the cause includes {wanted!r}",
+                harness.until(f"the cause in the first node's status includes {wanted!r}",
                               lambda: wanted in (first.status() or {}).get("cause", ""))
                 self.until_waits(first, wanted)
                 self.assertIsNone(first.status()["goose"])
@@ -98,7 +98,7 @@ class Founding(harness.ClusterTest):
         self.start(stranger, *slots[:2])
         self.start(slots[2])
         self.until_voters(slots, 3)
-        harness.until("the node that is not in the join list has joined",
+        harness.until("the node that is not in the join list sees a goose",
                       lambda: stranger.status() and stranger.status()["goose"] is not None)
         self.assertEqual(self.cluster_ids([*slots, stranger]), self.cluster_ids(slots[:1]))
         self.assertEqual(stranger.status()["role"], "observer")
@@ -119,12 +119,12 @@ class Founding(harness.ClusterTest):
         lost.kill()
         shutil.rmtree(lost.data)
         self.start(lost)
-        harness.until("the wiped node has rejoined",
+        harness.until("the node that lost its disk sees a goose",
                       lambda: lost.status() and lost.status()["goose"])
         self.assertNotEqual(lost.status()["id"], before)
         self.assertEqual(self.cluster_ids(nodes), ids)
         # The node gets its vote back immediately, without the 30 s wait for an unreachable voter.
-        harness.until("the wiped node is a voter again",
+        harness.until("the node that lost its disk is a voter again, with the role `follower`",
                       lambda: lost.status()["role"] == "follower")
         self.until_voters(nodes, 3)
 
@@ -138,7 +138,7 @@ class Founding(harness.ClusterTest):
                              lambda: (it.status() or {}).get("role") == "observer"
                              and it.status()["id"]) for it in (duck, removed)]
         self.assertEqual(nodes[0].command("remove", ids[1])[0], 0)
-        harness.until("the node learns of its removal",
+        harness.until("the removed node reports the role `removed`",
                       lambda: removed.status()["role"] == "removed")
         self.assert_refused(removed.command("wait"), 1, "removed from the cluster by an operator")
         for it in (duck, removed):
@@ -149,7 +149,7 @@ class Founding(harness.ClusterTest):
             self.start(lost)
             self.until_voters(nodes, 3)
         self.start(duck, removed, DUCK_EXPECT="")
-        harness.until("the restarted duck has rejoined",
+        harness.until("the restarted observer sees a goose",
                       lambda: duck.status() and duck.status()["goose"])
         harness.until("the removed node reports the role `removed` after its restart",
                       lambda: (removed.status() or {}).get("role") == "removed")
@@ -186,7 +186,7 @@ class Founding(harness.ClusterTest):
         for node in others:
             shutil.rmtree(node.data)
         self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
-        harness.until("the other nodes have rejoined the original cluster", lambda: all(
+        harness.until("both nodes that lost their disks report the old cluster ID", lambda: all(
                (it.status() or {}).get("cluster_id") in ids for it in others))
         last.kill()
         shutil.rmtree(last.data)

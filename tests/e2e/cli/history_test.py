@@ -39,7 +39,7 @@ class History(SecretTest):
         first, *rest = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
         first.stop()
         goose = self.until_one_goose(rest)
-        harness.until("the new goose has led for longer than the election timeout",
+        harness.until("the new goose has led for more than 1.25 election timeouts",
                       lambda: goose.status()["since_ms"] > 1250 * harness.SHORT_PROMISE_S)
         for _ in range(2):  # The node might have seen the first tenure before it exited.
             self.hand_over_to(next(it for it in rest if it is not goose), through=goose)
@@ -51,14 +51,14 @@ class History(SecretTest):
             return [it["token"] for it in tenures[:2]], tenures[0].get("gap_ms")
         first.start()
         self.until_one_goose([first, *rest])
-        harness.until("the restarted node has the goose's history",
+        harness.until("the restarted node and the goose report the same last two tokens and gap",
                       lambda: seen_by(first) == seen_by(goose))
 
     def test_is_kept_when_all_nodes_restart(self):
         nodes = self.cluster(3)
         token = self.until_one_goose(nodes).status()["token"]
         for node in nodes:
-            harness.until("the node has written its history file", (node.data / "history").exists)
+            harness.until(f"{node.address} has saved its history", (node.data / "history").exists)
         for node in nodes:
             node.signal(signal.SIGTERM)
         for node in nodes:
@@ -77,7 +77,7 @@ class History(SecretTest):
         nodes = self.cluster(3)
         old = self.until_one_goose(nodes)
         for node in nodes:
-            harness.until("the node has written its history file", (node.data / "history").exists)
+            harness.until(f"{node.address} has saved its history", (node.data / "history").exists)
         old.kill()
         self.until_one_goose([node for node in nodes if node is not old])
         own = harness.environment(DUCK_PORT=old.port, DUCK_DATA=old.data)

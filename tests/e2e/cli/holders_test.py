@@ -15,8 +15,9 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         return started
 
     def holder(self, name="mail", but=None):
-        return harness.until(f"service {name} is active on a machine", lambda: next(
-            (it for it in [self.book.holder(name)] if it and it != but), None))
+        return harness.until(
+            f"service {name} is active on {'another' if but else 'a'} machine",
+            lambda: next((it for it in [self.book.holder(name)] if it and it != but), None))
 
     def test_service_runs_on_one_machine_and_moves_when_its_command_exits(self):
         nodes = self.cluster_for_services()
@@ -44,7 +45,7 @@ class HoldersTest(fake_runner.FakeRunnersTest):
         heir.wait()
         heir.start()
         self.until_one_goose(nodes)
-        harness.until("the new goose has led for two election timeouts",
+        harness.until("the new goose has led for more than 2.125 election timeouts",
                       lambda: self.goose_of(nodes).status()["since_ms"] > 2125 * harness.PROMISE_S)
         self.assertEqual([self.holder(name).token for name in names], tokens)
 

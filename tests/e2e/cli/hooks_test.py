@@ -26,7 +26,8 @@ class Hooks(RunTest):
         me = first.status()["id"]
         self.assertEqual(self.until_line("up"), f"up {me}")
         self.assertEqual(second.command("handover")[0], 0)
-        harness.until("the next goose has run its on-goose hook", lambda: len(self.lines()) == 3)
+        harness.until("exactly three hooks have run: on-goose, on-duck and the next on-goose",
+                      lambda: len(self.lines()) == 3)
         self.assertEqual(self.lines()[1], f"down {me}")
         self.assertRegex(self.lines()[2], r"^up (?!%s)" % me)
 
@@ -114,7 +115,7 @@ class Hooks(RunTest):
     def test_hanging_on_goose_hook_is_killed_and_retried(self):
         hook = self.hook('echo "up" >>$BOOK; [ -e $BOOK.well ] || sleep 1000')
         node = self.run_one("--stop-timeout", "3s", "--start-timeout", "3s", "--on-goose", hook)
-        harness.until("the on-goose hook is retried", lambda: self.lines().count("up") == 2)
+        harness.until("the on-goose hook has started twice", lambda: self.lines().count("up") == 2)
         self.assert_says(node, "the on-goose hook failed: signal 9")
         pathlib.Path(f"{self.book}.well").touch()
         self.started()
@@ -242,14 +243,14 @@ class OnDuck(RunTest):
                 if node.is_goose():
                     node.command("handover")
             return have_failed(2)
-        harness.until("two nodes have been the goose, and their hooks have failed", two_have_failed)
+        harness.until("exactly two nodes report `hook_failed` after handing over", two_have_failed)
         last = self.until_one_goose(nodes)
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
         self.assertRegex(err, "no eligible voter is reachable.* had a failure")
         last.kill()
-        harness.until("no node is the goose, and each says why", lambda: have_failed(2) and not any(
-               it.status()["goose"] for it in nodes if it.runs()))
+        harness.until("both remaining nodes report `hook_failed` and see no goose", lambda: (
+            have_failed(2) and not any(it.status()["goose"] for it in nodes if it.runs())))
         pathlib.Path(f"{self.book}.fail").unlink()
         self.until_one_goose([it for it in nodes if it is not last])
 
@@ -257,7 +258,8 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(*self.hooks())
         with self.stopped(first):
             self.until_one_goose(rest)
-        harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
+        harness.until("the first node has run its on-duck hook after its on-goose hook",
+                      lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose([first, *rest])
 
     def test_succeeds_and_lets_the_node_exit_after_node_and_keeper_were_frozen(self):
@@ -280,7 +282,8 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         with self.stopped(*rest):
-            harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
+            harness.until("the first node has run its on-duck hook after its on-goose hook",
+                          lambda: self.of(first)[-2:] == ["up", "down"])
         self.assertNotIn("on-duck hook failed", first.words())  # The hook was not cut short.
         self.until_one_goose([first, *rest])
 
@@ -293,7 +296,8 @@ class OnDuck(RunTest):
         first, *rest = self.cluster_with(
             *self.hooks('[ -z "$DUCK_TOKEN" ] || sleep 1.5; ' + self.DOWN))
         first.process.kill()
-        harness.until("the on-duck hook has run", lambda: self.of(first)[-2:] == ["up", "down"])
+        harness.until("the first node has run its on-duck hook after its on-goose hook",
+                      lambda: self.of(first)[-2:] == ["up", "down"])
         self.until_one_goose(rest)
 
     def test_times_out_if_it_hangs_after_the_keeper_dies(self):
@@ -360,9 +364,9 @@ class Leftovers(RunTest):
         keeper.send_signal(signal.SIGSTOP)
         self.addCleanup(keeper.kill)
         os.kill(its_node, signal.SIGKILL)
-        harness.until("the first node is dead", lambda: not processes.exists(its_node))
+        harness.until("the killed node has exited", lambda: not processes.exists(its_node))
         node.start()
-        harness.until("the second run waits for the first keeper",
+        harness.until("the restarted node reports that it is waiting for leftover processes",
                       lambda: "leftover processes" in (node.status() or {"cause": ""})["cause"])
         node.kill()
         keeper.kill()
@@ -388,8 +392,8 @@ class Leftovers(RunTest):
         for name in "record", "record.held", "run":
             (other.data / name).write_bytes((node.data / name).read_bytes())
         other.start("run", "--", "true")
-        harness.until("the other node responds", lambda: other.status())
-        harness.until("the other node is the goose", other.is_goose)
+        harness.until("the node with the copied data responds", lambda: other.status())
+        harness.until("the node with the copied data is the goose", other.is_goose)
         self.assertTrue(alive(daemon))
 
 

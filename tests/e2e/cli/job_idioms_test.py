@@ -79,7 +79,8 @@ class Invocation:
         deadline = time.monotonic() + harness.LIMIT
         while not check():
             if time.monotonic() > deadline or CANCELLED.is_set():
-                raise AssertionError(f"timed out waiting for {what!r}: {self.output[-2000:]!r}")
+                raise AssertionError(f"timed out waiting for {what!r}; "
+                                     f"last output: {self.output[-2000:]!r}")
             if select.select([] if self.has_ended else [self.reader], [], [], 0.03)[0]:
                 data = b""
                 with contextlib.suppress(OSError):  # A closed terminal reports EIO.
@@ -183,7 +184,7 @@ class Idioms(harness.ClusterTest):
                 Invocation(home / "only", changed, only, self.folder)]
 
     def assert_differs(self, flock: Result, only: Result, difference: Difference) -> None:
-        self.assertNotEqual(only, flock, "expected the known difference between `only` and `flock`")
+        self.assertNotEqual(only, flock, "expected the difference from flock listed in DIFFERENCES")
         expected = dataclasses.replace(flock, codes=difference.codes or flock.codes)
         if difference.output is not None:
             self.assertRegex(only.output, rf"\A{difference.output}\Z")
@@ -223,7 +224,7 @@ class Idioms(harness.ClusterTest):
 
     def test_echo_is_restored_after_a_job_is_killed_at_a_password_prompt(self) -> None:
         node = self.first(XDG_RUNTIME_DIR=self.folder, DUCK_PROMISE="")
-        harness.until("the election timeout is set",
+        harness.until("`set promise` succeeds",
                       lambda: node.command("set", "promise", harness.PROMISE)[0] == 0)
         # bash itself restores the terminal if its own child is killed, so sh runs in between.
         idiom = Idiom("stty -echo && echo Password:; kill $$", "Password:",

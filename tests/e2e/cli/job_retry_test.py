@@ -33,7 +33,7 @@ class Retries(JobTest):
 
     def test_now_option_is_refused_on_a_cordoned_machine(self) -> None:
         self.addCleanup(self.c.command, "uncordon")
-        harness.until("node c is cordoned", lambda: self.c.command("cordon")[0] == 0)
+        harness.until("`cordon` succeeds on node c", lambda: self.c.command("cordon")[0] == 0)
         self.assert_refused(self.call(self.c, options="--now"), harness.CONFIGURATION, "cordoned")
         self.assertEqual(self.record(), {})
 
@@ -63,7 +63,7 @@ class ServiceJobTest(JobTest):
         self.nodes.append(runner)
         runner.start_for(f"{self.name}.db", "--", "sleep", "infinity")
         self.addCleanup(self.stop, runner)
-        harness.until("the service runs", lambda: json.loads(node.command(
+        harness.until("the service's status is `running`", lambda: json.loads(node.command(
             "status", "--name", f"{self.name}.db", "--json")[1] or "{}").get("state") == "running")
         return runner
 

@@ -58,7 +58,7 @@ class Status(JobTest):
 
     def test_history_does_not_report_a_job_as_down_when_there_is_no_goose(self) -> None:
         lonely = self.node().start(DUCK_JOIN=f"localhost:{harness.free_port()}")
-        harness.until("the node responds", lonely.status)
+        harness.until("the node without a goose responds", lonely.status)
         self.assertIn("no history of a service", lonely.command("history", "--name", self.name)[1])
 
     def test_json_lists_the_jobs(self) -> None:

@@ -30,7 +30,7 @@ signal.sigwait([signal.SIGINT])
 
 def await_scans(job: Runner) -> int:
     """Waits until the job's watchdog has scanned for new processes, and returns its PID."""
-    watchdog = harness.until("the watchdog has started",
+    watchdog = harness.until("the job's watchdog process (ddg-standby) has started",
                              lambda: processes.child_named(job.process.pid, "ddg-standby"))
 
     def sleeps() -> int:
@@ -39,13 +39,13 @@ def await_scans(job: Runner) -> int:
 
     # It sleeps after each scan, and occasionally on a lock in the kernel.
     enough = sleeps() + 10
-    harness.until("the watchdog has scanned", lambda: sleeps() >= enough)
+    harness.until("the job's watchdog has slept 10 more times", lambda: sleeps() >= enough)
     return watchdog
 
 
 def server_of(service: Runner) -> int:
     """A service counts as running slightly before its process has the command's name."""
-    return harness.until("the server has started",
+    return harness.until("the service's command (sleep) has started",
                          lambda: processes.child_named(service.process.pid, "sleep"))
 
 
@@ -163,12 +163,12 @@ class Success(ServiceJobTest):
         self.addCleanup(processes.kill, worker)
         await_scans(job)
         job.kill()
-        harness.until("the work is dead", lambda: not processes.alive(worker))
+        harness.until("the job's detached process is dead", lambda: not processes.alive(worker))
 
     def suspend(self, pid: int) -> None:
         self.addCleanup(processes.send, pid, signal.SIGCONT)
         processes.send(pid, signal.SIGSTOP)
-        harness.until("the process is suspended", lambda: processes.stands_still(pid))
+        harness.until(f"process {pid} is suspended", lambda: processes.stands_still(pid))
 
     def test_work_that_started_after_the_last_scan_is_found_through_its_parent(self) -> None:
         job = self.invoke(self.a, f"{UNTIL_DONE}; ({UNMARKED_WORK}; true); true",
@@ -183,7 +183,7 @@ class Success(ServiceJobTest):
         self.suspend(node)
         job.kill()
         processes.send(watchdog, signal.SIGCONT)
-        harness.until("the work is dead", lambda: not processes.alive(worker))
+        harness.until("the job's detached process is dead", lambda: not processes.alive(worker))
 
     def test_a_job_inside_plain_only_leaves_no_process_behind(self) -> None:
         self.service_on(self.a)

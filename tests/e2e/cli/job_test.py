@@ -58,7 +58,7 @@ class JobTest(RunnersTest):
         return [list(map(int, it.split())) for it in lines]
 
     def until_starts(self, count: int) -> None:
-        harness.until(f"the job has started {count} times", lambda: len(self.starts()) == count)
+        harness.until(f"the job has started {count} time(s)", lambda: len(self.starts()) == count)
 
     def running(self, node: harness.Node) -> Runner:
         """Starts an attempt that lasts until finish() is called."""
@@ -71,7 +71,7 @@ class JobTest(RunnersTest):
         """Starts an invocation, and waits until it is competing for the lease."""
         it = self.invoke(node, UNTIL_DONE)
         jobs = node.data / "jobs"
-        harness.until("the node lists the job as joined", lambda: jobs.exists() and any(
+        harness.until(f"{jobs} lists the job under `joined`", lambda: jobs.exists() and any(
             joined["name"] == self.name for joined in json.loads(jobs.read_text())["joined"]))
         return it
 
@@ -205,7 +205,7 @@ class Interruptions(JobTest):
     def test_an_interrupted_run_that_no_machine_retries_is_reported_as_a_note(self) -> None:
         first = self.running(self.a)
         self.assertEqual(first.stop(), 128 + signal.SIGTERM)
-        harness.until("a note reports the interruption",
+        harness.until("`status --all` notes that the job was interrupted",
                       lambda: "was interrupted" in "".join(self.notes()))
 
     def test_ctrl_c_ends_the_run_without_a_retry(self) -> None:
@@ -245,7 +245,7 @@ class Interruptions(JobTest):
         alone = self.invoke(self.a, "", "4s")
         self.assert_ends(alone, harness.TRY_AGAIN, "could not confirm", "cordoned")
         self.assertEqual(len(self.starts()), 1)
-        harness.until("a note reports the missed run",
+        harness.until("`status --all` notes that a run of the job was missed",
                       lambda: "was missed" in "".join(self.notes()))
 
 
@@ -271,7 +271,7 @@ class Refusals(JobTest):
 
     def test_job_with_the_name_of_a_service_is_refused(self) -> None:
         self.run_at(self.b.port, cmd=["sleep", "infinity"])
-        harness.until("the service runs", lambda: '"running"' in self.a.command(
+        harness.until("the service's status is `running`", lambda: '"running"' in self.a.command(
             "status", "--name", self.name, "--json")[1])
         self.assert_refused(self.call(self.a), harness.CONFIGURATION, "a service already has")
 
@@ -283,7 +283,7 @@ class Refusals(JobTest):
         nodes = self.cluster(3)
         for node in nodes[1:]:
             node.kill()
-        harness.until("there is no goose", lambda: not nodes[0].status()["goose"])
+        harness.until("the remaining node sees no goose", lambda: not nodes[0].status()["goose"])
         self.assert_ends(self.invoke(nodes[0], "", "2s"), harness.TRY_AGAIN,
                          "could not confirm the run", "there is no goose")
         nodes[1].start()

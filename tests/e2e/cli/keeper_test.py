@@ -136,7 +136,7 @@ class Keeper(harness.ClusterTest):
         harness.until("the old goose reports that it is unguarded",
                       lambda: not old.status()["guarded"])
         old.signal(signal.SIGCONT)
-        harness.until("the node reports that its keeper is back", lambda: old.status()["guarded"])
+        harness.until("the old goose reports `guarded` again", lambda: old.status()["guarded"])
         self.assertTrue(old.runs())
 
     def test_failover_waits_for_the_election_timeout_if_keeper_and_node_both_die(self):
@@ -170,7 +170,7 @@ class Keeper(harness.ClusterTest):
         held = self.ask(old, "/hold", b'{"ms":5000}')["held_for_ms"]
         self.assertGreater(held, 4000)
         old.signal(signal.SIGTERM)
-        harness.until("the goose starts draining", lambda: (old.status() or {}).get("draining"))
+        harness.until("the goose reports `draining`", lambda: (old.status() or {}).get("draining"))
         self.assertEqual(self.ask(old, "/status?hold=1000")["held_for_ms"], 0)
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
@@ -181,7 +181,7 @@ class Keeper(harness.ClusterTest):
         began = time.monotonic()
         held = self.ask(old, "/status?hold=55000")["held_for_ms"]
         old.signal(signal.SIGINT)
-        harness.until("the goose starts draining", lambda: (old.status() or {}).get("draining"))
+        harness.until("the goose reports `draining`", lambda: (old.status() or {}).get("draining"))
         old.signal(signal.SIGINT)
         self.assertEqual(old.wait(), 128 + signal.SIGINT)
         self.assertLess(1000 * (time.monotonic() - began), held)

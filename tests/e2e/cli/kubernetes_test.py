@@ -35,14 +35,15 @@ class PodTest(RunTest):
     def until_requests(self, method, path, count):
         """Waits for `count` more matching requests."""
         wanted = len(self.api.bodies(method, path)) + count
-        harness.until(f"the API server has received {count} more {method} requests",
+        harness.until(f"the API server has received {count} more {method} request(s) for {path}",
                       lambda: len(self.api.bodies(method, path)) >= wanted)
 
     def fail_connections_until_request(self, status, path):
         """Responds with `status` on all existing connections, and waits for a new connection."""
         self.api.failing_ports = {it[0]: status for it in self.api.requests}
-        harness.until(f"the runner has reconnected after HTTP status {status}", lambda: any(
-            it[2] == path and it[0] not in self.api.failing_ports for it in self.api.requests))
+        harness.until(f"a new connection requests {path} after HTTP status {status}", lambda: any(
+            it[2] == path and it[0] not in self.api.failing_ports for it in self.api.requests),
+            show=lambda: [it[:3] for it in self.api.requests])
 
 
 class LeaseTest(PodTest):
@@ -61,8 +62,8 @@ class LeaseTest(PodTest):
         command, _ = self.started()
         with self.api.changed:
             del self.api.objects[LEASE]
-        harness.until("the runner has recreated the Lease", lambda: "." in self.api.objects.get(
-            LEASE, {}).get("spec", {}).get("holderIdentity", ""))
+        harness.until("the runner holds the recreated Lease", lambda: "." in self.api.objects.get(
+            LEASE, {}).get("spec", {}).get("holderIdentity", ""), show=lambda: self.api.objects)
         self.assertEqual(self.api.bodies("PUT", LEASE)[0]["spec"]["holderIdentity"], "nobody")
         self.assertTrue(alive(command))
 
@@ -110,7 +111,8 @@ class LeaseTest(PodTest):
         self.api.watches_fail = True
         self.pod()
         harness.until("the runner retries the watch on a new connection",
-                      lambda: len(set(self.api.failed_watches)) > 1)
+                      lambda: len(set(self.api.failed_watches)) > 1,
+                      show=lambda: f"failed watches from ports {self.api.failed_watches}")
 
     def test_pod_trusts_a_rotated_certificate_authority(self):
         self.api.free_lease()
@@ -119,17 +121,19 @@ class LeaseTest(PodTest):
         self.api.rotate_certificate()
         ports = {it[0] for it in self.api.requests}
         self.api.hangs_up = True
-        harness.until("the runner has reconnected", lambda: self.api.requests[-1][0] not in ports)
+        harness.until("the runner has reconnected", lambda: self.api.requests[-1][0] not in ports,
+                      show=lambda: f"client port {self.api.requests[-1][0]}, old ports {ports}")
 
     def start_spare_and_break_its_watch(self, lease):
         held = "holder=a.1,token=7,wait_ms=600000,nonce=0000000000000001"
         self.api.put(LEASE, {"metadata": {"annotations": {RECORD: held}},
                              "spec": {"holderIdentity": "a.1"}})
         self.pod(lease=lease)
-        harness.until("the spare has read the Lease after the first watch event",
+        harness.until("the spare has received a watch event and has read the Lease twice",
                       lambda: self.api.watchers and len(self.api.bodies("GET", LEASE)) >= 2)
         self.api.watches_fail = True
-        harness.until("the watch is closed", lambda: not self.api.watchers)
+        harness.until("the spare's watch is closed", lambda: not self.api.watchers,
+                      show=lambda: f"open watches from ports {self.api.watchers}")
 
     def test_spare_polls_frequently_while_watches_fail(self):
         """The spare reads the Lease every 2 s instead of 10 s, and retries the watch every 5 s."""
@@ -138,7 +142,8 @@ class LeaseTest(PodTest):
         def surplus():
             return len(self.api.bodies("GET", LEASE)) - len(self.api.failed_watches)
         before = surplus()
-        harness.until("Lease reads outnumber failed watches", lambda: surplus() >= before + 4)
+        harness.until(f"Lease reads outnumber failed watches by at least {before + 4}",
+                      lambda: surplus() >= before + 4)
         self.assertEqual(self.lines(), [])
 
     def test_spare_takes_over_promptly_after_its_watch_has_failed(self):
@@ -213,7 +218,8 @@ class ServiceTest(PodTest):
             it = self.api.objects.get(SLICE, {})
             has_token = it.get("metadata", {}).get("annotations") == {TOKEN: self.token()}
             return it if has_token and it.get("endpoints") == wanted else None
-        return harness.until("the EndpointSlice points to this pod", published)
+        return harness.until(f"the EndpointSlice has this pod's token and the endpoints {wanted}",
+                             published, show=lambda: self.api.objects.get(SLICE))
 
     def test_holder_creates_an_empty_slice_and_then_adds_its_endpoint(self):
         self.pod("--kubernetes-service", "mail:http=8080, dns=53/udp")
@@ -244,8 +250,9 @@ class ServiceTest(PodTest):
         self.api.before_patch[SLICE] = lambda: holders.append(
             self.api.objects[LEASE]["spec"]["holderIdentity"])
         self.stop(runner)
-        harness.until("the EndpointSlice is empty",
-                      lambda: self.api.objects[SLICE]["endpoints"] == [])
+        harness.until("the EndpointSlice has no endpoints",
+                      lambda: self.api.objects[SLICE]["endpoints"] == [],
+                      show=lambda: self.api.objects.get(SLICE))
         self.assertEqual(holders, [""])
         self.assertEqual(self.api.objects[SLICE]["metadata"]["annotations"], {TOKEN: self.token()})
 
@@ -257,8 +264,9 @@ class ServiceTest(PodTest):
         self.stop(node)
         self.assertGreater(time.monotonic() - stopped, 0.9,
                            "expected the goose to give a successor time to write the EndpointSlice")
-        harness.until("the EndpointSlice is empty",
-                      lambda: self.api.objects[SLICE]["endpoints"] == [])
+        harness.until("the EndpointSlice has no endpoints",
+                      lambda: self.api.objects[SLICE]["endpoints"] == [],
+                      show=lambda: self.api.objects.get(SLICE))
 
     def test_exiting_holder_keeps_the_endpoint_of_a_successor_that_writes_first(self):
         runner = self.start_holder()
@@ -267,7 +275,8 @@ class ServiceTest(PodTest):
         self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
         self.stop(runner)
         harness.until("the EndpointSlice has the successor's endpoint",
-                      lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"])
+                      lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"],
+                      show=lambda: self.api.objects.get(SLICE))
 
     def test_exiting_holder_retries_removing_its_endpoint_after_a_server_error(self):
         runner = self.start_holder()

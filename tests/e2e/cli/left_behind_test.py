@@ -68,7 +68,7 @@ class LeftBehindTest(RunnersTest):
         runner = self.run_at(node.port, DUCK_DATA=node.data)
         _, daemon = self.started()
         runner.kill()
-        harness.until("the status names the leftover daemon",
+        harness.until(f"the service's status names the leftover daemon (PID {daemon})",
                       lambda: f"({daemon})" in self.cause(node))
         self.assertTrue(alive(daemon))
         # Anyone can read the run ID, but another service's runner must not be able to use it to

@@ -53,7 +53,7 @@ class MainJob(harness.ClusterTest):
         goose = self.until_one_goose(nodes)
         term = goose.status()["term"]
         fourth = self.joined(nodes[1])
-        harness.until("the fourth node is listed", lambda: len(goose.status()["peers"]) == 3)
+        harness.until("the goose lists three peers", lambda: len(goose.status()["peers"]) == 3)
         fifth = self.joined(fourth)
         nodes = nodes + [fourth, fifth]
         self.until_voters(nodes, 5)

@@ -54,10 +54,10 @@ class Remove(harness.ClusterTest):
         term = goose.status()["term"]
         code, out, err = asked.command("remove", gone.address, "--confirm", "default")
         self.assertEqual(code, 0, out + err)
-        status = harness.until("it knows",
+        status = harness.until("the removed duck reports the role `removed`",
                                lambda: (s := gone.status()) and s["role"] == "removed" and s)
         self.assertEqual(status["mode"], "duck")
-        self.assertEqual(goose.status()["term"], term, "removing a duck deposes nobody")
+        self.assertEqual(goose.status()["term"], term, "expected no election after the removal")
         self.assertNotIn(gone.address, goose.status()["peers"])
         # Removing it once more is no error.
         self.assertEqual(asked.command("remove", status["id"])[0], 0)
@@ -65,7 +65,8 @@ class Remove(harness.ClusterTest):
         # It never becomes a candidate, also after a restart.
         gone.kill()
         gone.start()
-        harness.until("it still knows", lambda: (s := gone.status()) and s["role"] == "removed")
+        harness.until("the removed duck reports the role `removed` after its restart",
+                      lambda: (s := gone.status()) and s["role"] == "removed")
         self.assert_not_ready(gone)
         self.assertTrue(goose.is_goose())
 
@@ -88,7 +89,8 @@ class Remove(harness.ClusterTest):
         self.assertEqual(code, 0, out + err)
         new = self.until_one_goose(left)
         self.assertIsNot(new, old)
-        harness.until("it knows", lambda: (s := old.status()) and s["role"] == "removed")
+        harness.until("the old goose reports the role `removed`",
+                      lambda: (s := old.status()) and s["role"] == "removed")
         self.assertFalse(old.is_goose())
 
     def test_comes_back_as_a_new_node_after_a_reset(self):
@@ -119,7 +121,8 @@ class Leave(harness.ClusterTest):
         gone = next(node for node in nodes if node is not goose)
         code, out, err = gone.command("leave", "--confirm", "default")
         self.assertEqual(code, 0, out + err)
-        harness.until("it knows", lambda: (s := gone.status()) and s["role"] == "removed")
+        harness.until("the node that left reports the role `removed`",
+                      lambda: (s := gone.status()) and s["role"] == "removed")
 
 
 class Handover(harness.ClusterTest):
@@ -133,7 +136,7 @@ class Handover(harness.ClusterTest):
         after = new.status()
         self.assertEqual(after["cause_code"], "handover")
         self.assertGreater(after["term"], before["term"])
-        self.assertEqual(after["voters"], 3, "the old goose stays a member")
+        self.assertEqual(after["voters"], 3, "expected the old goose to remain a voter")
 
     def test_always_goes_to_the_named_node(self):
         # The others wait promise/20 for the named node. With a short promise a busy machine may
@@ -194,14 +197,14 @@ class Cordon(harness.ClusterTest):
         old.start()
         self.until_voters(nodes, 3)
         for node in nodes:
-            harness.until(f"{node.address} knows it",
+            harness.until(f"`status` on {node.address} shows {old.address} as cordoned",
                           lambda it=node: f"{old.address} is cordoned" in it.command("status")[1])
         self.assert_refused(new.command("handover", old.address), 1, old.address)
         code, out, err = new.command("uncordon", old.address)
         self.assertEqual(code, 0, out + err)
         self.assertIn(f"`duckduckgoose handover --to {old.address}`", out)
         self.hand_over_to(old, new)
-        harness.until("all know it", lambda: all(
+        harness.until("`status` no longer mentions a cordon on any node", lambda: all(
                "cordoned" not in node.command("status")[1] for node in nodes))
 
     def test_of_the_only_voter_is_refused(self):
@@ -220,7 +223,8 @@ class Name(harness.ClusterTest):
                 self.assertEqual(code, 0, err)
                 self.assert_refused(duck.command(command, asked.address), harness.USAGE, "--node")
         self.assertIn(f"* {duck.address}", harness.call("status", duck.address)[1])
-        harness.until("it is the goose", lambda: asked.command("handover", duck.address)[0] == 0)
+        harness.until("`handover NODE` succeeds",
+                      lambda: asked.command("handover", duck.address)[0] == 0)
         self.assertIs(self.until_one_goose(nodes), duck)
         self.assert_refused(asked.command("handover", duck.address, "--to", duck.address),
                             harness.USAGE, "--to")
@@ -250,7 +254,7 @@ class Name(harness.ClusterTest):
 class Invite(harness.ClusterTest):
     def test_of_many_silent_addresses_leaves_room_for_others(self):
         node = self.first()
-        harness.until("it is the goose", node.is_goose)
+        harness.until("the node is the goose", node.is_goose)
         with socket.create_server(("127.0.0.1", 0)) as mute:  # Accepts, but sends no hello.
             address = f"127.0.0.1:{mute.getsockname()[1]}"
 
@@ -273,14 +277,15 @@ class Invite(harness.ClusterTest):
 class Members(harness.ClusterTest):
     def test_lists_those_that_do_not_vote_too(self):
         nodes = self.cluster(4)
-        harness.until("both know all", lambda: all(len(it.status()["peers"]) == 3
-                                                   for it in nodes[:2]))
+        harness.until("the first two nodes each list three peers",
+                      lambda: all(len(it.status()["peers"]) == 3 for it in nodes[:2]))
         code, out, err = nodes[0].command("members")
         self.assertEqual(code, 0, err)
         lines = out.splitlines()
         self.assertEqual(lines[0].split(), ["NODE", "ID", "ROLE", "VOTER", "HEARD", "VERSION"])
         self.assertEqual(len(lines), 5)
-        self.assertEqual(sum("  no  " in line for line in lines), 1, "one of them does not vote")
+        self.assertEqual(sum("  no  " in line for line in lines), 1,
+                         f"expected exactly one non-voter in:\n{out}")
         code, out, _ = nodes[1].command("members", "--json")
         self.assertEqual(code, 0)
         self.assertEqual(len(json.loads(out)["members"]), 4)
@@ -289,7 +294,7 @@ class Members(harness.ClusterTest):
         first = self.first()
         self.assertEqual(first.command("set", "voters", "1")[0], 0)
         nodes = [first, self.joined(first), self.joined(first)]
-        harness.until("both observe", lambda: first.status()["observers"] == 2)
+        harness.until("the goose counts two observers", lambda: first.status()["observers"] == 2)
         self.until_voters(nodes, 1)
         for node in nodes:
             code, out, err = node.command("members")
@@ -319,10 +324,11 @@ class Set(harness.ClusterTest):
                     self.assertEqual(code, 0, err)
                     self.assertIn(f"{value}", out)
                     for node in nodes:
-                        harness.until(f"{key} = {expected}", lambda it=node: expected == (
-                               c := self.configuration(it), c | c["limits"])[1][key])
+                        harness.until(f"the state file of {node.address} has {key} = {expected}",
+                                      lambda it=node: expected == (
+                                          c := self.configuration(it), c | c["limits"])[1][key])
         term = self.until_one_goose(nodes).status()["term"]
-        self.assertEqual(term, 1, "the goose has changed")
+        self.assertEqual(term, 1, "expected no election while the settings changed")
         self.end_all()
         for node in nodes:
             node.start()
@@ -377,9 +383,10 @@ class Witness(harness.ClusterTest):
         node = self.first()
         node.stop()
         node.start(DUCK_WITNESS="yes")
-        harness.until("the node warns", lambda: "ignoring --witness" in node.words())
+        harness.until("the node logs that it is ignoring --witness",
+                      lambda: "ignoring --witness" in node.words())
         self.assertRegex(node.words(), "DUCK_WITNESS.*can still become the goose")
-        harness.until("status has a note",
+        harness.until("`status --all` notes that DUCK_WITNESS is ignored",
                       lambda: "DUCK_WITNESS is ignored" in str(node.survey()["notes"]))
 
     def test_votes_and_never_leads(self):

@@ -85,7 +85,8 @@ class Format(harness.ClusterTest):
                            for it in (text, scrape(node)[1])]
         self.assertEqual(set(samples), set(others))
         types = re.findall("# TYPE (\\S+) counter", text)
-        self.assertTrue(types and all(name.endswith("_total") for name in types), types)
+        self.assertTrue(types and all(name.endswith("_total") for name in types),
+                        f"expected at least one counter, and all to end in _total: {types}")
         self.assertNotRegex(text, "# (UNIT|EOF)")
 
 
@@ -165,7 +166,7 @@ class Tables(unittest.TestCase):
 class Figures(harness.ClusterTest):
     def test_metrics_match_the_values_in_status(self):
         for node in self.cluster(3):
-            harness.until("three voters are connected",
+            harness.until(f"{node.address} sees a goose and three connected voters",
                           lambda it=node: status_client.are_connected([it.status()]))
             status, told = node.status(), figures(node)
             self.assertEqual(told["is_goose"], status["mode"] == "goose")
@@ -181,7 +182,7 @@ class Figures(harness.ClusterTest):
 
     def test_per_peer_metrics_cover_voters_but_not_observers(self):
         goose, *ducks = self.cluster(4)
-        harness.until("the goose knows the observer", lambda: goose.status()["observers"] == 1)
+        harness.until("the goose counts one observer", lambda: goose.status()["observers"] == 1)
         voters = {it["id"] for it in goose.status()["members"] if it["voter"]}
         others = voters - {goose.status()["id"]}
         for name in "link_up", "heartbeat_round_trip_seconds":
@@ -210,7 +211,7 @@ class Figures(harness.ClusterTest):
 
     def test_metrics_count_a_lost_lease(self):
         goose, *ducks = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE)
-        harness.until("the goose has renewed its lease",
+        harness.until("the goose reports a nonzero `lease_slack_ms`",
                       lambda: goose.status().get("lease_slack_ms"))
         self.assertRegex(goose.command("status")[1], r"lease .* \(lowest in the last hour: .+\)")
         for duck in ducks:
@@ -221,7 +222,7 @@ class Figures(harness.ClusterTest):
         self.assertEqual((told["is_goose"], told["has_goose"]), (0, 0))
         self.assertNotIn("token", told)
         self.assertEqual(goose.status()["lease_slack_ms"], 0)
-        harness.until("the time without a goose is counted", lambda: figures(goose)[
+        harness.until("the metric no_goose_seconds_total increases", lambda: figures(goose)[
                "no_goose_seconds_total"] > told["no_goose_seconds_total"])
 
 

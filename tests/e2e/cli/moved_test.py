@@ -96,7 +96,7 @@ class Moved(harness.ClusterTest):
     def test_new_node_finds_a_moved_sole_voter_through_a_duck(self):
         goose = self.first()
         duck = self.joined(goose)
-        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the new duck sees a goose", lambda: (duck.status() or {}).get("goose"))
         goose.kill()
         self.move(goose)
         goose.start()
@@ -104,7 +104,7 @@ class Moved(harness.ClusterTest):
         newcomer = self.node()
         duck.kill()
         duck.start(DUCK_JOIN=goose.address)
-        harness.until("the restarted duck has rejoined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the duck sees a goose again", lambda: (duck.status() or {}).get("goose"))
         newcomer.start(DUCK_JOIN=duck.address)
         self.until_voters([goose, duck, newcomer], 3)
 
