@@ -8,8 +8,6 @@
 namespace duckduckgoose::datadir {
 namespace {
 
-using How = FakeDisk::Fault::How;
-
 /// Crashes a process on `disk` before each of its system calls in turn, and passes the resulting
 /// disk to `judge`. Skips crash points that changed nothing, such as reads.
 template <class Judge>

@@ -11,10 +11,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "base/ensure.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
-#include "samples.hpp"
+#include "lives.hpp"
 
 namespace duckduckgoose::datadir {
 namespace {
@@ -44,13 +43,7 @@ class OnDisk : public testing::Test {
     return static_cast<int>(status.st_mode & 0777U);
   }
 
-  static std::string make_root() {
-    std::string path = testing::TempDir() + "ddg-store-XXXXXX";
-    ensure(mkdtemp(path.data()) != nullptr);
-    return path;
-  }
-
-  std::string root_ = make_root();
+  std::string root_ = make_temporary_directory("ddg-store");
   std::string data_ = root_ + "/state/duckduckgoose/4001";
   SystemFiles files_;
 };

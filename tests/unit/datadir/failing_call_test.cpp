@@ -6,7 +6,6 @@
 namespace duckduckgoose::datadir {
 namespace {
 
-using How = FakeDisk::Fault::How;
 using testing::AnyOf;
 using testing::ContainsRegex;
 using testing::HasSubstr;

@@ -8,7 +8,6 @@
 #include <fstream>
 #include <functional>
 
-#include "base/ensure.hpp"
 #include "datadir/format.hpp"
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
@@ -20,7 +19,6 @@ namespace {
 namespace fs = std::filesystem;
 using testing::Contains;
 using testing::ElementsAre;
-using How = FakeDisk::Fault::How;
 
 constexpr const char* version = "0.4.0";
 
@@ -212,7 +210,7 @@ TEST(HotSave, still_works_after_the_directory_object_is_moved) {
 }
 
 TEST(HotSave, falls_back_to_a_full_save_after_a_short_write) {
-  for (const auto how : {FakeDisk::Fault::How::short_write, FakeDisk::Fault::How::no_write}) {
+  for (const auto how : {How::short_write, How::no_write}) {
     FakeDisk disk;
     Directory directory = saved_once(disk, data_path);
     disk.plan({.call = static_cast<int>(disk.calls().size()) + 3, .how = how});
@@ -293,12 +291,6 @@ class HotSaveOnDisk : public testing::Test {
   ~HotSaveOnDisk() override { fs::remove_all(data_); }
 
  protected:
-  static std::string make_directory() {
-    std::string path = testing::TempDir() + "ddg-hot-XXXXXX";
-    ensure(mkdtemp(path.data()) != nullptr);
-    return path;
-  }
-
   static std::string bytes_of(const std::string& path) {
     std::ifstream file(path);
     return {std::istreambuf_iterator<char>(file), {}};
@@ -309,7 +301,7 @@ class HotSaveOnDisk : public testing::Test {
   }
 
   SystemFiles files_;
-  std::string data_ = make_directory();
+  std::string data_ = make_temporary_directory("ddg-hot");
   std::string record_ = data_ + "/record";
 };
 

@@ -3,17 +3,27 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <vector>
 
+#include "base/ensure.hpp"
 #include "datadir/directory.hpp"
 #include "fake/fake_disk.hpp"
 #include "samples.hpp"
 
 namespace duckduckgoose::datadir {
 
+using How = FakeDisk::Fault::How;
+
 inline constexpr const char* data_path = "/var/lib/duck";
 inline constexpr const char* record_path = "/var/lib/duck/record";
+
+inline std::string make_temporary_directory(const std::string& prefix) {
+  std::string path = testing::TempDir() + prefix + "-XXXXXX";
+  ensure(mkdtemp(path.data()) != nullptr);
+  return path;
+}
 
 /// What one process loaded and saved before it exited or failed.
 struct NodeInstance {

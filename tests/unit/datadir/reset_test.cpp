@@ -6,7 +6,6 @@
 namespace duckduckgoose::datadir {
 namespace {
 
-using How = FakeDisk::Fault::How;
 using testing::HasSubstr;
 
 Expected<std::optional<std::string>> reset(FakeDisk& disk) {

@@ -54,8 +54,7 @@ TEST(WallClock, m36_affects_only_the_creation_time_of_a_fresh_record) {
 
 // The choice of state file depends only on file names, never on timestamps.
 TEST(WallClock, m36_does_not_affect_which_file_is_loaded) {
-  std::string root = testing::TempDir() + "ddg-clock-XXXXXX";
-  ASSERT_NE(mkdtemp(root.data()), nullptr);
+  const std::string root = make_temporary_directory("ddg-clock");
   SystemFiles files;
   for (std::uint64_t saves = 1; saves < 3; ++saves) {
     auto directory = Directory::open(files, root);

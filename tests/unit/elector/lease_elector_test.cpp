@@ -50,6 +50,11 @@ class Room : public testing::Test {
   void settles(LeaseElector& claim, Duration now) {
     for (int i = 0; i < 9 && acts(claim, now); ++i) continue;
   }
+  /// Stores a free record, which a.1 acquires at 0 s.
+  void let_a_acquire_the_lease() {
+    put({});
+    settles(a_, 0s);
+  }
 
   LeaseElector a_ = start("a.1");
   LeaseElector b_ = start("b.1");
@@ -136,8 +141,7 @@ TEST_F(Room, turn_does_not_start_if_the_write_is_confirmed_too_late) {
 }
 
 TEST_F(Room, expired_turn_is_not_revived) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   acts(a_, 10s);
   a_.on_read(at(minus_clock_drift(ttl)), store_);
   EXPECT_EQ(a_.until(), at(minus_clock_drift(ttl)));
@@ -192,16 +196,14 @@ TEST_F(Room, new_token_is_higher_than_the_previous_one_and_follows_the_clock) {
 }
 
 TEST_F(Room, token_stays_the_same_for_the_whole_turn) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   EXPECT_EQ(in(acts(a_, 6s)).token, clock_now);
   EXPECT_EQ(a_.token(), clock_now);
 }
 
 // Rule E5.
 TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   a_.set_wants_lease(false);
   EXPECT_EQ(in(acts(a_, 6s)).holder, "a.1")
       << "expected a.1 to keep the lease, because its command is still stopping";
@@ -217,8 +219,7 @@ TEST_F(Room, lease_is_released_only_when_all_processes_are_dead) {
 
 // The turn's last renewal reaches the store after the first attempt to release the lease.
 TEST_F(Room, lease_release_is_retried_while_the_record_still_names_the_holder) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   a_.on_read(at(6s), store_);
   const auto late = a_.take_write(at(6s), clock_now, 77);
   a_.end_turn("ended");
@@ -246,8 +247,7 @@ TEST_F(Room, missing_corrupt_or_older_record_is_replaced_by_an_empty_one) {
 }
 
 TEST_F(Room, holder_keeps_its_turn_after_the_record_is_lost) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   store_ = {};
   EXPECT_EQ(in(acts(a_, 1s)).holder, "")
       << "expected even the holder to write an empty record first (rule E6)";
@@ -259,8 +259,7 @@ TEST_F(Room, holder_keeps_its_turn_after_the_record_is_lost) {
 
 // Rule E7.
 TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   settles(b_, 0s);
   a_.seek_successor(any_machine);
   EXPECT_EQ(in(acts(a_, 1s)).handover_to, any_machine);
@@ -291,8 +290,7 @@ TEST_F(Room, lease_is_handed_over_to_a_machine_that_volunteers) {
 }
 
 TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   a_.seek_successor("c");
   acts(a_, 1s);
   EXPECT_FALSE(acts(b_, 1s));
@@ -301,8 +299,7 @@ TEST_F(Room, only_the_requested_machine_volunteers_as_successor) {
 }
 
 TEST_F(Room, holder_keeps_the_lease_if_it_cancels_the_handover) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   a_.seek_successor(any_machine);
   acts(a_, 1s);
   a_.seek_successor("");
@@ -311,8 +308,7 @@ TEST_F(Room, holder_keeps_the_lease_if_it_cancels_the_handover) {
 }
 
 TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   LeaseRecord asked = *store_.record;
   asked.handover_to = "b";
   put(asked);
@@ -328,8 +324,7 @@ TEST_F(Room, holder_sees_each_handover_request_from_an_operator_once) {
 }
 
 TEST_F(Room, holder_accepts_a_successor_that_volunteered_before_the_holder_saw_the_request) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   LeaseRecord asked = *store_.record;
   asked.handover_to = any_machine;
   put(asked);
@@ -425,8 +420,7 @@ TEST_F(Room, write_is_retried_only_after_a_timeout_or_a_conflicting_write) {
 }
 
 TEST_F(Room, lease_is_renewed_immediately_if_an_older_write_landed_instead_of_the_latest) {
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   a_.on_read(at(10s), store_);
   const auto late = a_.take_write(at(10s), clock_now, ++nonce_);
   a_.on_read(at(16s), store_);
@@ -441,8 +435,7 @@ TEST_F(Room, next_read_is_scheduled_for_when_an_action_is_due) {
   a_.on_read(at(0s), {});
   EXPECT_EQ(a_.next_read_at(at(0s), true), at(2s))
       << "expected a read after 2 s, because the lease record does not exist yet";
-  put({});
-  settles(a_, 0s);
+  let_a_acquire_the_lease();
   EXPECT_EQ(a_.next_read_at(at(1s), false), at(6s))
       << "expected the holder's next read when its renewal is due";
   EXPECT_EQ(a_.next_read_at(at(7s), false), at(9s))

@@ -117,9 +117,7 @@ TEST(Candidate, writes_its_term_into_the_configuration_with_its_second_heartbeat
 TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_it_is_the_first_leader) {
   Configuration founded = voters({n1, n2, n3});
   founded.stamp.term = Term{};
-  Raft raft = node({.config = founded});
-  const Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node({.config = founded});
   const Effects effects = answer_vote(raft, now, n2);
   ASSERT_TRUE(is<Leader>(raft));
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{raft.record().term, 2}));
@@ -128,9 +126,7 @@ TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_it_is_the_
 // With two voters, n2 might leave after the first heartbeat. n1 can then drop n2 only if n2 has
 // acknowledged a configuration from n1's term.
 TEST(Candidate, writes_its_term_into_the_configuration_immediately_if_the_voter_count_is_even) {
-  Raft raft = node({.config = voters({n1, n2})});
-  const Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node({.config = voters({n1, n2})});
   Effects effects = answer_vote(raft, now, n2);
   ASSERT_TRUE(is<Leader>(raft));
   EXPECT_EQ(effects.persist.value().config.stamp, (ConfigVersion{Term{2}, 2}));
@@ -270,8 +266,7 @@ TEST(Candidate, steps_down_and_votes_for_a_candidate_with_a_higher_term) {
 
 TEST(Candidate, refuses_its_vote_to_other_candidates_of_its_term) {
   Campaigning it;
-  const Effects effects = it.raft.step(it.now, request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(effects), Ballot::vote_is_given);
+  EXPECT_EQ(vote_of(it.raft, it.now, {.id = n3, .term = Term{2}}), Ballot::vote_is_given);
 }
 
 // Thesis 3.4: a node votes once per term, even if the election is lost.
@@ -280,8 +275,7 @@ TEST(Candidate, keeps_its_vote_for_itself_after_losing_the_election) {
   static_cast<void>(answer_vote(it.raft, it.now, n2, Ballot::vote_is_given));
   static_cast<void>(answer_vote(it.raft, it.now, n3, Ballot::vote_is_given));
   EXPECT_EQ(it.raft.record().voted_for, n1);
-  const Effects effects = it.raft.step(it.now, request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(effects), Ballot::vote_is_given);
+  EXPECT_EQ(vote_of(it.raft, it.now, {.id = n3, .term = Term{2}}), Ballot::vote_is_given);
 }
 
 // Rule 9: a node that has lost its disk is a new node, even at the same address.

@@ -14,10 +14,7 @@ std::optional<Outcome> ask(Raft& raft, Instant now, Edit edit) {
 Elected leader_with_observer() {
   Elected it = settled_leader();
   static_cast<void>(it.raft.step(it.now, LinkUp{life(n4), 10, "localhost:4004", true}));
-  it.now = it.raft.leader()->heartbeat_at;
-  const Effects round = it.raft.step(it.now, Tick{});
-  for (const NodeId id : {n2, n3, n4})
-    static_cast<void>(acknowledge(it.raft, it.now, id, round_in(round)));
+  it.now = run_round(it.raft, {n2, n3, n4});
   return it;
 }
 
@@ -60,9 +57,7 @@ TEST(Change, is_refused_until_a_majority_has_the_current_configuration) {
 
 // Rule 7: it is not enough that a majority has acknowledged the configuration of an earlier term.
 TEST(Change, is_refused_until_the_new_leaders_term_is_committed_to_the_configuration) {
-  Raft raft = node();
-  const Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node();
   const Effects first = answer_vote(raft, now, n2);
   for (const NodeId id : {n2, n3}) static_cast<void>(acknowledge(raft, now, id, round_in(first)));
   EXPECT_EQ(ask(raft, now, ChangeSettings{.promise = 2s}), Outcome::change_in_flight);
@@ -77,9 +72,7 @@ TEST(Change, is_refused_until_the_new_leaders_term_is_committed_to_the_configura
 // n2 has acknowledged the earlier term's configuration, and the new one differs only in its term
 // and version, so n2 can take over without acknowledging the new one.
 TEST(Change, that_only_updates_the_term_does_not_delay_a_handover) {
-  Raft raft = node();
-  Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node();
   const Effects first = answer_vote(raft, now, n2);
   static_cast<void>(acknowledge(raft, now, n2, round_in(first)));
   now = raft.leader()->heartbeat_at;
@@ -105,9 +98,7 @@ TEST(Change, is_refused_if_it_would_cost_the_leader_its_lease) {
 TEST(Change, that_adds_a_voter_counts_its_earlier_acknowledgements_towards_the_lease) {
   auto [alone, now] = leader({.config = voters({n1})});
   static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
-  now = alone.leader()->heartbeat_at;
-  const Effects round = alone.step(now, Tick{});
-  static_cast<void>(acknowledge(alone, now, n2, round_in(round)));
+  now = run_round(alone, {n2});
   const Effects changed = alone.step(now, ChangeRequest{AddVoter{member(n2)}, Ticket{1}});
   EXPECT_EQ(alone.lease_end(), now + minus_clock_drift(1s));
   EXPECT_EQ(changed.persist.value().promise_max, 1s)
@@ -123,18 +114,17 @@ TEST(Change, of_voters_is_refused_during_a_hold_granted_under_a_longer_promise) 
   ASSERT_EQ(alone.step(now, Hold{9s}).held_until, now + 9s);
   static_cast<void>(alone.step(now, ChangeRequest{ChangeSettings{.promise = 1s}, Ticket{1}}));
   static_cast<void>(alone.step(now, LinkUp{life(n2), 10, "localhost:4002", true}));
-  const auto join = [&](Instant at_time) {
-    const Effects round = alone.step(at_time, Tick{});
-    static_cast<void>(acknowledge(alone, at_time, n2, round_in(round)));
+  const auto join = [&] {
+    const Instant at_time = run_round(alone, {n2});
     return ask(alone, at_time, AddVoter{member(n2)});
   };
-  EXPECT_EQ(join(alone.leader()->heartbeat_at), Outcome::lease_would_end);
+  EXPECT_EQ(join(), Outcome::lease_would_end);
   Instant beat = alone.leader()->heartbeat_at;
   while (std::max(now + 9s, alone.lease_end().value()) > beat + minus_clock_drift(1s)) {
     static_cast<void>(alone.step(beat, Tick{}));
     beat = alone.leader()->heartbeat_at;
   }
-  EXPECT_EQ(join(alone.leader()->heartbeat_at), std::nullopt)
+  EXPECT_EQ(join(), std::nullopt)
       << "expected the change to be accepted and pending, because n2's promise now covers the hold";
 }
 
@@ -157,20 +147,14 @@ Elected leader_inside_a_longer_hold() {
 TEST(Change, of_voters_is_refused_during_a_hold_from_an_earlier_tenure) {
   auto [raft, now] = leader_inside_a_longer_hold();
   const Instant held = raft.held_until();
-  const Sender stuck{.id = n4, .term = Term{5}, .config = raft.record().config};
-  const Message refusal = message(stuck, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old});
-  static_cast<void>(raft.step(now, Received{refusal}));
+  static_cast<void>(raft.step(now, term_refusal(raft, n4, Term{5})));
   now = wait_until_it_asks(raft, now);
   for (int ballots = 0; ballots < 4; ++ballots) {
     static_cast<void>(answer_vote(raft, now, ballots % 2 == 0 ? n2 : n3));
     if (raft.leader()) break;
   }
   const auto drop = [&] {
-    now = raft.leader()->heartbeat_at;
-    const Effects round = raft.step(now, Tick{});
-    for (const NodeId id : {n2, n3}) {
-      static_cast<void>(acknowledge(raft, now, id, round_in(round)));
-    }
+    now = run_round(raft, {n2, n3});
     return ask(raft, now, DropVoter{n4, std::nullopt});
   };
   EXPECT_EQ(drop(), Outcome::lease_would_end);

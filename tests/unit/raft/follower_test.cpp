@@ -32,10 +32,9 @@ TEST(Follower, does_not_let_a_later_heartbeat_shorten_its_promise) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), heartbeat({.id = n2}, Round{1}, 3s)));
   static_cast<void>(follower.step(at(100ms), heartbeat({.id = n2}, Round{2}, 1s)));
-  const Effects inside = follower.step(at(2900ms), request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(inside), Ballot::promised_to_another);
-  const Effects outside = follower.step(at(3000ms), request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(outside), Ballot::granted);
+  EXPECT_EQ(vote_of(follower, at(2900ms), {.id = n3, .term = Term{2}}),
+            Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(follower, at(3000ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 // Rule 6: the saved promise_max is lowered only when it still covers every outstanding promise.
@@ -201,8 +200,7 @@ TEST(Follower, votes_but_does_not_campaign_while_it_stands_aside) {
     wake = effects.wake_at;
   }
   EXPECT_EQ(asked, 0);
-  const auto vote = follower.step(at(9999ms), request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(vote), Ballot::granted);
+  EXPECT_EQ(vote_of(follower, at(9999ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 TEST(Follower, campaigns_again_once_its_stand_aside_period_ends) {

@@ -31,7 +31,7 @@ TEST(Handover, frees_the_old_leader_to_vote_for_another_node) {
   auto [raft, now] = settled_leader();
   static_cast<void>(raft.step(now + 1ms, DrainRequest{}));
   const Sender next{.id = n2, .term = Term{3}, .config = raft.record().config};
-  EXPECT_EQ(ballot_in(raft.step(now + 2ms, request_vote(next))), Ballot::granted);
+  EXPECT_EQ(vote_of(raft, now + 2ms, next), Ballot::granted);
 }
 
 // A leader that has handed over never leads again in that term.
@@ -143,9 +143,7 @@ TEST(Hold, is_not_granted_by_a_follower) {
 TEST(Hold, from_an_earlier_tenure_delays_the_release_after_a_lost_election) {
   auto [raft, now] = settled_leader();
   const Instant held = raft.step(now, Hold{800ms}).held_until.value();
-  const Sender higher{.id = n3, .term = Term{5}, .config = raft.record().config};
-  const Message refusal = message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old});
-  static_cast<void>(raft.step(now + 1ms, Received{refusal}));
+  static_cast<void>(raft.step(now + 1ms, term_refusal(raft, n3, Term{5})));
   const Instant asks = wait_until_it_asks(raft, now + 1ms);
   static_cast<void>(answer_vote(raft, asks, n2));
   const Effects lost = answer_vote(raft, asks, n2, Ballot::vote_is_given);
@@ -180,8 +178,7 @@ TEST(Handover, to_a_voter_that_has_not_responded_for_a_promise_period_is_refused
   auto [raft, now] = settled_leader();
   const Instant heard_at = raft.leader()->find(n3)->heard_at;
   while (raft.leader()->heartbeat_at < heard_at + 1s) {
-    now = raft.leader()->heartbeat_at;
-    static_cast<void>(acknowledge(raft, now, n2, round_in(raft.step(now, Tick{}))));
+    now = run_round(raft, {n2});
   }
   ASSERT_EQ(raft.leader()->find(n3)->acked_stamp, raft.record().config.stamp);
   EXPECT_EQ(outcome_in(raft.step(heard_at + 1s, DrainRequest{.successor = n3})),
@@ -192,13 +189,10 @@ TEST(Handover, to_a_voter_that_has_not_responded_for_a_promise_period_is_refused
 // n2 has the configuration under which the leader was elected, but not the later change. Voters
 // that have the change would refuse to vote for n2.
 TEST(Handover, to_a_voter_with_an_outdated_configuration_is_refused) {
-  Raft raft = node();
-  Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node();
   const Effects first = answer_vote(raft, now, n2);
   static_cast<void>(acknowledge(raft, now, n2, round_in(first)));
-  now = raft.leader()->heartbeat_at;
-  static_cast<void>(acknowledge(raft, now, n3, round_in(raft.step(now, Tick{}))));
+  now = run_round(raft, {n3});
   const Effects changed = raft.step(now, ChangeRequest{ChangeSettings{.promise = 2s}, Ticket{1}});
   static_cast<void>(acknowledge(raft, now, n3, round_in(changed)));
   EXPECT_EQ(outcome_in(raft.step(now, DrainRequest{.successor = n2})), Outcome::voters_silent);
@@ -246,9 +240,7 @@ TEST(Leader, with_an_expired_lease_does_not_release_its_voters_until_its_command
 }
 
 TEST(Candidate, releases_its_voters_when_it_stands_aside) {
-  Raft raft = node();
-  const Instant now = wait_until_it_asks(raft, at(0ms));
-  static_cast<void>(answer_vote(raft, now, n2));
+  auto [raft, now] = campaigning_node();
   const Effects effects = raft.step(now, StandAside{now + 1s});
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }

@@ -144,24 +144,18 @@ TEST(Leader, needs_a_new_term_to_lead_again_after_its_lease_expires) {
 TEST(Leader, does_not_vote_for_another_node_during_its_lease_even_if_deposed) {
   auto [raft, now] = settled_leader();
   const Instant end = raft.lease_end().value();
-  const Sender higher{.id = n2, .term = Term{9}, .config = raft.record().config};
-  const Effects deposed =
-      raft.step(end - 500ms,
-                Received{message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})});
+  const Effects deposed = raft.step(end - 500ms, term_refusal(raft, n2, Term{9}));
   EXPECT_TRUE(has_trace(deposed, TraceKind::deposed));
   EXPECT_TRUE(deposed.withdraw);
   const Sender candidate{.id = n3, .term = Term{10}, .config = raft.record().config};
-  EXPECT_EQ(ballot_in(raft.step(end - 1us, request_vote(candidate))), Ballot::promised_to_another);
-  EXPECT_EQ(ballot_in(raft.step(end, request_vote(candidate))), Ballot::granted);
+  EXPECT_EQ(vote_of(raft, end - 1us, candidate), Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(raft, end, candidate), Ballot::granted);
 }
 
 TEST(Leader, can_campaign_during_its_old_lease_after_being_deposed) {
   auto [raft, now] = settled_leader();
   const Instant end = raft.lease_end().value();
-  const Sender higher{.id = n2, .term = Term{9}, .config = raft.record().config};
-  static_cast<void>(raft.step(
-      end - 500ms,
-      Received{message(higher, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})}));
+  static_cast<void>(raft.step(end - 500ms, term_refusal(raft, n2, Term{9})));
   EXPECT_LT(wait_until_it_asks(raft, end - 500ms), end);
 }
 
@@ -169,8 +163,7 @@ TEST(Leader, can_campaign_during_its_old_lease_after_being_deposed) {
 TEST(Leader, is_not_deposed_by_a_candidate_with_a_higher_term) {
   auto [raft, now] = settled_leader();
   const Sender candidate{.id = n3, .term = Term{50}, .config = raft.record().config};
-  const Effects effects = raft.step(now + 1ms, request_vote(candidate));
-  EXPECT_EQ(ballot_in(effects), Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(raft, now + 1ms, candidate), Ballot::promised_to_another);
   EXPECT_TRUE(raft.leader());
 }
 
@@ -178,10 +171,7 @@ TEST(Leader, is_not_deposed_by_a_candidate_with_a_higher_term) {
 // term, or n3 could never follow it.
 TEST(Leader, adopts_the_higher_term_of_a_voter_that_refuses_its_heartbeat) {
   auto [raft, now] = settled_leader();
-  const Sender stuck{.id = n3, .term = Term{5}, .config = raft.record().config};
-  static_cast<void>(
-      raft.step(now + 1ms,
-                Received{message(stuck, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})}));
+  static_cast<void>(raft.step(now + 1ms, term_refusal(raft, n3, Term{5})));
   EXPECT_EQ(raft.record().term, Term{5});
 }
 
@@ -197,10 +187,7 @@ TEST(Leader, is_not_deposed_by_a_configuration_from_a_non_voter) {
 
 TEST(Leader, is_not_deposed_by_a_removed_node) {
   auto [raft, now] = settled_leader();
-  const Sender removed{.id = n4, .term = Term{5}, .config = raft.record().config};
-  static_cast<void>(raft.step(
-      now + 1ms,
-      Received{message(removed, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})}));
+  static_cast<void>(raft.step(now + 1ms, term_refusal(raft, n4, Term{5})));
   EXPECT_TRUE(raft.leader());
   EXPECT_EQ(raft.record().term, Term{2});
 }
@@ -221,9 +208,8 @@ TEST(Leader, does_not_reuse_round_ids_after_a_restart) {
   Record record = first.record();
   const Round last = round_in(first.step(first.leader()->heartbeat_at, Tick{}));
   Raft second{count_start(record), {.nonce = {5}, .seed = 5}, now};
-  const Instant asks = wait_until_it_asks(second, now);
+  static_cast<void>(wait_until_it_asks(second, now));
   EXPECT_GT(std::get<PreCandidate>(second.role()).round, last);
-  static_cast<void>(asks);
 }
 
 // Until the longer promise takes effect, the lease still depends on heartbeats that carried the

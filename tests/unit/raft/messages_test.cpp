@@ -1,7 +1,6 @@
 #include <gtest/gtest.h>
 
-#include <functional>
-#include <map>
+#include <array>
 
 #include "scene.hpp"
 

@@ -21,8 +21,7 @@ TEST(Release, frees_the_voter_from_its_promise) {
   const Effects effects = it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2}));
   EXPECT_EQ(effects.announce.value().leader, std::nullopt);
   EXPECT_EQ(effects.announce.value().cause.code, CauseCode::handover);
-  EXPECT_EQ(ballot_in(it.raft.step(at(10ms), request_vote({.id = n3, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(it.raft, at(10ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 TEST(Release, lets_the_named_successor_request_pre_votes_immediately) {
@@ -159,8 +158,7 @@ TEST(Release, of_a_dead_incarnation_ends_promises_regardless_of_their_term) {
   const Effects effects =
       it.raft.step(at(10ms), released(of(n2, Term{0}, ReleaseReason::dead), {.id = n3}));
   EXPECT_EQ(effects.announce.value().cause.code, CauseCode::proof_of_death);
-  EXPECT_EQ(ballot_in(it.raft.step(at(10ms), request_vote({.id = n3, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(it.raft, at(10ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 // A promise ends only when it expires or when that exact incarnation is released.
@@ -174,8 +172,7 @@ TEST(Release, of_another_incarnation_does_not_end_a_promise) {
   static_cast<void>(it.raft.step(at(11ms), released(other_bits, {.id = n3})));
   static_cast<void>(
       it.raft.step(at(12ms), released(of(n3, Term{9}, ReleaseReason::dead), {.id = n3})));
-  EXPECT_EQ(ballot_in(it.raft.step(
-                at(13ms), request_vote({.id = n3, .term = Term{2}, .starts = 2, .saves = 20}))),
+  EXPECT_EQ(vote_of(it.raft, at(13ms), {.id = n3, .term = Term{2}, .starts = 2, .saves = 20}),
             Ballot::promised_to_another);
 }
 
@@ -185,8 +182,7 @@ TEST(Release, for_an_earlier_term_does_not_end_a_promise_made_in_a_later_term) {
   static_cast<void>(raft.step(at(0ms), heartbeat(goose)));
   const Effects effects = raft.step(at(1ms), released(of(n2, Term{2}), goose));
   EXPECT_FALSE(effects.announce);
-  EXPECT_EQ(ballot_in(raft.step(at(2ms), request_vote({.id = n3, .term = Term{4}}))),
-            Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(raft, at(2ms), {.id = n3, .term = Term{4}}), Ballot::promised_to_another);
 }
 
 // n1 made a promise to n2 in term 1 and renewed it in term 3. A delayed Release for term 1 must not
@@ -195,8 +191,7 @@ TEST(Release, for_an_earlier_term_does_not_end_a_renewed_promise) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), heartbeat({.id = n2, .term = Term{3}}, Round{2})));
   static_cast<void>(it.raft.step(at(11ms), released(of(n2, Term{1}), {.id = n2})));
-  EXPECT_EQ(ballot_in(it.raft.step(at(12ms), request_vote({.id = n3, .term = Term{4}}))),
-            Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(it.raft, at(12ms), {.id = n3, .term = Term{4}}), Ballot::promised_to_another);
 }
 
 // A heartbeat that was sent before the Release must not renew the promise.
@@ -206,15 +201,14 @@ TEST(Release, invalidates_delayed_heartbeats_of_its_term) {
   const Effects late = it.raft.step(at(11ms), heartbeat({.id = n2}, Round{2}));
   EXPECT_EQ(reply_in<HeartbeatReply>(late).value().refused,
             HeartbeatRefusal::incarnation_was_released);
-  EXPECT_EQ(ballot_in(it.raft.step(at(12ms), request_vote({.id = n3, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(it.raft, at(12ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 TEST(Release, invalidates_delayed_vote_requests_of_its_term) {
   Following it;
   static_cast<void>(
       it.raft.step(at(10ms), released(of(n2, Term{2}, ReleaseReason::lost_election), {.id = n2})));
-  EXPECT_EQ(ballot_in(it.raft.step(at(11ms), request_vote({.id = n2, .term = Term{2}}))),
+  EXPECT_EQ(vote_of(it.raft, at(11ms), {.id = n2, .term = Term{2}}),
             Ballot::incarnation_was_released);
   EXPECT_EQ(ballot_in(it.raft.step(at(12ms), request_pre_vote({.id = n2, .term = Term{1}}))),
             Ballot::incarnation_was_released);
@@ -224,8 +218,7 @@ TEST(Release, invalidates_delayed_vote_requests_of_its_term) {
 TEST(Release, does_not_affect_later_terms_of_the_same_incarnation) {
   Following it;
   static_cast<void>(it.raft.step(at(10ms), released(of(n2, Term{1}), {.id = n2})));
-  EXPECT_EQ(ballot_in(it.raft.step(at(11ms), request_vote({.id = n2, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(it.raft, at(11ms), {.id = n2, .term = Term{2}}), Ballot::granted);
   const Effects again = it.raft.step(at(12ms), heartbeat({.id = n2, .term = Term{2}}, Round{9}));
   EXPECT_EQ(reply_in<HeartbeatReply>(again).value().refused, std::nullopt);
 }
@@ -236,8 +229,7 @@ TEST(Release, applies_to_the_incarnation_it_names_and_not_to_its_sender) {
   EXPECT_EQ(ballot_in(effects), Ballot::granted)
       << "expected the pre-vote to be granted, because the attached Release applies first (rule 0)";
   static_cast<void>(it.raft.step(at(11ms), request_vote({.id = n3, .term = Term{2}})));
-  const Effects other = it.raft.step(at(12ms), request_vote({.id = n2, .term = Term{3}}));
-  EXPECT_EQ(ballot_in(other), Ballot::promised_to_another)
+  EXPECT_EQ(vote_of(it.raft, at(12ms), {.id = n2, .term = Term{3}}), Ballot::promised_to_another)
       << "expected n1 to keep its promise to n3, because n3 only forwarded n2's Release";
 }
 
@@ -251,8 +243,7 @@ TEST(Release, of_an_earlier_incarnation_applies_even_after_a_newer_incarnation_w
       it.raft.step(at(11ms), released(next_life, {.id = n2, .starts = 2, .saves = 20})));
   static_cast<void>(
       it.raft.step(at(12ms), released(of(n2, Term{0}, ReleaseReason::dead), {.id = n2})));
-  EXPECT_EQ(ballot_in(it.raft.step(at(13ms), request_vote({.id = n3, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(it.raft, at(13ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 // n2 reconnects before n1 learns of its death.

@@ -15,13 +15,11 @@ TEST(Restart, increments_the_start_and_save_counts) {
 
 TEST(Restart, during_a_promise_blocks_votes_and_pre_votes_until_the_promise_expires) {
   Raft voter = node({.promised = 3s});
-  EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_vote({.id = n2, .term = Term{2}}))),
-            Ballot::restarted);
+  EXPECT_EQ(vote_of(voter, at(2999ms), {.id = n2, .term = Term{2}}), Ballot::restarted);
   EXPECT_EQ(voter.record().term, Term{1})
       << "expected an unchanged term, because a pre-restart promise might still apply (4.2.3)";
   EXPECT_EQ(ballot_in(voter.step(at(2999ms), request_pre_vote({.id = n2}))), Ballot::restarted);
-  EXPECT_EQ(ballot_in(voter.step(at(3s), request_vote({.id = n2, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(voter, at(3s), {.id = n2, .term = Term{2}}), Ballot::granted);
 }
 
 TEST(Restart, during_a_promise_blocks_campaigning_until_the_promise_expires) {
@@ -69,7 +67,6 @@ TEST(SingleVoter, saves_a_promise_that_covers_its_hold_after_lowering_the_promis
   auto [raft, now] = leader({.config = voters({n1})});
   const Effects held = raft.step(now, Hold{900ms});
   ASSERT_EQ(held.held_until, now + 900ms);
-  Record record = raft.record();
   auto [other, then] = leader({.config = voters({n1})});
   static_cast<void>(other.step(then, ChangeRequest{ChangeSettings{.promise = 50ms}, Ticket{1}}));
   const Effects later = other.step(then + 1ms, Hold{900ms});

@@ -159,21 +159,25 @@ inline Instant wait_until_it_asks(Raft& raft, Instant now) {
   return now;
 }
 
+/// Delivers `candidate`'s vote request to `voter`, and returns the ballot in the reply.
+inline std::optional<Ballot> vote_of(Raft& voter, Instant now, const Sender& candidate) {
+  return ballot_in(voter.step(now, request_vote(candidate)));
+}
+
+/// `id` as a sender that has the same term and configuration as the recipient `raft`.
+inline Sender in_sync_with(const Raft& raft, NodeId id) {
+  return {
+      .id = id, .term = raft.record().term, .config = raft.record().config, .to = raft.self().id};
+}
+
 /// Delivers `voter`'s reply to the latest pre-vote or vote request of `raft`.
 inline Effects answer_vote(Raft& raft, Instant now, NodeId voter, Ballot ballot = Ballot::granted) {
+  const Sender from = in_sync_with(raft, voter);
   if (const auto* asking = std::get_if<PreCandidate>(&raft.role())) {
-    const Sender from{.id = voter,
-                      .term = raft.record().term,
-                      .config = raft.record().config,
-                      .to = raft.self().id};
     return raft.step(
         now, Received{message(from, VoteReply{true, asking->asked, asking->round, ballot})});
   }
   const auto& candidate = std::get<Candidate>(raft.role());
-  const Sender from{.id = voter,
-                    .term = raft.record().term,
-                    .config = raft.record().config,
-                    .to = raft.self().id};
   return raft.step(
       now,
       Received{message(from, VoteReply{false, raft.record().term, candidate.round.id, ballot})});
@@ -183,14 +187,25 @@ inline Effects answer_vote(Raft& raft, Instant now, NodeId voter, Ballot ballot 
 /// is how long the voter stands aside.
 inline Effects acknowledge(Raft& leader, Instant now, NodeId voter, Round round,
                            std::optional<Duration> aside = {}) {
-  const Sender from{.id = voter,
-                    .term = leader.record().term,
-                    .config = leader.record().config,
-                    .to = leader.self().id};
+  const Sender from = in_sync_with(leader, voter);
   return leader.step(now, Received{message(from, HeartbeatReply{round, std::nullopt, aside})});
 }
 
+/// A refusal of `leader`'s heartbeat by the node `id`, which is in the higher term `term`.
+inline Event term_refusal(const Raft& leader, NodeId id, Term term) {
+  const Sender from{.id = id, .term = term, .config = leader.record().config};
+  return Received{message(from, HeartbeatReply{Round{1}, HeartbeatRefusal::term_is_old})};
+}
+
 inline Round round_in(const Effects& effects) { return sent<Heartbeat>(effects).front().round; }
+
+/// Sends the leader's next heartbeat, which `ids` acknowledge immediately. Returns that time.
+inline Instant run_round(Raft& raft, const std::vector<NodeId>& ids) {
+  const Instant now = raft.leader()->heartbeat_at;
+  const Effects effects = raft.step(now, Tick{});
+  for (const NodeId id : ids) static_cast<void>(acknowledge(raft, now, id, round_in(effects)));
+  return now;
+}
 
 /// A node and the current time. leader() returns a node that has just been elected.
 struct Elected {
@@ -206,6 +221,14 @@ inline Elected leader(const Past& past = {}) {
       if (is<Candidate>(raft)) static_cast<void>(answer_vote(raft, now, it.id));
     }
   }
+  return {std::move(raft), now};
+}
+
+/// A node that has just started to campaign, after n2 granted its pre-vote.
+inline Elected campaigning_node(const Past& past = {}) {
+  Raft raft = node(past);
+  const Instant now = wait_until_it_asks(raft, at(0ms));
+  static_cast<void>(answer_vote(raft, now, n2));
   return {std::move(raft), now};
 }
 

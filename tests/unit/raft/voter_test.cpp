@@ -23,16 +23,14 @@ TEST(Voter, keeps_its_vote_when_it_follows_the_leader_of_the_same_term) {
   Raft voter = node({.term = Term{2}, .voted_for = n1});
   static_cast<void>(voter.step(at(1ms), heartbeat({.id = n2, .term = Term{2}})));
   EXPECT_EQ(voter.record().voted_for, n1);
-  const Effects later = voter.step(at(2s), request_vote({.id = n3, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(later), Ballot::vote_is_given);
+  EXPECT_EQ(vote_of(voter, at(2s), {.id = n3, .term = Term{2}}), Ballot::vote_is_given);
 }
 
 // Thesis 3.8: the first reply might have been lost.
 TEST(Voter, grants_a_repeated_request_from_the_same_candidate) {
   Raft voter = node();
   static_cast<void>(voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}})));
-  const Effects again = voter.step(at(6ms), request_vote({.id = n2, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(again), Ballot::granted);
+  EXPECT_EQ(vote_of(voter, at(6ms), {.id = n2, .term = Term{2}}), Ballot::granted);
 }
 
 // Thesis 3.8: the term and the vote are saved together, in the step that sends the reply.
@@ -72,7 +70,7 @@ TEST(Voter, refuses_a_candidate_with_an_older_configuration_and_sends_its_own) {
 TEST(Voter, compares_configurations_by_term_before_version) {
   Raft voter = node({.config = voters(three, {Term{2}, 3}), .term = Term{2}});
   const Sender older{.id = n2, .term = Term{3}, .config = voters(three, {Term{1}, 9})};
-  EXPECT_EQ(ballot_in(voter.step(at(5ms), request_vote(older))), Ballot::configuration_is_old);
+  EXPECT_EQ(vote_of(voter, at(5ms), older), Ballot::configuration_is_old);
 }
 
 // Thesis 4.2.3: while a voter is bound by a promise to a leader, a request with a higher term does
@@ -84,8 +82,7 @@ TEST(Voter, ignores_a_higher_term_during_a_promise_to_another_node) {
   EXPECT_EQ(ballot_in(effects), Ballot::promised_to_another);
   EXPECT_EQ(voter.record().term, Term{1});
   EXPECT_FALSE(effects.persist);
-  const Effects after = voter.step(at(1001ms), request_vote({.id = n3, .term = Term{9}}));
-  EXPECT_EQ(ballot_in(after), Ballot::granted);
+  EXPECT_EQ(vote_of(voter, at(1001ms), {.id = n3, .term = Term{9}}), Ballot::granted);
 }
 
 // The promise takes precedence even if there is another reason to refuse the request.
@@ -124,8 +121,7 @@ TEST(Voter, installs_the_configuration_of_a_request_that_it_refuses) {
 
 TEST(Voter, refuses_a_candidate_outside_its_configuration) {
   Raft voter = node();
-  const Effects effects = voter.step(at(5ms), request_vote({.id = n4, .term = Term{2}}));
-  EXPECT_EQ(ballot_in(effects), Ballot::candidate_is_no_voter);
+  EXPECT_EQ(vote_of(voter, at(5ms), {.id = n4, .term = Term{2}}), Ballot::candidate_is_no_voter);
   EXPECT_EQ(voter.record().term, Term{1})
       << "expected an unchanged term, because n4 is not in the configuration (rule 1)";
 }
@@ -135,14 +131,13 @@ TEST(Voter, refuses_to_vote_for_a_witness) {
   config.add(member(n2, false));
   Raft voter = node({.config = config});
   const Sender witness{.id = n2, .term = Term{2}, .config = config};
-  EXPECT_EQ(ballot_in(voter.step(at(5ms), request_vote(witness))), Ballot::candidate_may_not_lead);
+  EXPECT_EQ(vote_of(voter, at(5ms), witness), Ballot::candidate_may_not_lead);
 }
 
 TEST(Voter, refuses_to_vote_if_it_is_only_an_observer) {
   Raft observer = node({.self = n4});
-  const Effects effects =
-      observer.step(at(5ms), request_vote({.id = n2, .term = Term{2}, .to = n4}));
-  EXPECT_EQ(ballot_in(effects), Ballot::voter_is_no_voter);
+  EXPECT_EQ(vote_of(observer, at(5ms), {.id = n2, .term = Term{2}, .to = n4}),
+            Ballot::voter_is_no_voter);
 }
 
 // Thesis 9.6: a pre-vote does not affect the vote, the timer, the promise or the term.
@@ -155,8 +150,7 @@ TEST(Voter, does_not_change_state_when_it_grants_a_pre_vote) {
   EXPECT_FALSE(effects.persist);
   EXPECT_EQ(voter.record().term, Term{1});
   EXPECT_EQ(effects.wake_at, wake_before);
-  EXPECT_EQ(ballot_in(voter.step(at(3ms), request_vote({.id = n3, .term = Term{2}}))),
-            Ballot::granted);
+  EXPECT_EQ(vote_of(voter, at(3ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
 // Rule 1: the term that a pre-vote asks about is never adopted, but the sender's own term is.
@@ -187,8 +181,7 @@ TEST(Voter, grants_a_pre_vote_to_its_own_leader) {
 TEST(Voter, refuses_other_candidates_for_a_promise_period_after_voting) {
   Raft voter = node();
   static_cast<void>(voter.step(at(5ms), request_vote({.id = n2, .term = Term{2}})));
-  const Effects other = voter.step(at(1004ms), request_vote({.id = n3, .term = Term{3}}));
-  EXPECT_EQ(ballot_in(other), Ballot::promised_to_another);
+  EXPECT_EQ(vote_of(voter, at(1004ms), {.id = n3, .term = Term{3}}), Ballot::promised_to_another);
 }
 
 // Rule 9: a message must not raise the term by more than 2^32. The only exception is a fresh node's
@@ -198,9 +191,7 @@ TEST(Voter, refuses_a_term_that_is_far_too_high) {
   const Effects far =
       voter.step(at(5ms), request_vote({.id = n2, .term = Term{1 + term_jump_max + 1}}));
   EXPECT_EQ(reply_in<Rejected>(far).value().refusal, Refusal::term_jump);
-  const Effects near =
-      voter.step(at(6ms), request_vote({.id = n2, .term = Term{1 + term_jump_max}}));
-  EXPECT_EQ(ballot_in(near), Ballot::granted);
+  EXPECT_EQ(vote_of(voter, at(6ms), {.id = n2, .term = Term{1 + term_jump_max}}), Ballot::granted);
 }
 
 // The limit on term jumps also applies to the term of a configuration attached to a message.
