@@ -88,10 +88,7 @@ TEST_F(Room, lease_is_acquired_only_if_no_other_command_can_be_running) {
        "b.1 has not released it yet"},
       {{.holder = "a.2", .token = Token{7}, .ttl = 60s}, 0s, true, "a.2 itself is the holder"},
       {{.holder = "a.1", .token = Token{7}, .ttl = 60s}, 0s, true, "a.1 is known to be dead"},
-      {{.holder = "a.0", .token = Token{7}, .ttl = 60s},
-       0s,
-       false,
-       "a.0 is an unknown runner that might still be alive"},
+      {{.holder = "a.0", .token = Token{7}, .ttl = 60s}, 0s, false, "a.0 might still be alive"},
   };
   for (const Taking& it : cases) {
     LeaseElector claim = start("a.2", "a.1");

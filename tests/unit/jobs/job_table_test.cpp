@@ -158,8 +158,7 @@ TEST_F(Jobs, only_one_machine_reports_each_skipped_run) {
     const JobResponse other = send({.node = NodeId{3}}, Token{1});
     EXPECT_TRUE(other.verdict == skipped && other.quiet);
     EXPECT_FALSE(send({.node = NodeId{first}}, Token{1}).quiet)
-        << "expected the first machine to be told again to report the skip, in case of a lost "
-           "reply";
+        << "expected the first machine to still report the skip, in case a response was lost";
   }
 }
 
