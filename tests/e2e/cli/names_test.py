@@ -206,7 +206,7 @@ class Names(harness.ClusterTest):
         harness.until("the second node logs the failed lookup",
                       lambda: sentence.search(second.words()))
         second.knows(first, second)
-        harness.until("the second node has joined", lambda: (second.status() or {}).get("goose"))
+        harness.until("the second node sees a goose", lambda: (second.status() or {}).get("goose"))
 
 
 @unittest.skipUnless(can_mount(), "needs root and mount namespaces")

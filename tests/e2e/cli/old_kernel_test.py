@@ -70,7 +70,7 @@ class OldKernel(RunnersTest):
     def test_a_job_dies_promptly_when_the_only_command_is_killed_and_reaped(self):
         only, processes = self.start_job(self.first(DUCK_PROMISE=harness.LONG))
         # Suspend the watchdog, so that it cannot see `only` as a zombie.
-        watchdog = harness.until("the watchdog starts",
+        watchdog = harness.until("`only` has started its watchdog (ddg-standby)",
                                  lambda: child_named(only.pid, "ddg-standby"))
         os.kill(watchdog, signal.SIGSTOP)
         only.kill()
@@ -83,7 +83,8 @@ class OldKernel(RunnersTest):
         self.need("pidns")
         node = self.run_one("--contain", "pidns")
         self.started()
-        first = harness.until("ddg-init starts", lambda: child_named(node.process.pid, "ddg-init"))
+        first = harness.until("the keeper has started ddg-init",
+                              lambda: child_named(node.process.pid, "ddg-init"))
         node.kill()
         self.until_dead(first)
 

@@ -56,7 +56,8 @@ class OnChange(RunTest):
             node.signal(signal.SIGTERM)
         for node in nodes:
             node.wait()
-        harness.until("the hooks are dead", lambda: not any(alive(pid) for pid in hanging))
+        harness.until(f"the processes {hanging} of the hanging hooks have exited",
+                      lambda: not any(alive(pid) for pid in hanging))
 
     def test_hook_failure_is_logged_with_its_exit_code(self):
         node = self.first(DUCK_ON_CHANGE="exit 3")

@@ -51,7 +51,8 @@ class Only(OnlyTest):
                 return None
             answer = self.only(last, "-E", "3", cmd=cmd)
             return answer if err == "" and answer[2] else None
-        code, out, err = harness.until("`only` prints a warning on the previous goose", warned)
+        code, out, err = harness.until(
+            "a handover succeeds and `only` then prints a warning on the previous goose", warned)
         self.assertEqual((code, out), (3, ""))
         self.assertRegex(err, r"might not have run on any machine: .* was the goose until \d+ ms "
                               r"ago, .* before taking over\n$")
@@ -172,7 +173,7 @@ class Only(OnlyTest):
         process.send_signal(signal.SIGTERM)
         harness.until("the command has received SIGTERM", lambda: "term" in self.book.read_text())
         process.send_signal(signal.SIGSTOP)
-        harness.until("the command is dead", lambda: not processes.exists(command))
+        harness.until("the watchdog has killed the command", lambda: not processes.exists(command))
         process.send_signal(signal.SIGCONT)
         self.assertEqual(process.wait(harness.LIMIT), 128 + signal.SIGTERM)
         self.assertNotIn("could not be renewed", process.stderr.read())
@@ -213,7 +214,7 @@ class Only(OnlyTest):
             pathlib.Path(f"{self.book}.end").touch()
             self.assertEqual(process.wait(harness.LIMIT), 6)
             handover.wait(harness.LIMIT)
-        harness.until("the goose has handed over", lambda: not goose.is_goose())
+        harness.until("the original goose is no longer the goose", lambda: not goose.is_goose())
 
     def test_reports_a_handover_rather_than_a_lost_lease_if_a_cordon_stops_the_command(self):
         goose = self.goose_of(self.cluster(3))
@@ -249,7 +250,8 @@ class Only(OnlyTest):
                 "setsid sh -c 'echo start $$ >>$0; while :; do sleep 0.02; done' $BOOK & wait"),
                 *options)
             process.kill()
-            harness.until("the daemon is dead", lambda pid=daemon: not processes.exists(pid))
+            harness.until("the command's daemon has exited",
+                          lambda pid=daemon: not processes.exists(pid))
             self.book.write_text("")
 
     @unittest.skipIf(os.geteuid(), "only root can run a job as another user")
@@ -259,7 +261,7 @@ class Only(OnlyTest):
             'exec 3>>$BOOK; exec setpriv --reuid=65534 --clear-groups sh -c "'
             'echo start \\$\\$ >&3; while :; do sleep 0.02; done"'))
         process.kill()
-        harness.until("the job is dead", lambda: not processes.exists(job))
+        harness.until("the command has exited", lambda: not processes.exists(job))
 
     def test_command_is_killed_before_the_hold_expires_if_its_wrapper_is_frozen(self):
         first, *rest = self.cluster(3)
@@ -320,7 +322,8 @@ class Hold(OnlyTest):
         node = fake_node.start(self, lambda *_: responses.pop(0) if responses else there)
         self.assert_refused(self.only(node, cmd=["sleep", "15"]), harness.TRY_AGAIN,
                             "another machine has already taken over")
-        self.assertEqual(responses, [], "expected the command to run until the last response")
+        self.assertEqual(responses, [],
+                         "expected `only` to keep its hold until the fake node's last response")
 
 
 if __name__ == "__main__":

@@ -33,9 +33,9 @@ class ProbesTest(RunTest):
         for it in holder, spare:
             until_probe(it, "/readyz", 200)
         names = "name_is_goose", "name_running", "name_spare", "store_up"
-        harness.until("the holder's metrics show the service as running",
+        harness.until(f"the holder's metrics {names} are [1, 1, 0, 1]",
                       lambda: self.figures(holder, *names) == [1, 1, 0, 1])
-        harness.until("the other runner's metrics show a spare",
+        harness.until(f"the spare's metrics {names} are [0, 0, 1, 1]",
                       lambda: self.figures(spare, *names) == [0, 0, 1, 1])
 
         self.store.is_away = True

@@ -42,10 +42,11 @@ class Protection(RunnersTest):
         def named(name):
             family = started.process.pid, *processes.descendants(started.process.pid)
             return next(filter(None, (processes.child_named(it, name) for it in family)), None)
-        found = [harness.until(f"{name} runs", lambda it=name: named(it)) for name in helpers]
+        found = [harness.until(f"process {name} is running", lambda it=name: named(it))
+                 for name in helpers]
         for process in map(directory_of, (started.process.pid, *found)):
             name = (process / "comm").read_text()
-            harness.until(f"{name} has locked its memory",
+            harness.until(f"process {name.strip()} has locked all of its writable memory",
                           lambda it=process: locks_of(it) == {True})
             nice, score = priority_of(process)
             self.assertEqual(nice, OWN_NICE, name)

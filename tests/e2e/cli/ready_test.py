@@ -80,7 +80,7 @@ class Ready(ServiceTest):
         self.switch.unlink()
         self.started(2)
         checks = self.lines().count("ready")
-        harness.until("two more readiness checks have succeeded",
+        harness.until("the readiness check has run three more times",
                       lambda: self.lines().count("ready") > checks + 2)
         self.assertEqual(self.entry()["waiting"], [])
         self.until_aside("its health check failed")
@@ -172,7 +172,7 @@ class WithStore(RunnersTest):
         runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
                          store, "--ready", check, "--", *self.stays()],
                         DUCK_DATA=runner.data)
-        harness.until("two readiness checks have failed", lambda: len(self.lines()) >= 2)
+        harness.until("the readiness check has run twice", lambda: len(self.lines()) >= 2)
         self.assertEqual(set(self.lines()), {"check"})
         ready.touch()
         self.started()

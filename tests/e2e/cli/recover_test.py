@@ -14,7 +14,7 @@ class Recover(harness.ClusterTest):
     def cluster(self, count, **variables):
         """Starts a cluster, and waits until the ducks too have saved the list of voters."""
         nodes = super().cluster(count, **variables)
-        harness.until("all nodes have saved the three voters", lambda: all(
+        harness.until("all nodes report three voters", lambda: all(
             (it.status() or {}).get("voters") == 3 for it in nodes))
         return nodes
 
@@ -24,7 +24,7 @@ class Recover(harness.ClusterTest):
         self.token = self.until_one_goose(nodes).status()["token"]
         self.cluster_id = nodes[0].status()["cluster_id"]
         before(nodes)
-        harness.until("the history is written", (nodes[0].data / "history").exists)
+        harness.until("the first node has a history file", (nodes[0].data / "history").exists)
         self.end_all()
         for node in nodes[1:]:
             shutil.rmtree(node.data)
@@ -76,7 +76,7 @@ class Recover(harness.ClusterTest):
         left.start()
         for node in others:
             node.start(DUCK_JOIN=left.address)
-        harness.until("the new nodes have joined", lambda: all(
+        harness.until("both new nodes report the old cluster's ID", lambda: all(
                (it.status() or {}).get("cluster_id") == self.cluster_id for it in others))
         self.assertIsNone(left.status()["goose"])
         harness.until("the surviving voter's status suggests `duckduckgoose recover`", lambda: (

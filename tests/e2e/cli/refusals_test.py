@@ -16,7 +16,8 @@ class JsonLog(harness.ClusterTest):
     def assert_only_json(self, words, *parts):
         lines = [json.loads(line) for line in words.splitlines()]
         for level, part in parts:
-            self.assertTrue(any(it["level"] == level and part in it["msg"] for it in lines), words)
+            self.assertTrue(any(it["level"] == level and part in it["msg"] for it in lines),
+                            f"expected a log line of level {level} with {part!r} in:\n{words}")
 
     def test_startup_warnings_are_json(self):
         node = self.node()
@@ -126,10 +127,10 @@ class Start(harness.ClusterTest):
         for name in ("record", "record.held"):
             shutil.copy(first.data / name, second.data)
         second.start()
-        harness.until("the original node reports that it was rejected", lambda: (
+        harness.until("the original node reports its rejection as a possible old copy", lambda: (
                "rejected: the rejected node's data directory is an old copy, or another process "
                "has the same ID" in (first.status() or {}).get("cause", "")))
-        status = harness.until("the copy has joined in place of the original node", lambda: (
+        status = harness.until("the copied node sees a goose", lambda: (
             (it := second.status()) and it["goose"] and it))
         self.assertEqual(status["id"], first.status()["id"])
         self.assertEqual(sum(it.is_goose() for it in self.nodes), 1)
@@ -145,9 +146,10 @@ class Start(harness.ClusterTest):
         duck.kill()
         shutil.copytree(backup, duck.data, dirs_exist_ok=True)
         duck.start()
-        harness.until("status --all names the cause", lambda: [duck.address] in [
-            it["nodes"] for it in goose.survey()["findings"]
-            if it["code"] == "old_copy" and "reset" in it["command"]])
+        harness.until("`status --all` reports the duck as an old copy and suggests `reset`",
+                      lambda: [duck.address] in [
+                          it["nodes"] for it in goose.survey()["findings"]
+                          if it["code"] == "old_copy" and "reset" in it["command"]])
 
     def test_is_refused_if_the_state_file_is_corrupt(self):
         node = self.first()
@@ -263,7 +265,7 @@ class Clients(harness.ClusterTest):
         node = self.first()
         self.assertEqual(node.command("status", "--quiet"), (0, "", ""))
         duck = self.joined(node)
-        harness.until("the duck has joined", lambda: (s := duck.status()) and s["goose"])
+        harness.until("the duck sees a goose", lambda: (s := duck.status()) and s["goose"])
         self.assertEqual(duck.command("status", "--quiet"), (1, "", ""))
 
     def test_exit_with_75_if_there_is_no_goose(self):

@@ -69,9 +69,10 @@ class RunNameTest(RunnersTest):
         node.wait()
         node.start()
         self.until_voters(self.machines, 3)
-        harness.until("all leases granted before the restart have expired", lambda: (
+        harness.until("the goose has led long enough for all earlier leases to expire", lambda: (
             self.goose_of(self.machines).status()["since_ms"] > 2125 * harness.PROMISE_S))
-        self.assertTrue(all(map(alive, pids)), runner.words())
+        self.assertTrue(all(map(alive, pids)),
+                        f"expected the command and its daemon to keep running:\n{runner.words()}")
         self.assertEqual(len(self.starts.look()), 1)
 
     def test_service_moves_when_its_runner_stops(self):

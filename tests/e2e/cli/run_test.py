@@ -95,12 +95,12 @@ class Command(RunTest):
 
     def test_is_missed_on_a_node_that_has_none(self):
         goose = self.run_one()
-        harness.until("it is the goose", goose.is_goose)
+        harness.until("the first node is the goose", goose.is_goose)
         duck = self.joined(goose)
         self.assert_says(goose, f"connected to {duck.address}, which is running without a command")
         self.assert_says(duck, "this node is running without a command")
         half = self.joined(goose, DUCK_ON_GOOSE="true")  # Somebody forgot the command.
-        harness.until("the log warns of it", lambda: any(
+        harness.until("the goose warns that the node with only a hook has no command", lambda: any(
                "level=warn" in line
                and f"{half.address}, which is running without a command" in line
                for line in goose.words().splitlines()))
@@ -113,7 +113,7 @@ class Command(RunTest):
 
     def test_is_started_again_when_it_ends(self):
         self.run_one(cmd=self.script("echo run >>$BOOK"))
-        harness.until("two runs", lambda: self.lines().count("run") >= 2)
+        harness.until("the command has run twice", lambda: self.lines().count("run") >= 2)
 
     def test_that_goes_to_the_background_is_explained(self):
         for level in ("cgroup", "sweep", "pidns"):
@@ -127,7 +127,7 @@ class Command(RunTest):
                                     cmd=self.script("sleep 1; echo run >>$BOOK"))
                 self.assert_says(node, "killed a process left behind by the health check; make "
                                  "the check wait for every process that it starts")
-                harness.until("two runs", lambda: self.lines().count("run") >= 2)
+                harness.until("the command has run twice", lambda: self.lines().count("run") >= 2)
                 self.assertNotIn("background", node.words())
                 self.end_all()
 
@@ -178,10 +178,12 @@ class Command(RunTest):
                 self.book.write_text("")
                 goose, *rest = self.cluster_of_three("--contain", level, cmd=self.script(
                     f"export BOOK; sh {master}; echo never"))
-                harness.until("both work", lambda: len(self.lines()) == 2)
+                harness.until("exactly two workers have logged their PIDs",
+                              lambda: len(self.lines()) == 2)
                 for node in rest:
                     node.kill()
-                harness.until("it is no goose", lambda: not goose.is_goose())
+                harness.until("the remaining node is no longer the goose",
+                              lambda: not goose.is_goose())
                 self.assertEqual([it for it in self.lines() if alive(it)], [])
                 self.end_all()
 
@@ -221,7 +223,7 @@ class Command(RunTest):
 
     def test_is_restarted_after_longer_and_longer_pauses_on_a_lone_node(self):
         self.run_one("--on-exit", "handover", cmd=self.script("date +%s.%N >>$BOOK; exit 1"))
-        harness.until("three runs", lambda: len(self.lines()) >= 3)
+        harness.until("the command has run three times", lambda: len(self.lines()) >= 3)
         _, second, third = map(float, self.lines()[:3])
         self.assertGreater(third - second, 1.9)
 
@@ -255,7 +257,8 @@ class End(RunTest):
         node = self.run_one(cmd=self.stays("trap '' TERM"))
         command, daemon = self.started()
         node.signal(signal.SIGINT)
-        harness.until("it stops", lambda: node.status() and node.status()["draining"])
+        harness.until("the node reports that it is draining",
+                      lambda: node.status() and node.status()["draining"])
         node.signal(signal.SIGINT)
         self.assertEqual(node.wait(), 130)
         self.assertFalse(alive(command) or alive(daemon))
@@ -294,7 +297,8 @@ class End(RunTest):
             'echo "start $DUCK_ID $$" >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done'))
         self.until_line("start")
         pathlib.Path(f"{self.book}.end").touch()
-        harness.until("another one runs it", lambda: len({x.split()[1] for x in self.lines()}) > 1)
+        harness.until("a second node has started the command",
+                      lambda: len({x.split()[1] for x in self.lines()}) > 1)
 
     def test_hands_over_with_once(self):
         def finish(node):
@@ -306,10 +310,10 @@ class End(RunTest):
             'echo "run $DUCK_ID" >>$BOOK; until [ -e $BOOK.$DUCK_ID ]; do sleep 0.02; done\n'
             'exit 4'))
         finish(first)
-        harness.until("the next one is told why", lambda: any(
+        harness.until("another node logs that the first one finished and handed over", lambda: any(
             f"{first.address} finished its command and handed over" in it.words() for it in rest))
         # A goose hands over only to a node that has answered it, so wait for the last one's answer.
-        second = harness.until("a goose has a quorum", lambda: next(
+        second = harness.until("a remaining node is the goose and has a quorum", lambda: next(
             (it for it in rest if it.is_goose() and it.status(query="?confirm=quorum")), None))
         rest.remove(second)
         finish(second)
@@ -319,14 +323,16 @@ class End(RunTest):
     def test_by_the_keeper_gives_75_with_once(self):
         first, *_ = self.cluster_of_three("--once")
         command, _ = self.started()
-        self.assertIn(first.command("handover")[0], (0, harness.TRY_AGAIN), "done, or under way")
+        self.assertIn(first.command("handover")[0], (0, harness.TRY_AGAIN),
+                      "expected the handover to be finished (0) or still in progress (75)")
         self.assertEqual(first.wait(), harness.TRY_AGAIN, first.words())
         self.assertFalse(alive(command))
 
     def test_before_the_command_ran_gives_75_with_once(self):
         first, *rest = self.cluster_of_three("--once")
         rest[0].signal(signal.SIGTERM)
-        self.assertEqual(rest[0].wait(), harness.TRY_AGAIN, "it has not run there")
+        self.assertEqual(rest[0].wait(), harness.TRY_AGAIN,
+                         "expected exit code 75, because the command never ran on this duck")
 
     def test_by_failure_on_all_nodes_leaves_one_that_tries_again(self):
         nodes = self.cluster_of_three("--on-exit", "handover", cmd=self.script(
@@ -337,7 +343,9 @@ class End(RunTest):
             others = (it.words() for it in nodes if it is not node)
             return ("so this node is retrying" in node.words()
                     and all("this node will remain a duck for 1 min" in it for it in others))
-        last = harness.until("one is the last", lambda: next(filter(is_last, nodes), None))
+        last = harness.until("one node logs that it is retrying, and the others that they "
+                             "will remain ducks",
+                             lambda: next(filter(is_last, nodes), None))
         self.assertTrue(last.is_goose())
         status = last.status()
         self.assertFalse(status["healthy"])
@@ -346,7 +354,7 @@ class End(RunTest):
         code, out, err = last.command("handover")
         self.assertEqual(code, 1, out)
         self.assertRegex(err, "no eligible voter is reachable.* had a failure")
-        self.assertTrue(last.is_goose(), "a handover to nobody costs no outage")
+        self.assertTrue(last.is_goose(), "expected the goose to stay the goose if `handover` fails")
 
     # Not even root can kill this process here, because it belongs to another user.
     UNDYING = "setpriv --reuid 65534 sleep 1000"
@@ -367,7 +375,7 @@ class End(RunTest):
 
         def is_undying(pid):
             return os.stat(f"/proc/{pid}").st_uid == 65534
-        check = harness.until("it runs", lambda: next(
+        check = harness.until("the health check is running as user 65534", lambda: next(
             filter(is_undying, processes.children(node.process.pid)), None))
         self.addCleanup(kill, check)
         self.addCleanup(kill, node.pid())  # This runs first, or the node would start another check.
@@ -376,11 +384,14 @@ class End(RunTest):
 
     def test_that_never_comes_is_reported(self):
         node = self.powerless(*self.UNDYING.split())
-        command = harness.until("it runs", lambda: processes.child_named(node.process.pid, "sleep"))
+        command = harness.until("the command (`sleep`) is running",
+                                lambda: processes.child_named(node.process.pid, "sleep"))
         self.addCleanup(kill, command)
         node.signal(signal.SIGTERM)
-        harness.until("it says so", lambda: self.code_of(node) == "undying")
-        self.assertTrue(node.is_goose(), "nobody else may be")
+        harness.until("the node reports an unkillable process (cause_code `undying`)",
+                      lambda: self.code_of(node) == "undying")
+        self.assertTrue(node.is_goose(),
+                        "expected the node to stay the goose, because its command is still running")
         os.kill(command, signal.SIGKILL)
         self.assertEqual(node.wait(), 0, node.words())
 
@@ -391,13 +402,15 @@ class End(RunTest):
             "while [ ! -e $BOOK.end ]; do sleep 0.02; done"))
         left = int(self.until_line("left").split()[1])
         self.addCleanup(kill, left)
-        harness.until("it is another user's",
+        harness.until("the command's background process belongs to another user",
                       lambda: os.stat(f"/proc/{left}").st_uid != os.getuid())
         pathlib.Path(f"{self.book}.end").touch()
-        harness.until("it says so", lambda: self.code_of(node) == "undying")
+        harness.until("the node reports an unkillable process (cause_code `undying`)",
+                      lambda: self.code_of(node) == "undying")
         self.assertFalse(node.status()["healthy"])
         os.kill(left, signal.SIGKILL)
-        harness.until("it goes on", lambda: self.code_of(node) != "undying")
+        harness.until("the node no longer reports an unkillable process (cause_code `undying`)",
+                      lambda: self.code_of(node) != "undying")
 
     def test_three_times_too_soon_makes_another_node_the_goose(self):
         first, *rest = self.cluster_of_three(cmd=self.script(
@@ -405,10 +418,11 @@ class End(RunTest):
         bad = first.status()["id"]
         self.until_line("run")
         command = self.child_of(first)
-        harness.until("the first run sleeps", lambda: processes.child_named(command, "sleep"))
+        harness.until("the command has started its `sleep`",
+                      lambda: processes.child_named(command, "sleep"))
         pathlib.Path(f"{self.book}.fail").touch()
         os.kill(command, signal.SIGKILL)
-        harness.until("another node is the goose", lambda: not first.is_goose())
+        harness.until("the first node is no longer the goose", lambda: not first.is_goose())
         new = self.until_one_goose([first, *rest])
         self.assertEqual(new.status()["cause_code"], "command_failed")
         self.assertEqual(self.lines().count(f"run {bad}"), 3)

@@ -84,7 +84,8 @@ class Turn(RunnerTest):
         node = self.fake_node(token=1001)
         asked = self.until_asked(node, **{"is": "runs", "token": 1001})
         self.assertGreater(asked["left_us"], 1_000_000)
-        harness.until("the runner has renewed its lease repeatedly", lambda: len(node.asks()) > 8)
+        harness.until("the runner has sent more than 8 requests to the restarted node",
+                      lambda: len(node.asks()) > 8)
         self.assertTrue(all(map(alive, pids)))
 
 
@@ -134,7 +135,7 @@ class Death(RunnerTest):
         self.until_asked(node, **{"is": "over"})
         asked = len(node.asks())
         runner.signal(signal.SIGCONT)
-        harness.until("the spare requests the lease again", lambda: len(node.asks()) > asked)
+        harness.until("the resumed spare sends another request", lambda: len(node.asks()) > asked)
         node.give(1001)
         self.started()
 
@@ -228,7 +229,7 @@ class Hook(RunnerTest):
         child = runner.pid()
         runner.signal(signal.SIGTERM)
         over = self.until_asked(node, **{"is": "over", "token": 1001})
-        self.assertEqual(over["number"], 1, "expected the release to be the keeper's first request")
+        self.assertEqual(over["number"], 1, "expected request 1, because the keeper sends it")
         self.until_dead(child)
         self.assertEqual(runner.wait(), harness.TRY_AGAIN)
 
@@ -367,7 +368,8 @@ class Second(RunnerTest):
         self.assertEqual(len(node.lines), 1)
         self.assertTrue(alive(command))
         self.assertEqual(first.stop(), 0)
-        harness.until("the second runner connects to the node", lambda: len(node.lines) == 2)
+        harness.until("the second runner connects to the node", lambda: len(node.lines) == 2,
+                      show=lambda: f"{len(node.lines)} connection(s) instead of 2")
 
 
 if __name__ == "__main__":

@@ -141,7 +141,7 @@ class Node(SecretTest):
 
 class Rotation(SecretTest):
     def until_keys(self, nodes, *expected):
-        harness.until(f"every node reports that the members use the keys {expected}", lambda: all(
+        harness.until(f"each queried node's members use the keys {set(expected)}", lambda: all(
                {it.get("key") for it in node.status()["members"]} == {*expected} for node in nodes))
 
     def test_replaces_the_secret_without_a_failover(self):
@@ -183,7 +183,7 @@ class Rotation(SecretTest):
         left_behind = self.joined(first, DUCK_SECRET_FILE=old)
         self.until_one_goose([first, left_behind])
         self.secret.write_text(self.new_secret("new").read_text())
-        harness.until("the node with the old secret is no longer a member",
+        harness.until("the node with the new secret lists only one member",
                       lambda: len(first.status()["members"]) == 1)
         harness.until("the disconnected node reports a secret mismatch",
                       lambda: "another secret" in left_behind.status()["cause"])
@@ -208,9 +208,10 @@ class Rotation(SecretTest):
                                                  r"\(the connection was authenticated with a "
                                                  "shared secret that is no longer trusted")
         for node in others:
-            harness.until("the node logs the rejection", lambda log=node.words: re.search(
-                   f"rejecting connections from .*{goose.address}.*: their secret has been removed",
-                   log()))
+            harness.until(
+                f"{node.address} logs that it rejects the old goose's removed secret",
+                lambda log=node.words: re.search(f"rejecting connections from .*{goose.address}.*: "
+                                                 "their secret has been removed", log()))
 
     def test_node_stays_secure_if_the_secret_file_is_truncated_or_deleted(self):
         node = self.first(DUCK_SECRET_FILE=self.secret)

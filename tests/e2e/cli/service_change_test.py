@@ -22,7 +22,7 @@ class ServiceChanges(ServiceTest):
 
     def until_told(self, node, *states):
         """Waits until the hook has reported these states, and returns their causes."""
-        harness.until(f"the hook has reported {states}",
+        harness.until(f"{node.address} has run its on-change hook for each of {list(states)}",
                       lambda: len(self.told(node)) >= len(states))
         self.assertEqual([it[:2] for it in self.told(node)], [[self.name, it] for it in states])
         return [it[2] for it in self.told(node)]
@@ -62,7 +62,7 @@ class ServiceChanges(ServiceTest):
         self.assertIn("local node", self.until_told(self.c, "unready")[0])
         self.c.start()
         for node in self.b, self.c:
-            harness.until("the hook reports a state after `unready`",
+            harness.until(f"the on-change hook on {node.address} reports a state after `unready`",
                           lambda it=node: self.told(it)[1:2])
             self.assertIn(self.told(node)[1][1], ("ready", "running"))
 

@@ -151,7 +151,7 @@ class Service(harness.ClusterTest):
         self.assertTrue(heard[0].startswith("READY=1\nSTATUS="), heard)
         node.signal(signal.SIGTERM)
         heard = self.hear_until("STOPPING=1")
-        self.assertEqual(node.wait(), 0, "expected exit code 0 after SIGTERM")
+        self.assertEqual(node.wait(), 0)
         self.manager.setblocking(False)
         with self.assertRaises(BlockingIOError):
             self.fail(f"expected no notification after STOPPING=1, but got {self.hear()[0]}")

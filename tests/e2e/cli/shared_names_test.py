@@ -17,7 +17,8 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
         for node in nodes:
             self.runners.append(fake_runner.FakeRunner(self.book, node, name))
             harness.until(f"service {name} is active on a machine", lambda: self.book.holder(name))
-        harness.until("the goose lists every runner", lambda: self.runners_of(name) == len(nodes))
+        harness.until(f"the goose lists exactly {len(nodes)} runner(s) for service {name}",
+                      lambda: self.runners_of(name) == len(nodes))
         return self.book.holder(name).node
 
     def runners_of(self, name):
@@ -138,17 +139,17 @@ class SharedNamesTest(fake_runner.FakeRunnersTest):
             code, out, err = third.command("history", "--name", "mail")
             self.assertEqual((code, err), (0, ""))
             return out.splitlines()[1:]
-        last, before = harness.until("the history has two rows",
+        last, before = harness.until("the history of service mail has exactly two rows",
                                      lambda: len(rows()) == 2 and rows())
         self.assertRegex(last, rf"^{second.address} .* an operator moved the service from "
                                rf"{first.address}: a new disk$")
         self.assertRegex(before, rf"^{first.address} .* the service was not active on any machine$")
         self.assertEqual(self.goose.command("handover")[0], 0)
-        harness.until("the next goose has the history of service mail", lambda: any(
+        harness.until("a node other than the old goose has the service's history", lambda: any(
                self.ask(it, "/names/mail/history")["tenures"] for it in self.nodes
                if it is not self.goose))
         expected = [it.split()[:4] for it in (last, before)]
-        harness.until(f"the history rows are {expected}",
+        harness.until(f"the history rows start with {expected}",
                       lambda: [it.split()[:4] for it in rows()] == expected)
 
     def test_cordon_lists_the_services_that_have_no_spare(self):

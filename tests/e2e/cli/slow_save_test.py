@@ -38,7 +38,8 @@ class SlowSave(harness.ClusterTest):
             after = self.goose.status()
             self.assertEqual((code, after["token"], after["starts"], after["mode"]),
                              (0, before["token"], before["starts"], "goose"),
-                             f"expected no failover after a {milliseconds} ms save: {words}")
+                             "expected `remove` to exit with 0, and the goose to keep its token, "
+                             f"start count and mode, after a {milliseconds} ms save: {words}")
 
     def test_save_that_outlasts_the_lease_causes_an_election_but_not_a_restart(self):
         before = self.goose.status()
@@ -46,7 +47,7 @@ class SlowSave(harness.ClusterTest):
         harness.until("the old goose reports a higher token", lambda: (
                (self.goose.status() or {}).get("token", 0) > before["token"]))
         self.assertEqual(self.goose.status()["starts"], before["starts"],
-                         "expected no node restart")
+                         "expected the old goose's start count to stay the same")
         self.until_one_goose([self.goose, *self.ducks])
 
 
@@ -90,7 +91,7 @@ class SlowSaveOfRun(RunTest):
         words = [harness.PROGRAM, "remove", observer.status()["id"], "--node", goose.address]
         with subprocess.Popen(words, env=harness.environment(), stdout=subprocess.DEVNULL,
                               stderr=subprocess.DEVNULL) as remove:
-            harness.until("the slow save blocks the goose", lambda: goose.status(0.2) is None)
+            harness.until("the goose stops responding", lambda: goose.status(0.2) is None)
             goose.process.kill()
             harness.until("the command and its daemon are dead",
                           lambda: not alive(command) and not alive(daemon))

@@ -20,7 +20,7 @@ class SlowSweep(RunTest):
         rest = [node for node in nodes if node is not old]
         new = self.goose_of(rest)
         self.assertFalse(alive(command) or alive(daemon),
-                         "expected the old goose's workload to be dead")
+                         "expected the old goose's command and daemon to die before the failover")
         cause = self.until_one_goose(rest).status()
         self.assertEqual(cause["cause_code"], "unguarded", cause["cause"])
         self.assertNotIn("lease was not renewed in time", old.words())

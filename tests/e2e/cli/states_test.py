@@ -49,7 +49,7 @@ class States(StatesTest):
                       self.b.command("status", "--name", self.name)[1])
         self.assertIn('duckduckgoose_name_state{,state="failing"} 1\n', self.metrics(self.a))
         self.switch.touch()
-        outage, = harness.until("the history has the outage", lambda: [
+        outage, = harness.until("the service's history lists an outage that has ended", lambda: [
             it for service in self.ask(self.c, "/history?names")["names"]
             for it in service["tenures"][0].get("outages", []) if "until" in it])
         self.assertEqual(outage["why"], "its health check is failing: exit code 1")

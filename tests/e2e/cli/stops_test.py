@@ -228,7 +228,7 @@ class Frozen(harness.ClusterTest):
         term = goose.status()["term"]
         duck = next(node for node in nodes if node is not goose)
         duck.signal(signal.SIGSTOP)
-        harness.until("the duck has been unreachable for two election timeouts", lambda: any(
+        harness.until("the goose last heard from the duck two election timeouts ago", lambda: any(
                member["address"] == duck.address
                and member.get("heard_ms", 0) > 2000 * harness.PROMISE_S
                for member in goose.status()["members"]))

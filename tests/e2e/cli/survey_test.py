@@ -32,8 +32,7 @@ class SurveyTest(SecretTest):
             code, _, answer = self.survey(node)
             present = status_client.problem_codes(answer)
             return answer if (code, present) == (WRONG, set(codes)) else None
-        return harness.until(f"`status --all` reports exactly the problems {codes}", found,
-                             show=lambda: self.survey(node)[2]["findings"])
+        return harness.until(f"`status --all` exits with 1 and finds exactly {list(codes)}", found)
 
 
 class Survey(SurveyTest):
@@ -41,7 +40,7 @@ class Survey(SurveyTest):
         nodes = self.cluster(3)
         goose = self.until_one_goose(nodes)
         duck = next(node for node in nodes if node is not goose)
-        harness.until("`status --all` reports no problems",
+        harness.until("`status --all` exits with 0 and has no findings",
                       lambda: self.survey(duck)[:2] == (0, set()))
         code, out, err = duck.command("status", "--all")
         self.assertEqual((code, err), (0, ""), out)
@@ -68,7 +67,7 @@ class Survey(SurveyTest):
         self.assertNotIn("DUCK_PORT=", out,
                          "expected no advice to start a node with DUCK_PORT= instead of --data")
         two.kill()
-        harness.until("there is no goose", lambda: not goose.is_goose())
+        harness.until("the remaining node is no longer the goose", lambda: not goose.is_goose())
         code, out, err = goose.command("status", "--all")
         self.assertEqual((code, err), (harness.TRY_AGAIN, ""))
         self.assertTrue(out.startswith("NO GOOSE  since 20"), out)

@@ -31,7 +31,7 @@ class TakeoverTest(ServiceTest):
                           "done; echo clean >>$BOOK; exit' TERM")
 
     def until_status(self, text):
-        harness.until(f"status says {text!r}",
+        harness.until(f"`status --name` prints {text!r}",
                       lambda: text in self.c.command("status", "--name", self.name)[1])
 
     def starts(self):
@@ -128,7 +128,8 @@ class Warm(TakeoverTest):
                            "--kill-mode", "mixed", *self.options(on_duck), cmd=cmd)
 
     def until_works(self, times):
-        harness.until("a spare takes over", lambda: self.lines().count("works") == times)
+        harness.until(f"the runners have run the on-goose hook exactly {times} times in total",
+                      lambda: self.lines().count("works") == times)
 
     def assert_moves_after_a_crash(self, on_duck, cmd=None):
         old = children(self.holder.process.pid)

@@ -37,7 +37,7 @@ class WithGroup(unit_test.WithScript):
         super().tearDown()
         for file in "cgroup.freeze", "cgroup.kill", "pids.max":
             self.assertEqual((self.stack / file).read_text(), "",
-                             "expected no writes to the oneshot unit's cgroup")
+                             f"expected no write to {file} in the oneshot unit's cgroup")
 
     def stack_has_processes(self, has_any: bool) -> None:
         unit_test.replace(self.stack / "cgroup.events", f"populated {int(has_any)}\n")

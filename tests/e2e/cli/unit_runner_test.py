@@ -30,7 +30,7 @@ class UnitRunnerTest(unit_test.WithRunner):
 
     def until_surveyed(self, key: str, text: str) -> None:
         """Waits until one of the `findings` or `notes` of `status --all` contains the text."""
-        harness.until(f"the {key} of `status --all` mention {text}", lambda: any(
+        harness.until(f"the {key} of `status --all` mention {text!r}", lambda: any(
             text in it["what"]
             for it in self.goose.survey()[key]))
 
@@ -131,7 +131,7 @@ class FailedStop(UnitRunnerTest):
         finally:
             subprocess.run(["umount", "--lazy", markers], check=True)
         self.assertEqual(code, -signal.SIGVTALRM,
-                         f"expected the guard to fail because {markers} is read-only")
+                         f"expected the guard to die of SIGVTALRM, because {markers} is read-only")
 
     def test_masked_unit_keeps_blocking_the_service_after_a_runner_restart(self) -> None:
         runner = self.runs(self.goose, DELAY, **ONESHOT)

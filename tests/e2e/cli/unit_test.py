@@ -91,7 +91,7 @@ class WithScript(harness.ClusterTest):
         return [words for _, _, words in self.calls() if not words.startswith("show")]
 
     def until_job(self, words: str) -> None:
-        harness.until(f"`systemctl {words}` is run", lambda: words in self.jobs(), show=self.jobs)
+        harness.until(f"`systemctl {words}` is run", lambda: words in self.jobs())
 
     def is_frozen(self) -> bool:
         return (self.group / "cgroup.freeze").read_text() == "1"
@@ -108,7 +108,7 @@ class WithScript(harness.ClusterTest):
         count = len(self.calls())
         harness.until("the command calls systemctl three more times or exits",
                       lambda: len(self.calls()) > count + 2 or not command.runs())
-        self.assertTrue(command.runs(), command.words())
+        self.assertTrue(command.runs(), f"expected the command to keep running:\n{command.words()}")
 
 
 class Follow(WithScript):
@@ -170,7 +170,7 @@ class Follow(WithScript):
         self.group_has(7)
         self.on("show", "echo - - show >>calls; exit 1")
         follow = self.start("follow")
-        harness.until("`follow` retries systemctl", lambda: len(self.calls()) > 1)
+        harness.until("`unit follow` has called systemctl twice", lambda: len(self.calls()) > 1)
         self.assertRaises(subprocess.TimeoutExpired, follow.wait, 0.2)
         self.group_has()
         self.assert_ends(follow, harness.TRY_AGAIN, "systemd is not responding")
@@ -234,7 +234,8 @@ class End(WithScript):
 
     def test_lets_the_unit_run_exec_stop_post_by_thawing_the_cgroup(self) -> None:
         end = self.cleans_up()
-        self.assertEqual(harness.call(*GUARD), (1, "", ""), "expected the guard to refuse a start")
+        self.assertEqual(harness.call(*GUARD), (1, "", ""),
+                         "expected the guard to refuse a start with exit code 1 and no output")
         self.group_has()
         self.goes_on(end)
         self.unit_is("inactive", ExecStopPost="{ code=(null) }")
@@ -246,7 +247,8 @@ class End(WithScript):
     def test_freezes_the_cgroup_again_if_the_unit_starts_during_cleanup(self) -> None:
         self.cleans_up()
         self.unit_is("activating", SubState="start")
-        harness.until("the unit is killed", lambda: self.is_frozen() and self.is_killed())
+        harness.until("the unit's cgroup is frozen and killed",
+                      lambda: self.is_frozen() and self.is_killed())
 
     def test_reruns_exec_stop_post_if_it_was_killed(self) -> None:
         (RUN / "started").touch()
@@ -378,18 +380,21 @@ class WithRunner(WithScript):
         code = subprocess.run(["unshare", "--net", harness.PROGRAM, *GUARD],
                               env=harness.environment(),
                               capture_output=True, timeout=harness.LIMIT, check=False).returncode
-        self.assertIn(code, range(255), "expected the guard not to fail the unit")
+        self.assertIn(code, range(255),
+                      "expected the guard to exit with 0 to 254; anything else fails the unit")
         return code == 0
 
 
 class Runs(WithRunner):
     def test_lets_the_unit_start_only_while_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
-        self.assertEqual(self.jobs()[0], "stop web.service", "expected an initial unit stop")
+        self.assertEqual(self.jobs()[0], "stop web.service",
+                         "expected the runner to stop the unit at startup")
         self.assertTrue(self.may_start())
         with open(RUN / "started", encoding="utf-8") as started:
             fcntl.flock(started, fcntl.LOCK_EX)
-            self.assertFalse(self.may_start(), "expected no unit start while `started` is locked")
+            self.assertFalse(self.may_start(),
+                             "expected the guard to refuse a start while `started` is locked")
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
         self.until_job("stop --no-block web.service")
@@ -410,7 +415,7 @@ class Runs(WithRunner):
         self.nodes.append(other)
         other.start_for("web", "--", "sleep", "infinity")
         self.on("stop", ":")
-        harness.until("the handover starts to stop the unit", lambda: first.command(
+        harness.until("a handover causes a third systemctl job (the stop)", lambda: first.command(
                "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
         self.assertFalse(self.may_start())
 
@@ -437,7 +442,8 @@ class Runs(WithRunner):
         self.group_has(7)
         (self.home / "hangs").touch()
         node.kill()
-        harness.until("the keeper kills the unit", lambda: self.is_frozen() and self.is_killed())
+        harness.until("the keeper has frozen and killed the unit's cgroup",
+                      lambda: self.is_frozen() and self.is_killed())
         self.assertFalse(self.may_start())
 
     def test_gives_the_unit_its_systemd_stop_timeout_by_default(self) -> None:
@@ -453,7 +459,7 @@ class Runs(WithRunner):
         runner = self.runs(self.goose, "DUCK_STOP_TIMEOUT=2s")
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
-        harness.until("the keeper kills the unit", self.is_frozen)
+        harness.until("DUCK_STOP_TIMEOUT expires and the unit's cgroup is frozen", self.is_frozen)
         self.unit_is("inactive")
         runner.wait()
 
@@ -470,10 +476,12 @@ class Runs(WithRunner):
         runner = self.runs(node, UnitFileState="enabled")
         advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")
         self.assert_says(runner, advice)
-        harness.until("status flags the enabled unit", lambda: advice in node.command(*survey)[1])
+        harness.until(f"`status --all` suggests `{advice}`",
+                      lambda: advice in node.command(*survey)[1])
         self.unit_is("active", UnitFileState="disabled")
         pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # Mimics a daemon-reload.
-        harness.until("the status note disappears", lambda: advice not in node.command(*survey)[1])
+        harness.until(f"`status --all` no longer suggests `{advice}`",
+                      lambda: advice not in node.command(*survey)[1])
         self.unit_is("active", MainPID=os.getpid())
         self.assert_says(runner, "outside the unit's control group")
 
@@ -486,7 +494,7 @@ class Runs(WithRunner):
                                  ("DUCK_WARM=yes", {}, "--warm cannot be combined with UNIT=")):
             self.unit_is("inactive", **more)
             self.assert_ends(self.runner(harness.free_port(), lines), harness.CONFIGURATION, why)
-        self.assertEqual(self.jobs(), ["daemon-reload"], "expected no systemctl job but a reload")
+        self.assertEqual(self.jobs(), ["daemon-reload"])
 
 
 if __name__ == "__main__":

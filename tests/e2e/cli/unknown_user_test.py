@@ -20,7 +20,8 @@ class UnknownUser(secret_fixture.SecretTest):
         if not node.runs():
             self.skipTest(node.words())
         answer = fake_runner.hello(node, 12345)
-        self.assertIn("cannot identify the runner's user", answer.get("refused", "it has the name"))
+        self.assertIn("cannot identify the runner's user",
+                      answer.get("refused", "(the node accepted the runner)"))
 
 
 if __name__ == "__main__":
