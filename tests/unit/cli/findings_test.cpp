@@ -197,8 +197,7 @@ TEST(Findings, are_empty_for_a_healthy_cluster) {
   EXPECT_THAT(texts_in(results), IsEmpty());
   results.nodes[0].status->lease_slack_ms = 0;  // node a used to be the goose
   results.nodes[2].status->members[2].cordoned = true;
-  EXPECT_THAT(texts_in(results), IsEmpty())
-      << "expected no finding for cordoned node c, because node a can still take over";
+  EXPECT_THAT(texts_in(results), IsEmpty()) << "expected no findings, because node a can take over";
   results.nodes[2].status->job.reset();  // older versions do not report this field
   EXPECT_THAT(texts_in(results), IsEmpty());
 }
