@@ -10,13 +10,20 @@
 
 namespace duckduckgoose::net::test {
 
+inline Server listen_on_free_port(Loop& loop, ServerOptions options) {
+  options.port = 0;
+  auto server = Server::listen(loop, std::move(options));
+  if (!server) throw std::runtime_error{server.error().text};
+  return std::move(*server);
+}
+
 /// A server on a free loopback port. It runs in its own thread until it is destroyed.
 class RunningServer {
  public:
   explicit RunningServer(
       Handler handler, ServerOptions options = {},
       std::function<void(Link)> on_link = [](const Link&) {})
-      : server_{listen(loop_, std::move(options))}, port_{server_.port()} {
+      : server_{listen_on_free_port(loop_, std::move(options))}, port_{server_.port()} {
     server_.set_credentials(usual_credentials());
     server_.serve(std::move(handler), std::move(on_link));
     thread_ = std::thread{[this] { loop_.run(); }};
@@ -45,13 +52,6 @@ class RunningServer {
   [[nodiscard]] Loop& loop() { return loop_; }
 
  private:
-  static Server listen(Loop& loop, ServerOptions options) {
-    options.port = 0;
-    auto server = Server::listen(loop, std::move(options));
-    if (!server) throw std::runtime_error{server.error().text};
-    return std::move(*server);
-  }
-
   Loop loop_;
   Server server_;
   std::uint16_t port_;

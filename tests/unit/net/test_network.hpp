@@ -13,6 +13,7 @@
 #include "credentials.hpp"
 #include "net/dialer.hpp"
 #include "net/server.hpp"
+#include "running_server.hpp"
 
 namespace duckduckgoose::net::test {
 
@@ -27,15 +28,14 @@ struct LinkSide {
 /// A server and its clients on one loop, in the test's own thread.
 class TestNetwork {
  public:
-  explicit TestNetwork(ServerOptions options = {}) : server_{listen(loop, std::move(options))} {
+  explicit TestNetwork(ServerOptions options = {})
+      : server_{listen_on_free_port(loop, std::move(options))} {
     server_.set_credentials(usual_credentials());
-    server_.serve([](const Request& request,
-                     Responder responder) { responder.answer({.body = request.target}); },
-                  [this](Link link) {
-                    accepted.push_back({.link = std::move(link)});
-                    if (starts_accepted) start(accepted.back());
-                    changed();
-                  });
+    server_.serve(echo, [this](Link link) {
+      accepted.push_back({.link = std::move(link)});
+      if (starts_accepted) start(accepted.back());
+      changed();
+    });
   }
 
   /// Runs the loop until `holds()` is true, checking it after each event. Returns false if that
@@ -112,13 +112,6 @@ class TestNetwork {
   bool starts_accepted = true;
 
  private:
-  static Server listen(Loop& loop, ServerOptions options) {
-    options.port = 0;
-    auto server = Server::listen(loop, std::move(options));
-    if (!server) throw std::runtime_error{server.error().text};
-    return std::move(*server);
-  }
-
   Server server_;
   std::function<bool()> holds_;
 };

@@ -11,7 +11,6 @@ namespace duckduckgoose::sim {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 constexpr Duration promise = milliseconds{200};
 

@@ -5,6 +5,12 @@
 namespace duckduckgoose::keeper {
 namespace {
 
+Scene with_two_other_voters() {
+  Scene keeper;
+  keeper.give(0ms, VoterCount{2});
+  return keeper;
+}
+
 // These values are documented in docs/safety.md.
 TEST(KeeperCore, timeouts_match_the_documentation) {
   EXPECT_EQ(leader_hang_timeout(1s), 250ms);
@@ -24,8 +30,7 @@ TEST(KeeperCore, releases_the_lease_when_the_node_dies) {
 }
 
 TEST(KeeperCore, exits_once_one_voter_has_acked_and_the_others_are_unreachable) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, NodeEnded{});
   EXPECT_EQ(keeper.give(2ms, VoterAcked{}), "");
   EXPECT_EQ(keeper.give(2ms, VoterSettled{}), "");
@@ -33,8 +38,7 @@ TEST(KeeperCore, exits_once_one_voter_has_acked_and_the_others_are_unreachable) 
 }
 
 TEST(KeeperCore, gives_up_on_unreachable_voters_after_the_release_timeout) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, NodeEnded{});
   keeper.give(2ms, VoterSettled{});
   keeper.give(2ms, VoterSettled{});
@@ -48,8 +52,7 @@ TEST(KeeperCore, exits_as_soon_as_the_node_dies_if_there_are_no_other_voters) {
 }
 
 TEST(KeeperCore, does_not_report_the_death_of_a_node_that_has_released_its_lease) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, CleanExit{});
   EXPECT_EQ(keeper.give(2ms, NodeEnded{}), "end");
 }
@@ -64,8 +67,7 @@ TEST(KeeperCore, does_not_apply_a_hang_timeout_while_the_node_is_starting) {
 /// Runs the keeper until `end` and returns its effects. The node sends its last Beat at 100 ms, and
 /// from then on stays in `state` and uses `share` percent of a CPU.
 std::string watched(ProcessSample::State state, int share, Duration end) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1080ms));
   keeper.sees([state, share](Instant now) {
     return ProcessSample{state, 1h + (now - at(100ms)) * share / 100};
@@ -112,8 +114,7 @@ TEST(KeeperCore, uses_the_long_hang_timeout_for_a_goose_without_other_voters) {
 }
 
 TEST(KeeperCore, kills_a_goose_that_hangs) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(349ms), "");
   EXPECT_EQ(keeper.run(5s), "[350] kill node");
@@ -122,8 +123,7 @@ TEST(KeeperCore, kills_a_goose_that_hangs) {
 
 // If the node survives SIGKILL, there is no proof of its death, so the promise must expire.
 TEST(KeeperCore, does_not_release_the_lease_until_the_node_is_confirmed_dead) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(1h), "[350] kill node");
 }
@@ -143,16 +143,14 @@ TEST(KeeperCore, does_not_kill_a_node_that_keeps_sending_liveness_messages) {
 
 // If the keeper was stalled, the node might have been stalled too, so its silence proves nothing.
 TEST(KeeperCore, restarts_the_hang_timeout_after_waking_up_late) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1080ms));  // considered hung at 350 ms
   EXPECT_EQ(keeper.give_alone(500ms, Tick{}), "");
   EXPECT_EQ(keeper.run(5s), "[750] kill node");
 }
 
 TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1080ms));
   EXPECT_EQ(keeper.run(349ms), "");
   EXPECT_EQ(keeper.give_alone(399ms, Tick{}), "kill node");
@@ -162,8 +160,7 @@ TEST(KeeperCore, still_kills_a_hung_goose_after_waking_up_slightly_late) {
 // tell this from a hung node only because it woke up late itself.
 TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_node) {
   for (Duration pause = 10ms; pause < 1s; pause += 10ms) {
-    Scene keeper;
-    keeper.give(0ms, VoterCount{2});
+    Scene keeper = with_two_other_voters();
     keeper.give(100ms, as_goose(1080ms));
     keeper.give(160ms, as_goose(1080ms));
     const Duration end = 165ms + pause;
@@ -173,8 +170,7 @@ TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_node) 
 }
 
 TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, Beat{.promise = 50ms, .lease_end = at(148ms)});
   EXPECT_EQ(keeper.run(5s), "[125] kill node");
 }
@@ -182,8 +178,7 @@ TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
 // A goose is never killed for a save that completes within its lease. If the save takes longer, the
 // node is no longer the goose, so there is no need to kill it.
 TEST(KeeperCore, does_not_kill_a_node_for_a_save_that_outlasts_the_lease) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, as_goose(1000ms));
   keeper.give(110ms, Saving{at(1080ms)});
   EXPECT_EQ(keeper.run(5s), "");
@@ -199,8 +194,7 @@ TEST(KeeperCore, kills_a_node_whose_save_never_completes) {
 }
 
 TEST(KeeperCore, does_not_kill_a_goose_during_a_save_until_its_long_lease_expires) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(100ms, Beat{.promise = 1min, .lease_end = at(59s)});
   keeper.give(3s, Saving{at(59s)});
   EXPECT_EQ(keeper.run(58s), "");
@@ -219,8 +213,7 @@ TEST(KeeperCore, does_not_kill_a_duck_during_a_slow_save) {
 
 // The keeper waits for every hold, even one granted in an earlier tenure.
 TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, as_goose(900ms));
   keeper.give(2ms, HoldGranted{at(700ms)});
   keeper.give(3ms, as_duck());
@@ -233,8 +226,7 @@ TEST(KeeperCore, delays_the_release_until_all_holds_have_expired) {
 // The node tells its keeper about a hold before granting it, but the keeper might read that message
 // only after it has learned of the node's death.
 TEST(KeeperCore, delays_the_release_for_a_hold_reported_after_the_node_has_died) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, HoldGranted{at(50ms)});
   EXPECT_EQ(keeper.give(10ms, NodeEnded{}), "");
   EXPECT_EQ(keeper.give(11ms, HoldGranted{at(300ms)}), "");
@@ -242,8 +234,7 @@ TEST(KeeperCore, delays_the_release_for_a_hold_reported_after_the_node_has_died)
 }
 
 TEST(KeeperCore, kills_the_node_immediately_on_a_second_stop_signal) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, as_goose(900ms));
   EXPECT_EQ(keeper.give(10ms, ForceStop{}), "kill node");
   EXPECT_EQ(keeper.give(11ms, NodeEnded{}), "release");
@@ -251,8 +242,7 @@ TEST(KeeperCore, kills_the_node_immediately_on_a_second_stop_signal) {
 
 // Exiting without a Release is always safe, because the promise expires on its own.
 TEST(KeeperCore, exits_without_a_release_on_a_second_stop_signal_during_a_hold) {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
+  Scene keeper = with_two_other_voters();
   keeper.give(1ms, as_goose(900ms));
   keeper.give(2ms, HoldGranted{at(800ms)});
   EXPECT_EQ(keeper.give(10ms, ForceStop{}), "kill node");

@@ -5,13 +5,13 @@
 namespace duckduckgoose::keeper {
 namespace {
 
-/// Returns the keeper of a goose that is running a command with a grace period of 250 ms. The lease
-/// expires at 1,000 ms.
-Scene working() {
+/// Returns the keeper of a goose that is running a command, by default with a grace period of
+/// 250 ms. The lease expires at 1,000 ms.
+Scene working(const WorkBegan& work = WorkBegan{250ms}) {
   Scene keeper;
   keeper.give(0ms, VoterCount{2});
   keeper.give(10ms, as_goose(1000ms));
-  keeper.give(20ms, WorkBegan{250ms});
+  keeper.give(20ms, work);
   return keeper;
 }
 
@@ -138,13 +138,7 @@ TEST(Work, is_killed_immediately_on_a_second_stop_signal) {
 }
 
 /// Like working(), but with a last hook (--on-duck) that has a timeout of 2 s.
-Scene working_with_last_hook() {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
-  keeper.give(10ms, as_goose(1000ms));
-  keeper.give(20ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s});
-  return keeper;
-}
+Scene working_with_last_hook() { return working(WorkBegan{.grace = 250ms, .hook_timeout = 2s}); }
 
 TEST(LastHook, runs_after_the_other_programs_are_dead_and_before_the_release) {
   Scene keeper = working_with_last_hook();
@@ -242,11 +236,7 @@ TEST(LastHook, has_half_a_grace_period_reserved_at_the_end_of_a_planned_stop) {
 
 /// Like working_with_last_hook(), but the command keeps running without a lease (--warm).
 Scene working_warm() {
-  Scene keeper;
-  keeper.give(0ms, VoterCount{2});
-  keeper.give(10ms, as_goose(1000ms));
-  keeper.give(20ms, WorkBegan{.grace = 250ms, .hook_timeout = 2s, .is_warm = true});
-  return keeper;
+  return working(WorkBegan{.grace = 250ms, .hook_timeout = 2s, .is_warm = true});
 }
 
 TEST(Standby, keeps_running_if_the_last_hook_succeeds_in_time) {

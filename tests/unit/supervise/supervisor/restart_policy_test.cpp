@@ -7,6 +7,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// A policy with health checks and a 10 s start timeout, whose command started at time zero.
+RestartPolicy started_policy() {
+  RestartPolicy policy{true, 10s};
+  policy.on_turn_start();
+  policy.on_command_start(Instant{});
+  return policy;
+}
+
 /// Fails a health check every 2 s until the policy asks for a failover. Returns the time from
 /// `start` to the last check.
 Duration moves_after(RestartPolicy& policy, Instant start) {
@@ -28,18 +36,14 @@ TEST(RestartPolicy, doubles_the_start_timeout_after_each_unsuccessful_start) {
 }
 
 TEST(RestartPolicy, stops_tolerating_failed_checks_once_a_check_has_passed) {
-  RestartPolicy policy{true, 10s};
-  policy.on_turn_start();
-  policy.on_command_start(Instant{});
+  RestartPolicy policy = started_policy();
   EXPECT_FALSE(policy.on_check_result(Instant{1s}, false));
   EXPECT_FALSE(policy.on_check_result(Instant{2s}, true));
   EXPECT_EQ(moves_after(policy, Instant{3s}), 4s);
 }
 
 TEST(RestartPolicy, resets_the_failed_check_count_when_a_check_passes) {
-  RestartPolicy policy{true, 10s};
-  policy.on_turn_start();
-  policy.on_command_start(Instant{});
+  RestartPolicy policy = started_policy();
   for (int i = 0; i < 100; ++i) {
     EXPECT_FALSE(policy.on_check_result(Instant{i * 2s}, i % 3 == 0)) << i;
   }
@@ -58,27 +62,21 @@ TEST(RestartPolicy, resets_the_failed_check_count_when_no_other_machine_takes_ov
 
 // A machine that found no spare at first must still hand over promptly to one that appears later.
 TEST(RestartPolicy, retries_a_failover_without_waiting_for_the_start_timeout_again) {
-  RestartPolicy policy{true, 10s};
-  policy.on_turn_start();
-  policy.on_command_start(Instant{});
+  RestartPolicy policy = started_policy();
   EXPECT_EQ(moves_after(policy, Instant{}), 10s);
   policy.on_stayed();
   EXPECT_EQ(moves_after(policy, Instant{12s}), 4s);
 }
 
 TEST(RestartPolicy, does_not_reset_the_start_timeout_on_a_restart_if_no_check_has_passed) {
-  RestartPolicy policy{true, 10s};
-  policy.on_turn_start();
-  policy.on_command_start(Instant{});
+  RestartPolicy policy = started_policy();
   EXPECT_FALSE(policy.on_command_exit(Instant{6s}, 0));
   policy.on_command_start(Instant{7s});
   EXPECT_EQ(moves_after(policy, Instant{7s}), 4s);
 }
 
 TEST(RestartPolicy, resets_the_start_timeout_on_a_restart_after_a_check_has_passed) {
-  RestartPolicy policy{true, 10s};
-  policy.on_turn_start();
-  policy.on_command_start(Instant{});
+  RestartPolicy policy = started_policy();
   EXPECT_FALSE(policy.on_check_result(Instant{2s}, true));
   EXPECT_FALSE(policy.on_command_exit(Instant{100s}, 1));
   policy.on_command_start(Instant{101s});
