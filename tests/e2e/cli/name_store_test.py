@@ -44,8 +44,7 @@ class NameStoreTest(RunTest):
         return f"script:{path}"
 
     def run_name(self, *options):
-        runner = Runner(self.folder, harness.free_port())  # The port only names its files.
-        self.nodes.append(runner)
+        runner = self.node(Runner)  # The port only names its files.
         return runner.start_as([harness.PROGRAM, "run", "--name", "mail", *options],
                                DUCK_DATA=runner.data)
 

@@ -256,13 +256,10 @@ class DeadNameServer(harness.ClusterTest):
         self.assert_stops(node)
 
     def test_hanging_join_lookups_do_not_delay_an_election(self):
-        nodes = self.cluster(5, DUCK_LISTEN="127.0.0.1", DUCK_PROMISE=harness.LONG)
-        goose = self.until_one_goose(nodes)
-        missing = next(it for it in nodes if it is not goose)
+        goose, missing, *left = self.cluster(5, DUCK_LISTEN="127.0.0.1", DUCK_PROMISE=harness.LONG)
         missing.kill()  # The others look for it by resolving every name in --join.
         self.until_asked(16)
         os.kill(goose.pid(), signal.SIGKILL)
-        left = [it for it in nodes if it not in (goose, missing)]
         heir = self.until_one_goose(left)
         self.assertEqual(heir.status()["cause_code"], "proof_of_death")
         self.assert_answers(left, 3)

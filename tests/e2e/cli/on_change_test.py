@@ -19,10 +19,8 @@ class OnChange(RunTest):
                       lambda: set(lines) <= set(self.lines()))
 
     def test_runs_once_on_each_node_for_each_goose(self):
-        nodes = self.cluster(3, DUCK_ON_CHANGE=self.hook(self.TELL))
-        old = self.until_one_goose(nodes)
+        old, duck, _ = nodes = self.cluster(3, DUCK_ON_CHANGE=self.hook(self.TELL))
         self.until_told(nodes, old)
-        duck = next(node for node in nodes if node is not old)
         harness.until("the duck has written its history file", (duck.data / "history").exists)
         self.assertEqual(duck.stop(), 0)
         duck.start(DUCK_ON_CHANGE=self.hook(self.TELL))
@@ -33,13 +31,11 @@ class OnChange(RunTest):
                          "expected one hook run per node and goose, and none for the restart")
 
     def test_runs_when_there_has_been_no_goose_for_a_while(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE,
-                             DUCK_ON_CHANGE=self.hook(self.TELL))
-        goose = self.until_one_goose(nodes)
+        goose, *ducks = self.cluster(3, DUCK_PROMISE=harness.SHORT_PROMISE,
+                                     DUCK_ON_CHANGE=self.hook(self.TELL))
         id = goose.status()["id"]
-        for node in nodes:
-            if node is not goose:
-                node.kill()
+        for node in ducks:
+            node.kill()
         self.until_line(f"{id}  ")
 
     def test_hanging_hook_does_not_delay_failover_and_dies_with_its_node(self):

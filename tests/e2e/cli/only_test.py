@@ -69,9 +69,7 @@ class Only(OnlyTest):
         self.assertEqual(self.book.read_text(), "")
 
     def test_exits_with_75_if_the_goose_is_unreachable(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-        goose = self.goose_of(nodes)
-        duck = next(node for node in nodes if node is not goose)
+        goose, duck, _ = self.cluster(3, DUCK_PROMISE=harness.LONG)
         lost = goose.status()["id"]
         goose.kill()
         harness.until("the duck reports the dead goose as disconnected", lambda: not any(
@@ -179,8 +177,7 @@ class Only(OnlyTest):
         self.assertNotIn("could not be renewed", process.stderr.read())
 
     def test_exits_with_75_on_a_goose_that_is_handing_over(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-        goose = self.goose_of(nodes)
+        goose, *_ = self.cluster(3, DUCK_PROMISE=harness.LONG)
         self.assertGreater(self.ask(goose, "/status?hold=50000")["held_for_ms"], 40000)
         with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
                               env=harness.environment(), stdout=subprocess.DEVNULL,
@@ -195,15 +192,13 @@ class Only(OnlyTest):
         self.assertEqual(self.book.read_text(), "")
 
     def test_renews_its_hold_for_a_command_that_outlasts_one_lease(self):
-        nodes = self.cluster(3)
-        goose = self.goose_of(nodes)
+        goose, *_ = self.cluster(3)
         began = time.monotonic()
         self.assertEqual(self.only(goose, cmd=["sleep", str(harness.PROMISE_S + 2)])[0], 0)
         self.assertGreaterEqual(time.monotonic() - began, harness.PROMISE_S + 2)
 
     def test_delays_a_handover_until_the_command_finishes(self):
-        nodes = self.cluster(3)
-        goose = self.goose_of(nodes)
+        goose, *_ = self.cluster(3)
         process, _ = self.begin(goose, self.script(
             "echo start $$ >>$BOOK; while [ ! -e $BOOK.end ]; do sleep 0.02; done; exit 6"))
         with subprocess.Popen([harness.PROGRAM, "handover", "--node", goose.address],
@@ -224,12 +219,11 @@ class Only(OnlyTest):
         self.assertIn("is handing over", process.stderr.read())
 
     def test_kills_its_command_before_another_node_becomes_the_goose(self):
-        nodes = self.cluster(3)
-        goose = self.goose_of(nodes)
+        goose, *ducks = self.cluster(3)
         process, command = self.begin(goose, self.script(
             "trap '' TERM; echo start $$ >>$BOOK; while :; do sleep 0.02; done"))
         os.kill(goose.pid(), signal.SIGKILL)
-        self.until_one_goose([node for node in nodes if node is not goose])
+        self.until_one_goose(ducks)
         self.assertFalse(processes.exists(command))
         self.assertEqual(process.wait(harness.LIMIT), harness.TRY_AGAIN)
         self.assertIn("could not be renewed", process.stderr.read())

@@ -41,8 +41,7 @@ class RecordCommandsTest(RunTest):
         return f"script:{file}"
 
     def run_one(self):
-        runner = Runner(self.folder, harness.free_port())  # The port only names its files.
-        self.nodes.append(runner)
+        runner = self.node(Runner)  # The port only names its files.
         return runner.start_as([harness.PROGRAM, "run", "--elector", self.file, "--name", "mail",
                                 "--lease", "5s", "--", *self.stays()],
                                STORE=self.store, DUCK_DATA=runner.data)

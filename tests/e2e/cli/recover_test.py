@@ -11,13 +11,6 @@ from tests.support import harness
 
 
 class Recover(harness.ClusterTest):
-    def cluster(self, count, **variables):
-        """Starts a cluster, and waits until the ducks too have saved the list of voters."""
-        nodes = super().cluster(count, **variables)
-        harness.until("all nodes report three voters", lambda: all(
-            (it.status() or {}).get("voters") == 3 for it in nodes))
-        return nodes
-
     def lost(self, before=lambda nodes: None, **variables):
         """Returns three stopped nodes, all but the first of which have lost their disks."""
         nodes = self.cluster(3, **variables)

@@ -117,9 +117,7 @@ class Start(harness.ClusterTest):
         self.assertTrue(first.is_goose())
 
     def test_copy_of_a_running_node_displaces_the_original(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        first = next(it for it in nodes if it is not goose)
+        goose, first, _ = self.cluster(3)
         harness.until("the duck has the same cluster configuration as the goose", lambda: (
                first.status()["config"] == goose.status()["config"]))
         second = self.node()
@@ -136,9 +134,7 @@ class Start(harness.ClusterTest):
         self.assertEqual(sum(it.is_goose() for it in self.nodes), 1)
 
     def test_node_restored_from_a_backup_is_advised_to_reset(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        duck = next(it for it in nodes if it is not goose)
+        goose, duck, _ = nodes = self.cluster(3)
         duck.kill()
         backup = shutil.copytree(duck.data, f"{duck.data}.backup")
         duck.start()

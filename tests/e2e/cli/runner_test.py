@@ -29,6 +29,13 @@ class RunnerTest(RunnersTest):
     def runner(self, *words, cmd=None, **variables):
         return self.run_at(self.port, *words, cmd=cmd, **self.home | variables)
 
+    def active_runner(self, *words):
+        """Starts a runner and grants it the lease. Returns the fake node, the runner and PIDs."""
+        node = self.fake_node()
+        runner = self.runner(*words)
+        node.give(1001)
+        return node, runner, self.started()
+
     def until_asked(self, node, **keys):
         """Waits for a request with these fields, and returns it."""
         return harness.until(f"the runner sends a request with {keys}", lambda: next(
@@ -59,10 +66,7 @@ class Turn(RunnerTest):
         self.assertEqual(node.asks()[-1]["token"], 1001)
 
     def test_lease_is_released_only_after_all_processes_are_dead(self):
-        node = self.fake_node()
-        self.runner()
-        node.give(1001)
-        command, daemon = self.started()
+        node, _, (command, daemon) = self.active_runner()
         seen = []
         node.answer_to, answer_to = (
             lambda ask: (ask["is"] == "waits" and seen.append((alive(command), alive(daemon))),
@@ -75,10 +79,7 @@ class Turn(RunnerTest):
         self.started(2)
 
     def test_command_survives_a_restart_of_the_node(self):
-        node = self.fake_node()
-        self.runner()
-        node.give(1001)
-        pids = self.started()
+        node, _, pids = self.active_runner()
         self.until_asked(node, **{"is": "runs"})
         node.close()
         node = self.fake_node(token=1001)
@@ -91,10 +92,7 @@ class Turn(RunnerTest):
 
 class Death(RunnerTest):
     def begin(self):
-        node = self.fake_node()
-        runner = self.runner()
-        node.give(1001)
-        pids = self.started()
+        node, runner, pids = self.active_runner()
         self.until_asked(node, **{"is": "runs"})
         return node, runner, pids
 
@@ -222,10 +220,7 @@ class Service(RunnerTest):
 
 class Hook(RunnerTest):
     def test_keeper_releases_the_lease_if_the_on_duck_hook_fails_during_shutdown(self):
-        node = self.fake_node()
-        runner = self.runner("--on-duck", self.as_former_goose("exit 1"))
-        node.give(1001)
-        self.started()
+        node, runner, _ = self.active_runner("--on-duck", self.as_former_goose("exit 1"))
         child = runner.pid()
         runner.signal(signal.SIGTERM)
         over = self.until_asked(node, **{"is": "over", "token": 1001})
@@ -359,10 +354,7 @@ class Warm(RunnerTest):
 
 class Second(RunnerTest):
     def test_runner_on_the_same_machine_waits_for_the_first(self):
-        node = self.fake_node()
-        first = self.runner()
-        node.give(1001)
-        command, _ = self.started()
+        node, first, (command, _) = self.active_runner()
         second = self.runner()
         self.assert_says(second, "another runner")
         self.assertEqual(len(node.lines), 1)

@@ -89,10 +89,9 @@ class Node(SecretTest):
         self.assertEqual(len(first.status()["members"]), 3)
 
     def test_proof_of_death_works_with_a_secret(self):
-        nodes = self.cluster(3, DUCK_SECRET_FILE=self.secret)
-        goose = self.until_one_goose(nodes)
+        goose, *ducks = self.cluster(3, DUCK_SECRET_FILE=self.secret)
         os.kill(goose.pid(), signal.SIGKILL)
-        heir = self.until_one_goose([node for node in nodes if node is not goose])
+        heir = self.until_one_goose(ducks)
         self.assertEqual(heir.status()["cause_code"], "proof_of_death")
 
     def test_requires_tls_1_3_and_issues_no_session_tickets(self):

@@ -121,8 +121,7 @@ class ServiceChanges(ServiceTest):
         self.assertEqual(self.told(self.a), [])
 
     def test_runner_with_an_external_store_does_not_inherit_the_nodes_on_change_hook(self):
-        runner = Runner(self.folder, harness.free_port())
-        self.nodes.append(runner)
+        runner = self.node(Runner)
         runner.start_as([harness.PROGRAM, "run", "--name", self.name, "--elector",
                          fake_store.in_a_file(self.folder), "--", *self.stays()],
                         DUCK_DATA=runner.data, DUCK_ON_CHANGE=TELL, FILE=self.fault_of(self.a))

@@ -324,8 +324,7 @@ class IgnoredVariables(StatesTest):
         self.addCleanup(defaults.unlink)
         defaults.write_text('DUCK_ON_GOOSE="echo \\"a b\\""\nDUCK_PRIORITY=10\n')
         (NAMES / self.name).write_text("CMD=sleep 1000\nDUCK_KILL_MODE=mixed\n")
-        self.nodes.append(Runner(self.folder, harness.free_port()))
-        runner = self.nodes[-1].start_as(
+        runner = self.node(Runner).start_as(
             [harness.PROGRAM, "run", "--name", self.name], DUCK_PORT=self.a.port,
             DUCK_ON_GOOSE='echo "a b"', DUCK_PRIORITY=100, DUCK_KILL_MODE="mixed")
         warning, = self.warnings_of(runner)

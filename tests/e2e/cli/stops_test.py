@@ -13,9 +13,7 @@ class Stop(harness.ClusterTest):
     def test_goose_hands_over_immediately(self):
         for number in (signal.SIGTERM, signal.SIGINT):
             with self.subTest(signal=number):
-                nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-                old = self.until_one_goose(nodes)
-                left = [node for node in nodes if node is not old]
+                old, *left = self.cluster(3, DUCK_PROMISE=harness.LONG)
                 old.signal(number)
                 self.assertEqual(old.wait(), 0, old.words())
                 new = self.until_one_goose(left)
@@ -26,10 +24,8 @@ class Stop(harness.ClusterTest):
                 self.end_all()
 
     def test_restarting_a_duck_does_not_cause_an_election(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
+        goose, duck, _ = nodes = self.cluster(3)
         term = goose.status()["term"]
-        duck = next(node for node in nodes if node is not goose)
         self.assertEqual(duck.stop(), 0)
         duck.start()
         self.until_voters(nodes, 3)
@@ -127,10 +123,8 @@ class Hangup(harness.ClusterTest):
 
 class LeaveOnStop(harness.ClusterTest):
     def test_removes_the_stopped_node_even_if_it_is_the_goose(self):
-        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
-        goose = self.until_one_goose(nodes)
+        goose, *left = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         token = goose.status()["token"]
-        left = [node for node in nodes if node is not goose]
         self.assertEqual(goose.stop(), 0, goose.words())
         self.assert_says(goose, "left the cluster")
         self.until_voters(left, 1)
@@ -140,11 +134,9 @@ class LeaveOnStop(harness.ClusterTest):
         self.assertEqual({it["address"] for it in members}, {it.address for it in left})
 
     def test_waits_until_a_dead_voter_is_replaced(self):
-        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
-        goose = self.until_one_goose(nodes)
+        goose, dead, needed = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         for setting, value in (("voters", 3), ("replace-after", "1s")):
             self.assertEqual(goose.command("set", setting, value)[0], 0)
-        dead, needed = [node for node in nodes if node is not goose]
         dead.kill()
         needed.signal(signal.SIGTERM)
         newcomers = [self.joined(goose), self.joined(goose)]
@@ -154,9 +146,7 @@ class LeaveOnStop(harness.ClusterTest):
 
     def test_is_cancelled_if_the_node_turns_out_to_be_needed_for_a_quorum(self):
         """One voter freezes just as another leaves, before any node has noticed."""
-        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
-        goose = self.until_one_goose(nodes)
-        still, needed = [node for node in nodes if node is not goose]
+        goose, still, needed = nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
         both = still.pid(), still.process.pid
         for pid in both:
             os.kill(pid, signal.SIGSTOP)
@@ -178,11 +168,9 @@ class LeaveOnStop(harness.ClusterTest):
         self.assertEqual(node.status()["cluster_id"], cluster)
 
     def test_node_exits_without_leaving_if_there_is_no_quorum(self):
-        nodes = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
-        last = self.until_one_goose(nodes)
-        for node in nodes:
-            if node is not last:
-                node.kill()
+        last, *ducks = self.cluster(3, DUCK_LEAVE_ON_STOP=1)
+        for node in ducks:
+            node.kill()
         self.assertEqual(last.stop(), 0, last.words())
         self.assert_says(last, "this node is still a member")
 
@@ -206,10 +194,8 @@ class Frozen(harness.ClusterTest):
     # Status requests queue up while the goose is frozen. By the time it reads them, another node
     # might have taken over.
     def test_goose_reports_itself_as_a_duck_as_soon_as_it_resumes(self):
-        nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
-        old = self.until_one_goose(nodes)
+        old, *left = nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         before = old.status()
-        left = [node for node in nodes if node is not old]
         old.signal(signal.SIGSTOP)
         asked = [ask_ahead(old) for _ in range(8)]
         new = self.goose_of(left)
@@ -223,10 +209,8 @@ class Frozen(harness.ClusterTest):
         self.assertIs(self.until_one_goose(nodes), new)
 
     def test_duck_does_not_depose_the_goose_when_it_resumes(self):
-        nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
-        goose = self.until_one_goose(nodes)
+        goose, duck, _ = nodes = self.cluster(3, DUCK_NO_KEEPER="yes")
         term = goose.status()["term"]
-        duck = next(node for node in nodes if node is not goose)
         duck.signal(signal.SIGSTOP)
         harness.until("the goose last heard from the duck two election timeouts ago", lambda: any(
                member["address"] == duck.address

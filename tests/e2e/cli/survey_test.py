@@ -37,9 +37,7 @@ class SurveyTest(SecretTest):
 
 class Survey(SurveyTest):
     def test_healthy_cluster_shows_the_goose_and_no_findings(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        duck = next(node for node in nodes if node is not goose)
+        goose, duck, _ = self.cluster(3)
         harness.until("`status --all` exits with 0 and has no findings",
                       lambda: self.survey(duck)[:2] == (0, set()))
         code, out, err = duck.command("status", "--all")
@@ -56,9 +54,7 @@ class Survey(SurveyTest):
         self.assertEqual(duck.command("status", "--all", "--quiet"), (0, "", ""))
 
     def test_explains_how_to_restart_dead_nodes_and_reports_quorum_loss(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        one, two = (node for node in nodes if node is not goose)
+        goose, one, two = self.cluster(3)
         one.kill()
         code, out, err = goose.command("status", "--all")
         self.assertEqual((code, err), (WRONG, ""))
@@ -114,9 +110,7 @@ class Survey(SurveyTest):
             self.assertEqual(answer["goose"]["address"], goose.address)
 
     def test_finds_a_node_that_hangs(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        duck = next(node for node in nodes if node is not goose)
+        goose, duck, _ = self.cluster(3)
         duck.signal(signal.SIGSTOP)  # Otherwise the keeper would kill the node.
         os.kill(duck.pid(), signal.SIGSTOP)
         _, found, answer = self.survey(None, "--node", goose.address, "--timeout", "1s")
@@ -146,9 +140,7 @@ class Survey(SurveyTest):
         self.assertIn("--on-goose", answer["findings"][0]["what"])
 
     def test_finds_a_removed_node_and_a_node_that_formed_its_own_cluster(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        removed = next(node for node in nodes if node is not goose)
+        goose, removed, _ = nodes = self.cluster(3)
         self.assertEqual(goose.command("remove", removed.address, "--confirm", "default")[0], 0)
         harness.until("the node learns of its removal",
                       lambda: (removed.status() or {}).get("role") == "removed")
@@ -163,11 +155,9 @@ class Survey(SurveyTest):
                 "not_a_member": [removed.address], "other_cluster": [alone.address]})
 
     def test_finds_that_no_node_can_succeed_the_goose(self):
-        nodes = self.cluster(3)
-        goose = self.until_one_goose(nodes)
-        for node in nodes:
-            if node is not goose:
-                self.assertEqual(goose.command("cordon", node.address)[0], 0)
+        goose, *ducks = self.cluster(3)
+        for node in ducks:
+            self.assertEqual(goose.command("cordon", node.address)[0], 0)
         self.until_found(goose, "no_successor")
 
     def test_finds_a_failure_domain_with_too_many_voters(self):

@@ -359,6 +359,11 @@ class WithRunner(WithScript):
         (group.parent / "cgroup.kill").touch()
         return group
 
+    def new_runner(self, port: int) -> Runner:
+        """Creates a runner for the node on this port, without starting it."""
+        self.nodes.append(Runner(self.folder, port))
+        return self.nodes[-1]
+
     def runner(self, port: int, lines: str = "") -> Runner:
         (NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={port}\n{lines}")
         runner = Runner(self.folder, port)
@@ -411,9 +416,7 @@ class Runs(WithRunner):
     def test_refuses_a_unit_start_while_the_service_is_being_handed_over(self) -> None:
         first, second = self.goose, self.joined(self.goose)
         self.runs(first)
-        other = Runner(self.folder, second.port)
-        self.nodes.append(other)
-        other.start_for("web", "--", "sleep", "infinity")
+        self.new_runner(second.port).start_for("web", "--", "sleep", "infinity")
         self.on("stop", ":")
         harness.until("a handover causes a third systemctl job (the stop)", lambda: first.command(
                "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
@@ -465,9 +468,7 @@ class Runs(WithRunner):
 
     def test_exec_condition_asks_the_node_if_the_runner_has_no_socket(self) -> None:
         node = self.goose
-        runner = Runner(self.folder, node.port)
-        self.nodes.append(runner)
-        runner.start_for("web", "--", "sleep", "infinity")
+        self.new_runner(node.port).start_for("web", "--", "sleep", "infinity")
         harness.until("the guard allows the unit to start", lambda: harness.call(
                *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
 
