@@ -30,6 +30,7 @@ class Server(socketserver.ThreadingTCPServer):
         self.stalls = False  # Keeps the connection open until the client closes it.
         self.requests: list[bytes] = []
         self.address = f"localhost:{self.server_address[1]}"
+        self.url = f"http://{self.address}/"
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)
@@ -141,9 +142,8 @@ class Checks(ServiceTest):
 
     def test_a_failed_url_check_moves_the_service_and_is_the_cause_in_the_history(self) -> None:
         server = Server(self)
-        url = f"http://{server.address}/"
         # With the default interval, these retries would take longer than the test waits.
-        runner = self.run_at(self.a.port, "--health", url, "--ready", url,
+        runner = self.run_at(self.a.port, "--health", server.url, "--ready", server.url,
                              "--health-interval", "100ms", "--health-retries", "40")
         self.until_state("running")
         self.run_at(self.b.port)
@@ -163,19 +163,17 @@ class Checks(ServiceTest):
     def test_http_status_decides_the_check_even_if_the_body_times_out(self) -> None:
         server = Server(self)
         server.stalls = True
-        url = f"http://{server.address}/"
-        self.run_at(self.a.port, "--health", url, "--ready", url, "--health-timeout", "500ms",
-                    "--health-interval", "100ms")
+        self.run_at(self.a.port, "--health", server.url, "--ready", server.url,
+                    "--health-timeout", "500ms", "--health-interval", "100ms")
         self.until_state("running")
         server.response = b"HTTP/1.1 503 Down\r\n\r\n"
         self.until_state("failing", "HTTP error status")
 
     def test_redirect_passes_the_check_but_causes_a_warning_and_a_status_note(self) -> None:
         server = Server(self, b"HTTP/1.1 301 Moved\r\nLocation: /next\r\n\r\n")
-        url = f"http://{server.address}/"
-        runner = self.run_at(self.a.port, "--health", url, "--ready", url,
+        runner = self.run_at(self.a.port, "--health", server.url, "--ready", server.url,
                              "--health-interval", "100ms")
-        node = self.first(DUCK_HEALTH=url)
+        node = self.first(DUCK_HEALTH=server.url)
 
         def until_notes(at: harness.Node, *variables: str) -> None:
             harness.until(f"{at.address} reports a redirect for exactly these checks: {variables}",

@@ -2,9 +2,7 @@
 becomes the goose.
 """
 
-import contextlib
 import os
-import pathlib
 import signal
 import subprocess
 import time
@@ -89,14 +87,11 @@ class Death(RunTest):
 
     def marked(self, node):
         """Returns the PIDs of all processes that have this node's DUCK_RUN_ID."""
-        environments = {}
-        for entry in pathlib.Path("/proc").iterdir():
-            if entry.name.isdigit():
-                with contextlib.suppress(OSError):
-                    environments[int(entry.name)] = (entry / "environ").read_bytes().split(b"\0")
-        mine = f"DUCK_ID={node.status()['id']}".encode()
+        environments = {pid: processes.words_of(f"/proc/{pid}/environ")
+                        for pid in sorted(processes.everyone())}
+        mine = f"DUCK_ID={node.status()['id']}"
         run = next(entry for env in environments.values() if mine in env
-                   for entry in env if entry.startswith(b"DUCK_RUN_ID="))
+                   for entry in env if entry.startswith("DUCK_RUN_ID="))
         return [pid for pid, env in environments.items() if run in env]
 
     def test_workload_dies_before_failover_if_the_keeper_is_killed(self):

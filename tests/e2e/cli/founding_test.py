@@ -17,9 +17,9 @@ class Founding(harness.ClusterTest):
         for node in nodes:
             node.start(**(self.setting | variables))
 
-    def founded(self, count=3):
+    def founded(self, count=3, **variables):
         nodes = self.slots(count)
-        self.start(*nodes)
+        self.start(*nodes, **variables)
         self.until_voters(nodes, count)
         return nodes
 
@@ -176,9 +176,7 @@ class Founding(harness.ClusterTest):
         self.assertGreater(self.until_one_goose(nodes).status()["token"], token)
 
     def test_creates_a_new_cluster_after_the_nodes_lose_their_disks_in_turn(self):
-        nodes = self.slots(3)
-        self.start(*nodes, DUCK_PROMISE=harness.SHORT_PROMISE)
-        self.until_voters(nodes, 3)
+        nodes = self.founded(DUCK_PROMISE=harness.SHORT_PROMISE)
         ids, last = self.cluster_ids(nodes), self.until_one_goose(nodes)
         token = last.status()["token"]
         others = [node for node in nodes if node is not last]

@@ -191,22 +191,17 @@ class OnDuck(RunTest):
             node.id = node.status()["id"]
         return nodes
 
-    @staticmethod
-    def both(node):
-        return node.pid(), node.process.pid
-
     @contextlib.contextmanager
     def stopped(self, *nodes):
         """Freezes the nodes and their keepers for the duration of the `with` block."""
-        pids = [pid for node in nodes for pid in self.both(node)]
+        pids = [pid for node in nodes for pid in (node.pid(), node.process.pid)]
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         try:
             yield
         finally:
             for pid in pids:
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGCONT)
+                processes.send(pid, signal.SIGCONT)
 
     def test_must_finish_before_its_node_can_become_the_goose(self):
         node = self.node().start(*self.hooks(

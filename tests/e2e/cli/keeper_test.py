@@ -39,6 +39,10 @@ def links(one, other):
 
 
 class Keeper(harness.ClusterTest):
+    def cluster_and_goose(self, **variables):
+        nodes = self.cluster(3, **variables)
+        return nodes, self.goose_of(nodes)
+
     def cause_of(self, nodes, old):
         """Waits for a goose other than `old`, and returns its cause code and cause."""
         rest = [node for node in nodes if node is not old]
@@ -46,8 +50,7 @@ class Keeper(harness.ClusterTest):
         return status["cause_code"], status["cause"]
 
     def test_reports_the_death_of_its_node(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
         self.assertTrue(old.status()["guarded"])
         kill_node(old)
         code, cause = self.cause_of(nodes, old)
@@ -57,8 +60,7 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "other voters were notified within")
 
     def test_voters_elect_the_next_goose_without_opening_new_connections(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
         rest = [node for node in nodes if node is not old]
         harness.until("the two ducks share exactly one connection", lambda: len(links(*rest)) == 1)
         before = links(*rest)
@@ -91,8 +93,7 @@ class Keeper(harness.ClusterTest):
             self.until_voters(nodes, 3)
 
     def test_kills_a_goose_that_hangs(self):
-        nodes = self.cluster(3)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose()
         kill_node(old, signal.SIGSTOP)
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "proof_of_death", cause)
@@ -101,8 +102,7 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "stopped responding and was killed")
 
     def test_suggests_a_longer_election_timeout_after_killing_a_frozen_goose(self):
-        nodes = self.cluster(3, DUCK_PROMISE="900ms")
-        old = self.goose_of(nodes)
+        _, old = self.cluster_and_goose(DUCK_PROMISE="900ms")
         kill_node(old, signal.SIGSTOP)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "the timeout for a response is only 225ms")
@@ -118,8 +118,7 @@ class Keeper(harness.ClusterTest):
         self.assertTrue(duck.runs())
 
     def test_node_hands_over_and_exits_if_its_keeper_dies(self):
-        nodes = self.cluster(3, DUCK_PROMISE="10s")
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
         node = old.pid()
         old.signal(signal.SIGKILL)
         code, cause = self.cause_of(nodes, old)
@@ -128,8 +127,7 @@ class Keeper(harness.ClusterTest):
         self.assert_says(old, "the keeper (watchdog process) died")
 
     def test_goose_hands_over_if_its_keeper_freezes(self):
-        nodes = self.cluster(3)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose()
         old.signal(signal.SIGSTOP)
         code, cause = self.cause_of(nodes, old)
         self.assertEqual(code, "unguarded", cause)
@@ -140,21 +138,18 @@ class Keeper(harness.ClusterTest):
         self.assertTrue(old.runs())
 
     def test_failover_waits_for_the_election_timeout_if_keeper_and_node_both_die(self):
-        nodes = self.cluster(3)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose()
         old.kill()
         self.assertEqual(self.cause_of(nodes, old)[0], "promise_ran_out")
 
     def test_forwards_sigterm_to_its_node(self):
-        nodes = self.cluster(3, DUCK_PROMISE="10s")
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
         old.signal(signal.SIGTERM)
         self.assertEqual(self.cause_of(nodes, old)[0], "handover")
         self.assertEqual(old.wait(), 0)
 
     def test_waits_for_a_hold_to_expire_before_it_reports_a_death(self):
-        nodes = self.cluster(3)
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose()
         began = time.monotonic()
         held = self.ask(old, "/status?hold=1500")["held_for_ms"]
         self.assertGreater(held, 1000)
@@ -164,8 +159,7 @@ class Keeper(harness.ClusterTest):
         self.assertEqual(code, "proof_of_death", cause)
 
     def test_shutdown_waits_for_a_hold_to_expire(self):
-        nodes = self.cluster(3, DUCK_PROMISE="10s")
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
         began = time.monotonic()
         held = self.ask(old, "/hold", b'{"ms":5000}')["held_for_ms"]
         self.assertGreater(held, 4000)
@@ -176,8 +170,7 @@ class Keeper(harness.ClusterTest):
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
 
     def test_exits_immediately_on_a_second_signal_even_during_a_hold(self):
-        nodes = self.cluster(3, DUCK_PROMISE=harness.LONG)
-        old = self.goose_of(nodes)
+        _, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
         began = time.monotonic()
         held = self.ask(old, "/status?hold=55000")["held_for_ms"]
         old.signal(signal.SIGINT)
@@ -187,8 +180,7 @@ class Keeper(harness.ClusterTest):
         self.assertLess(1000 * (time.monotonic() - began), held)
 
     def test_shutdown_lets_a_pending_handover_finish(self):
-        nodes = self.cluster(3, DUCK_PROMISE="10s")
-        old = self.goose_of(nodes)
+        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
         self.assertGreater(self.ask(old, "/status?hold=1500")["held_for_ms"], 1000)
         handover = subprocess.Popen([harness.PROGRAM, "handover", "--node", old.address],
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

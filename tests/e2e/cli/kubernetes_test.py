@@ -47,6 +47,11 @@ class PodTest(RunTest):
 
 
 class LeaseTest(PodTest):
+    def start_holder(self, **options):
+        """Starts a pod on a free Lease. Returns its runner and the PID of its command."""
+        self.api.free_lease()
+        return self.pod(**options), self.started()[0]
+
     def test_missing_lease_is_created_with_a_record_that_makes_every_pod_wait(self):
         self.pod(lease="10s")
         self.started()
@@ -57,9 +62,7 @@ class LeaseTest(PodTest):
         self.assertEqual(self.api.server_names, {"localhost"})
 
     def test_holder_recreates_a_deleted_lease_and_keeps_running(self):
-        self.api.free_lease()
-        self.pod()
-        command, _ = self.started()
+        _, command = self.start_holder()
         with self.api.changed:
             del self.api.objects[LEASE]
         harness.until("the runner holds the recreated Lease", lambda: "." in self.api.objects.get(
@@ -68,9 +71,7 @@ class LeaseTest(PodTest):
         self.assertTrue(alive(command))
 
     def test_command_moves_immediately_after_a_stop_or_a_crash(self):
-        self.api.free_lease()
-        first = self.pod(lease="10m")
-        self.started()
+        first, _ = self.start_holder(lease="10m")
         ends = [lambda it: it.signal(signal.SIGTERM), lambda it: kill(it.pid())]
         for number, end in enumerate(ends, 2):
             second = self.pod(lease="10m")
@@ -80,9 +81,7 @@ class LeaseTest(PodTest):
             first = second
 
     def test_connection_is_reused_until_it_stops_responding(self):
-        self.api.free_lease()
-        runner = self.pod()
-        command, _ = self.started()
+        runner, command = self.start_holder()
         self.until_requests("PATCH", LEASE, 1)
         ports = {it[0] for it in self.api.requests}
         self.assertEqual(len(ports), 1)
@@ -92,16 +91,12 @@ class LeaseTest(PodTest):
         self.assertTrue(alive(command))
 
     def test_connection_closed_by_the_server_is_not_an_error(self):
-        self.api.free_lease()
         self.api.hangs_up = True
-        runner = self.pod()
-        self.started()
+        runner, _ = self.start_holder()
         self.assertNotIn("event=store", runner.words())
 
     def test_holder_reconnects_after_a_server_error(self):
-        self.api.free_lease()
-        self.pod()
-        command, _ = self.started()
+        _, command = self.start_holder()
         for status in 401, 429, 500, 503:
             self.fail_connections_until_request(status, LEASE)
             self.until_requests("PATCH", LEASE, 1)
@@ -115,9 +110,7 @@ class LeaseTest(PodTest):
                       show=lambda: f"failed watches from ports {self.api.failed_watches}")
 
     def test_pod_trusts_a_rotated_certificate_authority(self):
-        self.api.free_lease()
-        self.pod()
-        self.started()
+        self.start_holder()
         self.api.rotate_certificate()
         ports = {it[0] for it in self.api.requests}
         self.api.hangs_up = True
@@ -185,9 +178,7 @@ class LeaseTest(PodTest):
         self.started()
 
     def test_pod_with_a_rejected_token_exits_without_waiting_for_its_lease(self):
-        self.api.free_lease()
-        runner = self.pod(lease="10m")
-        self.started()
+        runner, _ = self.start_holder(lease="10m")
         self.api.token = "other"
         self.assertEqual(runner.stop(), 0)
 
@@ -221,6 +212,11 @@ class ServiceTest(PodTest):
         return harness.until(f"the EndpointSlice has this pod's token and the endpoints {wanted}",
                              published, show=lambda: self.api.objects.get(SLICE))
 
+    def until_endpoints(self, wanted):
+        harness.until(f"the EndpointSlice's endpoints are {wanted}",
+                      lambda: self.api.objects[SLICE]["endpoints"] == wanted,
+                      show=lambda: self.api.objects.get(SLICE))
+
     def test_holder_creates_an_empty_slice_and_then_adds_its_endpoint(self):
         self.pod("--kubernetes-service", "mail:http=8080, dns=53/udp")
         self.started()
@@ -250,9 +246,7 @@ class ServiceTest(PodTest):
         self.api.before_patch[SLICE] = lambda: holders.append(
             self.api.objects[LEASE]["spec"]["holderIdentity"])
         self.stop(runner)
-        harness.until("the EndpointSlice has no endpoints",
-                      lambda: self.api.objects[SLICE]["endpoints"] == [],
-                      show=lambda: self.api.objects.get(SLICE))
+        self.until_endpoints([])
         self.assertEqual(holders, [""])
         self.assertEqual(self.api.objects[SLICE]["metadata"]["annotations"], {TOKEN: self.token()})
 
@@ -264,9 +258,7 @@ class ServiceTest(PodTest):
         self.stop(node)
         self.assertGreater(time.monotonic() - stopped, 0.9,
                            "expected the goose to give a successor time to write the EndpointSlice")
-        harness.until("the EndpointSlice has no endpoints",
-                      lambda: self.api.objects[SLICE]["endpoints"] == [],
-                      show=lambda: self.api.objects.get(SLICE))
+        self.until_endpoints([])
 
     def test_exiting_holder_keeps_the_endpoint_of_a_successor_that_writes_first(self):
         runner = self.start_holder()
@@ -274,9 +266,7 @@ class ServiceTest(PodTest):
                  "endpoints": [{"addresses": ["10.0.0.2"]}]}
         self.api.before_patch[SLICE] = lambda: self.api.put(SLICE, later)
         self.stop(runner)
-        harness.until("the EndpointSlice has the successor's endpoint",
-                      lambda: self.api.objects[SLICE]["endpoints"] == later["endpoints"],
-                      show=lambda: self.api.objects.get(SLICE))
+        self.until_endpoints(later["endpoints"])
 
     def test_exiting_holder_retries_removing_its_endpoint_after_a_server_error(self):
         runner = self.start_holder()

@@ -48,6 +48,13 @@ def names_in(text):
     return set(re.findall(PREFIX + "[a-z_]+", text))
 
 
+def stand_ins(kind, labels, *names):
+    """Returns the OpenMetrics text for metrics of this type, each with one sample."""
+    end = "_total" if kind == "counter" else ""
+    return "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
+                   f"{PREFIX}{it}{end}{labels} 0\n" for it in names)
+
+
 class Stalls(harness.ClusterTest):
     def test_trigger_advice_to_raise_an_election_timeout_that_is_too_short(self):
         node = self.first()
@@ -92,25 +99,13 @@ class Format(harness.ClusterTest):
 
 class Docs(harness.ClusterTest):
     # Stand-ins for the metrics of a node with --vip, which would need root.
-    WITH_VIP = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} gauge\n{PREFIX}{it} 0\n"
-                       for it in ("has_vip", "vip_trouble"))
+    WITH_VIP = stand_ins("gauge", "", "has_vip", "vip_trouble")
     # Stand-ins for the service metrics. The store_* ones come from a runner with an external store.
-    WITH_NAMES = "".join(f"# HELP {PREFIX}{it} 1: yes.\n# TYPE {PREFIX}{it} {kind}\n"
-                         f'{PREFIX}{it}{end}{{name="mail"}} 0\n'
-                         for it, kind, end in (("name_is_goose", "gauge", ""),
-                                               ("name_healthy", "gauge", ""),
-                                               ("name_running", "gauge", ""),
-                                               ("name_spare", "gauge", ""),
-                                               ("name_expects_spare", "gauge", ""),
-                                               ("name_disabled", "gauge", ""),
-                                               ("name_state", "gauge", ""),
-                                               ("name_settings", "gauge", ""),
-                                               ("name_failures", "counter", "_total"),
-                                               ("name_lapses", "counter", "_total"),
-                                               ("name_changes", "counter", "_total"),
-                                               ("job_state", "gauge", ""),
-                                               ("store_up", "gauge", ""),
-                                               ("store_refuses", "gauge", "")))
+    WITH_NAMES = (
+        stand_ins("gauge", '{name="mail"}', "name_is_goose", "name_healthy", "name_running",
+                  "name_spare", "name_expects_spare", "name_disabled", "name_state",
+                  "name_settings", "job_state", "store_up", "store_refuses")
+        + stand_ins("counter", '{name="mail"}', "name_failures", "name_lapses", "name_changes"))
     WITH_JOBS = "".join(f"# TYPE {PREFIX}{name} gauge\n# UNIT {PREFIX}{name} seconds\n"
                         f"# HELP {PREFIX}{name} Of a job.\n"
                         for name in ("job_last_success_timestamp_seconds",
