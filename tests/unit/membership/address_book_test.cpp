@@ -70,14 +70,14 @@ TEST(AddressBook, dials_other_known_addresses_while_its_configuration_might_be_o
   };
   const Strings hints{"old:4001", "10.0.0.9:4001", "10.0.0.7:4001"};
   const std::vector<Case> cases{
-      {"all voters are linked", {.linked = {n1, n2}}, {}},
+      {"all voters are connected", {.linked = {n1, n2}}, {}},
       // n5 might have become a voter and the goose in the meantime.
-      {"there is no goose all the same", {.linked = {n1, n2}, .is_leaderless = true}, hints},
-      {"a voter is missing", {.linked = {n1}}, hints},
+      {"all connected, but no goose", {.linked = {n1, n2}, .is_leaderless = true}, hints},
+      {"one voter is disconnected", {.linked = {n1}}, hints},
       // n4 was partitioned until all the voters had left. The addresses that n4 has saved lead to
       // the new voters.
-      {"no voter is linked", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
-      {"this node may be in a wrong cluster",
+      {"no voter connected", {}, {"old:4001", "10.0.0.9:4001", "10.0.0.7:4001", "10.0.0.8:4001"}},
+      {"this node might be in the wrong cluster",
        {.linked = {n1, n2}, .must_dial_join = true},
        {"old:4001"}},
   };
@@ -140,12 +140,12 @@ TEST(AddressBook, introduces_the_voters_to_a_new_peer_and_a_moved_voter_to_all_p
     std::vector<Introduction> introductions;
   };
   const std::vector<Case> cases{
-      {"a node without a vote hears of the voters, by name and number",
+      {"a non-voter connects",
        n5,
        "e:4001",
        {{n5, "a:4001"}, {n5, "10.0.0.1:4001"}, {n5, "b:4001"}}},
-      {"a voter hears of the other one", n2, "b:4001", {{n2, "a:4001"}, {n2, "10.0.0.1:4001"}}},
-      {"the others hear where a voter is that has moved",
+      {"a voter connects", n2, "b:4001", {{n2, "a:4001"}, {n2, "10.0.0.1:4001"}}},
+      {"a voter connects from a new address",
        n2,
        "c:4001",
        {{n2, "a:4001"}, {n2, "10.0.0.1:4001"}, {n1, "c:4001"}, {n5, "c:4001"}}},
@@ -166,11 +166,11 @@ TEST(AddressBook, marks_a_voter_as_displaced_if_another_node_responds_at_its_add
     bool is_displaced;
   };
   const std::vector<Case> cases{
-      {"the voter itself", {n1, n1, ours}, false, false},
-      {"the voter in another cluster", {n1, n1, theirs}, false, true},
-      {"a new node", {n1, n4, none}, false, true},
-      {"another node of the cluster", {n1, n2, ours}, false, true},
-      {"another node, but the voter is linked", {n1, n4, none}, true, false},
+      {"the voter itself responds", {n1, n1, ours}, false, false},
+      {"the voter responds from another cluster", {n1, n1, theirs}, false, true},
+      {"a new node responds", {n1, n4, none}, false, true},
+      {"another node of the cluster responds", {n1, n2, ours}, false, true},
+      {"a new node responds, but the voter is connected", {n1, n4, none}, true, false},
   };
   for (const Case& it : cases) {
     AddressBook known = known_to_n4();
@@ -188,7 +188,8 @@ TEST(AddressBook, clears_the_displaced_mark_when_the_voter_returns) {
   const auto before = known.on_hello(n2, "c:4001");
   EXPECT_THAT(known.displaced(), IsEmpty());
   known.on_refused(n2, before);
-  EXPECT_EQ(known.displaced(), Ids{n2}) << "the core has refused n2";
+  EXPECT_EQ(known.displaced(), Ids{n2})
+      << "expected n2 to be marked as displaced again, because its hello was refused";
   EXPECT_EQ(known.address_of(n2), "b:4001");
 }
 
@@ -205,7 +206,8 @@ TEST(AddressBook, detects_that_the_cluster_has_ended_when_all_voters_are_displac
   lost.on_dial_result({n1, n1, theirs}, ours, false);
   EXPECT_FALSE(lost.has_cluster_ended(observer(), false, now));
   lost.on_dial_result({n2, n4, none}, ours, false);
-  EXPECT_TRUE(lost.has_cluster_ended(observer(), false, now)) << "no node of it is left";
+  EXPECT_TRUE(lost.has_cluster_ended(observer(), false, now))
+      << "expected the cluster to have ended, because outsiders have displaced all its voters";
 
   AddressBook replaced = known_to_n4();
   replaced.on_dial_result({n1, NodeId{8}, ours}, ours, false);
@@ -213,8 +215,10 @@ TEST(AddressBook, detects_that_the_cluster_has_ended_when_all_voters_are_displac
   EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now));
   EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 9999ms));
   EXPECT_TRUE(replaced.has_cluster_ended(observer(), false, now + 10s));
-  EXPECT_FALSE(replaced.has_cluster_ended(observer(), true, now + 10s)) << "there is a goose";
-  EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 11s)) << "counts anew";
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), true, now + 10s))
+      << "expected the cluster not to have ended, because it has a goose";
+  EXPECT_FALSE(replaced.has_cluster_ended(observer(), false, now + 11s))
+      << "expected the 10 s wait to restart, because the cluster had a goose 1 s ago";
 }
 
 TEST(AddressBook, saves_the_addresses_of_voters_and_connected_nodes) {

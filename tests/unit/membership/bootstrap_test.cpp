@@ -70,11 +70,11 @@ void check(std::initializer_list<Beginning> table) {
 // DUCK_JOIN is ignored if the record already has a cluster.
 TEST(Start, resumes_the_saved_cluster_unless_the_settings_conflict) {
   check({
-      {"bare", record_of("pond"), {}, "resume"},
-      {"told to join", record_of("pond"), {.join = {"a:4001"}}, "resume"},
-      {"of the same name", record_of("pond"), {.cluster = "pond"}, "resume"},
-      {"beyond loopback", record_of("pond"), {.loopback_only = false}, "resume"},
-      {"of another name",
+      {"no options", record_of("pond"), {}, "resume"},
+      {"with --join", record_of("pond"), {.join = {"a:4001"}}, "resume"},
+      {"--cluster matches the saved name", record_of("pond"), {.cluster = "pond"}, "resume"},
+      {"non-loopback address", record_of("pond"), {.loopback_only = false}, "resume"},
+      {"--cluster differs from the saved name",
        record_of("pond"),
        {.cluster = "lake"},
        "settings: --cluster lake: the data directory belongs to cluster pond"},
@@ -105,12 +105,12 @@ TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_
   StartSettings known_elsewhere = told;
   known_elsewhere.is_saved_on_loopback = false;
   check({
-      {"alone", alone, told,
+      {"the only voter", alone, told,
        "settings: --join a:4001, b:4001: data directory /d belongs to a single-node cluster at "
        "localhost:4001; run `duckduckgoose reset --data /d` to let this node join the others, or "
        "start it without --join"},
-      {"nodes on this host", alone, on_this_host, "resume"},
-      {"recovered, or founded with init", alone, known_elsewhere, "resume"},
+      {"--join lists only nodes on this host", alone, on_this_host, "resume"},
+      {"the saved address is not a loopback address", alone, known_elsewhere, "resume"},
       {"with another voter", in_company, told, "resume"},
       {"an observer", observer, told, "resume"},
   });
@@ -120,9 +120,9 @@ TEST(Start, refuses_to_join_other_hosts_with_the_data_of_a_single_node_loopback_
 // loopback. With `init`, the listening address does not matter.
 TEST(Start, creates_a_single_node_cluster_on_loopback_or_with_init) {
   check({
-      {"bare", fresh_record(), {}, "found default"},
-      {"named", fresh_record(), {.cluster = "pond"}, "found pond"},
-      {"beyond loopback",
+      {"no options", fresh_record(), {}, "found default"},
+      {"with --cluster", fresh_record(), {.cluster = "pond"}, "found pond"},
+      {"non-loopback address",
        fresh_record(),
        {.loopback_only = false},
        "settings: this node is not in a cluster yet, and it listens on a non-loopback address, so "
@@ -152,8 +152,8 @@ TEST(Start, does_not_create_a_cluster_implicitly_if_the_settings_forbid_it) {
   };
   const char* const refusal = "settings: no cluster is configured for this node; write it";
   check({
-      {"bare", fresh_record(), told, refusal},
-      {"beyond loopback", fresh_record(), with([](StartSettings& it) { it.loopback_only = false; }),
+      {"no options", fresh_record(), told, refusal},
+      {"not on loopback", fresh_record(), with([](StartSettings& it) { it.loopback_only = false; }),
        refusal},
       {"expect without join", fresh_record(), with([](StartSettings& it) { it.expect = 3; }),
        refusal},
@@ -161,18 +161,18 @@ TEST(Start, does_not_create_a_cluster_implicitly_if_the_settings_forbid_it) {
       {"init", fresh_record(), with([](StartSettings& it) { it.init = true; }), "found default"},
       {"join", fresh_record(), with([](StartSettings& it) { it.join = {"a:1"}; }),
        "ask for default at"},
-      {"data of a cluster", record_of("pond"), told, "resume"},
+      {"already in a cluster", record_of("pond"), told, "resume"},
   });
 }
 
 TEST(Start, polls_every_join_address_on_a_fresh_node) {
   check({
-      {"one", fresh_record(), {.join = {"a:4001"}}, "ask for default at a:4001"},
-      {"two, named",
+      {"one address", fresh_record(), {.join = {"a:4001"}}, "ask for default at a:4001"},
+      {"two addresses and --cluster",
        fresh_record(),
        {.cluster = "pond", .join = {"a:1", "b:2"}},
        "ask for pond at a:1 b:2"},
-      {"beyond loopback",
+      {"non-loopback address",
        fresh_record(),
        {.join = {"a:1"}, .loopback_only = false},
        "ask for default at a:1"},
@@ -183,7 +183,7 @@ TEST(Start, polls_every_join_address_on_a_fresh_node) {
 // --expect N needs the addresses of all N nodes in --join.
 TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
   check({
-      {"three",
+      {"three addresses",
        fresh_record(),
        {.cluster = "pond", .join = {"b:1", "a:1", "c:1"}, .expect = 3},
        "ask for pond at b:1 a:1 c:1 and found it at a:1 b:1 c:1"},
@@ -195,19 +195,19 @@ TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
        fresh_record(),
        {.expect = 3},
        "options: --expect 3 requires --join to list all 3 nodes, but it lists none"},
-      {"too few",
+      {"too few addresses",
        fresh_record(),
        {.join = {"a:1", "b:1"}, .expect = 3},
        "options: --expect 3 requires --join to list all 3 nodes, but it lists 2: a:1, b:1"},
-      {"one twice",
+      {"a duplicate address",
        fresh_record(),
        {.join = {"a:1", "b:1", "a:1"}, .expect = 3},
        "options: --expect 3: --join lists a:1 twice"},
-      {"even",
+      {"an even --expect",
        fresh_record(),
        {.join = {"a:1", "b:1"}, .expect = 2},
        "options: --expect 2: a cluster must be created with an odd number of nodes, at most 5"},
-      {"too many",
+      {"--expect above the limit",
        fresh_record(),
        {.expect = 7},
        "options: --expect 7: a cluster must be created with"},
@@ -215,7 +215,7 @@ TEST(Start, bootstraps_with_expect_only_if_join_lists_all_the_nodes) {
        fresh_record(),
        {.expect = 3, .init = true},
        "options: init creates a single-node cluster"},
-      {"a record", record_of("pond"), {.join = {"a:1"}, .expect = 3}, "resume"},
+      {"already in a cluster", record_of("pond"), {.join = {"a:1"}, .expect = 3}, "resume"},
   });
 }
 
@@ -303,7 +303,8 @@ TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goos
   EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{77}}));
   EXPECT_TRUE(can_never_have_leader(record, {NodeId{5}, NodeId{9}}));
   record.config.stamp.term = Term{1};
-  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}})) << "it had a goose";
+  EXPECT_FALSE(can_never_have_leader(record, {NodeId{5}, NodeId{9}}))
+      << "expected a voter not to give up on a cluster that has already had a goose";
 }
 
 // By running `recover`, an operator declares that the quorum is permanently lost.
@@ -321,15 +322,17 @@ TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   const Record alone = recovered_record(record, 7);
   EXPECT_EQ(alone.cluster.name, "pond");
   EXPECT_NE(alone.cluster.id, ClusterId{99});
-  EXPECT_EQ(alone.config.members, (std::vector{Member{NodeId{3}, "b:1"}})) << "a cordon ends";
+  EXPECT_EQ(alone.config.members, (std::vector{Member{NodeId{3}, "b:1"}}))
+      << "expected the recovered node to be the only voter, and no longer cordoned";
   EXPECT_EQ(alone.config.stamp, (ConfigVersion{Term{0}, 1}));
-  EXPECT_EQ(alone.config.token_base, 1'000'053U + (1U << 20U)) << "elections it has not heard of";
+  EXPECT_EQ(alone.config.token_base, 1'000'053U + (1U << 20U))
+      << "expected the token base to allow for 2^20 elections that the node might have missed";
   EXPECT_EQ(recovered_record(record, 5'000'000'000).config.token_base, 5'000'000'003U);
   EXPECT_TRUE(alone.config.removed.empty());
   EXPECT_EQ(alone.config.promise, bootstrap.promise);
   EXPECT_EQ(alone.term, Term{0});
   EXPECT_FALSE(alone.voted_for);
-  EXPECT_EQ(alone.promise_max, 700ms) << "it waits for what it has promised";
+  EXPECT_EQ(alone.promise_max, 700ms) << "expected the node to still honour its old promises";
   EXPECT_EQ(alone.saves, 9U);
   EXPECT_TRUE(was_just_recovered(alone));
   Record later = alone;
@@ -338,7 +341,8 @@ TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
   EXPECT_TRUE(may_be_recovered(later));
   EXPECT_FALSE(may_be_recovered(record));
   record.node.born = 2'000'000;
-  EXPECT_TRUE(may_be_recovered(recovered_record(record, 7))) << "it joined later";
+  EXPECT_TRUE(may_be_recovered(recovered_record(record, 7)))
+      << "expected the recovery to be detected even on a node that joined long after the bootstrap";
 }
 
 TEST(Recovered, nodes_from_the_same_cluster_issue_different_tokens) {
@@ -360,7 +364,7 @@ TEST(Stillborn, cluster_is_detected_by_an_observer_once_all_voters_are_lost) {
   EXPECT_TRUE(can_never_have_leader(record, {NodeId{3}, NodeId{5}, NodeId{9}}));
   record.config.mark_removed(record.node.id, RemovedBy::operator_);
   EXPECT_FALSE(can_never_have_leader(record, {NodeId{3}, NodeId{5}, NodeId{9}}))
-      << "an operator's word";
+      << "expected the node not to start over, because an operator has removed it";
 }
 
 }  // namespace

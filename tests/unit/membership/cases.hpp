@@ -50,7 +50,9 @@ inline std::string change_word(const std::optional<Reconciliation>& upkeep) {
 inline void expect_changes(std::initializer_list<Case> table) {
   for (const Case& line : table) {
     const TestCluster made = cluster_of(line);
-    EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), line.expected) << line.what;
+    EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), line.expected)
+        << "case: " << line.what << " (voters: " << line.voters << "; observers: " << line.observers
+        << ")";
   }
 }
 

@@ -188,7 +188,7 @@ TEST(Join, picks_the_newest_of_several_clusters_that_list_this_node_and_never_ha
   EXPECT_THAT(choice_of({older, newer}), testing::StartsWith("joining cluster pond through e:1"));
   EXPECT_THAT(choice_of({newer, older}), testing::StartsWith("joining cluster pond through e:1"));
   EXPECT_EQ(choice_of({newer, member("c:1", 3), older}), "joining cluster pond through c:1")
-      << "one that had a goose goes first";
+      << "expected a cluster that has had a goose to be preferred";
 }
 
 TEST(Join, backs_off_exponentially_up_to_five_seconds) {

@@ -138,7 +138,8 @@ class Flock {
     do {
       while (!post_.empty()) {
         if (++deliveries > deliveries_max) {
-          ADD_FAILURE() << "the leader changes the voters again and again";
+          ADD_FAILURE() << "expected the voters to settle, but messages are still in flight after "
+                        << deliveries_max << " deliveries";
           return post_.clear();
         }
         const Delivery delivery = std::move(post_.front());

@@ -57,7 +57,8 @@ TEST(Work, is_the_union_of_the_workloads_that_all_nodes_announce) {
   EXPECT_FALSE(can_do(profiles.at(NodeId{1}), work));
   EXPECT_FALSE(can_do(profiles.at(NodeId{2}), work));
   EXPECT_TRUE(can_do(profiles.at(NodeId{3}), work));
-  EXPECT_TRUE(can_do({}, all_work({{NodeId{1}, {}}}))) << "there is no work";
+  EXPECT_TRUE(can_do({}, all_work({{NodeId{1}, {}}})))
+      << "expected any node to qualify if no node announces a workload";
 }
 
 TEST(Address, might_outlast_the_lease_unless_every_other_node_frees_its_vip_in_time) {
@@ -72,11 +73,13 @@ TEST(Address, might_outlast_the_lease_unless_every_other_node_frees_its_vip_in_t
   };
   EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, frees}}));
   EXPECT_FALSE(may_keep({{NodeId{1}, frees}, {NodeId{2}, has_none}}));
-  EXPECT_FALSE(may_keep({{NodeId{1}, keeps}, {NodeId{2}, frees}})) << "it knows its own machine";
+  EXPECT_FALSE(may_keep({{NodeId{1}, keeps}, {NodeId{2}, frees}}))
+      << "expected n1 to ignore its own VIP and consider only the other nodes";
   EXPECT_TRUE(may_keep({{NodeId{1}, frees}, {NodeId{2}, keeps}}));
-  EXPECT_TRUE(may_keep({{NodeId{1}, frees}})) << "it has never met the other one";
+  EXPECT_TRUE(may_keep({{NodeId{1}, frees}}))
+      << "expected n1 to assume that n2 might keep a VIP, because n2's profile is unknown";
   EXPECT_TRUE(may_keep({{NodeId{1}, frees}, {NodeId{2}, frees}, {NodeId{3}, keeps}}))
-      << "that one was a voter until it died";
+      << "expected n3's VIP to count, even though n3 is no longer a voter";
 }
 
 // An older version does not announce its hooks, but might have them. An upgrade must not change the
@@ -103,13 +106,15 @@ TEST(Profiles, remember_the_workload_of_a_dead_node_until_the_node_returns) {
   set_profile(profiles, NodeId{2}, {.address = "b:1", .work = {"command"}});
   set_profile(profiles, NodeId{3}, {.address = "c:1", .work = {"on_duck"}});
   refresh_profiles(profiles, leader_with(config));
-  EXPECT_FALSE(profiles.contains(NodeId{3})) << "it has neither a link nor a vote";
+  EXPECT_FALSE(profiles.contains(NodeId{3}))
+      << "expected n3's profile to be dropped, because n3 is a disconnected non-voter";
   config.drop(NodeId{2});
   config.mark_removed(NodeId{2}, RemovedBy::upkeep);
   refresh_profiles(profiles, leader_with(config));
   EXPECT_THAT(all_work(profiles), ElementsAre("command"));
   set_profile(profiles, NodeId{4}, {.address = "b:1"});
-  EXPECT_THAT(all_work(profiles), ElementsAre()) << "it is back, as n4";
+  EXPECT_THAT(all_work(profiles), ElementsAre())
+      << "expected n2's workload to be forgotten, because n4 has taken over n2's address";
   config.mark_removed(NodeId{4}, RemovedBy::operator_);
   refresh_profiles(profiles, leader_with(config));
   EXPECT_EQ(profiles.size(), 1U);
@@ -126,9 +131,11 @@ TEST(Profiles, mark_voters_that_are_barred_from_leading_as_cordoned) {
                     {NodeId{5}, {.is_witness = true, .is_cordoned = true}}};
   refresh_profiles(profiles, Raft{record, {}, Instant{}});
   EXPECT_FALSE(profiles.at(NodeId{2}).is_cordoned);
-  EXPECT_FALSE(profiles.at(NodeId{3}).is_cordoned) << "it is a witness";
+  EXPECT_FALSE(profiles.at(NodeId{3}).is_cordoned)
+      << "expected the witness n3 not to be marked as cordoned";
   EXPECT_TRUE(profiles.at(NodeId{4}).is_cordoned);
-  EXPECT_TRUE(profiles.at(NodeId{5}).is_cordoned) << "its own hello says so";
+  EXPECT_TRUE(profiles.at(NodeId{5}).is_cordoned)
+      << "expected the witness n5 to stay cordoned, because its hello announced the cordon";
 }
 
 std::vector<std::uint64_t> numbers(const std::vector<NodeId>& nodes) {
@@ -149,7 +156,7 @@ TEST(Succession, ranks_voters_by_ability_to_run_the_workload_and_then_by_priorit
   profiles.at(NodeId{5}).is_complete = false;
   EXPECT_THAT(numbers(succession_of(config, profiles)), ElementsAre(3, 4, 2, 1, 5));
   EXPECT_THAT(numbers(preferred_by_follower(config, profiles)), ElementsAre())
-      << "n5 would campaign by another order";
+      << "expected no ranking, because n5 runs an older version that does not support it";
 }
 
 TEST(Succession, is_empty_if_all_voters_rank_equally) {
@@ -180,7 +187,8 @@ TEST(PreferredByLeader, favours_observers_that_run_the_workload_or_are_on_other_
   profiles.erase(NodeId{4});
   EXPECT_THAT(numbers(preferred_by_leader(config, links, profiles)),
               ElementsAre(4, 29, 5, 6, 7, 8, 9, 10))
-      << "nothing is known of n4 and n29 but their addresses";
+      << "expected n4 and n29, which have no profile, to be ranked by their addresses, and the "
+         "observer-only n30 to be left out";
 }
 
 TEST(AddProfiles, copies_what_the_nodes_have_announced_into_the_leader_view) {
@@ -197,9 +205,11 @@ TEST(AddProfiles, copies_what_the_nodes_have_announced_into_the_leader_view) {
   EXPECT_FALSE(peers[0].can_do_work);
   EXPECT_TRUE(peers[1].can_do_work);
   EXPECT_EQ(peers[1].priority, 7);
-  EXPECT_TRUE(peers[2].can_do_work) << "a witness never has to do the work";
+  EXPECT_TRUE(peers[2].can_do_work)
+      << "expected the witness n3 to count as capable, because it never runs the workload";
   EXPECT_FALSE(peers[3].has_profile);
-  EXPECT_FALSE(peers[4].member.may_lead) << "it stays cordoned under its new id";
+  EXPECT_FALSE(peers[4].member.may_lead)
+      << "expected n5 to be barred from leading, because its profile announces a cordon";
   EXPECT_TRUE(peers[5].observer_only);
 }
 

@@ -112,11 +112,13 @@ void expect_sound_drop(const TestCluster& before, const DropVoter& drop) {
   if (drop.removed == RemovedBy::upkeep) {
     EXPECT_GE(silence(before, drop.id), 30s);
   } else {
-    EXPECT_TRUE(size % 2 == 0 || size > limit) << "demoted needlessly";
+    EXPECT_TRUE(size % 2 == 0 || size > limit)
+        << "expected a demotion only if the number of voters is even or above the limit";
   }
   if (is_responsive(before, drop.id) && size % 2 == 0 && size < limit) {
     for (const Member& it : newcomers(before)) {
-      EXPECT_FALSE(it.may_lead && holds(before)) << "demoted although another could be promoted";
+      EXPECT_FALSE(it.may_lead && holds(before))
+          << "expected no demotion, because observer " << it.id.value << " could be promoted";
     }
   }
   Configuration next = config;
@@ -124,16 +126,18 @@ void expect_sound_drop(const TestCluster& before, const DropVoter& drop) {
   const bool is_fewer = config.may_lead(drop.id) && eligible(next) < eligible_wanted;
   const bool is_replaced =
       drop.removed && std::ranges::any_of(newcomers(before), &Member::may_lead);
-  EXPECT_FALSE(is_fewer && next.members.size() >= 3 && !is_replaced) << "too few may lead";
+  EXPECT_FALSE(is_fewer && next.members.size() >= 3 && !is_replaced)
+      << "expected two voters that can lead to remain, or a replacement to be available";
 }
 
 void expect_sound(const TestCluster& before, const Reconciliation& upkeep,
                   const TestCluster& next) {
-  EXPECT_TRUE(holds(next)) << "too few answer";
+  EXPECT_TRUE(holds(next)) << "expected a quorum of the voters to be responsive after the change";
   if (const auto* add = std::get_if<AddVoter>(&upkeep.edit)) {
     EXPECT_FALSE(before.config.removed_by(add->member.id));
     EXPECT_FALSE(is_asked_for(before, add->member.id));
-    EXPECT_TRUE(holds(before)) << "a newcomer that dies would take the majority along";
+    EXPECT_TRUE(holds(before))
+        << "expected a responsive quorum before a promotion, because the new voter might die";
     EXPECT_TRUE(next.config.members.size() < 3 || eligible(next.config) >= eligible_wanted);
   } else if (const auto* drop = std::get_if<DropVoter>(&upkeep.edit)) {
     expect_sound_drop(before, *drop);
@@ -156,10 +160,12 @@ void expect_survives(const TestCluster& before, const TestCluster& next, NodeId 
   if (left < majority_of(before.config.members.size()) || holds(hurt)) return;
   if (!is_in_force) hurt.leader_view.in_flight = InFlightChange{before.config.members};
   const auto cure = reconcile(hurt.config, hurt.leader_view);
-  ASSERT_TRUE(cure) << "nothing is done about the death of " << victim.value;
+  ASSERT_TRUE(cure) << "expected a change to restore the quorum after the death of node "
+                    << victim.value;
   EXPECT_EQ(std::holds_alternative<Undo>(cure->edit), !is_in_force);
   hurt.config = edited(hurt.config, cure->edit, before.config.members);
-  EXPECT_TRUE(holds(hurt)) << "lost by the death of " << victim.value;
+  EXPECT_TRUE(holds(hurt))
+      << "expected the next change to restore the quorum after the death of node " << victim.value;
 }
 
 void expect_at_rest(const TestCluster& cluster) {
@@ -167,23 +173,26 @@ void expect_at_rest(const TestCluster& cluster) {
   const auto limit = static_cast<std::size_t>(cluster.config.limits.voters);
   const auto ready = newcomers(cluster);
   const bool one_may_lead = std::ranges::any_of(ready, &Member::may_lead);
-  EXPECT_EQ(size % 2, 1U) << "rests at an even number";
+  EXPECT_EQ(size % 2, 1U) << "expected the final number of voters to be odd, but it is " << size;
   EXPECT_LE(size, limit);
   if (size + 2 <= limit && ready.size() >= 2) {
     EXPECT_LT(eligible(cluster.config) + (one_may_lead ? 1U : 0U), eligible_wanted)
-        << "a pair is left waiting";
+        << "expected two waiting observers to be promoted, unless too few voters could then lead";
   }
   std::size_t long_dead = 0;
   for (const Member& it : cluster.config.members) {
     const bool is_dead = silence(cluster, it.id) >= 30s && has_majority_without(cluster, it.id);
-    EXPECT_FALSE(is_dead && one_may_lead) << "a dead voter is not replaced: " << it.id.value;
+    EXPECT_FALSE(is_dead && one_may_lead)
+        << "expected an observer to replace the dead voter " << it.id.value;
     if (silence(cluster, it.id) >= 120s && has_majority_without(cluster, it.id)) ++long_dead;
     if (is_asked_for(cluster, it.id) && it.id != cluster.leader_view.leader) {
-      EXPECT_FALSE(has_majority_without(cluster, it.id)) << "not removed: " << it.id.value;
+      EXPECT_FALSE(has_majority_without(cluster, it.id))
+          << "expected voter " << it.id.value
+          << " to be removed as requested, because the quorum does not need it";
     }
   }
   if (size >= 5 && eligible(cluster.config) > 3) {
-    EXPECT_LT(long_dead, 2U) << "the dead are not dropped";
+    EXPECT_LT(long_dead, 2U) << "expected at most one long-dead voter to remain";
   }
 }
 
@@ -194,7 +203,7 @@ void expect_sound_until_rest(TestCluster cluster) {
   std::vector<Configuration> past;
   std::string path;
   for (std::size_t step = 0;; ++step) {
-    ASSERT_LT(step, steps_max) << "never rests: " << path;
+    ASSERT_LT(step, steps_max) << "expected the voters to converge within the step limit" << path;
     past.push_back(cluster.config);
     const auto upkeep = reconcile(cluster.config, cluster.leader_view);
     if (!upkeep) break;
@@ -206,7 +215,8 @@ void expect_sound_until_rest(TestCluster cluster) {
       expect_survives(cluster, next, it.member.id, false);
       expect_survives(cluster, next, it.member.id, true);
     }
-    ASSERT_TRUE(std::ranges::find(past, next.config) == past.end()) << "goes round in circles";
+    ASSERT_TRUE(std::ranges::find(past, next.config) == past.end())
+        << "expected the change not to return to an earlier configuration";
     if (testing::Test::HasFailure()) return;
     cluster = next;
   }

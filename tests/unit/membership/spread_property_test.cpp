@@ -36,9 +36,10 @@ class Village {
       SCOPED_TRACE(past.back());
       const bool did = step_once();
       if (!did || testing::Test::HasFailure()) return;
-      ASSERT_TRUE(std::ranges::find(past, picture()) == past.end()) << "goes round in circles";
+      ASSERT_TRUE(std::ranges::find(past, picture()) == past.end())
+          << "expected the change not to return to an earlier state, but it led to " << picture();
     }
-    FAIL() << "never rests";
+    FAIL() << "expected the voters to converge within " << steps_max << " steps";
   }
 
   void set_silence(NodeId id, Duration silent_for) {
@@ -94,20 +95,21 @@ class Village {
       SCOPED_TRACE(to_text(*change, cluster_.config, cluster_.leader_view, Numbers{}));
       cluster_.config = edited(cluster_.config, change->edit);
       refresh();
-      EXPECT_GE(tolerated_nodes(), nodes) << "fewer nodes may fail than before";
+      EXPECT_GE(tolerated_nodes(), nodes)
+          << "expected the change not to reduce the number of tolerated node failures";
       // An even number of voters lasts only until the next change, which can follow immediately.
       if (cluster_.config.members.size() % 2 == 0) {
         hosts_before_ = hosts_before_.value_or(hosts);
       } else {
         EXPECT_GE(tolerated_hosts(votes()), std::exchange(hosts_before_, {}).value_or(hosts))
-            << "fewer hosts may fail than before";
+            << "expected the change not to reduce the number of tolerated host failures";
       }
       return true;
     }
     const auto successor = handover_due(cluster_.config, cluster_.leader_view);
     if (!successor) return false;
     EXPECT_TRUE(view(*successor).can_do_work && !view(leader()).can_do_work)
-        << "a needless handover";
+        << "expected a handover only from a leader that cannot run the workload to a node that can";
     cluster_.leader_view.leader = *successor;
     refresh();
     return true;
@@ -158,16 +160,19 @@ void expect_best_voters(Village& village) {
       const std::string& from = village.view(voter.id).host;
       const std::size_t there = village.votes_on(from);
       const std::size_t here = village.votes_on(observer.host);
-      EXPECT_LE(there, here + 1) << voter.id.value << " votes, and " << observer.member.id.value
-                                 << " is on a host with fewer votes";
+      EXPECT_LE(there, here + 1) << "expected voter " << voter.id.value
+                                 << " to be swapped for observer " << observer.member.id.value
+                                 << ", whose host has fewer voters";
       const bool is_as_spread = from == observer.host || there == here + 1;
       EXPECT_FALSE(is_as_spread && observer.can_do_work && !village.view(voter.id).can_do_work)
-          << voter.id.value << " votes, and " << observer.member.id.value << " can do the work";
+          << "expected voter " << voter.id.value << " to be swapped for observer "
+          << observer.member.id.value << ", which can run the workload";
     }
   }
   const auto is_able_voter = [&](const PeerView& it) { return it.is_voter && it.can_do_work; };
   if (std::ranges::any_of(cluster.leader_view.peers, is_able_voter)) {
-    EXPECT_TRUE(village.view(village.leader()).can_do_work) << "another voter could do the work";
+    EXPECT_TRUE(village.view(village.leader()).can_do_work)
+        << "expected a leader that can run the workload, because at least one voter can";
   }
 }
 
@@ -281,7 +286,9 @@ void expect_undo(const Village& before, const Edit& edit) {
     middle.leader_view.in_flight = InFlightChange{before.cluster().config.members};
     const bool is_undone = reconcile(middle.config, middle.leader_view).has_value();
     Village after{is_undone ? hurt.cluster() : middle};
-    EXPECT_TRUE(!was_enough || after.tolerated_nodes() >= 0) << after.picture();
+    EXPECT_TRUE(!was_enough || after.tolerated_nodes() >= 0)
+        << "expected the quorum to survive the failure of host " << victim.host << "; "
+        << after.picture();
   }
 }
 

@@ -29,7 +29,8 @@ TEST(Hosts, can_fail_as_long_as_a_majority_of_voters_remains) {
   EXPECT_EQ(may_fail("a a b b c"), 1U);
   EXPECT_EQ(may_fail("a a a b c"), 0U);
   EXPECT_EQ(may_fail("a b c d~ e"), 1U);
-  EXPECT_EQ(may_fail("a a b c d~"), 0U) << "two of five voters would be left";
+  EXPECT_EQ(may_fail("a a b c d~"), 0U)
+      << "expected 0, because only two of five voters would respond without host a";
   EXPECT_EQ(may_fail("a b~ c~"), 0U);
 }
 
@@ -38,9 +39,11 @@ TEST(Hosts, are_reported_as_critical_if_their_failure_would_cost_the_quorum) {
   EXPECT_EQ(fatal("a a a b c"), (CriticalHost{"a", 3, 5, 3}));
   EXPECT_EQ(fatal("a a b c d~"), (CriticalHost{"a", 2, 5, 3}));
   EXPECT_EQ(fatal("a a b c d"), std::nullopt);
-  EXPECT_EQ(fatal("a a a"), std::nullopt) << "all nodes are on one host";
+  EXPECT_EQ(fatal("a a a"), std::nullopt)
+      << "expected no critical host, because all nodes are on one host";
   EXPECT_EQ(fatal_host(votes("a a a"), true), (CriticalHost{"a", 3, 3}));
-  EXPECT_EQ(fatal("a b c~"), std::nullopt) << "none may fail, whichever its host is";
+  EXPECT_EQ(fatal("a b c~"), std::nullopt)
+      << "expected no critical host, because no host has more than one voter";
   EXPECT_EQ(fatal_host(votes("a"), true), std::nullopt);
 }
 
@@ -51,7 +54,8 @@ TEST(Hosts, must_number_at_least_three_for_fewer_voters_to_survive_any_host_fail
   EXPECT_EQ(better_voters("a a a b c"), 3U);
   EXPECT_EQ(better_voters("a a a a b b c"), 5U);
   EXPECT_EQ(better_voters("a a b"), 0U);
-  EXPECT_EQ(better_voters("a a a b b"), 0U) << "only a third host helps";
+  EXPECT_EQ(better_voters("a a a b b"), 0U)
+      << "expected 0, because no number of voters on two hosts survives the failure of either host";
 }
 
 TEST(Worth, ranks_spread_across_hosts_above_the_ability_to_run_the_workload) {
@@ -71,27 +75,27 @@ TEST(Worth, ranks_spread_across_hosts_above_the_ability_to_run_the_workload) {
 TEST(Reconciliation, avoids_giving_one_host_a_majority_of_the_voters) {
   expect_changes({
       {"a pair on the host of a voter", "1/a 2/b 3/c", "4/c 5/c", ""},
-      {"... on two hosts", "1/a 2/b 3/c", "4/c 5/d", "add voter 5: pair_is_there"},
-      {"the other one of the pair", "1/a 2/b 3/c 5/d", "4/c", "add voter 4: number_is_even"},
-      {"a dead voter: the others on one host get no majority", "1/a 2/b 3/c~31s 4/d 5/d", "6/d",
+      {"a pair on two hosts", "1/a 2/b 3/c", "4/c 5/d", "add voter 5: pair_is_there"},
+      {"the second node of the pair", "1/a 2/b 3/c 5/d", "4/c", "add voter 4: number_is_even"},
+      {"replacing the dead voter would give host d a majority", "1/a 2/b 3/c~31s 4/d 5/d", "6/d",
        "remove voter 3 by upkeep: host_is_fatal"},
-      {"then three are better than five", "1/a 2/b 4/d 5/d", "6/d",
+      {"four voters, and a fifth would give host d a majority", "1/a 2/b 4/d 5/d", "6/d",
        "demote voter 5: number_is_even"},
-      {"and they stay three", "1/a 2/b 4/d", "5/d 6/d", ""},
-      {"until the machine is back", "1/a 2/b 4/d", "5/d 6/d 7/c", "add voter 7: pair_is_there"},
-      {"the nodes of one host came first", "1/a 2/a 3/a", "4/b 5/c", "add voter 4: vote_moves"},
-      {"then the other vote moves", "1/a 2/a 4/b", "3/a 5/c", "add voter 5: vote_moves"},
-      {"and they stay three", "1/a 4/b 5/c", "2/a 3/a", ""},
-      {"five that were there from the beginning stay", "1/a 2/a 3/a 4/b 5/c", "", ""},
-      {"until an operator wants three", "1/a 2/a 3/a 4/b 5/c", "", "demote voter 3: limit_is_lower",
+      {"three voters, and a pair on host d", "1/a 2/b 4/d", "5/d 6/d", ""},
+      {"host c is back", "1/a 2/b 4/d", "5/d 6/d 7/c", "add voter 7: pair_is_there"},
+      {"all voters are on host a", "1/a 2/a 3/a", "4/b 5/c", "add voter 4: vote_moves"},
+      {"two voters are still on host a", "1/a 2/a 4/b", "3/a 5/c", "add voter 5: vote_moves"},
+      {"three voters, and a pair on host a", "1/a 4/b 5/c", "2/a 3/a", ""},
+      {"five existing voters, three on host a", "1/a 2/a 3/a 4/b 5/c", "", ""},
+      {"the limit is lowered to three", "1/a 2/a 3/a 4/b 5/c", "", "demote voter 3: limit_is_lower",
        3},
-      {"then", "1/a 2/a 4/b 5/c", "3/a", "demote voter 2: number_is_even", 3},
-      {"more hosts than that", "1/a 2/a 3/a", "4/b 5/c 6/d", "add voter 4: vote_moves"},
-      {"of two hosts one always has a majority", "1/a 2/b 3/c~31s", "4/a",
+      {"four voters, limit 3", "1/a 2/a 4/b 5/c", "3/a", "demote voter 2: number_is_even", 3},
+      {"observers on three other hosts", "1/a 2/a 3/a", "4/b 5/c 6/d", "add voter 4: vote_moves"},
+      {"a dead voter, and only two hosts are left", "1/a 2/b 3/c~31s", "4/a",
        "remove voter 3 by upkeep: dead_is_replaced"},
-      {"then", "1/a 2/b", "4/a", "add voter 4: number_is_even"},
-      {"nobody can take its place", "1/a 2/b 3/c~119s 4/d 5/d", "", ""},
-      {"nobody can take its place, for long", "1/a 2/b 3/c~120s 4/d 5/d", "",
+      {"two voters, and only two hosts", "1/a 2/b", "4/a", "add voter 4: number_is_even"},
+      {"no replacement, dead for 119 s", "1/a 2/b 3/c~119s 4/d 5/d", "", ""},
+      {"no replacement, dead for 120 s", "1/a 2/b 3/c~120s 4/d 5/d", "",
        "remove voter 3 by upkeep: host_is_fatal"},
   });
 }
@@ -100,43 +104,42 @@ TEST(Reconciliation, avoids_giving_one_host_a_majority_of_the_voters) {
 // but there must never be fewer of them.
 TEST(Reconciliation, promotes_nodes_even_if_all_are_on_one_host) {
   expect_changes({
-      {"three", "1/a", "2/a 3/a", "add voter 2: pair_is_there"},
-      {"then", "1/a 2/a", "3/a", "add voter 3: number_is_even"},
-      {"five", "1/a 2/a 3/a", "4/a 5/a", "add voter 4: pair_is_there"},
-      {"a dead one is replaced", "1/a 2/a 3/a~31s", "4/a",
+      {"one voter and a pair", "1/a", "2/a 3/a", "add voter 2: pair_is_there"},
+      {"two voters and an observer", "1/a 2/a", "3/a", "add voter 3: number_is_even"},
+      {"three voters and a pair", "1/a 2/a 3/a", "4/a 5/a", "add voter 4: pair_is_there"},
+      {"a dead voter and an observer", "1/a 2/a 3/a~31s", "4/a",
        "remove voter 3 by upkeep: dead_is_replaced"},
   });
 }
 
 TEST(Reconciliation, swaps_a_voter_for_a_node_on_another_host) {
   expect_changes({
-      {"two on one host", "1/a 2/a 3/b", "4/c", "add voter 4: vote_moves"},
-      {"the second step", "1/a 2/a 3/b 4/c", "", "demote voter 2: number_is_even"},
+      {"two voters on one host", "1/a 2/a 3/b", "4/c", "add voter 4: vote_moves"},
+      {"the second step of the swap", "1/a 2/a 3/b 4/c", "", "demote voter 2: number_is_even"},
       {"at the limit", "1/a 2/b 3/c 4/c 5/c", "6/d", "add voter 6: vote_moves"},
       {"the second step at the limit", "1/a 2/b 3/c 4/c 5/c 6/d", "7/c",
        "demote voter 5: number_is_even"},
-      {"it would gain nothing", "1/a 2/b 3/c", "4/d", ""},
-      {"it would only exchange two hosts", "1/a 2/a 3/b", "4/b", ""},
-      {"the leader keeps its vote", "1/a 2/b 3/c", "4/a", ""},
-      {"a voter is silent", "1/a 2/a 3/b~400ms", "4/c", ""},
-      {"a voter was never met, so its host is a guess", "1/a 2/a 3/bk", "4/c", ""},
-      {"the leader may not be left alone to lead", "1/a 2/a 3/bw", "4/cw", ""},
+      {"each voter already has its own host", "1/a 2/b 3/c", "4/d", ""},
+      {"a swap would only move the majority to host b", "1/a 2/a 3/b", "4/b", ""},
+      {"the observer is on the leader's host", "1/a 2/b 3/c", "4/a", ""},
+      {"a voter is unresponsive", "1/a 2/a 3/b~400ms", "4/c", ""},
+      {"a voter has never connected, so its host is a guess", "1/a 2/a 3/bk", "4/c", ""},
+      {"a swap would leave only one voter that can lead", "1/a 2/a 3/bw", "4/cw", ""},
   });
 }
 
 TEST(Reconciliation, swaps_a_voter_for_a_node_that_can_run_the_workload) {
   expect_changes({
-      {"a worker is back", "1 2 3-", "4", "add voter 4: vote_moves"},
-      {"the second step", "1 2 3- 4", "", "demote voter 3: number_is_even"},
-      {"it cannot do the work either", "1 2 3-", "4-", ""},
-      {"nothing is worse than before", "1 2 3", "4-", ""},
-      {"spread comes first", "1/a 2/b 3/c-", "4/a", ""},
-      {"on the same host", "1/a 2/b 3/c-", "4/c", "add voter 4: vote_moves"},
-      {"a voter that only watches gives its vote to any other node", "1 2 3v", "4-",
-       "add voter 4: vote_moves"},
-      {"an observer that only watches", "1 2 3-", "4v", ""},
-      {"workers are promoted first", "1", "2- 3- 4 5", "add voter 4: pair_is_there"},
-      {"a witness keeps its vote", "1 2 3w", "4", ""},
+      {"a capable observer is available", "1 2 3-", "4", "add voter 4: vote_moves"},
+      {"the second step of the swap", "1 2 3- 4", "", "demote voter 3: number_is_even"},
+      {"the observer cannot run the workload either", "1 2 3-", "4-", ""},
+      {"only the observer cannot run the workload", "1 2 3", "4-", ""},
+      {"a swap would put two voters on one host", "1/a 2/b 3/c-", "4/a", ""},
+      {"the observer is on the voter's host", "1/a 2/b 3/c-", "4/c", "add voter 4: vote_moves"},
+      {"a voter runs with --observer", "1 2 3v", "4-", "add voter 4: vote_moves"},
+      {"the observer runs with --observer", "1 2 3-", "4v", ""},
+      {"two of four observers are capable", "1", "2- 3- 4 5", "add voter 4: pair_is_there"},
+      {"a voter is a witness", "1 2 3w", "4", ""},
   });
 }
 
@@ -145,20 +148,21 @@ TEST(Reconciliation, swaps_a_voter_for_a_node_that_can_run_the_workload) {
 // because that host would have two voters.
 TEST(Reconciliation, promotes_a_successor_if_no_voter_can_run_the_workload) {
   expect_changes({
-      {"the other node can", "1-", "2", "add voter 2: work_needs_a_successor"},
-      {"then it takes over, and both stay voters until then", "1- 2", "", ""},
-      {"the other node cannot either", "1-", "2-", ""},
-      {"the other node stands aside", "1-", "2a", ""},
-      {"the other node has just handed over", "1-", "2g", ""},
-      {"the leader can", "1", "2", ""},
-      {"on the host of the leader", "1/a- 2/b- 3/c-", "4/a", "add voter 4: work_needs_a_successor"},
-      {"it does not know yet that it votes", "1/a- 2/b- 3/c- 4/ao", "", ""},
-      {"then it leads, and the host has one vote again", "2/b- 3/c- 4/a- 1/a", "",
+      {"the observer is capable", "1-", "2", "add voter 2: work_needs_a_successor"},
+      {"the handover to the new voter is pending", "1- 2", "", ""},
+      {"the observer is not capable either", "1-", "2-", ""},
+      {"the observer stands aside", "1-", "2a", ""},
+      {"the observer has just handed over", "1-", "2g", ""},
+      {"the leader is capable", "1", "2", ""},
+      {"the observer is on the leader's host", "1/a- 2/b- 3/c-", "4/a",
+       "add voter 4: work_needs_a_successor"},
+      {"the new voter has not acknowledged its promotion", "1/a- 2/b- 3/c- 4/ao", "", ""},
+      {"after the handover, host a has two voters", "2/b- 3/c- 4/a- 1/a", "",
        "demote voter 4: number_is_even"},
-      {"a voter is silent", "1/a- 2/b- 3/c-~400ms", "4/a", ""},
-      {"another voter can", "1/a- 2/b 3/c-", "4/a", ""},
-      {"another voter can, but stands aside", "1/a- 2/ba 3/c-", "4/b", ""},
-      {"another voter can, but must not lead", "1/a- 2/bw 3/c-", "4/a",
+      {"a voter is unresponsive", "1/a- 2/b- 3/c-~400ms", "4/a", ""},
+      {"another voter is capable", "1/a- 2/b 3/c-", "4/a", ""},
+      {"the capable voter stands aside", "1/a- 2/ba 3/c-", "4/b", ""},
+      {"the capable voter is a witness", "1/a- 2/bw 3/c-", "4/a",
        "add voter 4: work_needs_a_successor"},
   });
 }
@@ -171,20 +175,25 @@ TEST(HandoverDue, picks_a_responsive_successor_that_can_run_the_workload_and_sta
   };
   EXPECT_EQ(due("1 2 3"), 0U);
   EXPECT_EQ(due("1- 2- 3"), 3U);
-  EXPECT_EQ(due("1- 2- 3-"), 0U) << "if there is none, the leader stays";
+  EXPECT_EQ(due("1- 2- 3-"), 0U) << "expected no handover, because no voter can run the workload";
   EXPECT_EQ(due("1- 2 3w"), 2U);
   EXPECT_EQ(due("1- 2a 3"), 3U);
   EXPECT_EQ(due("1- 2g 3"), 3U);
-  EXPECT_EQ(due("1- 2g 3-"), 0U) << "n2 would have to hand over again";
-  EXPECT_EQ(due("1 2g 3~400ms", {1}), 0U) << "n1 has to go, but n2 would hand over again";
+  EXPECT_EQ(due("1- 2g 3-"), 0U)
+      << "expected no handover, because n2 has just handed over and n3 cannot run the workload";
+  EXPECT_EQ(due("1 2g 3~400ms", {1}), 0U)
+      << "expected no handover, because n2 has just handed over and n3 is not responding";
   EXPECT_EQ(due("1- 2a 3a"), 0U);
   EXPECT_EQ(due("1- 2~400ms 3-"), 0U);
   EXPECT_EQ(due("1- 2o 3"), 3U);
-  EXPECT_EQ(due("1- 2 3-", {2}), 0U) << "n2 is to be removed, so n1 would have to follow it again";
+  EXPECT_EQ(due("1- 2 3-", {2}), 0U)
+      << "expected no handover, because only n2 can run the workload and it is being removed";
   EXPECT_EQ(due("1 2- 3", {1}), 3U);
-  EXPECT_EQ(due("1 2 3", {1, 2}), 3U) << "n2 would have to hand over again";
-  EXPECT_EQ(due("1 2 3 4~400ms 5~400ms", {1, 2, 3}), 0U) << "there is no other, so n1 stays";
-  EXPECT_EQ(due("1 2 3~400ms", {1}), 0U) << "n2 could not remove n1 without n3 either";
+  EXPECT_EQ(due("1 2 3", {1, 2}), 3U) << "expected n3, because n2 is also being removed";
+  EXPECT_EQ(due("1 2 3 4~400ms 5~400ms", {1, 2, 3}), 0U)
+      << "expected no handover, because every responsive voter is being removed";
+  EXPECT_EQ(due("1 2 3~400ms", {1}), 0U)
+      << "expected no handover, because n2 could not remove n1 while n3 is not responding";
 }
 
 TEST(HandoverDue, is_not_triggered_by_priority) {

@@ -27,7 +27,8 @@ std::uint64_t found(const std::vector<std::string>& here, const Configuration& c
 
 TEST(Predecessor, is_the_disconnected_voter_at_the_new_nodes_address) {
   EXPECT_EQ(found({"n3:4001"}, three(), {NodeId{1}, NodeId{2}}), 3U);
-  EXPECT_EQ(found({"n4:4001"}, three(), {NodeId{1}, NodeId{2}}), 0U) << "it is an additional node";
+  EXPECT_EQ(found({"n4:4001"}, three(), {NodeId{1}, NodeId{2}}), 0U)
+      << "expected no predecessor, because no voter has the new node's address";
 }
 
 // Another node has been given n3's address too. It is just an additional node.
@@ -55,7 +56,8 @@ TEST(Predecessor, of_a_witness_is_never_one_of_the_last_two_voters_that_can_lead
   config.members.front().may_lead = false;
   EXPECT_EQ(found({"n3:4001"}, config, {NodeId{1}, NodeId{2}}, false), 0U);
   EXPECT_EQ(found({"n3:4001"}, config, {NodeId{1}, NodeId{2}}, true), 3U);
-  EXPECT_EQ(found({"n1:4001"}, config, {NodeId{2}, NodeId{3}}, false), 1U) << "another witness";
+  EXPECT_EQ(found({"n1:4001"}, config, {NodeId{2}, NodeId{3}}, false), 1U)
+      << "expected the new witness to replace n1, because n1 is also a witness";
 }
 
 }  // namespace

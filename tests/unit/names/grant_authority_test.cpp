@@ -15,7 +15,8 @@ TEST(GrantAuthority, is_not_given_to_a_follower) { EXPECT_FALSE(authority_of(nod
 // would not wait long enough for this goose's grants to expire.
 TEST(GrantAuthority, needs_a_configuration_that_a_majority_has_acknowledged) {
   auto [raft, now] = leader();
-  EXPECT_FALSE(authority_of(raft)) << "it has not written its term into the configuration";
+  EXPECT_FALSE(authority_of(raft))
+      << "expected no authority until the goose has written its term into the configuration";
   const Effects round = raft.step(raft.leader()->heartbeat_at, Tick{});
   EXPECT_FALSE(authority_of(raft));
   now = raft.leader()->last_round_at;

@@ -28,9 +28,11 @@ TEST(GrantLimit, new_goose_waits_one_to_two_promise_periods_before_granting_a_na
     return earliest_grant_at(at(0s), promise, {end.transform(at)}) - at(0s);
   };
   EXPECT_EQ(wait(1100ms), 1100ms);
-  EXPECT_EQ(wait(700ms), 1s) << "blocks need time to arrive";
-  EXPECT_EQ(wait(2200ms), 2s) << "after a release";
-  EXPECT_EQ(wait(0s), 2s) << "after a long outage";
+  EXPECT_EQ(wait(700ms), 1s)
+      << "expected at least one promise period, because machines need time to report blocks";
+  EXPECT_EQ(wait(2200ms), 2s) << "expected at most two promise periods, the full length of a grant";
+  EXPECT_EQ(wait(0s), 2s)
+      << "expected the full wait, because machines reconnect slowly after a long outage";
   EXPECT_EQ(wait(std::nullopt), 2s);
 }
 
@@ -132,7 +134,7 @@ TEST(GrantHistory, new_goose_needs_a_grant_expiry_from_every_elector_and_uses_th
   EXPECT_FALSE(end(term));
   witness.on_elector(at(1s), term, NodeId{2}, 1150ms);
   EXPECT_EQ(end(term), at(2150ms));
-  EXPECT_FALSE(end(Term{5})) << "the report belongs to another election";
+  EXPECT_FALSE(end(Term{5})) << "expected no expiry for term 5, because n2's report was for term 4";
   witness.on_elector(at(1s), term, NodeId{2}, 0ms);
   EXPECT_EQ(end(term), at(2100ms));
 }

@@ -18,13 +18,15 @@ TEST(NameAgent, requests_a_name_immediately_and_wakes_the_runner_when_it_is_gran
   node.attach(0s, r1);
   EXPECT_FALSE(node.agent.effects(at(0s), term).must_send);
   EXPECT_FALSE(node.wait(0s, r1).token);
-  EXPECT_FALSE(node.agent.effects(at(0s), {}).must_send) << "there is no goose";
+  EXPECT_FALSE(node.agent.effects(at(0s), {}).must_send)
+      << "expected no request to be due, because there is no goose";
   EXPECT_TRUE(node.agent.effects(at(0s), term).must_send);
   EXPECT_EQ(node.ask(0s), "mail waits");
   EXPECT_FALSE(node.agent.effects(at(0s), term).must_send);
   node.read(10ms, {{"mail", first}});
   EXPECT_EQ(node.agent.effects(at(10ms), term).wakeups, std::vector{r1});
-  EXPECT_TRUE(node.agent.effects(at(10ms), term).wakeups.empty()) << "once";
+  EXPECT_TRUE(node.agent.effects(at(10ms), term).wakeups.empty())
+      << "expected the runner to be woken only once";
   const RunnerResponse told = node.wait(20ms, r1);
   EXPECT_EQ(told.token, first);
   EXPECT_EQ(told.lasts, minus_clock_drift(2s) - 20ms);
@@ -72,7 +74,8 @@ TEST(NameAgent, reports_its_names_again_to_each_new_goose) {
   EXPECT_EQ(node.ask(100ms), "as before");
   EXPECT_TRUE(node.agent.effects(at(100ms), Term{5}).must_send);
   EXPECT_EQ(node.ask(100ms, Term{5}), "mail runs 1011001");
-  EXPECT_EQ(node.ask(200ms, Term{5}), "mail runs 1011001") << "not answered yet";
+  EXPECT_EQ(node.ask(200ms, Term{5}), "mail runs 1011001")
+      << "expected the full list again, because the new goose has not responded yet";
 }
 
 TEST(NameAgent, renews_only_the_names_in_the_gooses_response) {
@@ -89,11 +92,14 @@ TEST(NameAgent, reports_the_end_of_a_turn_only_after_a_runner_confirms_it) {
   node.hold(0s);
   EXPECT_EQ(node.ask(0s), "as before");
   node.agent.detach(at(100ms), r1);
-  EXPECT_EQ(node.ask(100ms), "") << "the command may still run";
+  EXPECT_EQ(node.ask(100ms), "")
+      << "expected no claim, because the detached runner's command might still be running";
   node.attach(200ms, r2);
-  EXPECT_FALSE(node.wait(200ms, r2).token) << "another runner may have taken the token";
+  EXPECT_FALSE(node.wait(200ms, r2).token)
+      << "expected no token for r2, because r1 might have used it";
   EXPECT_EQ(node.ask(200ms), "");
-  EXPECT_FALSE(node.wait(300ms, r2, first).token) << "it has killed what was left";
+  EXPECT_FALSE(node.wait(300ms, r2, first).token)
+      << "expected no token for r2, because it has just reported the end of that turn";
   EXPECT_EQ(node.ask(300ms), "mail waits 1011001");
 }
 
@@ -123,11 +129,13 @@ TEST(NameAgent, does_not_report_a_turn_that_ended_before_the_node_restarted) {
 TEST(NameAgent, lets_a_command_keep_running_across_a_node_restart) {
   Node node{2};
   node.attach(0s, r1);
-  EXPECT_FALSE(node.run(10ms, r1, first, 0s).token) << "its time is over";
+  EXPECT_FALSE(node.run(10ms, r1, first, 0s).token)
+      << "expected no token, because the runner's lease has expired";
   EXPECT_EQ(node.ask(10ms), "-");
   const RunnerResponse told = node.run(10ms, r1, first, 1010ms);
   EXPECT_EQ(told.token, first);
-  EXPECT_EQ(told.lasts, 979ms) << "989 ms, from the hello of the node";
+  EXPECT_EQ(told.lasts, 979ms)
+      << "expected 1010 ms, minus 21 ms for clock drift and 10 ms since the runner attached";
   EXPECT_EQ(node.ask(10ms), "mail runs 1011001");
 }
 
@@ -162,7 +170,8 @@ TEST(NameAgent, accepts_each_token_only_once) {
   node.ask(100ms);
   node.wait(100ms, r1, first);
   node.read(100ms, {{"mail", first}});
-  EXPECT_FALSE(node.wait(100ms, r1).token) << "also if the next runner knows nothing of that turn";
+  EXPECT_FALSE(node.wait(100ms, r1).token)
+      << "expected no token, even though the runner does not report having used the old one";
   node.read(100ms, {{"mail", second}});
   EXPECT_EQ(node.wait(100ms, r1, first).token, second);
 }
@@ -227,7 +236,7 @@ TEST(NameAgent, releases_a_name_only_after_the_hold_on_it_expires) {
   node.hold(0s);
   EXPECT_EQ(node.agent.hold(at(0s), "mail", 1s), at(1s));
   EXPECT_EQ(node.agent.hold(at(0s), "mail", 1h), at(0s) + minus_clock_drift(2s))
-      << "no longer than the grant";
+      << "expected the hold to end when the grant expires";
   node.wait(100ms, r1, first);
   EXPECT_EQ(node.ask(100ms), "");
   EXPECT_EQ(node.agent.effects(at(100ms), term).wake_at, at(1100ms));
@@ -245,7 +254,8 @@ TEST(NameAgent, reports_the_end_of_a_turn_after_a_hold_even_if_the_promise_was_s
   node.agent.detach(at(100ms), r1);
   node.ask(200ms);
   node.agent.on_response(at(200ms), {node.request->number, promise / 2, {}, {}});
-  EXPECT_EQ(node.ask(1s), "-") << "the earlier start may have given a hold";
+  EXPECT_EQ(node.ask(1s), "-")
+      << "expected no request, because a hold from before the restart might still be active";
   node.attach(1s, r1);
   node.wait(1s, r1);
   EXPECT_EQ(node.ask(3s), "mail waits " + std::to_string(first.value));
@@ -260,7 +270,8 @@ TEST(NameAgent, asks_the_runner_to_end_its_turn_only_after_a_hold_has_expired) {
   node.read(100ms, {{"mail", first}}, {"mail"});
   static_cast<void>(node.agent.effects(at(100ms), term));
   EXPECT_FALSE(node.run(100ms, r1, first).end);
-  EXPECT_FALSE(node.agent.hold(at(100ms), "mail", 1s)) << "no more holds";
+  EXPECT_FALSE(node.agent.hold(at(100ms), "mail", 1s))
+      << "expected a new hold to be refused, because the goose has asked for the turn to end";
   EXPECT_TRUE(node.agent.effects(at(499ms), term).wakeups.empty());
   EXPECT_EQ(node.agent.effects(at(500ms), term).wakeups, std::vector{r1});
   EXPECT_TRUE(node.run(500ms, r1, first).end);
@@ -280,7 +291,7 @@ TEST(NameAgent, lets_a_runner_that_gives_up_its_name_stop_without_waiting_for_a_
                              .left = 1s};
   EXPECT_TRUE(node.agent.on_request(at(100ms), r1, leaves).end);
   node.wait(200ms, r1, first);
-  EXPECT_EQ(node.ask(200ms), "") << "the hold is not over";
+  EXPECT_EQ(node.ask(200ms), "") << "expected no claim until the hold expires";
   EXPECT_EQ(node.ask(500ms), "mail waits 1011001");
 }
 
@@ -292,7 +303,8 @@ TEST(NameAgent, accepts_a_keepers_report_that_the_command_is_dead) {
   constexpr RunnerId r3{3};
   node.attach(100ms, r3);
   for (const RunnerId next : {r2, r3}) node.wait(100ms, next);
-  EXPECT_EQ(node.ask(100ms), "") << "the command may still run";
+  EXPECT_EQ(node.ask(100ms), "")
+      << "expected no claim, because the detached runner's command might still be running";
   constexpr RunnerId keeper{4};
   node.attach(100ms, keeper);
   static_cast<void>(node.agent.on_request(at(100ms), keeper,

@@ -44,10 +44,10 @@ TEST(NameAllocator, responds_only_with_a_valid_lease_and_an_acknowledged_configu
     bool answers;
   };
   for (const Case& it :
-       {Case{"a goose", true, 1ms, 1s, true}, Case{"its lease is over", true, 0ms, 1s, false},
-        Case{"a change is under way", false, 1s, 1s, false},
-        Case{"the longest promise", true, 1s, 5s, true},
-        Case{"names need a shorter one", true, 1s, 5001ms, false}}) {
+       {Case{"a valid lease", true, 1ms, 1s, true}, Case{"an expired lease", true, 0ms, 1s, false},
+        Case{"an unacknowledged configuration", false, 1s, 1s, false},
+        Case{"the longest promise that names allow", true, 1s, 5s, true},
+        Case{"a promise that is too long for names", true, 1s, 5001ms, false}}) {
     Goose goose;
     goose.may_answer = it.may_answer;
     goose.lease = it.lease;
@@ -75,9 +75,9 @@ TEST(NameAllocator, answers_a_holder_immediately_and_a_spare_with_the_next_heart
   EXPECT_EQ(words(*response), "");
   EXPECT_EQ(response->lasts, 2s);
   EXPECT_FALSE(goose.allocator.response(at(200ms), goose.authority(200ms), node(3)))
-      << "nothing new";
+      << "expected no second response, because n3 has not sent a new request";
   EXPECT_FALSE(goose.allocator.response(at(200ms), goose.authority(200ms), node(3, 2)))
-      << "a later start";
+      << "expected no response for a restarted n3, because it has not sent a request";
 }
 
 // Rule N5. n3 holds the token `first`. Each case gives the request that arrives at 3 s, and whether
@@ -91,14 +91,14 @@ TEST(NameAllocator, frees_a_name_early_only_if_its_holder_reports_the_end_of_tha
     bool frees;
   };
   const std::vector<Case> cases{
-      {"it waits again", 3, 1, {waits("mail", first)}, true},
-      {"it does not want the name again", 3, 1, {over("mail", first)}, true},
-      {"its command runs", 3, 1, {runs("mail", first)}, false},
-      {"it says nothing", 3, 1, {}, false},
-      {"it names no turn", 3, 1, {waits("mail")}, false},
-      {"it names an earlier turn", 3, 1, {waits("mail", earlier)}, false},
-      {"it has started again", 3, 2, {waits("mail")}, false},
-      {"another node says it", 4, 1, {over("mail", first)}, false},
+      {"the holder is waiting again", 3, 1, {waits("mail", first)}, true},
+      {"the holder no longer wants the name", 3, 1, {over("mail", first)}, true},
+      {"the holder's command is still running", 3, 1, {runs("mail", first)}, false},
+      {"the holder sends no claim", 3, 1, {}, false},
+      {"the holder reports no turn", 3, 1, {waits("mail")}, false},
+      {"the holder reports an earlier turn", 3, 1, {waits("mail", earlier)}, false},
+      {"the holder has restarted", 3, 2, {waits("mail")}, false},
+      {"another node reports the end of the turn", 4, 1, {over("mail", first)}, false},
   };
   for (const Case& it : cases) {
     Goose goose;
@@ -174,7 +174,8 @@ TEST(NameAllocator, renews_the_grant_of_a_running_command_after_its_node_restart
   Goose goose;
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_EQ(goose.ask(3s, node(3, 2), {runs("mail", first)}), "mail 1011001 late");
-  EXPECT_EQ(goose.ask(3s, node(3, 1), {waits("mail", first)}), "-") << "an earlier start";
+  EXPECT_EQ(goose.ask(3s, node(3, 1), {waits("mail", first)}), "-")
+      << "expected no response to a request from before n3 restarted";
   EXPECT_EQ(goose.ask(3s, node(3, 2), {runs("mail", first)}), "mail 1011001 late");
 }
 
@@ -199,7 +200,8 @@ TEST(NameAllocator, accepts_a_request_that_refers_to_the_claims_of_an_earlier_re
     return Goose::told(node(3), goose.effects(2100ms));
   };
   EXPECT_EQ(ask_as(had_list), "mail 1011001 late");
-  EXPECT_EQ(ask_as(had_list + 1), "-") << "it has no list of that question";
+  EXPECT_EQ(ask_as(had_list + 1), "-")
+      << "expected no response, because the request refers to one that carried no list of claims";
 }
 
 // Rule N7.
@@ -229,16 +231,16 @@ TEST(NameAllocator, chooses_a_holder_by_priority_and_then_by_fewest_names_held) 
     std::uint64_t gets;
   };
   const std::vector<Case> cases{
-      {"the only one", {{2, {waits("mail")}}}, 2},
-      {"the highest priority",
+      {"only one node is waiting", {{2, {waits("mail")}}}, 2},
+      {"the priorities differ",
        {{2, {waits("mail", {}, 100)}}, {3, {waits("mail", {}, 101)}}, {4, {waits("mail", {}, 99)}}},
        3},
-      {"the fewest names",
+      {"the numbers of names held differ",
        {{2, {runs("a", earlier), waits("mail")}},
         {3, {waits("mail")}},
         {4, {runs("b", earlier), waits("mail")}}},
        3},
-      {"priority before names",
+      {"the node with the higher priority holds more names",
        {{2, {runs("a", earlier), waits("mail", {}, 2)}}, {3, {waits("mail", {}, 1)}}},
        2},
   };
@@ -317,11 +319,13 @@ TEST(NameAllocator, shortens_grants_before_the_promise_is_shortened) {
     return goose.allocator.next_promise(at(now), wanted);
   };
   EXPECT_EQ(goose.ask(0s, node(3), {waits("mail")}), "");
-  EXPECT_EQ(next(0s, 1s), 1s) << "the present one";
-  EXPECT_EQ(next(0s, 2s), 2s) << "a longer one";
-  EXPECT_FALSE(next(0s, 6s)) << "too long for names";
-  EXPECT_FALSE(next(1999ms, 400ms)) << "grants of the last goose";
-  EXPECT_EQ(next(2s, 400ms), 500ms) << "by half at most";
+  EXPECT_EQ(next(0s, 1s), 1s) << "expected the current promise to be accepted";
+  EXPECT_EQ(next(0s, 2s), 2s) << "expected a longer promise to be accepted immediately";
+  EXPECT_FALSE(next(0s, 6s))
+      << "expected a 6 s promise to be refused, because names allow at most 5 s";
+  EXPECT_FALSE(next(1999ms, 400ms))
+      << "expected no shorter promise yet, because the last goose's grants might still be valid";
+  EXPECT_EQ(next(2s, 400ms), 500ms) << "expected the promise to be at most halved in one step";
   EXPECT_EQ(next(2s, 1s), 1s);
   ASSERT_EQ(goose.ask(2s, node(3), {waits("mail")}), "mail 1011001 late");
   EXPECT_FALSE(next(2s, 400ms));
@@ -345,7 +349,8 @@ TEST(NameAllocator, does_not_change_the_promise_until_it_knows_that_no_names_are
                             {.is_first_goose = true}};
   EXPECT_EQ(first_goose.next_promise(at(0s), 100ms), 100ms);
   NameAllocator without_names{{.who = node(1), .term = term, .token = Token{1004}}, 6s, at(0s)};
-  EXPECT_EQ(without_names.next_promise(at(0s), 100ms), 100ms) << "6 s are too long for names";
+  EXPECT_EQ(without_names.next_promise(at(0s), 100ms), 100ms)
+      << "expected an immediate change, because no names can be in use with a 6 s promise";
 }
 
 // The runner and its keeper have died, so their node reports the end of the turn only when the

@@ -85,7 +85,8 @@ TEST(Links, that_are_down_on_the_spare_do_not_prevent_a_failover) {
   static_cast<void>(
       cordoned.agent.on_request(at(20ms), r1, {.is = ClaimState::leaves, .token = first}));
   cordoned.ask(20ms);
-  EXPECT_FALSE(cordoned.request->list.front().cordoned) << "its runner offers the name, too";
+  EXPECT_FALSE(cordoned.request->list.front().cordoned)
+      << "expected no cordon flag in the claim, because the runner itself is giving up the name";
 }
 
 TEST(Links, that_are_down_exclude_a_spare_from_a_move_unless_it_is_named_or_all_are_down) {
@@ -99,7 +100,8 @@ TEST(Links, that_are_down_exclude_a_spare_from_a_move_unless_it_is_named_or_all_
   EXPECT_EQ(Goose::told(node(2), goose.effects(2s)), "mail 1011002");
   goose.take(2s, node(2), {with_link(down, runs("mail", second))});
   goose.take(2s, node(3), {with_link(down, waits("mail"))});
-  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), started) << "all links are down";
+  EXPECT_EQ(goose.allocator.move(at(2s), "mail", {}), started)
+      << "expected the move to start, because the holder's link is down too";
 }
 
 TEST(LastResort, machine_gets_a_free_name_only_if_no_spare_is_waiting) {
