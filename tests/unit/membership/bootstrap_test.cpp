@@ -294,8 +294,7 @@ TEST(FoundTogether, derives_the_cluster_id_from_all_settings_and_founders) {
 
 // The cluster has never had a goose, and so many disks are lost that it can never reach a quorum.
 TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goose) {
-  Record record = fresh_record();
-  record.cluster = {"pond", ClusterId{99}};
+  Record record = record_of("pond");
   record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.node.id = NodeId{3};
   EXPECT_FALSE(can_never_have_leader(record, {}));
@@ -309,8 +308,7 @@ TEST(Stillborn, cluster_is_detected_if_it_loses_its_quorum_before_its_first_goos
 
 // By running `recover`, an operator declares that the quorum is permanently lost.
 TEST(Recovered, node_is_the_only_voter_of_a_new_cluster_with_higher_tokens) {
-  Record record = fresh_record();
-  record.cluster = {"pond", ClusterId{99}};
+  Record record = record_of("pond");
   record.config = bootstrap_together(bootstrap, three_founders()).config;
   record.config.token_base = 1'000'000;
   record.config.mark_removed(NodeId{44}, RemovedBy::operator_);

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <initializer_list>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,7 +18,7 @@ struct Case {
   const char* what;
   const char* voters;
   const char* observers;
-  const char* expected;
+  std::string expected;
   int limit = 5;
   std::vector<std::uint64_t> removals = {};  ///< The nodes that an operator wants to remove.
   std::vector<std::uint64_t> removed = {};
@@ -38,7 +37,8 @@ inline TestCluster cluster_of(const Case& line) {
   return made;
 }
 
-inline std::string change_word(const std::optional<Reconciliation>& upkeep) {
+inline std::string next_change(const TestCluster& made) {
+  const auto upkeep = reconcile(made.config, made.leader_view);
   if (!upkeep) return "";
   std::string by;
   if (const auto* drop = std::get_if<DropVoter>(&upkeep->edit); drop != nullptr && drop->removed) {
@@ -49,8 +49,7 @@ inline std::string change_word(const std::optional<Reconciliation>& upkeep) {
 
 inline void expect_changes(std::initializer_list<Case> table) {
   for (const Case& line : table) {
-    const TestCluster made = cluster_of(line);
-    EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), line.expected)
+    EXPECT_EQ(next_change(cluster_of(line)), line.expected)
         << "case: " << line.what << " (voters: " << line.voters << "; observers: " << line.observers
         << ")";
   }

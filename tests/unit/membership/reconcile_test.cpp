@@ -5,6 +5,13 @@
 namespace duckduckgoose::membership {
 namespace {
 
+constexpr const char* undo_for_newcomer = "undo the last change: newcomer_is_silent";
+constexpr const char* undo_for_majority = "undo the last change: majority_is_silent";
+
+std::string removal_on_request(int voter) {
+  return "remove voter " + std::to_string(voter) + " by operator: removal_was_asked";
+}
+
 // Observers that have acknowledged a heartbeat of this term are promoted in pairs: one voter
 // becomes three, and three become five.
 TEST(Reconciliation, promotes_observers_in_pairs) {
@@ -96,39 +103,11 @@ TEST(Reconciliation, drops_an_unresponsive_second_voter_before_the_quorum_is_los
       {"in force, unresponsive", "1 2~334ms", "", "demote voter 2: voter_is_silent"},
       {"in force, unresponsive, an observer", "1 2~334ms", "3", "demote voter 2: voter_is_silent"},
       {"in force, disconnected", "1 2u", "3", "demote voter 2: voter_is_silent"},
-      {"in flight, disconnected",
-       "1 2ou",
-       "",
-       "undo the last change: majority_is_silent",
-       5,
-       {},
-       {},
-       "1"},
+      {"in flight, disconnected", "1 2ou", "", undo_for_majority, 5, {}, {}, "1"},
       {"in flight, still responsive", "1 2o~332ms", "", "", 5, {}, {}, "1"},
-      {"in flight, unresponsive",
-       "1 2o~334ms",
-       "",
-       "undo the last change: newcomer_is_silent",
-       5,
-       {},
-       {},
-       "1"},
-      {"in flight, unresponsive, two observers",
-       "1 2o~334ms",
-       "3 4",
-       "undo the last change: newcomer_is_silent",
-       5,
-       {},
-       {},
-       "1"},
-      {"in flight, unresponsive fourth voter",
-       "1 2 3 4o~334ms",
-       "5",
-       "undo the last change: newcomer_is_silent",
-       5,
-       {},
-       {},
-       "1 2 3"},
+      {"in flight, unresponsive", "1 2o~334ms", "", undo_for_newcomer, 5, {}, {}, "1"},
+      {"in flight, down, two observers", "1 2o~334ms", "3 4", undo_for_newcomer, 5, {}, {}, "1"},
+      {"in flight, 4th voter down", "1 2 3 4o~334ms", "5", undo_for_newcomer, 5, {}, {}, "1 2 3"},
   });
 }
 
@@ -136,24 +115,10 @@ TEST(Reconciliation, does_not_start_a_second_change_while_one_is_in_flight) {
   expect_changes({
       {"an observer could be promoted", "1 2o", "3", "", 5, {}, {}, "1"},
       {"an operator requests a removal", "1 2 3o", "4 5", "", 5, {4}, {}, "1 2"},
-      {"stalled removal, removed voter responds",
-       "1 2o~334ms",
-       "3",
-       "undo the last change: majority_is_silent",
-       5,
-       {},
-       {},
-       "1 2 3"},
+      {"stalled removal, undo possible", "1 2o~334ms", "3", undo_for_majority, 5, {}, {}, "1 2 3"},
       {"stalled removal, removed voter is down", "1 2o~334ms", "3~5s", "", 5, {}, {}, "1 2 3"},
       {"an old voter is unresponsive", "1 2~2s 3 4o", "", "", 5, {}, {}, "1 2 3"},
-      {"an old and the new voter are down",
-       "1 2~2s 3 4o~400ms",
-       "",
-       "undo the last change: newcomer_is_silent",
-       5,
-       {},
-       {},
-       "1 2 3"},
+      {"old and new voter down", "1 2~2s 3 4o~400ms", "", undo_for_newcomer, 5, {}, {}, "1 2 3"},
       {"the new voter has only just disconnected", "1 2 3ou", "", "", 5, {}, {}, "1 2"},
       {"too few old voters for an undo", "1 2~2s 3~1s 4o~400ms", "", "", 5, {}, {}, "1 2 3"},
   });
@@ -174,12 +139,7 @@ TEST(Reconciliation, changes_nothing_until_a_majority_has_the_current_configurat
 TEST(Reconciliation, changes_nothing_if_too_few_voters_respond) {
   expect_changes({
       {"removing the responsive voter", "1 2 3~2s", "", "", 5, {2}},
-      {"removing the unresponsive voter",
-       "1 2 3~2s",
-       "",
-       "remove voter 3 by operator: removal_was_asked",
-       5,
-       {3}},
+      {"removing the unresponsive voter", "1 2 3~2s", "", removal_on_request(3), 5, {3}},
       {"three voters: one dead, one unresponsive", "1 2~400ms 3~31s", "4", ""},
       {"five voters: one dead, one unresponsive", "1 2 3 4~400ms 5~31s", "6",
        "remove voter 5 by upkeep: dead_is_replaced"},
@@ -255,34 +215,19 @@ TEST(Reconciliation, keeps_at_least_two_voters_that_can_lead) {
 // number of voters stays odd.
 TEST(Reconciliation, removes_nodes_at_an_operators_request) {
   expect_changes({
-      {"one of 3 voters", "1 2 3", "", "remove voter 3 by operator: removal_was_asked", 5, {3}},
+      {"one of 3 voters", "1 2 3", "", removal_on_request(3), 5, {3}},
       {"two voters left, no observer", "1 2", "", "demote voter 2: number_is_even", 5, {3}, {3}},
       {"two voters left, an observer", "1 2", "4", "add voter 4: number_is_even", 5, {3}, {3}},
-      {"one of 2 voters", "1 2", "3", "remove voter 2 by operator: removal_was_asked", 5, {2}},
-      {"one of 4 voters", "1 2 3 4", "5", "remove voter 3 by operator: removal_was_asked", 5, {3}},
-      {"another voter is dead",
-       "1 2 3 4~31s 5",
-       "6",
-       "remove voter 3 by operator: removal_was_asked",
-       5,
-       {3}},
-      {"a dead voter", "1 2 3~31s", "4", "remove voter 3 by operator: removal_was_asked", 5, {3}},
+      {"one of 2 voters", "1 2", "3", removal_on_request(2), 5, {2}},
+      {"one of 4 voters", "1 2 3 4", "5", removal_on_request(3), 5, {3}},
+      {"another voter is dead", "1 2 3 4~31s 5", "6", removal_on_request(3), 5, {3}},
+      {"a dead voter", "1 2 3~31s", "4", removal_on_request(3), 5, {3}},
       {"an observer", "1", "2 3", "bar 2: removal_was_asked", 5, {2}},
       {"n2 was already removed", "1", "2 3 4", "bar 4: removal_was_asked", 5, {2, 4}, {2}},
       {"the quorum needs the voter", "1 2 3~2s", "4", "add voter 4: removal_needs_a_voter", 5, {2}},
-      {"one of 4 voters, while another is down",
-       "1 2 3~2s 4",
-       "",
-       "remove voter 2 by operator: removal_was_asked",
-       5,
-       {2}},
+      {"one of 4 voters, while another is down", "1 2 3~2s 4", "", removal_on_request(2), 5, {2}},
       {"the quorum needs the voter, at the limit", "1 2 3~2s", "4", "", 3, {2}},
-      {"an unresponsive voter",
-       "1 2 3 4~2s 5~2s",
-       "6",
-       "remove voter 4 by operator: removal_was_asked",
-       7,
-       {4}},
+      {"an unresponsive voter", "1 2 3 4~2s 5~2s", "6", removal_on_request(4), 7, {4}},
   });
 }
 
@@ -357,17 +302,16 @@ TEST(Reconciliation, does_not_promote_a_node_with_the_address_of_a_responsive_vo
 TEST(Reconciliation, does_not_treat_a_voter_as_dead_within_a_promise_period) {
   TestCluster made = cluster("1 2 3~31s", "4");
   made.config.promise = std::chrono::seconds{60};
-  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
+  EXPECT_EQ(next_change(made), "");
   made = cluster("1 2 3~60s", "4");
   made.config.promise = std::chrono::seconds{60};
-  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)),
-            "remove voter 3 by upkeep: dead_is_replaced");
+  EXPECT_EQ(next_change(made), "remove voter 3 by upkeep: dead_is_replaced");
 }
 
 TEST(Reconciliation, proposes_nothing_if_a_stalled_change_cannot_be_undone) {
   TestCluster made = cluster("1 2o~400ms", "");
   made.leader_view.in_flight = InFlightChange{std::nullopt};
-  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)), "");
+  EXPECT_EQ(next_change(made), "");
 }
 
 TEST(Reconciliation, explains_each_change_in_a_readable_message) {

@@ -215,8 +215,7 @@ TEST(Cordon, is_refused_for_the_last_voter_that_can_lead) {
 TEST(Cordon, does_not_make_a_voter_the_first_to_be_demoted) {
   TestCluster made = cluster("1 2w 3 5", "");
   std::ranges::find(made.config.members, NodeId{5}, &Member::id)->may_lead = false;
-  EXPECT_EQ(change_word(reconcile(made.config, made.leader_view)),
-            "demote voter 2: number_is_even");
+  EXPECT_EQ(next_change(made), "demote voter 2: number_is_even");
 }
 
 TEST(Reconciliation, explains_changes_made_for_hosts_or_the_workload) {

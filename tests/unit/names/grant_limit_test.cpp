@@ -79,9 +79,7 @@ TEST(GrantLimit, promise_is_shortened_only_when_all_grants_fit_the_new_limit) {
 
 TEST(GrantLimit, runner_with_an_unguarded_vip_does_not_inherit_a_grant_requested_without_one) {
   Node node;
-  node.attach(0s, r1);
-  node.wait(0s, r1);
-  node.ask(0s);
+  node.request_name(0s);
   node.agent.detach(at(1ms), r1);
   ASSERT_TRUE(node.agent.attach(at(1ms), r2, "mail", priority_default, {}, true));
   node.wait(1ms, r2);

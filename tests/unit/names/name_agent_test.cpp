@@ -151,13 +151,9 @@ TEST(NameAgent, ignores_a_claim_from_another_cluster) {
 // Rule N6.
 TEST(NameAgent, ignores_a_response_meant_for_an_earlier_incarnation) {
   Node before{1};
-  before.attach(0s, r1);
-  before.wait(0s, r1);
-  before.ask(0s);
+  before.request_name(0s);
   Node node{2};
-  node.attach(0s, r1);
-  node.wait(0s, r1);
-  node.ask(0s);
+  node.request_name(0s);
   node.request = before.request;
   node.read(0s, {{"mail", first}});
   EXPECT_FALSE(node.wait(0s, r1).token);
@@ -187,9 +183,7 @@ TEST(NameAgent, does_not_revive_an_expired_turn) {
 
 TEST(NameAgent, releases_a_name_that_its_runner_does_not_pick_up_in_time) {
   Node node;
-  node.attach(0s, r1);
-  node.wait(0s, r1);
-  node.ask(0s);
+  node.request_name(0s);
   node.read(0s, {{"mail", first}});
   EXPECT_EQ(node.ask(999ms), "as before");
   EXPECT_EQ(node.agent.effects(at(999ms), term).wake_at, at(1s));
@@ -315,9 +309,7 @@ TEST(NameAgent, accepts_a_keepers_report_that_the_command_is_dead) {
 // The runner was told to stop before it had read the grant.
 TEST(NameAgent, releases_a_name_if_its_runner_exits_without_using_the_grant) {
   Node node;
-  node.attach(0s, r1);
-  node.wait(0s, r1);
-  node.ask(0s);
+  node.request_name(0s);
   node.read(0s, {{"mail", first}});
   ASSERT_EQ(node.wait(0s, r1).token, first);
   static_cast<void>(node.agent.on_request(at(0s), r1, {.number = 9, .is = ClaimState::over}));

@@ -103,11 +103,15 @@ class Node {
   void read(Duration now, std::vector<Grant> yours, std::vector<std::string> end = {}) {
     agent.on_response(at(now), {request->number, 2 * promise, std::move(yours), std::move(end)});
   }
-  /// Makes the runner r1 the holder of `mail` under the token `first`, as seen by both sides.
-  void hold(Duration now) {
+  /// Attaches the runner r1, which waits for `mail`, and sends its claim to the goose.
+  void request_name(Duration now) {
     attach(now, r1);
     wait(now, r1);
     ask(now);
+  }
+  /// Makes the runner r1 the holder of `mail` under the token `first`, as seen by both sides.
+  void hold(Duration now) {
+    request_name(now);
     read(now, {{"mail", first}});
     EXPECT_EQ(wait(now, r1).token, first);
     ask(now);
