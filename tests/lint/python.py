@@ -59,7 +59,7 @@ def main(root: pathlib.Path) -> int:
     unchecked = {pathlib.Path(line) for line in (root / LIST).read_text().splitlines()}
     gone = sorted(unchecked - set(files))
     for path in gone:
-        print(f"{LIST}: {path} does not exist any more: take it out")
+        print(f"{LIST}: {path} no longer exists; remove it from the list")
     new = [path for path in files if path not in unchecked]
     reads = [f"{path}:{line}" for path in new
              for line in argument_reads(ast.parse((root / path).read_bytes()))]

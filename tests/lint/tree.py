@@ -163,7 +163,7 @@ def includes_point_down(tree):
     for path, _ in tree.cpp(*HOMES):
         mine = folder_of(path)
         if mine not in RANKS:
-            yield path, 1, f"the folder {mine} is not in the table of layers"
+            yield path, 1, f"the directory {mine} is not listed in RANKS"
             continue
         for number, quoted, target in tree.includes(path):
             if not quoted:
@@ -202,9 +202,9 @@ def layers_use_the_standard_library_only(tree):
             if quoted:
                 continue
             if is_in(path, STANDARD_LIBRARY_ONLY) and not re.fullmatch("[a-z_]+", target):
-                yield path, number, f"<{target}> is not of the standard library"
+                yield path, number, f"this layer must use only standard headers, not <{target}>"
             if is_in(path, VALUES) and target in NOT_IN_VALUES:
-                yield path, number, f"a value has no use for <{target}>"
+                yield path, number, f"a pure state machine must not include <{target}>"
 
 
 @rule
@@ -213,7 +213,7 @@ def values_read_no_clock(tree):
         if is_in(path, VALUES):
             for number, line in code_lines(lines):
                 if re.search(r"::now\(|\b(system|steady|high_resolution)_clock\b|\brand\(", line):
-                    yield path, number, "time and chance are inputs here"
+                    yield path, number, "pass the time or the random number in as an argument"
 
 
 @rule
@@ -225,9 +225,9 @@ def the_wall_clock_is_read_in_one_place(tree):
         if path != pathlib.Path("src/net/loop.cpp"):
             for number, line in code_lines(lines):
                 if clocks.search(line):
-                    yield path, number, "ask Loop::unix_ms()"
+                    yield path, number, "read the wall clock only through Loop::unix_ms()"
                 if folder_of(path) == "datadir" and re.search(r"clock_gettime|unix_ms\(", line):
-                    yield path, number, "a record depends on no clock"
+                    yield path, number, "src/datadir must not read a clock"
 
 
 @rule
@@ -239,7 +239,7 @@ def libraries_stay_in_their_folder(tree):
                 continue
             home = next((f for prefix, f in KEPT_IN.items() if target.startswith(prefix)), None)
             if home is None:
-                yield path, number, f"<{target}> has no folder in the table KEPT_IN"
+                yield path, number, f"<{target}> is not listed in KEPT_IN"
             elif folder_of(path) != home:
                 yield path, number, f"<{target}> belongs in src/{home}/ only"
             elif path.suffix == ".hpp":
@@ -262,7 +262,7 @@ def libraries_stay_in_their_folder(tree):
             if quoted and target.split("/")[0] != folder_of(path):
                 leaked = leak_through(tree.header(target), set())
                 if leaked:
-                    yield path, number, f'"{target}" brings <{leaked}> along'
+                    yield path, number, f'"{target}" leaks <{leaked}> into this directory'
 
 
 @rule
@@ -271,7 +271,7 @@ def files_are_short(tree):
         number = number_of_code_lines(path, lines)
         most = LIBRARY_LINES_MAX if path.suffix == ".c" else FILE_LINES_MAX
         if number > most:
-            yield path, 1, f"{number} lines of code, at most {most}"
+            yield path, 1, f"{number} lines of code; limit: {most}"
 
 
 @rule
@@ -279,7 +279,7 @@ def lines_are_short(tree):
     for path, lines in tree.under(*PROGRAMS):
         for number, line in enumerate(lines, 1):
             if len(line) > COLUMNS_MAX:
-                yield path, number, f"{len(line)} columns, at most {COLUMNS_MAX}"
+                yield path, number, f"{len(line)} columns; limit: {COLUMNS_MAX}"
 
 
 @rule
@@ -289,7 +289,7 @@ def the_core_is_small(tree):
     total = sum(bool(re.search(r"\w", code)) and not code.startswith("#")
                 for path in core for _, code in code_lines(tree.lines[path]))
     if total > CORE_LINES_MAX:
-        yield pathlib.Path("src/raft"), 1, f"{total} lines of code, at most {CORE_LINES_MAX}"
+        yield pathlib.Path("src/raft"), 1, f"{total} lines of code; limit: {CORE_LINES_MAX}"
 
 
 @rule
@@ -298,7 +298,7 @@ def nothing_is_left_to_do(tree):
     for path, lines in tree.lines.items():
         for number, line in enumerate(lines, 1):
             if words.search(line):
-                yield path, number, "do it, or file an issue"
+                yield path, number, "unfinished work: finish it, or file an issue"
 
 
 @rule
@@ -325,11 +325,11 @@ def references_lead_to_a_page(tree):
             for label in set(re.findall(r"\b[FIP]\d{1,2}\b", line)) - labels:
                 yield path, number, f"no page defines {label}"
             if found := absent.search(line):
-                yield path, number, f"{found[1]} is no document of this repository"
+                yield path, number, f"{found[1]} is not a document in this repository"
             if published.search(line) or published.search(lines[max(number - 2, 0)]):
                 continue
             for it in set(re.findall(r"\b[Ss]ections? (\d+(?:\.\d+)*)", line)) - known:
-                yield path, number, f"no page that is named here has a section {it}"
+                yield path, number, f"no page that this file names has a section {it}"
 
 
 def anchors(text):
@@ -356,7 +356,7 @@ def links_lead_somewhere(tree):
     for path, lines in tree.lines.items():
         if path.suffix == ".md":
             for number, link in dead_links(tree.root / path):
-                yield path, number, f"{link} leads nowhere"
+                yield path, number, f"broken link: {link}"
         elif path.parts[0] != "tests":  # Some tests contain the output of earlier releases.
             for number, line in enumerate(lines, 1):
                 for page in re.findall(r"\bdocs/[\w-]+\.md\b", line):
@@ -370,7 +370,7 @@ def no_path_of_one_machine(tree):
     for path, lines in tree.lines.items():
         for number, line in enumerate(lines, 1):
             if paths.search(line):
-                yield path, number, "a path of one machine"
+                yield path, number, "this absolute path is specific to one machine"
 
 
 @rule
@@ -379,7 +379,7 @@ def no_macros(tree):
         for number, line in enumerate(lines, 1):
             describes = folder_of(path) == "wire" and "DESCRIBE" in line
             if re.match(r"\s*#\s*define\b", line) and not describes:
-                yield path, number, "no macros"
+                yield path, number, "macros are not allowed"
 
 
 @rule
@@ -389,7 +389,7 @@ def no_private_interface(tree):
             continue
         for number, line in enumerate(lines, 1):
             if re.search(r"\bdetail::|namespace detail|#include <.*(detail/|-inl\.h)", line):
-                yield path, number, "a private interface of a library, which changes at any time"
+                yield path, number, "do not use a library's private interface: it can change"
 
 
 @rule
@@ -399,14 +399,14 @@ def no_friends_and_no_shared_owners(tree):
             for number, line in code_lines(lines):
                 found = re.search(r"\b(friend|shared_ptr|weak_ptr)\b", line)
                 if found:
-                    yield path, number, f"no {found[1]} here"
+                    yield path, number, f"{found[1]} is not allowed in this layer"
 
 
 @rule
 def headers_are_included_once(tree):
     for path, lines in tree.cpp(*HOMES, "library", "tests", "bench"):
         if path.suffix == ".hpp" and lines[0] != "#pragma once":
-            yield path, 1, "the first line of a header is #pragma once"
+            yield path, 1, "a header must begin with #pragma once"
 
 
 @rule
@@ -438,7 +438,7 @@ def every_source_is_built(tree):
                 text = "\n".join(tree.lines[folder / "CMakeLists.txt"])
                 words = re.findall(r"[\w/*-]+\.cpp", text)
                 if not any(fnmatch.fnmatchcase(str(name), it) for it in words):
-                    yield path, 1, f"not in {folder / 'CMakeLists.txt'}"
+                    yield path, 1, f"not listed in {folder / 'CMakeLists.txt'}"
                 break
 
 

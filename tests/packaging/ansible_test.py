@@ -107,7 +107,7 @@ class NewCluster(RoleTest):
         self.assertEqual(self.starts(), starts)
         self.assert_no_overlap()
 
-        stamps = harness.until("cron runs the job", lambda: "".join(
+        stamps = harness.until("the cron job writes to /tmp/stamps", lambda: "".join(
             self.on_each("cat /tmp/stamps 2>/dev/null || true")).splitlines(), 120)
         self.assertRegex(stamps[0], r"^admin's \d\d:\d\d$")
         self.assertEqual(len(set(stamps)), len(stamps), "expected at most one run per minute")
@@ -298,7 +298,7 @@ class Upgrade(RoleTest):
     def upgrade_nodes(self):
         # Make the inventory's first host the goose, to check that the role still restarts it last.
         if self.goose() != "a":
-            harness.until("a is the goose", lambda: self.machines["a"].call(
+            harness.until("the handover to machine a succeeds", lambda: self.machines["a"].call(
                 f"{NODE} handover --to a")[0] == 0)
         starts, before = self.starts(), self.invocations(NODE)
         self.play()

@@ -38,21 +38,21 @@ class Arm64(harness.ClusterTest):
         told = f"{self.folder}/told"
         job = "run", "--", "sh", "-c", f"echo $DUCK_TOKEN >>{told}; exec sleep infinity"
         first = self.node().start(*job)
-        harness.until("there is a goose", first.is_goose)
+        harness.until("the first node is the goose", first.is_goose)
         nodes = [first, *(self.node().start(*job, DUCK_JOIN=first.address) for _ in range(2))]
         self.until_voters(nodes, 3)
 
         def tokens():
             return pathlib.Path(told).read_text(encoding="utf-8").split()
 
-        harness.until("the goose runs the command", lambda: os.path.exists(told) and tokens())
+        harness.until("the command logs its token", lambda: os.path.exists(told) and tokens())
         code, out, err = nodes[1].command("status")
         self.assertEqual(code, 0, err)
         self.assertIn("3 of 3 voters, survives 1 failure", out)
 
         os.kill(first.pid(), signal.SIGKILL)
         goose = self.until_one_goose(nodes[1:])
-        harness.until("the next goose runs the command", lambda: len(tokens()) == 2)
+        harness.until("the command has started exactly twice", lambda: len(tokens()) == 2)
         self.assertEqual(int(tokens()[1]), goose.status()["token"])
 
     def test_packaged_binary_runs_a_command_on_the_goose(self):

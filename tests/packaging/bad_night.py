@@ -75,12 +75,12 @@ class Guest(machines.Machine):
         # fsfreeze accepts any directory, and would freeze whichever file system contains it.
         device = processes.output_of("findmnt", "-no", "SOURCE", "--mountpoint", self.disk).split()
         loop = processes.output_of("losetup", "-nO", "NAME", "-j", f"{self.disk}.img").split()
-        assert device and device == loop, f"expected the test's own image at {self.disk}"
+        assert device and device == loop, f"expected our device {loop} at {self.disk}, not {device}"
         try:
             namespaces.do(f"fsfreeze --freeze {self.disk}")
             writer = subprocess.Popen(["touch", f"{self.proc()}/../var/lib"])
             yield
-            assert writer.poll() is None, f"expected writes to block on {self.name}"
+            assert writer.poll() is None, f"expected a write to {self.name}'s frozen disk to block"
         finally:
             namespaces.do(f"fsfreeze --unfreeze {self.disk}")
         writer.wait(harness.LIMIT)
@@ -160,15 +160,15 @@ class BadNight(machines.Rounds):
         def agreed() -> dict | None:
             statuses = [status_client.get(f"{ip}:4001") for ip in machines.IPS.values()]
             return status_client.are_connected(statuses) and status_client.agreed_goose(statuses)
-        return self.until("all nodes follow one goose", agreed)
+        return self.until("all nodes follow one goose and see 3 connected voters", agreed)
 
     def make_goose(self, machine: Guest) -> None:
         script = f"duckduckgoose status --quiet || duckduckgoose handover --to {machine.name}"
-        self.until(f"{machine.name} is the goose", lambda: machine.call(script)[0] == 0)
+        self.until(f"machine {machine.name} is the goose", lambda: machine.call(script)[0] == 0)
         time.sleep(3 * self.options.promise_s)  # An election is a disturbance too.
 
     def active(self, service: str) -> Guest:
-        return self.until(f"{service} runs", lambda: self.scanner.places(service))[0]
+        return self.until(f"{service} is running", lambda: self.scanner.places(service))[0]
 
     def spare(self) -> Guest:
         return next(it for it in self.machines.values() if it not in map(self.active, SERVICES))
@@ -253,7 +253,7 @@ class BadNight(machines.Rounds):
             # The job beside a service can be repeated, and gives up after three attempts.
             is_excused = job == "beside" and ("finished" in events or len(events) == 3)
             if events != ["started", "finished"] and not is_excused:
-                yield f"the {job} job of {time.ctime(60 * number)} logged {events}"
+                yield f"expected one full run of {job} at {time.ctime(60 * number)}: {events}"
         print((self.shared / "cron-mail").read_text(), end="")
 
     def power_cut_problems(self) -> Iterator[str]:
@@ -274,13 +274,13 @@ class BadNight(machines.Rounds):
         with machines.partitioned(victim):
             began = time.monotonic()
             victim.cut_power()
-            self.until("the services have moved", are_back, lambda: back)
+            self.until("web responds and mail runs after the power cut", are_back, lambda: back)
         wait_s = (GOOSE_FAILOVER if is_goose else DUCK_FAILOVER) * self.options.promise_s
         for name, seconds in back.items():
             print(f"{name} was back {seconds:.2f} s after "
                   f"{'the goose' if is_goose else 'a duck'} lost power")
             if seconds > (limit_s := wait_s + START_S[name]):
-                yield f"expected {name} to move within {limit_s:.1f} s"
+                yield f"expected {name} to move within {limit_s:.1f} s, but it took {seconds:.2f} s"
 
     def finish(self) -> None:
         self._report("jobs", list(self.job_problems()))

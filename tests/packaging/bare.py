@@ -113,7 +113,7 @@ class Bare(unittest.TestCase):
             seconds, used = time.monotonic() - begin, processor_seconds() - used
             print(f"{machine.root.name}: {command}: {seconds:.0f} s, of processors {used:.0f} s",
                   flush=True)
-            self.assertEqual(code, 0, f"expected {command} to succeed: see {machine.root}.log")
+            self.assertEqual(code, 0, f"expected `{command}` to succeed; see {machine.root}.log")
 
     def test_root_can_run_the_readme_commands_in_order(self):
         demo, test, install = commands()

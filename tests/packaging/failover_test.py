@@ -19,7 +19,7 @@ class Failover(machines.MachinesTest):
         super().setUp()
         self.set_up_cluster()
         # Make machine a the goose, so that partitioning it also forces an election.
-        harness.until("a is the goose", lambda: self.a.call(
+        harness.until("machine a is the goose", lambda: self.a.call(
             "duckduckgoose status --quiet || duckduckgoose handover --to a")[0] == 0)
         self.scanner = self.enterContext(
             observers.Scanner(self.machines.values(), {"drill": "sleep"}))
@@ -33,14 +33,14 @@ class Failover(machines.MachinesTest):
         def only_copy() -> tuple[str, str] | None:
             copies = self.copies()
             return copies[0] if len(copies) == 1 and copies[0][0] in names else None
-        return harness.until(f"the service runs only on {' or '.join(names)}", only_copy)
+        return harness.until(f"the only running copy is on machine {' or '.join(names)}", only_copy)
 
     def until_a_is_a_spare(self, active: tuple[str, str]) -> None:
         for machine in self.a, self.b:
             machine.until_printed(["... 3 of 3 voters, survives 1 failure",
                                    f"drill ... {active[0]}:4001  running ... 3"],
                                   "duckduckgoose status")
-        self.assertEqual(self.copies(), [active], "expected no failback")
+        self.assertEqual(self.copies(), [active], "expected no failback and no restart")
 
     def test_service_survives_a_crash_a_partition_and_a_reboot(self) -> None:
         self.type(blocks("Create a test service"))
@@ -65,13 +65,13 @@ class Failover(machines.MachinesTest):
         rules = "ip rule; ip -6 rule"
         before = self.a.run(rules)
         self.type([pull])
-        harness.until("b or c starts the service", lambda: dict(self.copies()).keys() - {"a"})
-        self.assertNotIn("a", dict(self.copies()), "expected a to stop before b or c starts")
+        harness.until("the service runs on b or c", lambda: dict(self.copies()).keys() - {"a"})
+        self.assertNotIn("a", dict(self.copies()), "expected machine a to stop the service first")
         self.type([status])
         active = self.until_only_on("b", "c")
         self.a.run("echo >/run/plug")
         self.until_a_is_a_spare(active)
-        harness.until("the routing rules are as before", lambda: self.a.run(rules) == before)
+        harness.until("machine a's routing rules are restored", lambda: self.a.run(rules) == before)
 
     def reboot_the_machine(self) -> None:
         commands, history = blocks("Reboot the machine")

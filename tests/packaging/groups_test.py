@@ -66,7 +66,7 @@ class Groups(machines.MachinesTest):
         return (self.shared / "steps").read_text().splitlines()
 
     def until_step(self, line: str) -> None:
-        harness.until(f"a unit logs {line!r}", lambda: line in self.steps(), show=self.steps)
+        harness.until(f"a unit logs {line!r}", lambda: line in self.steps())
 
     def until_state(self, machine: machines.Machine, state: str) -> None:
         machine.until_printed([f"  shop ...{machine.name}:4001  {state} ..."],
@@ -74,7 +74,7 @@ class Groups(machines.MachinesTest):
 
     def until_running(self) -> machines.Machine:
         """Waits for the last unit of the group to start, and returns its machine."""
-        line = harness.until("the last unit has started", lambda: next(
+        line = harness.until("app.service has started", lambda: next(
             (it for it in self.steps() if it.endswith("app start ends")), None))
         machine = self.machines[line[0]]
         self.until_state(machine, "running")
@@ -86,7 +86,7 @@ class Groups(machines.MachinesTest):
 
     def begin_move(self, holder: machines.Machine, has_begun: Callable[[], bool]) -> None:
         """Starts a handover that cannot finish yet. A busy machine might need several attempts."""
-        harness.until("the handover begins", lambda: holder.call(
+        harness.until(f"shop begins to stop on machine {holder.name}", lambda: holder.call(
             "duckduckgoose handover --name shop --timeout 1s") and has_begun())
 
     def test_units_start_and_stop_in_order_on_one_machine(self) -> None:
@@ -120,7 +120,7 @@ class Groups(machines.MachinesTest):
         (self.shared / "hold-app-start").touch()
         self.on_each(f"echo DUCK_TAKEOVER_DELAY=8s >>{file}; "
                      "systemctl enable --now duckduckgoose@shop")
-        harness.until("the last unit starts", lambda: len(self.steps()) >= 5)
+        harness.until("the third unit, app, begins to start", lambda: len(self.steps()) >= 5)
         self.until_state(self.machines[self.steps()[0][0]], "starting")
         (self.shared / "hold-app-start").unlink()
         holder = self.until_running()
@@ -137,9 +137,9 @@ class Groups(machines.MachinesTest):
 
     def note_a_stop_by_hand(self, holder: machines.Machine) -> machines.Machine:
         advice, survey = "duckduckgoose disable shop", "duckduckgoose status --all --json"
-        self.assertNotIn(advice, holder.call(survey)[1], "expected no such note after a crash")
+        self.assertNotIn(advice, holder.call(survey)[1], "expected no such advice after a crash")
         holder.run("systemctl stop app")
-        harness.until("a note recommends `disable`", lambda: advice in holder.call(survey)[1])
+        harness.until("`status` suggests `disable`", lambda: advice in holder.call(survey)[1])
         return self.until_running()
 
     def move_when_all_have_stopped(self, holder: machines.Machine) -> machines.Machine:
@@ -154,11 +154,12 @@ class Groups(machines.MachinesTest):
                 "stack.service failed, so whatever it started might still be running")
         (self.shared / "fail-stack-stop").touch()
         self.begin_move(holder, lambda: f"{holder.name} app stop begins" in self.steps())
-        harness.until("status suggests the fix", lambda: "systemctl reset-failed stack.service"
-                      in self.a.call("duckduckgoose status --all --json")[1])
+        harness.until("`status --all` suggests `systemctl reset-failed`", lambda: (
+            "systemctl reset-failed stack.service"
+            in self.a.call("duckduckgoose status --all --json")[1]))
         holder.run("! systemctl restart stack")
         count = failures()
-        harness.until("the hook fails again", lambda: failures() > count)
+        harness.until("the runner logs the failed stop of stack again", lambda: failures() > count)
         expected = [it for it in stops(holder) if not it.endswith("stack stop ends")]
         self.assertEqual(self.steps(), expected)
         (self.shared / "fail-stack-stop").unlink()
@@ -169,7 +170,7 @@ class Groups(machines.MachinesTest):
         """A move waits for a unit that is still starting, even if the runner is killed."""
         (self.shared / "hold-stack-start").touch()
         holder.run("duckduckgoose handover --name shop")
-        line = harness.until("the oneshot unit starts", lambda: next(
+        line = harness.until("stack.service begins to start", lambda: next(
             (it for it in self.steps() if it.endswith("stack start begins")), None))
         slow = self.machines[line[0]]
         self.begin_move(slow, lambda: " stopping " in slow.call("duckduckgoose status")[1])
@@ -177,7 +178,7 @@ class Groups(machines.MachinesTest):
         slow.run("install systemctl /usr/local/bin")
         slow.run("kill -KILL $(pgrep --parent $(systemctl show --value --property=MainPID "
                  "duckduckgoose@shop) ddg-runner)")
-        harness.until("the hook polls the starting unit repeatedly", lambda: (
+        harness.until("`systemctl show stack.service` has run at least 3 times", lambda: (
             self.shared / "calls").read_text().count(f"{slow.name} show stack.service\n") > 2)
         self.forget_steps()
         (self.shared / "hold-stack-start").unlink()

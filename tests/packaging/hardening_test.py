@@ -26,10 +26,10 @@ class Hardening(unittest.TestCase):
     def check(self, path):
         found = readelf(path)
         for what, pattern in {
-                "code at any address": r"Type: +DYN",
+                "position-independent code": r"Type: +DYN",
                 "read-only relocations": "GNU_RELRO",
-                "binding at the start": "BIND_NOW",
-                "a stack without code": r"GNU_STACK.* RW ",
+                "immediate binding (BIND_NOW)": "BIND_NOW",
+                "a non-executable stack": r"GNU_STACK.* RW ",
                 "the stack protector": "__stack_chk_fail",
                 "_FORTIFY_SOURCE": r"__(v?snprintf|memcpy|read|poll)_chk"}.items():
             with self.subTest(what):
@@ -46,7 +46,7 @@ class Hardening(unittest.TestCase):
         self.check_program(program)
         needed = re.findall(r"Shared library: \[lib(\w+)", readelf(program))
         self.assertEqual(sorted(needed), ["c", "crypto", "ssl"],
-                         f"expected libc, OpenSSL: {needed}")
+                         f"expected the binary to need exactly libc and OpenSSL, not {needed}")
 
     def test_static_binary_is_hardened(self):
         self.check_program(STATIC)

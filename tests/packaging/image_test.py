@@ -47,7 +47,7 @@ class Image(machines.MachinesTest):
         """Kills the goose's container, waits for the failover and starts the container again."""
         killed = harness.until("there is a goose", self.goose)
         killed.run("podman kill duckduckgoose")
-        harness.until("there is another goose", self.goose)
+        harness.until("a surviving node is the goose", self.goose)
         killed.run("podman start duckduckgoose")
 
     def test_documented_cluster_survives_a_failover_and_an_upgrade(self):
@@ -88,14 +88,14 @@ class Image(machines.MachinesTest):
         goose = harness.until("there is a goose", self.goose)
         goose.run("podman stop duckduckgoose")
         how = "podman inspect --format '{{.State.ExitCode}}' duckduckgoose"
-        self.assertEqual(goose.run(how), "0\n", "expected the container to exit with 0")
+        self.assertEqual(goose.run(how), "0\n", "expected exit code 0 after `podman stop`")
 
     def until_one_works(self):
         """Waits until the goose's machine, and no other, has the application and the virtual IP."""
         def places(look):
             return [it for it in self.machines.values() if it.call(look)[0] == 0]
 
-        harness.until("the goose alone runs the application and has the address", lambda: [
+        harness.until("the goose, and no other machine, has the application and the VIP", lambda: [
                self.goose()] == places("pgrep --exact sleep") == places(
                    "ip -brief address | grep -F 10.0.0.5/"))
 

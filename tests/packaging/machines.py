@@ -128,7 +128,7 @@ class Machine:
         return self.first_process() and self.call("systemctl is-active multi-user.target")[0] == 0
 
     def until_up(self):
-        harness.until(f"{self.name} is up", self.is_up, 2 * harness.LIMIT)
+        harness.until(f"machine {self.name} has booted", self.is_up, 2 * harness.LIMIT)
 
     def reboot(self):
         self.call("systemctl poweroff")
@@ -152,7 +152,8 @@ class Machine:
         """Like call(), but the command must succeed. Returns only the output."""
         code, output = self.call(text)
         assert code == 0, (
-            f"expected success on {self.name}: {text}\n{output}{self.why_units_failed(output)}")
+            f"expected `{text}` to succeed on machine {self.name}, but it exited with {code}:\n"
+            f"{output}{self.why_units_failed(output)}")
         return output
 
     def status(self, options):
@@ -172,8 +173,7 @@ class Machine:
         return not status_client.problems(self.status("--all"))
 
     def until_healthy(self):
-        harness.until(f"`status --all` on {self.name} finds no problem", self.is_healthy,
-                      show=lambda: self.status("--all")["findings"])
+        harness.until(f"`status --all` on machine {self.name} finds no problem", self.is_healthy)
 
     def why_units_failed(self, output):
         """systemctl reports that a job failed, but only the journal has the cause."""
@@ -181,7 +181,7 @@ class Machine:
                        for it in re.findall(r"Job for (\S+) failed", output))
 
     def until_printed(self, lines, text):
-        harness.until(f"{self.name} prints {lines}",
+        harness.until(f"`{text}` on machine {self.name} prints {lines}",
                       lambda: readme.is_printed(lines, self.call(text)[1]),
                       show=lambda: self.call(text)[1])
 
@@ -309,7 +309,7 @@ class Machines(MachinesTest):
         self.on_each("install -D run.conf /etc/systemd/system/duckduckgoose.service.d/run.conf; "
                      "systemctl daemon-reload")
         self.restart_one_after_the_other()
-        harness.until("the goose alone runs the command", lambda: sorted(
+        harness.until("exactly one copy of the command is running", lambda: sorted(
                self.on_each("pgrep --exact sleep | wc --lines")) == ["0\n", "0\n", "1\n"])
 
         block = drop_in[drop_in.index("#User="):drop_in.index("# For a command")]
@@ -389,7 +389,7 @@ class Address(MachinesTest):
             self.assertNotEqual(holder.name, "c")
             holder.run("systemctl stop duckduckgoose")
             other = self.machines["b" if holder.name == "a" else "a"]
-            harness.until("the other machine has the VIP", lambda it=other: self.has_it(it))
+            harness.until(f"machine {other.name} has the VIP", lambda it=other: self.has_it(it))
             self.assertFalse(self.has_it(holder))
             holder.run("systemctl start duckduckgoose")
             other.until_printed(["GOOSE ... 3 of 3 voters, survives 1 failure"],
@@ -443,7 +443,7 @@ class Services(NamesTest):
         return dict(found) if sorted(it for it, _ in found) == sorted(names) else None
 
     def all_run(self):
-        return harness.until("each service runs on one machine", self.look)
+        return harness.until("exactly one copy of each service is running", self.look)
 
     def warnings(self):
         return "".join(self.on_each("journalctl --identifier=duckduckgoose --priority=warning "
@@ -453,8 +453,8 @@ class Services(NamesTest):
         """Runs `text` on the service's active machine, and waits for the service to move."""
         machine, _ = self.all_run()[service]
         machine.run(text)
-        harness.until(f"{service} moves", lambda: (self.look() or {}).get(
-               service, [machine])[0] is not machine)
+        harness.until(f"{service} has left machine {machine.name} and each service runs once",
+                      lambda: (self.look() or {}).get(service, [machine])[0] is not machine)
         return machine
 
     def test_are_spread_across_machines_and_survive_failures(self):
@@ -502,7 +502,7 @@ class Services(NamesTest):
         self.assertIs(self.all_run()["nginx"][0], here)
         _, process = self.look()["nginx"]
         here.run("systemctl kill --signal=KILL duckduckgoose@web")
-        harness.until("the new runner kills old nginx", lambda: here.call(f"kill -0 {process}")[0])
+        harness.until("the old nginx process is gone", lambda: here.call(f"kill -0 {process}")[0])
         broken = self.moves("nginx", "chmod -x /usr/local/bin/nginx; systemctl restart nginx")
         broken.run("chmod +x /usr/local/bin/nginx")
 

@@ -107,7 +107,7 @@ class Recorder(Observer):
 
     def until_heard(self, service, machines, since):
         """Waits for a heartbeat from one of these machines, and returns the time of the first."""
-        return harness.until(f"{service} sends a heartbeat from {' or '.join(machines)}",
+        return harness.until(f"{service} sends a heartbeat from machine {' or '.join(machines)}",
                              lambda: self.times(service, machines, since), 2 * harness.LIMIT,
                              show=lambda: self.beats(service)[-1:])[0]
 

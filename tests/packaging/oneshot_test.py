@@ -106,8 +106,9 @@ class Case:
             with self.test.starting[machine]:
                 machine.run(f"printf 'UNIT={self.name}{instance}\\n{lines}' >{file}; "
                             f"systemctl enable --now duckduckgoose@{self.name}")
-            harness.until(f"{self.name} runs on a", lambda: self.status().get("mode") == "goose"
-                          or self.lines(), 2 * harness.LIMIT)
+            harness.until(f"machine a is active for {self.name}, or its workload has logged a line",
+                          lambda: self.status().get("mode") == "goose" or self.lines(),
+                          2 * harness.LIMIT)
 
     def run_on_a(self, *lines: str, instance: str = "") -> None:
         """Like start(), but also waits for the workload to begin."""
@@ -115,12 +116,12 @@ class Case:
         self.until_lines(["a begin"])
 
     def until_lines(self, expected: list[str]) -> None:
-        harness.until(f"{self.name} logs {expected}", lambda: len(self.lines()) >= len(expected),
-                      2 * harness.LIMIT)
+        harness.until(f"the workload of {self.name} logs as many lines as {expected}",
+                      lambda: len(self.lines()) >= len(expected), 2 * harness.LIMIT)
         self.test.assertEqual(self.lines(), expected, self.name)
 
     def until_finding(self, text: str, key: str = "findings") -> None:
-        harness.until(f"status says {text}", lambda: any(
+        harness.until(f"the {key} of `status --all` mention {text!r}", lambda: any(
             text in it["what"] for it in self.b.status("--all")[key]))
 
     def status(self) -> dict:
@@ -132,7 +133,7 @@ class Case:
             self.a.call(f"duckduckgoose handover --name {self.name} --to b --timeout 1s")
             status = self.status()
             return status["mode"] != "goose" or status.get("state") == "stopping"
-        harness.until(f"{self.name} begins to leave machine a", has_begun)
+        harness.until(f"the service {self.name} is stopping on machine a or has left it", has_begun)
 
     def busy(self) -> None:
         """The runner tolerates a slow systemd, even while checking a backup of its service file."""
@@ -290,7 +291,7 @@ class Case:
         self.b.call("systemctl start unguarded")
         self.until_finding("unguarded.service started on this machine")
         self.b.until_printed(["MainPID=0"], "systemctl show --property=MainPID unguarded")
-        harness.until("b has no process of the unit",
+        harness.until("no process of unguarded.service is left on machine b",
                       lambda: self.b.call("pgrep --full '[w]ork unguarded daemon'") == (1, ""))
         self.test.assertEqual([it for it in self.lines() if it.startswith("a ")], MOVED[:1])
 

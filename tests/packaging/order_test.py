@@ -94,7 +94,7 @@ class Clone(unittest.TestCase):
         """Runs a command that must succeed, and returns the last line of its output."""
         done = self.call(*words)
         self.assertEqual(done.returncode, 0,
-                         f"expected success: {words}\n{done.stdout}{done.stderr}")
+                         f"expected {words} to succeed:\n{done.stdout}{done.stderr}")
         return done.stdout.strip().rpartition("\n")[2]
 
     def run_demo(self):
@@ -207,7 +207,7 @@ class Clone(unittest.TestCase):
         for words in ("scripts/demo", "--once"), (*install, "by nobody"):
             done = self.call(*words, user=65534, group=65534, extra_groups=[])
             self.assertEqual(done.returncode, 0,
-                             f"expected success: {words}\n{done.stdout}{done.stderr}")
+                             f"expected {words} to succeed:\n{done.stdout}{done.stderr}")
 
     @unittest.skipIf(os.geteuid() != 0, "needs root")
     def test_error_names_the_owner_of_an_unwritable_build_directory(self):

@@ -39,7 +39,7 @@ class Proxy(machines.MachinesTest):
     def until_well(self):
         """Waits until the service is healthy. Returns the active machine and the spare."""
         self.witness.until_healthy()
-        harness.until("clients are served", is_served)
+        harness.until("the application responds through the VIP", is_served)
         holder, = self.holders()
         return holder, self.machines["b" if holder.name == "a" else "a"]
 
@@ -47,11 +47,12 @@ class Proxy(machines.MachinesTest):
         def is_red():
             code, text = self.witness.call(STATUS)
             return code != 0 and all(it in " ".join(text.split()) for it in parts)
-        harness.until(f"status reports a problem with {parts}", is_red)
+        harness.until(f"`{STATUS}` fails and prints all of {list(parts)}", is_red)
 
     def until_only_on(self, machine):
-        harness.until(f"only {machine.name} has the VIP", lambda: self.holders() == [machine])
-        harness.until("clients are served", is_served)
+        harness.until(f"only machine {machine.name} has the VIP",
+                      lambda: self.holders() == [machine])
+        harness.until("the application responds through the VIP", is_served)
 
     def test_virtual_ip_stays_if_haproxy_stops_on_the_spare(self):
         holder, spare = self.until_well()
@@ -60,7 +61,7 @@ class Proxy(machines.MachinesTest):
             self.until_red(f"{spare.name}:4001 is not ready to take over proxy")
             self.assertNotEqual(holder.call("duckduckgoose handover --name proxy")[0], 0)
             self.assertEqual(self.holders(), [holder])
-            harness.until("clients are served", is_served)
+            harness.until("the application responds through the VIP", is_served)
 
         spare.reboot()  # HAProxy must start at boot, although the other machine has the virtual IP.
         self.assertEqual(self.until_well(), (holder, spare))

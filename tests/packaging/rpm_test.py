@@ -128,7 +128,8 @@ class Rpm(upgrade_test.Upgrade):
         machine.run("rpm --erase duckduckgoose")
         self.assertEqual(machine.run(PROCESSES), "")
         self.assertNotIn("10.0.0.7", machine.run("ip address"))
-        harness.until("nginx moves", lambda: self.beats.starts("nginx")[-1][0][0] != name)
+        harness.until(f"nginx starts on a machine other than {name}",
+                      lambda: self.beats.starts("nginx")[-1][0][0] != name)
 
         machine.run(INSTALL.text)
         machine.reboot()

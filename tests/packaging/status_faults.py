@@ -35,7 +35,7 @@ class Faults:
         return self._chance.choice([it for it in self._all if it is not self._hurt])
 
     def _holder(self):
-        self._hurt, = harness.until("nginx runs", lambda: self._observer.places("nginx"))
+        self._hurt, = harness.until("nginx is running", lambda: self._observer.places("nginx"))
         return self._hurt
 
     def _spares(self):
@@ -85,7 +85,8 @@ class Faults:
         holder = self._holder()
         holder.call(f"echo DUCK_GRACE=3 >>{WEB}; kill -KILL $(systemctl show --value -p MainPID "
                     "duckduckgoose@web) $(pgrep --full '^ddg-runner run --name web')")
-        harness.until("nginx has exited", lambda: holder not in self._observer.places("nginx"), 5)
+        harness.until(f"nginx has exited on machine {holder.name}",
+                      lambda: holder not in self._observer.places("nginx"), 5)
         self._last()
         yield f"{holder.name}:4001 has a failed runner for web"
         holder.call(f"{WRITE_WEB}; {RESTART}")
@@ -167,7 +168,7 @@ class Faults:
         self._last(3 * LASTS_S)
         yield "is the active machine for web, but the service is failing"
         self._hurt.call("duckduckgoose uncordon")
-        harness.until("the service is available again", self._observer.is_served, LASTS_S)
+        harness.until("nginx responds at the VIP again", self._observer.is_served, LASTS_S)
         for it in spares:
             it.call(f"{MEND_NGINX}; {RESTART}")
 

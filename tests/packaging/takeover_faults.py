@@ -40,12 +40,12 @@ class Faults:
 
     def _until_elsewhere(self, victim):
         others = [it for it in self._machines if it is not victim]
-        harness.until(f"all services run without {victim.name}", lambda: all(
+        harness.until(f"each service runs on a machine other than {victim.name}", lambda: all(
             takeover_services.home(it, others) for it in self._services), PATIENCE_S)
 
     @staticmethod
     def _make_goose(machine):
-        harness.until(f"{machine.name} is the goose", lambda: machine.call(
+        harness.until(f"machine {machine.name} is the goose", lambda: machine.call(
             f"duckduckgoose only -E 1 -- true || duckduckgoose handover --to {machine.name}"
         )[0] == 0)
 

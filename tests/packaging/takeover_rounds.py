@@ -62,7 +62,7 @@ class TakeoverRounds(machines.Rounds):
                 takeover_faults.at_once(lambda it: victim.call(
                     f"duckduckgoose handover --name {it.name} --to {victim.name}"), away)
             return self.is_settled() and not away and victim
-        return self.until("one machine runs all services", is_gathered)
+        return self.until("one machine runs all services and the cluster is healthy", is_gathered)
 
     def unfinished(self):
         """Counts, for each program, the starts that have no matching clean shutdown."""
@@ -99,9 +99,9 @@ class DelayTooShort(TakeoverRounds):
         self.scanner.stop()
         twice, killed = {it.service for it in self.violations()}, self.killed()
         self.assertEqual("oneshot" in twice, "oneshot" in self.options.services,
-                         f"expected the container to run twice, and saw overlaps of {twice}")
+                         f"expected the short delay to make oneshot overlap; overlaps: {[*twice]}")
         self.assertEqual("database" in killed, "db" in self.options.services,
-                         f"expected the database to be killed, and saw kills of {killed}")
+                         f"expected the short delay to get the database killed; killed: {killed}")
         return []
 
 

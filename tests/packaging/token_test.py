@@ -131,7 +131,8 @@ class Token(Database):
         late = Client(self, OLD)
         late.begin(WRITE)
         self.until_waiting(late)
-        self.assertEqual(self.old.run(WRITE, "COMMIT"), "", "expected the old writer to commit")
+        self.assertEqual(self.old.run(WRITE, "COMMIT"), "",
+                         "expected the old goose's open transaction to write and commit")
         self.assertEqual(self.new.answer(), "")
         self.assert_refused(late.answer())
 
@@ -143,9 +144,10 @@ class Token(Database):
             "pgbench", "--no-vacuum", f"--client={MANY}", f"--file={script}", "--time=3600",
             env=self.environment | {"PGOPTIONS": f"-c duck.token={OLD}"})
         count = "SELECT count(*) FROM bill"
-        harness.until("pgbench has written rows", lambda: int(self.admin.run(count)) > 10 * MANY)
+        harness.until(f"pgbench has written more than {10 * MANY} rows",
+                      lambda: int(self.admin.run(count)) > 10 * MANY)
         at_once = self.new.run(WRITE, count)
-        self.assertNotEqual(writers.wait(harness.LIMIT), 0, "expected stale writers to fail")
+        self.assertNotEqual(writers.wait(harness.LIMIT), 0, "expected pgbench to be fenced")
         self.assertEqual(self.admin.run(count), at_once)
 
     def test_frozen_clients_of_the_old_goose_do_not_block_the_new_goose(self):

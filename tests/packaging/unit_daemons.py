@@ -67,8 +67,8 @@ class Daemons(machines.MachinesTest):
             time.sleep(0.2)  # Nine of these loops would otherwise keep a core busy.
             return any(it.call(f"ss -Hlntu sport = {daemon.port} | grep --quiet .; "
                                f"systemctl is-active {daemon.unit}")[0] == 0 for it in places)
-        harness.until(f"{daemon.name} runs on {' or '.join(it.name for it in places)}",
-                      is_running, PATIENCE_S)
+        harness.until(f"{daemon.unit} is active and listens on port {daemon.port} on machine "
+                      f"{' or '.join(it.name for it in places)}", is_running, PATIENCE_S)
         self.assertTrue(self.scanner.places(daemon.name),
                         f"expected the observer to see {daemon.name}, which is running")
 
@@ -76,12 +76,12 @@ class Daemons(machines.MachinesTest):
         """Starts an unmanaged daemon on all machines, to check that the observer detects overlaps.
         """
         self.on_each("systemctl start mosquitto")
-        harness.until("the observer sees the planted overlap",
-                      lambda: ("mosquitto", ("a", "b", "c")) in (
-                          it[:2] for it in self.scanner.overlaps))
+        harness.until("the observer sees mosquitto on all three machines at once", lambda: (
+            ("mosquitto", ("a", "b", "c")) in (it[:2] for it in self.scanner.overlaps)),
+            show=lambda: self.scanner.overlaps)
         self.on_each("systemctl stop mosquitto")
         looks = self.scanner.looks
-        harness.until("the observer has scanned again", lambda: self.scanner.looks > looks + 1)
+        harness.until("the observer has scanned twice more", lambda: self.scanner.looks > looks + 1)
         self.scanner.overlaps.clear()
 
     def check_refusals(self):
@@ -99,7 +99,7 @@ class Daemons(machines.MachinesTest):
         self.c.run(f"systemctl start {daemon.unit}")
 
     def hand_over(self, daemon):
-        harness.until(f"{daemon.name} is handed over", lambda: self.a.call(
+        harness.until(f"the handover of {daemon.name} to machine b succeeds", lambda: self.a.call(
             f"duckduckgoose handover --name {daemon.name} --to b")[0] == 0)
         self.until_running(daemon, self.b)
         return self.outcome(daemon, self.a)

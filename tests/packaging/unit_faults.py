@@ -98,7 +98,7 @@ class Faults:
                 if is_checking_start(victim, service.unit):
                     return True
             return False
-        harness.until("systemd runs the unit's start check", is_asking)
+        harness.until(f"systemd runs duckduckgoose's start check for {service.unit}", is_asking)
         os.kill(victim.first_process(), signal.SIGSTOP)
         self.handover(victim, service)
         os.kill(victim.first_process(), signal.SIGCONT)

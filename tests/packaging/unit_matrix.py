@@ -124,13 +124,13 @@ class Trial:
 
     def until_running(self, may_block=False):
         """Waits until the service is running. Returns whether it was blocked first."""
-        found = self.until("the service runs or is blocked",
+        found = self.until("the unit has started, or `status --all` asks for `reset-failed`",
                            lambda: self.new_home() or self.block())
         is_blocked = found not in self.machines
         if is_blocked:
-            assert may_block, f"expected no block, because no stop failed: {found[0]}"
+            assert may_block, f"expected the service to start without `reset-failed`: {found[0]}"
             self.lift_block(self.home)
-            found = self.until("the service resumes after reset-failed", self.new_home)
+            found = self.until("the unit starts after `systemctl reset-failed`", self.new_home)
         self.home = found
         return is_blocked
 
@@ -147,12 +147,14 @@ class Trial:
         if self.a.run(f"systemctl show -P ExecMainStatus {self.runner}") == "78\n":
             message = self.a.run(f"journalctl -u {self.runner} -t duckduckgoose -o cat").strip()
             assert self.row.refusal and self.row.refusal in message, (
-                f"expected no refusal other than the row's own, but got: {message}")
+                f"expected the runner to accept the unit, but it logged: {message}"
+                if not self.row.refusal else
+                f"expected the runner's refusal to mention {self.row.refusal}: {message}")
             print(f"{self.name} is refused: {message}", flush=True)
             return
         assert not self.row.refusal, "expected the runner to refuse the unit"
         if self.row.start_fails:
-            self.until("the first start fails",
+            self.until("the unit's first start fails on machine a, as planned",
                        lambda: self.workload.recorder.times("failure", ["a"], 0))
         self.until_running(may_block=self.row.start_fails and self.row.remains)
         for machine in self.b, self.c:
@@ -171,10 +173,10 @@ class Trial:
 
     def partition(self):
         self.may_overlap = self.row.stop_fails and self.row.remains == "outside"
-        self.home = self.until("another machine takes over", self.new_home)
+        self.home = self.until("the unit starts again during the partition", self.new_home)
 
     def remove_upholder(self):
-        self.until("Upholds= is reported", lambda: self.survey.about(
+        self.until("`status --all` reports the other unit's Upholds=", lambda: self.survey.about(
             f"Upholds= in {self.name}-neighbour.service", self.began))
         for machine in self.machines:
             machine.run(f"sed -i /^Upholds=/d /usr/lib/systemd/system/{self.name}-neighbour.service"
@@ -186,10 +188,11 @@ class Trial:
         if self.row.settings["neighbour"] == "upholder":
             self.remove_upholder()
         if self.row.stop_fails:
-            self.until("the failed stop is reported", self.block)
+            self.until("`status --all` asks for `reset-failed` after the failed stop", self.block)
             self.lift_block(self.a)
-            self.until("the failed stop is no longer reported", lambda: not self.block())
-        assert not self.workload.processes(self.a), "expected no process of the unit on machine a"
+            self.until("`status --all` no longer asks for `reset-failed`", lambda: not self.block())
+        assert not self.workload.processes(self.a), (
+            f"expected no process of the unit on machine a: {self.workload.processes(self.a)}")
 
     def handover(self):
         old, new = self.home, self.c if self.home is self.b else self.b
@@ -200,10 +203,10 @@ class Trial:
             status = old.status(f"--name {self.name}")
             return status["mode"] != "goose" or status.get("state") == "stopping"
         self.start_neighbour(old)
-        self.until("the handover begins", has_begun)
+        self.until(f"the service is stopping on machine {old.name} or has left it", has_begun)
         self.until_restarted()
         assert self.home is new or self.row.stop_fails, (
-            f"expected a handover, but the service is on {self.home.name}")
+            f"expected the service to move to machine {new.name}, but it is on {self.home.name}")
 
     def kill_runner(self):
         self.start_neighbour(self.home)
@@ -289,7 +292,7 @@ class Batch(machines.MachinesTest):
         for trial in failed:
             print(f"--- {trial.name}: {trial.workload.recorder.heard}\n{trial.journal()}",
                   flush=True)
-        self.assertFalse([it.name for it in failed], "expected no row of the matrix to fail")
+        self.assertFalse([it.name for it in failed], "expected all test units to pass")
 
 
 def summarize(batches):

@@ -141,7 +141,7 @@ def covering_array():
         seed = max(map(sorted, missing),
                    key=lambda pair: (sum(len(FACTORS[it]) for it, _ in pair), pair))
         candidates = [it for _ in range(30) if (it := candidate(seed, missing, chance))]
-        assert candidates, f"expected a possible row with {seed}; add the pair to EXCLUDED"
+        assert candidates, f"expected some valid unit to combine {seed}; add the pair to EXCLUDED"
         rows.append(max(candidates, key=lambda it: len(pairs_of(it.items()) & missing)))
         missing -= pairs_of(rows[-1].items())
     return rows

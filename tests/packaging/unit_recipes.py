@@ -73,14 +73,15 @@ class UnitRecipes(machines.MachinesTest):
             return next((it for it in self.scanner.places(name) if (0, it.name) == it.call(
                 f"curl -fs --max-time 1 {address}:8080 && "
                 f"duckduckgoose status | grep -q '{name} .*{it.name}:4001  running'")), None)
-        return harness.until(f"{name} responds and shows as running", answer, 2 * harness.LIMIT)
+        return harness.until(f"{name} responds at {address}, and `status` shows it running",
+                             answer, 2 * harness.LIMIT)
 
     def survives_faults(self, name: str, address: str, pattern: str) -> None:
         self.scanner = self.enterContext(observers.Scanner(self.machines.values(), {name: pattern}))
 
         def cut(victim: machines.Machine) -> None:
             namespaces.do(f"ip link set {victim.link} down")
-            harness.until("another machine runs the service",
+            harness.until(f"{name} runs on a machine other than {victim.name}",
                           lambda: self.holder(name, address) is not victim)
             namespaces.do(f"ip link set {victim.link} up")
 
@@ -98,11 +99,11 @@ class UnitRecipes(machines.MachinesTest):
             victim = self.holder(name, address)
             before = self.scanner.processes(name)
             fault(victim)
-            harness.until("the old processes are dead", lambda old=before: (
+            harness.until(f"{name} responds and its old processes are gone", lambda old=before: (
                 self.holder(name, address) and not old & self.scanner.processes(name)))
         # A machine where the service was killed must be able to start it again.
         for it in self.machines.values():
-            harness.until(f"{it.name} runs the service", lambda to=it: (
+            harness.until(f"{name} has been handed over to machine {it.name}", lambda to=it: (
                 self.a.call(f"duckduckgoose handover --name {name} --to {to.name}")
                 and self.holder(name, address) is to))
             self.assertNotIn("Failed to start", it.run(f"journalctl --unit={name} --output=cat"))

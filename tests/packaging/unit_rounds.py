@@ -59,7 +59,8 @@ class UnitRounds(machines.Rounds):
     def inject(self, fault):
         service = next(self.services)
         # If a runner was killed, its unit keeps running until the next runner kills it.
-        victim, *_ = self.until(f"{service.name} runs", lambda: self.scanner.places(service.name))
+        victim, *_ = self.until(f"a process of {service.unit} is running",
+                                lambda: self.scanner.places(service.name))
         getattr(self.faults, fault)(victim, service)
         return f"for {service.name} on {victim.name}"
 

@@ -34,7 +34,7 @@ class Units(machines.MachinesTest):
                 if it.call(f"systemctl is-active {unit}")[0] == 0]
 
     def place(self, unit: str) -> machines.Machine:
-        machine, = harness.until(f"{unit} runs", lambda: self.places(unit))
+        machine, = harness.until(f"the unit {unit} is active", lambda: self.places(unit))
         return machine
 
     def until_note(self, part: str, is_there: bool = True) -> None:
@@ -42,7 +42,8 @@ class Units(machines.MachinesTest):
             survey = self.a.status("--all")
             has_note = part in json.dumps(survey["notes"])
             return not status_client.problems(survey) and has_note == is_there
-        harness.until(f"status has no fault, and {'a' if is_there else 'no'} note: {part}", is_so)
+        harness.until(f"`status --all` finds no problem and has {'a' if is_there else 'no'} note "
+                      f"that contains {part!r}", is_so)
 
     def test_units_with_mounts_sockets_sandboxes_or_containers_are_handled_safely(self) -> None:
         self.set_up_cluster()

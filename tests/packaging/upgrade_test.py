@@ -132,8 +132,8 @@ class Upgrade(machines.NamesTest):
 
     def until_all_run(self, count):
         self.beats.heard.clear()  # Before the setup, nginx was running on all machines.
-        harness.until("all services run", lambda: len(self.beats.all_starts()) == count,
-                      show=self.beats.all_starts)
+        harness.until(f"exactly {count} services have sent a heartbeat",
+                      lambda: len(self.beats.all_starts()) == count)
 
     def until_each_beats_again(self):
         """Waits for the first heartbeat of any service that has just moved."""
@@ -177,11 +177,12 @@ class Upgrade(machines.NamesTest):
         for unit, (command, _) in self.clusters.items():
             self.restart_each(unit)
             if command:
-                harness.until(f"{command} moves", lambda it=command: len(
+                harness.until(f"the command {command} starts again", lambda it=command: len(
                        self.beats.starts(it)) > len(before[it]))
                 self.assertLess(self.beats.away(command), PROMISE_S)
                 before[command].append(self.beats.starts(command)[-1][0])
-        self.assertEqual(self.beats.all_starts(), before, "expected only the geese to move, once")
+        self.assertEqual(self.beats.all_starts(), before,
+                         "expected the node restarts to restart only each goose's command, once")
 
     def restart_runners(self):
         for machine in self.machines.values():
@@ -206,7 +207,7 @@ class Upgrade(machines.NamesTest):
         self.beats.verify()
         for service, starts in self.beats.all_starts().items():
             tokens = [it.token for it in starts]
-            self.assertEqual(tokens, sorted(tokens), f"expected the tokens of {service} to grow")
+            self.assertEqual(tokens, sorted(tokens), f"expected no decrease in {service}'s token")
 
 
 class WithDropIns(Upgrade):
@@ -238,7 +239,7 @@ class WithDropIns(Upgrade):
             machine = self.machines[starts[-1][0][0]]
             # Retry, because a node that has just started refuses to become the goose.
             harness.until(f"`{text}` succeeds", lambda it=machine: it.call(text)[0] == 0)
-            harness.until(f"{service} moves", lambda it=len(starts): len(
+            harness.until(f"{service} starts again after `{text}`", lambda it=len(starts): len(
                    self.beats.starts(service)) > it)
             times.append(self.beats.away(service))
         return min(times)
@@ -286,7 +287,7 @@ class WithEachKindOfService(Upgrade):
         """Runs `text` on the service's active machine, and waits for the service to start again."""
         starts = self.beats.starts(service)
         self.machines[starts[-1][0][0]].run(text)
-        harness.until(f"{service} restarts",
+        harness.until(f"{service} starts again after `{text}`",
                       lambda: len(self.beats.starts(service)) > len(starts))
 
     def move_each(self):
@@ -338,7 +339,7 @@ class WithTakeoverDelay(Upgrade):
         """Runs `text` on the active machine, and waits until the group runs on another one."""
         old = self.holder()
         old.run(text)
-        harness.until("the group moves", lambda: self.holder() is not old)
+        harness.until("shop starts on another machine", lambda: self.holder() is not old)
         self.holder().until_printed(["group ... running ..."], "duckduckgoose status")
 
     def check_readiness_and_confirmed_stop(self):
@@ -349,7 +350,7 @@ class WithTakeoverDelay(Upgrade):
         line = re.compile(
             rf"(?m)^ *{unready.name}:4001 (stands aside|is not available as a spare): "
             r"(its DUCK_READY fails|the readiness check \(DUCK_READY\) is failing)")
-        harness.until(f"{ready.name} prints {line.pattern}",
+        harness.until(f"`status` reports that the readiness check fails on machine {unready.name}",
                       lambda: line.search(ready.call("duckduckgoose status --name group")[1]))
         handover = "duckduckgoose handover --name group"
         self.assertEqual(ready.call(f"{handover} --to {unready.name}")[0], 1)
@@ -429,7 +430,7 @@ class WithData(WithEachKindOfService):
             self.run_job_with_notes()
         data = self.data()
         super().replace(folder)
-        self.assertEqual(data - self.data(), set(), "expected no data to be lost")
+        self.assertEqual(data - self.data(), set(), "expected the package change to lose no data")
         # The other nodes would make up for a file that one node could not read.
         self.assertEqual({event for _, event in self.complaints()} & {"jobs", "history"}, set())
         self.not_invoked.pop().run(f"{self.job} false")  # Fails if the finished run is repeated.

@@ -59,7 +59,7 @@ class VirtualMachine(machines.Machine):
             with contextlib.suppress(OSError):
                 return self.is_up()
             return False
-        harness.until(f"{self.name} is up", responds, LIMIT)
+        harness.until(f"the virtual machine {self.name} has booted", responds, LIMIT)
 
     def call(self, text):
         with socket.create_connection((machines.IPS[self.name], SHELL_PORT), LIMIT) as shell:
@@ -102,7 +102,7 @@ class VirtualMachine(machines.Machine):
                  "'while dd if=/dev/vda of=/dev/null count=1 iflag=direct; do sleep 0.2; done'")
         try:
             limit(1)
-            harness.until("the disk has stalled", is_stalled)
+            harness.until("the throttled disk has completed no request for 1 s", is_stalled)
             yield
             assert is_stalled(), "expected the disk to remain stalled"
         finally:

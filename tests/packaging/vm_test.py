@@ -117,7 +117,7 @@ class OnVirtualMachine(machines.MachinesTest):
         """
         for pids, expected in (OUR_PROCESSES, "-20 -900"), ("$(pgrep --exact worker)", "0 0"):
             script = f"ps -o nice=,oomadj= {pids} | sort -u | xargs"
-            harness.until(f"all of {pids} have the nice value and OOM score {expected}",
+            harness.until(f"all processes in {pids} have the nice value and OOM score {expected!r}",
                           lambda it=script, text=expected: self.a.run(it).strip() == text,
                           show=lambda it=pids: self.a.run(f"ps -o nice,oomadj,etime,args {it}"))
 
@@ -130,7 +130,8 @@ class OnVirtualMachine(machines.MachinesTest):
         for service in SERVICES:
             overlap = max(self.observer.times(service, "a", resumed), default=resumed) - resumed
             print(f"{service} ran twice for {overlap:.2f} s after the pause")
-            self.assertLess(overlap, harness.PROMISE_S, service)
+            self.assertLess(overlap, harness.PROMISE_S,
+                            f"expected {service} to stop on the resumed VM in one election timeout")
         self.assertEqual(self.a.run("ls /sys/module"), modules, "expected no kernel module to load")
 
     def long_pause(self):
@@ -145,7 +146,7 @@ class OnVirtualMachine(machines.MachinesTest):
             times = [resumed, *self.observer.times(vip, "bc", resumed), time.time()]
             back = max((to for at, to in zip(times, times[1:]) if to - at > 1), default=resumed)
             print(f"the client of {vip} was back {back - resumed:.2f} s after the pause")
-            self.assertLess(back - resumed, 5, vip)
+            self.assertLess(back - resumed, 5, f"expected {vip} to respond within 5 s of resuming")
 
     def stalled_swap(self):
         # memory.reclaim fails if it frees less than requested. cron is sure to use some swap.

@@ -123,7 +123,7 @@ class Etcd(Store, Server):
         self.start("etcd", f"--data-dir={self.folder}/etcd", f"--listen-client-urls={client}",
                    f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}",
                    f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")
-        harness.until("etcd answers", lambda: self.call("read").returncode == 0)
+        harness.until("`etcd.sh read` succeeds", lambda: self.call("read").returncode == 0)
 
     def write(self, text):
         subprocess.run(["etcdctl", "put", "--", "/duckduckgoose/mail", text], check=True,
@@ -155,7 +155,7 @@ class Etcd(Store, Server):
         def writes():
             self.write("x")
             return lines
-        harness.until("a change is reported", writes)
+        harness.until("`etcd.sh watch` prints a line after a write", writes)
         reader.join()
 
 
@@ -196,7 +196,7 @@ class Postgresql(Store, postgres.ServerTest):
         """Starts the standby server and returns its port."""
         port = str(harness.free_port())
         self.start_as_user("postgres", "-D", "standby", "-p", port)
-        harness.until("the standby answers",
+        harness.until("the standby accepts connections",
                       lambda: self.run_as_user("pg_isready", PGPORT=port).returncode == 0)
         return port
 
@@ -221,11 +221,11 @@ class Postgresql(Store, postgres.ServerTest):
             done = self.call("swap", held_record("a", 1), held_record("a", number),
                              DUCK_TIMEOUT_MS="3000")
             self.assertEqual(self.read(), held_record("a", 1))
-        harness.until("only one session is left", lambda: self.sessions() == 1, 10)
+        harness.until("the script has only one open session", lambda: self.sessions() == 1, 10)
         self.assertEqual(self.sessions("wait_event = 'SyncRep'"), 1)
         self.assert_fails(done, "the synchronous standby might be down")
         self.start_standby()
-        harness.until("the write is readable", lambda: self.read() == held_record("a", 2))
+        harness.until("the pending write can be read", lambda: self.read() == held_record("a", 2))
 
     def test_read_of_a_locked_table_fails_without_leaking_a_session(self):
         self.start_as_user("psql", "-c", "BEGIN; LOCK duckduckgoose; SELECT pg_sleep(100)")
@@ -269,7 +269,7 @@ class S3(Store, Server):
         self.start("weed", "server", f"-dir={folder}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
                    "-s3", f"-s3.port={port}", f"-s3.port.grpc={harness.free_port()}",
                    f"-s3.config={folder}/users", *ports)
-        harness.until("the bucket is created", lambda: self.put("", "") == "200")
+        harness.until("the PUT that creates the bucket succeeds", lambda: self.put("", "") == "200")
 
     def put(self, name, text):
         return subprocess.run(

@@ -44,13 +44,14 @@ class Duck(harness.ClusterTest):
         first, second, third = nodes = self.cluster(3)
         duck = self.python([first])
         old = self.until_one_goose(nodes)
-        harness.until("it has heard", lambda: f"{old.address} is the goose" in duck.words())
+        harness.until("duck.py logs the goose",
+                      lambda: f"{old.address} is the goose" in duck.words())
         self.assertEqual(duck.status()["goose"]["address"], old.address)
         old.kill()
         new = self.until_one_goose([it for it in nodes if it is not old])
-        harness.until("it has heard of the next one",
+        harness.until("duck.py logs the new goose",
                       lambda: f"{new.address} is the goose" in duck.words())
-        self.assertEqual(new.status()["voters"], 3, "a node that only listens is never promoted")
+        self.assertEqual(new.status()["voters"], 3, "expected a node that only listens not to vote")
         self.assertIn(third, nodes)
         self.assertIn(second, nodes)
 
@@ -66,7 +67,8 @@ class Duck(harness.ClusterTest):
         secret, certificate = self.secret_and_certificate()
         first = self.first(DUCK_SECRET_FILE=secret)
         duck = self.python([first], "--certificate", certificate)
-        harness.until("it has heard", lambda: f"{first.address} is the goose" in duck.words())
+        harness.until("duck.py logs the goose",
+                      lambda: f"{first.address} is the goose" in duck.words())
         self.assertEqual([it["key"] for it in first.status()["members"]], ["current"] * 2)
 
     def test_goes_on_when_it_is_refused(self):
@@ -112,7 +114,7 @@ class Duck(harness.ClusterTest):
             linked = {s.get("voters_connected", 3) for s in statuses if s and s["mode"] == "goose"}
             return all(statuses) and len(known) == 1 and voters == {3} and linked == {3} and \
                 all(s["goose"] for s in statuses)
-        harness.until("three vote, and know one goose", settled)
+        harness.until("all nodes follow one goose, which has 3 of 3 voters connected", settled)
 
     def test_votes(self):
         first, second, duck = nodes = self.whole()
@@ -134,7 +136,7 @@ class Duck(harness.ClusterTest):
         dead = first.status()["id"]
         os.kill(first.pid(), signal.SIGKILL)
         # Either of the two may win. Both need the one in Python to know of the death.
-        harness.until("there is a new goose",
+        harness.until("the surviving duckduckgoose node sees a new goose",
                       lambda: (second.status()["goose"] or {"id": dead})["id"] != dead)
 
     def test_is_bound_by_a_longer_promise_for_no_longer_than_that(self):
@@ -144,7 +146,7 @@ class Duck(harness.ClusterTest):
         for promise, microseconds in (("6s", 6_000_000), ("4s", 4_000_000)):
             code, _, err = first.command("set", "promise", promise)
             self.assertEqual(code, 0, err)
-            harness.until(f"{promise} is the longest", lambda: longest() == microseconds)
+            harness.until(f"duck.py saves promise_max={promise}", lambda: longest() == microseconds)
         self.until_one_goose(nodes)
 
     def test_tells_the_voters_its_configuration_when_it_knows_no_goose(self):
@@ -155,7 +157,7 @@ class Duck(harness.ClusterTest):
         def told():
             duck.tick()
             return duck.out
-        to, kind, body, has_config = harness.until("it tells", told)[0]
+        to, kind, body, has_config = harness.until("the Python node queues a message", told)[0]
         self.assertEqual((to, kind, has_config), ("9f3c1a7be204d856", "notice", True))
         self.assertNotIn("leader", body)
 
@@ -167,7 +169,7 @@ class Duck(harness.ClusterTest):
             code, out, err = first.command("handover", "--to", duck.address)
             self.assertIn(code, (0, harness.TRY_AGAIN), out + err)  # another node may be quicker
             return False
-        harness.until("it is the goose", handed_over)
+        harness.until("duck.py is the goose", handed_over)
         self.assertIs(self.until_one_goose(nodes), duck)
         token = duck.status()["token"]
         duck.process.terminate()

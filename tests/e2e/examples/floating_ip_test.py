@@ -54,7 +54,7 @@ class FloatingIp(RunnersTest):
             it = self.service()
             return (it.get("state") == "running" and it["goose"]["address"] == node.address
                     and len(it["waiting"]) == 2 and it["token"])
-        return harness.until(f"{node.address} is active", token)
+        return harness.until(f"the service is running on {node.address} with two spares", token)
 
     def read(self, name):
         return (self.api / name).read_text().split()
@@ -64,7 +64,7 @@ class FloatingIp(RunnersTest):
         (self.api / "new").rename(self.api / "route")
 
     def until_routed(self, here):
-        harness.until(f"the address is routed to {here}", lambda: self.read("route") == [here])
+        harness.until(f"the IP is routed to machine {here}", lambda: self.read("route") == [here])
 
     def until_more(self, name, count):
         """Waits for `count` more lookups or requests, and returns the machines that sent them."""
@@ -78,7 +78,8 @@ class FloatingIp(RunnersTest):
             ours = [it for it in findings if self.name in json.dumps(it)]
             return ([it["code"] for it in ours] == list(codes)
                     and all(f"{self.name}-route" in json.dumps(it) for it in ours))
-        harness.until(f"status --all finds {codes}", matches)
+        harness.until(f"the service's findings in `status --all` are exactly {list(codes)}, "
+                      f"and any finding names {self.name}-route", matches)
 
     def hand_over(self, node):
         code, out, err = self.c.command("handover", "--name", self.name, "--to", node.address)
@@ -100,7 +101,7 @@ class FloatingIp(RunnersTest):
         (self.api / "slow").touch()
         token = self.hand_over(self.b)
         # The script retries after CALL_TIMEOUT, which here exceeds the time limit for hooks.
-        harness.until("b repeats its request", lambda: self.read("requests").count("b") >= 2)
+        harness.until("b retries the route change", lambda: self.read("requests").count("b") >= 2)
         self.until_findings("name_nowhere")
         self.switch_to("b")
         self.until_findings()
@@ -114,7 +115,7 @@ class FloatingIp(RunnersTest):
         self.until_findings()  # The finding about b must clear when b's script stops.
         (self.api / "slow").unlink()
         self.assertEqual(self.until_more("lookups", 3), {"a"})
-        self.assertEqual(self.read("requests").count("a"), 1, "expected one route request from a")
+        self.assertEqual(self.read("requests").count("a"), 1, "expected no second request from a")
         self.switch_to("b")
         self.until_routed("a")
 

@@ -58,7 +58,7 @@ class Examples(machines.MachinesTest):
         self.a.run(f"duckduckgoose handover --name mail --to {target}")
         self.a.until_printed([target], "cat /shared/api/route")
         (api / "down").touch()
-        harness.until("the outage is reported",
+        harness.until("`status --all` mentions mail-route",
                       lambda: "mail-route" in self.a.call("duckduckgoose status --all")[1])
 
         # The user `worker` can report problems as mail-route, but must not be able to run a

@@ -104,7 +104,7 @@ class Pods(RunTest):
             return (found.get("metadata", {}).get("annotations") == {"duckduckgoose/token": token}
                     and found["endpoints"] == [{"addresses": [api_server.ADDRESS],
                                                 "conditions": {"ready": True}}])
-        harness.until("the EndpointSlice has the pod", is_published)
+        harness.until(f"the EndpointSlice has token {token} and one ready pod", is_published)
 
     def test_create_the_lease_and_endpoint_slice_and_hand_both_over(self):
         SERVER.kubectl("delete", "lease", "mail", "--ignore-not-found")

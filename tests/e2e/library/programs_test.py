@@ -41,9 +41,9 @@ class Capitals(WorkersTest):
         a, b, c = self.cluster_for_services()
         self.start(a, "sendMail").until_line("begin")
         second = self.start(b, "sendMail")
-        harness.until("b is a spare", lambda: self.ask(c, "/names")["names"][0]["waiting"])
+        harness.until("sendMail has a spare", lambda: self.ask(c, "/names")["names"][0]["waiting"])
         self.assertEqual(self.ask(c, "/names/sendMail/status")["goose"]["address"], a.address)
-        harness.until("the service's history mentions machine a",
+        harness.until(f"the history of sendMail mentions {a.address}",
                       lambda: a.address in c.command("history", "--name", "sendMail")[1])
         for command in "status", "wait", "history":
             code, out, err = c.command(command, "--name", "sendMail")

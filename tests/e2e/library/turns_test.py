@@ -46,7 +46,7 @@ class Turns(WorkersTest):
         self.assertGreater(token_of(second), token_of(first))
         self.assertEqual(first.until_line("end"),
                          "end True the service is moving to another machine")
-        harness.until("the first program is a spare again",
+        harness.until("the service has a spare again",
                       lambda: self.ask(self.machines[0], "/names")["names"][0]["waiting"])
         self.move()
         first.until_line("begin", 2)

@@ -53,7 +53,8 @@ class Warm(RunnersTest):
 
     def turn(self, after=0):
         """Waits for a token above `after`. Returns the token, its runner and the worker's PID."""
-        harness.until("a new turn begins", lambda: max(self.tokens(), default=0) > after)
+        harness.until(f"a worker logs a token above {after}",
+                      lambda: max(self.tokens(), default=0) > after)
         port = int(self.mail()["goose"]["address"].split(":")[-1])
         runner = next(it for it in self.runners if it.port == port)
         return max(self.tokens()), runner, processes.child_named(runner.process.pid, "worker")

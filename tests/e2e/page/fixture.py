@@ -38,7 +38,7 @@ class PageTest(harness.ClusterTest):
             text = " ".join(self.browser.text().split())
             return all(it in text for it in parts) and not any(it in text for it in without)
         try:
-            harness.until(f"the page shows {parts}, and not {without}", seen)
+            harness.until(f"the page shows all of {list(parts)} and none of {list(without)}", seen)
         except AssertionError as error:
             where = self.run_in_page("[location.href, document.visibilityState]")
             raise AssertionError(f"{error}. The page at {where} shows:\n{self.browser.text()}\n"

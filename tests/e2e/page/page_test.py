@@ -75,7 +75,8 @@ class Page(PageTest):
         goose = self.until_one_goose(nodes)
         self.look_at(goose)
         self.until_shown(f"{goose.address} is the goose")
-        harness.until("handover works", lambda: goose.command("handover", "--because", bad)[0] == 0)
+        harness.until("`handover` succeeds",
+                      lambda: goose.command("handover", "--because", bad)[0] == 0)
         self.until_shown(f"\u201c{bad}\u201d")
         named = self.fake_node(cluster=bad)
         member = named.status["members"][0]
@@ -105,7 +106,7 @@ class Page(PageTest):
         self.until_shown("is the goose")
         asked = len(site.asked)
         self.assertEqual(self.run_in_page(read.format(site.address)), "TypeError")
-        self.assertEqual(len(site.asked), asked, "expected no request to another site")
+        self.assertEqual(len(site.asked), asked, "expected the web UI not to contact another site")
 
     def test_never_replaces_a_newer_status_with_a_stale_one(self):
         old = self.fake_node()
@@ -198,12 +199,12 @@ class Page(PageTest):
         for key, words in ("ArrowLeft", "somebody wished it"), ("End", "has been the goose"):
             for kind in "keyDown", "keyUp":
                 self.browser.call("Input.dispatchKeyEvent", type=kind, key=key, code=key)
-            harness.until(f"the selected period says {words!r}",
+            harness.until(f"the description of the selected period contains {words!r}",
                           lambda words=words: words in self.run_in_page(picked))
         tree = self.browser.call("Accessibility.getFullAXTree")["nodes"]
         buttons = [it["name"]["value"] for it in tree
                    if it.get("role", {}).get("value") == "button"]
-        self.assertTrue(buttons and all(buttons), "expected buttons, all with accessible names")
+        self.assertTrue(buttons and all(buttons), f"expected buttons, each with a name: {buttons}")
 
     def test_explains_an_election_by_its_code_whatever_the_wording(self):
         node = self.fake_node()

@@ -63,7 +63,8 @@ def play(a, b, c):
     for it in a, b, c:
         it.start()
     time.sleep(5)
-    harness.until("a is the goose", lambda: b.node.command("handover", a.node.address)[0] == 0)
+    harness.until(f"the handover to {a.host} succeeds",
+                  lambda: b.node.command("handover", a.node.address)[0] == 0)
     time.sleep(45)
     c.fault.touch()
     time.sleep(2.5)
