@@ -78,12 +78,7 @@ class Failover(machines.MachinesTest):
         take_back, reboot = commands.text.split(" && ")
         self.a.run(take_back)
         self.until_only_on("a")
-        self.a.call(reboot)  # The shutdown might kill the shell, so ignore its exit code.
-        self.a.process.wait(harness.LIMIT)
-        # With --keep-unit, systemd-nspawn exits on a reboot, so the test boots the machine again.
-        self.a.cut_power()
-        self.a.start()
-        self.a.until_up()
+        self.a.reboot(reboot)
         self.until_a_is_a_spare(self.until_only_on("b", "c"))
         self.type([history])
 

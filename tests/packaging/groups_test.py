@@ -65,8 +65,11 @@ class Groups(machines.MachinesTest):
     def steps(self) -> list[str]:
         return (self.shared / "steps").read_text().splitlines()
 
-    def until_step(self, line: str) -> None:
-        harness.until(f"a unit logs {line!r}", lambda: line in self.steps())
+    def until_step(self, ending: str) -> machines.Machine:
+        """Waits for a line with this ending, and returns the machine that logged it."""
+        lines = harness.until(f"a unit logs {ending!r}",
+                              lambda: [it for it in self.steps() if it.endswith(ending)])
+        return self.machines[lines[0][0]]
 
     def until_state(self, machine: machines.Machine, state: str) -> None:
         machine.until_printed([f"  shop ...{machine.name}:4001  {state} ..."],
@@ -74,9 +77,7 @@ class Groups(machines.MachinesTest):
 
     def until_running(self) -> machines.Machine:
         """Waits for the last unit of the group to start, and returns its machine."""
-        line = harness.until("app.service has started", lambda: next(
-            (it for it in self.steps() if it.endswith("app start ends")), None))
-        machine = self.machines[line[0]]
+        machine = self.until_step("app start ends")
         self.until_state(machine, "running")
         return machine
 
@@ -170,9 +171,7 @@ class Groups(machines.MachinesTest):
         """A move waits for a unit that is still starting, even if the runner is killed."""
         (self.shared / "hold-stack-start").touch()
         holder.run("duckduckgoose handover --name shop")
-        line = harness.until("stack.service begins to start", lambda: next(
-            (it for it in self.steps() if it.endswith("stack start begins")), None))
-        slow = self.machines[line[0]]
+        slow = self.until_step("stack start begins")
         self.begin_move(slow, lambda: " stopping " in slow.call("duckduckgoose status")[1])
         (self.shared / "calls").touch()
         slow.run("install systemctl /usr/local/bin")

@@ -34,9 +34,8 @@ def files_below(folder):
 class Install(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = pathlib.Path(folder.name)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        cls.folder = pathlib.Path(folder)
         cls.prefix = cls.folder / "my programs"
         run("cmake", "--install", BUILD, "--prefix", cls.prefix.name, cwd=cls.folder)
 

@@ -19,10 +19,9 @@ from tests.support import ROOT, help_text
 class Installed(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
-        cls.addClassCleanup(folder.cleanup)
-        subprocess.run(["dpkg-deb", "--extract", PACKAGE, folder.name], check=True)
-        cls.share = pathlib.Path(folder.name, "usr/share")
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        subprocess.run(["dpkg-deb", "--extract", PACKAGE, folder], check=True)
+        cls.share = pathlib.Path(folder, "usr/share")
 
     def test_pages_have_no_dead_links_or_test_annotations(self):
         pages = sorted((self.share / "doc/duckduckgoose").rglob("*.md"))

@@ -22,9 +22,7 @@ with duckduckgoose.join("mail", "memory") as mail, mail.wait(10) as turn:
 
 class Packages(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
-        self.addCleanup(folder.cleanup)
-        self.root = pathlib.Path(folder.name)
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="ddg-test-")))
         for package in PACKAGES:
             subprocess.run(["dpkg-deb", "--extract", package, self.root], check=True)
         self.library, = self.root.glob("usr/lib/*-linux-gnu*")

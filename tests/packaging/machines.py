@@ -130,8 +130,9 @@ class Machine:
     def until_up(self):
         harness.until(f"machine {self.name} has booted", self.is_up, 2 * harness.LIMIT)
 
-    def reboot(self):
-        self.call("systemctl poweroff")
+    def reboot(self, command="systemctl poweroff"):
+        """With --keep-unit, systemd-nspawn exits even on a reboot, so this boots it again."""
+        self.call(command)  # The shutdown might kill the shell, so ignore its exit code.
         self.process.wait(harness.LIMIT)
         self.cut_power()
         self.start()
@@ -314,12 +315,10 @@ class Machines(MachinesTest):
 
         block = drop_in[drop_in.index("#User="):drop_in.index("# For a command")]
         lifted = re.sub("(?m)^#(?=[A-Z])", "", block).replace("User=worker", "User=daemon")
-        for machine in self.machines.values():
-            machine.run(f"cat >/etc/systemd/system/duckduckgoose.service.d/sudo.conf <<'END'\n"
-                        f"[Service]\n{lifted}END\nsystemctl daemon-reload")
+        self.on_each(f"cat >/etc/systemd/system/duckduckgoose.service.d/sudo.conf <<'END'\n"
+                     f"[Service]\n{lifted}END\nsystemctl daemon-reload")
         self.restart_one_after_the_other()
-        for machine in self.machines.values():
-            machine.run("grep --quiet 'NoNewPrivs:.0' /proc/$(pgrep --oldest duckduckgoose)/status")
+        self.on_each("grep --quiet 'NoNewPrivs:.0' /proc/$(pgrep --oldest duckduckgoose)/status")
 
         self.lose_the_majority()
 

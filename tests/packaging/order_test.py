@@ -74,9 +74,8 @@ OTHER_SETTINGS = ("-DDDG_TESTS=OFF", "-DDDG_UNIT_TESTS=ON", "-DDDG_SANITIZE=addr
 
 class Clone(unittest.TestCase):
     def setUp(self):
-        scratch = tempfile.TemporaryDirectory(prefix="order-")
-        self.addCleanup(scratch.cleanup)
-        self.root = pathlib.Path(scratch.name, "a clone")
+        scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="order-"))
+        self.root = pathlib.Path(scratch, "a clone")
         self.root.mkdir()
         for name in COPIED:
             copy = shutil.copytree if (ROOT / name).is_dir() else shutil.copy
@@ -90,9 +89,9 @@ class Clone(unittest.TestCase):
         return subprocess.run(words, cwd=self.root, env=environment, text=True, check=False,
                               stdin=subprocess.DEVNULL, capture_output=True, **more)
 
-    def run_it(self, *words):
+    def run_it(self, *words, **more):
         """Runs a command that must succeed, and returns the last line of its output."""
-        done = self.call(*words)
+        done = self.call(*words, **more)
         self.assertEqual(done.returncode, 0,
                          f"expected {words} to succeed:\n{done.stdout}{done.stderr}")
         return done.stdout.strip().rpartition("\n")[2]
@@ -205,9 +204,7 @@ class Clone(unittest.TestCase):
         install = "cmake", "--install", "build/release", "--prefix"
         self.run_it(*install, "by root")
         for words in ("scripts/demo", "--once"), (*install, "by nobody"):
-            done = self.call(*words, user=65534, group=65534, extra_groups=[])
-            self.assertEqual(done.returncode, 0,
-                             f"expected {words} to succeed:\n{done.stdout}{done.stderr}")
+            self.run_it(*words, user=65534, group=65534, extra_groups=[])
 
     @unittest.skipIf(os.geteuid() != 0, "needs root")
     def test_error_names_the_owner_of_an_unwritable_build_directory(self):

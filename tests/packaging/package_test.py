@@ -8,10 +8,7 @@ import pathlib
 import subprocess
 
 from tests.support import harness
-
-
-def output_of(line):
-    return subprocess.run(line, shell=True, check=True, stdout=subprocess.PIPE, text=True).stdout
+from tests.support.processes import output_of
 
 
 class Package(harness.ClusterTest):
@@ -23,14 +20,14 @@ class Package(harness.ClusterTest):
         self.root = pathlib.Path(self.folder, "root")
         for name in "bin", "lib", "lib64", "sbin":
             (self.root / "usr" / name).mkdir(parents=True)
-        needed = output_of(f"dpkg-deb --field '{PACKAGE}' Depends").split(",")
-        others = " ".join([it.split()[0] for it in needed] + ["dash", "coreutils"])
-        output_of(f"dpkg --listfiles {others} | grep ^/ | sort -u | "
+        needed = output_of("dpkg-deb", "--field", PACKAGE, "Depends").split(",")
+        others = [it.split()[0] for it in needed] + ["dash", "coreutils"]
+        output_of("sh", "-c", f"dpkg --listfiles {' '.join(others)} | grep ^/ | sort -u | "
                   f"tar -C / -c --no-recursion -T - 2>/dev/null | tar -C {self.root} -x")
         database = self.root / "var/lib/dpkg"
         for name in "info", "updates":
             (database / name).mkdir(parents=True)
-        (database / "status").write_text(output_of(f"dpkg-query --status {others}"))
+        (database / "status").write_text(output_of("dpkg-query", "--status", *others))
 
     def dpkg(self, *words):
         done = subprocess.run(["dpkg", f"--root={self.root}", *words], stdout=subprocess.PIPE,

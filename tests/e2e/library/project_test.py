@@ -38,9 +38,8 @@ def run(*command, **more):
 
 class Project(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        self.folder = pathlib.Path(folder)
         self.source = self.folder / "mailer"
         self.source.mkdir()
         shutil.copy(ROOT / "examples/library/lost_name.cpp", self.source / "main.cpp")

@@ -20,9 +20,9 @@ import unittest
 
 from tests.support import ROOT, skips
 from tests.support.fake_socket_node import FakeSocketNode
+from tests.support.waiting import LIMIT, until
 
 MODULES = ROOT / "library"
-LIMIT = 50  # Seconds. Only a failing test waits this long.
 
 
 class MemoryTest(unittest.TestCase):
@@ -146,10 +146,8 @@ class Waits(MemoryTest):
         self.holder.wait()
 
     def until_asleep(self, thread):
-        end = time.monotonic() + LIMIT
-        while "poll" not in pathlib.Path(f"/proc/self/task/{thread.native_id}/wchan").read_text():
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.001)
+        wchan = pathlib.Path(f"/proc/self/task/{thread.native_id}/wchan")
+        until(f"{thread.name} is blocked in poll()", lambda: "poll" in wchan.read_text())
 
     def test_close_interrupts_the_waits_of_all_threads(self):
         results = []
@@ -207,9 +205,8 @@ class Waits(MemoryTest):
 
 class Refusal(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="ddg-test-")
-        self.addCleanup(folder.cleanup)
-        self.node = FakeSocketNode(pathlib.Path(folder.name, "node.sock"), token=7)
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="ddg-test-"))
+        self.node = FakeSocketNode(pathlib.Path(folder, "node.sock"), token=7)
         self.addCleanup(self.node.close)
 
     def test_refusal_by_the_node_is_logged_once_and_wait_retries(self):
