@@ -24,13 +24,13 @@ class OlderNodes(ReleasesTest, RunnersTest):
         late.kill()
         self.assertEqual(first.command("disable", self.name)[0], 0)
         late.restart_as(PREVIOUS)
-        harness.until("the goose asks for an upgrade",
+        harness.until(f"the first node's status says to upgrade {late.address}",
                       lambda: f"upgrade {late.address}" in first.status()["cause"])
-        harness.until("all voters are connected",
+        harness.until("the first node sees a goose and three connected voters",
                       lambda: status_client.are_connected([first.status()]))
         self.assertEqual(first.status()["tolerates"], 0)
         self.assertEqual(second.command("enable", self.name)[0], 0)
-        harness.until("the older voter counts as a voter", lambda: first.status()["tolerates"] == 1)
+        harness.until("the cluster tolerates one failure", lambda: first.status()["tolerates"] == 1)
 
     def test_an_older_observer_prevents_disable_while_it_has_a_runner(self):
         first = self.first_for_services()
@@ -38,7 +38,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         self.started()
         older = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
         self.run_at(older.port)
-        harness.until("the goose knows both runners",
+        harness.until("the goose lists two machines for the service",
                       lambda: len(self.ask(first, "/names")["names"][0]["machines"]) == 2)
         self.assert_refused(first.command("disable", self.name), 1, "Upgrade", older.address)
 
@@ -47,7 +47,7 @@ class OlderNodes(ReleasesTest, RunnersTest):
         self.run_at(first.port)
         self.started()
         observer.start(DUCK_JOIN=first.address)
-        harness.until("the observer has joined", lambda: (observer.status() or {}).get("goose"))
+        harness.until("the observer sees a goose", lambda: (observer.status() or {}).get("goose"))
         self.assertEqual(first.command("disable", self.name)[0], 0)
         newcomer = self.machine(PREVIOUS).start(DUCK_JOIN=first.address)
         self.assert_says(newcomer, "cannot join while a service is disabled; upgrade this node")

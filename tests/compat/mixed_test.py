@@ -50,7 +50,7 @@ class Mixed(ReleasesTest):
         def told():
             return all(by.words().count(line) > ENOUGH + count
                        for (by, line), count in zip(lines, before))
-        harness.until(f"the logs repeatedly show {[line for _, line in lines]}", told)
+        harness.until(f"each of {[it for _, it in lines]} is logged over {ENOUGH} more times", told)
 
     def ignore_unknown_frames(self, nodes, goose):
         """Checks that unknown frames neither close a connection nor depose the goose."""

@@ -41,7 +41,7 @@ def woven(path, changes):
     text = path.read_text()
     for times, passage, instead in changes:
         if text.count(passage) != times:
-            sys.exit(f"{path}: stands there {text.count(passage)} times, not {times}: {passage}")
+            sys.exit(f"{path}: expected {times} match(es), found {text.count(passage)}: {passage}")
         text = text.replace(passage, instead)
     return f'#include "next_release.hpp"\n#line 1 "{path}"\n{text}'
 

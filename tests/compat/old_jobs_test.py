@@ -31,7 +31,7 @@ class OldNodes(job_test.JobTest):
         term = goose.status()["term"]
         self.assert_refused(self.call(goose), harness.CONFIGURATION, "older version")
         self.until_joined([goose, self.upgrade(upgraded, goose), old])
-        harness.until("the job runs", lambda: self.call(goose, options="--now")[0] == 0)
+        harness.until("`only --job` succeeds", lambda: self.call(goose, options="--now")[0] == 0)
         self.assertEqual(goose.status()["term"], term, "expected no election after the upgrade")
         invocation = self.running(goose)
         self.hand_over_to(old, goose)
@@ -55,7 +55,7 @@ class ExampleNodes(OldNodes):
     def upgrade(self, node: harness.Node, goose: harness.Node) -> harness.Node:
         """Replaces the node, because the binary cannot read the example's state file."""
         new, old_id = self.joined(goose), node.status()["id"]
-        harness.until(f"{node.address} is removed",
+        harness.until(f"`remove` succeeds for the example node {node.address}",
                       lambda: goose.command("remove", old_id, "--confirm", "default")[0] == 0)
         node.kill()
         return new

@@ -64,9 +64,9 @@ class ReleasedNames(ReleasesTest, RunnersTest):
             self.assert_refused(old.command(*words), harness.PROTOCOL, old.address,
                                 "runs an older version that does not support this request")
         self.hand_over(nodes, old, first)
-        harness.until("the command has exited", lambda: not any(map(alive, pids)))
+        harness.until("the command and its daemon have exited", lambda: not any(map(alive, pids)))
         self.assert_released_commands_work(old, nodes)
-        harness.until("the active node logs why the service stopped", lambda: any(
+        harness.until("a node logs that the goose is too old to support services", lambda: any(
             "the goose runs an older version that does not support services" in it.words()
             for it in nodes))
         for node in first, second:
@@ -86,9 +86,9 @@ class ReleasedNames(ReleasesTest, RunnersTest):
                 self.assert_refused(node.command(*words), harness.TRY_AGAIN,
                                     f"The goose {old.address} runs an older version that does not "
                                     "support this request; upgrade it")
-        self.assertEqual(len(self.lines()), 2, "expected no other command to start")
+        self.assertEqual(len(self.lines()), 2, "expected no command to start under the old goose")
         words = shlex.split(remedy)[1:]  # Run the suggested command verbatim.
-        harness.until(f"{second.address} leads", lambda: second.command(*words)[0] == 0)
+        harness.until(f"`{remedy}` succeeds", lambda: second.command(*words)[0] == 0)
         self.until_alone(2)
         self.assert_released_commands_work(old, nodes)
         code, out = call_released("remove", first.address, "--confirm", "default",

@@ -51,7 +51,7 @@ class Released(ReleasesTest):
 
     def test_status_all_queries_both_old_and_new_nodes(self):
         nodes = self.cluster_of(NOW, EARLIER, NOW)
-        harness.until("all nodes are connected to each other",
+        harness.until("every node sees a goose and three connected voters",
                       lambda: status_client.are_connected(it.status() for it in nodes))
         for node in nodes:
             _, out, err = harness.call("status", "--all", "--json", "--node", node.address)

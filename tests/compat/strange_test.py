@@ -39,7 +39,8 @@ class Strange(ReleasesTest):
         self.ask_all_the_time(nodes)
         voter.stop()
         voter.restart_as(AFTER_NEXT)
-        status = harness.until("the voter reports older peers", lambda: says(older(), voter))
+        status = harness.until("the voter's status says to upgrade its peer",
+                               lambda: says(older(), voter))
         self.assertEqual((status["mode"], status["cause_code"]), ("duck", "no_majority"))
         self.assertIn("2 of 3 voters are unreachable", status["cause"])
         for node in (goose, other):
@@ -61,7 +62,8 @@ class Strange(ReleasesTest):
             node.stop()
             node.restart_as(AFTER_NEXT)
         self.assertIn(self.until_one_goose(new), new)
-        status = harness.until("the old goose reports newer peers", lambda: says(newer(), goose))
+        status = harness.until("the old goose's status says to upgrade this node",
+                               lambda: says(newer(), goose))
         self.assertEqual(status["mode"], "duck")
         goose.stop()
         goose.restart_as(AFTER_NEXT)
@@ -84,10 +86,11 @@ class Strange(ReleasesTest):
         harness.until(f"{first.address} is the goose", first.is_goose)
         silent = self.machine(AFTER_NEXT)
         fresh = self.machine(AFTER_NEXT).start(DUCK_JOIN=f"{first.address},{silent.address}")
-        status = harness.until("the new node reports an older peer", lambda: says(older(), fresh))
+        status = harness.until("the new node's status says to upgrade its peer",
+                               lambda: says(older(), fresh))
         self.assertEqual(status["role"], "waiting")
         silent.start()  # This node bootstraps a cluster that is compatible with `fresh`.
-        harness.until("the new node has joined", lambda: (s := fresh.status()) and s["goose"])
+        harness.until("the new node sees a goose", lambda: (s := fresh.status()) and s["goose"])
 
 
 if __name__ == "__main__":

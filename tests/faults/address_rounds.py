@@ -83,16 +83,16 @@ class AddressRounds(driver.Rounds):
         return self.system.is_whole() and (holder := self.holder()) and holder.is_goose()
 
     def inject(self, fault: str) -> str:
-        holder = self.until("exactly one host has the VIP", self.holder, self.probe.now)
+        holder = self.until("exactly one host responds on the VIPs", self.holder, self.probe.now)
         victim = holder if self.chance.random() < 0.9 else self.chance.choice(self.nodes)
         if fault in ("both_killed_at_once", "both_stopped") and victim.number not in self.earlier:
             # Losing both the node and the keeper right after a firewall flush is a known
             # limitation; see docs/safety.md.
-            self.until("the goose has its firewall rules",
+            self.until(f"host {victim.number} has its firewall rules or is not the goose",
                        lambda: not victim.is_goose() or has_rules(victim))
         getattr(self.faults, fault)(victim)
         if self.chance.random() < 0.7:  # Usually, leave the node down for a while.
-            self.until("exactly one host has the VIP", self.holder, self.probe.now)
+            self.until("exactly one host responds on the VIPs", self.holder, self.probe.now)
             time.sleep(self.chance.random() * ALONE_S)
         return f"on host {victim.number}, promise {self.promise_ms} ms, earlier {self.earlier}"
 
@@ -102,7 +102,7 @@ class AddressRounds(driver.Rounds):
                         if not machines), default=0)
         self.record(f"{fault}, promise {self.promise_ms} ms", silent_s, bool(problems))
         if silent_s > (limit_s := self.promise_ms / 1000 + self.options.late):
-            problems.append(f"expected an answer within {limit_s} s, but it took {silent_s:.2f} s")
+            problems.append(f"expected at most {limit_s} s of VIP downtime, got {silent_s:.2f} s")
         return problems
 
 

@@ -48,7 +48,7 @@ class Client(threading.Thread):
                     return
                 self.answers += 1
         except TimeoutError:
-            self.trouble = f"no answer after {self.answers} others, and no end"
+            self.trouble = f"the connection hung without closing after {self.answers} responses"
 
     def end(self):
         self.is_over = True
@@ -70,9 +70,10 @@ class Addresses(AddressTest):
 
     def until_held_by_goose(self, other_than=None):
         """Waits until only the goose responds on the virtual IPs, and returns the goose."""
-        return harness.until("only the goose responds on the VIP", lambda: next((
-            it for it in self.nodes if it is not other_than
-            and it is self.probe.holder(self.nodes) and it.is_goose()), None))
+        return harness.until(
+            f"only {'a new' if other_than else 'the'} goose responds on the VIPs",
+            lambda: next((it for it in self.nodes if it is not other_than
+                          and it is self.probe.holder(self.nodes) and it.is_goose()), None))
 
     def test_handover_does_not_leave_a_busy_client_hanging(self):
         """When the virtual IP moves, connected clients must see their connections close."""
@@ -88,15 +89,18 @@ class Addresses(AddressTest):
             self.assertEqual(goose.command("handover")[0], 0)
             self.until_held_by_goose(other_than=goose)
             before = [it.answers for it in clients]
-            harness.until("each client gets a response or an error", lambda before=before: all(
+            harness.until("each client gets a new response or times out", lambda before=before: all(
                    it.trouble or it.answers > count
-                   for it, count in zip(clients, before, strict=True)))
+                   for it, count in zip(clients, before, strict=True)),
+                   show=lambda it=before: {"responses before": it,
+                                           "now": [client.answers for client in clients]})
             self.assertEqual([it.trouble for it in clients], [None] * len(clients))
         lost.append(first_packets_lost())
         # Allow a few retransmissions: on a busy machine, the old goose might reset its connections
         # before the election has finished.
         slow = [first for first, then in zip(lost, lost[1:], strict=False) if then > first]
-        self.assertLess(len(slow), 4, f"expected few handovers to lose connection attempts: {lost}")
+        self.assertLess(len(slow), 4, "expected fewer than 4 handovers to cause SYN "
+                        f"retransmissions; the counter before and after each one: {lost}")
 
     def test_handover_disconnects_a_thousand_idle_clients(self):
         """The clients only wait for data, which the server never sends."""
@@ -133,7 +137,7 @@ class Settings(hosts.HostsTest):
         self.until_voters(self.nodes, 3)
         for host in self.nodes:
             for part in f"{old.address} has --vip 10.0.0.99", f"has --vip {SHARED[0]}":
-                harness.until(f"the status of {host.address} contains {part}",
+                harness.until(f"the status of {host.address} contains {part!r}",
                               lambda it=host, part=part: part in it.command("status")[1])
             self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
         self.assertEqual(old.stop(), 0)
@@ -182,22 +186,22 @@ class OtherPrograms(hosts.HostsTest):
     def test_keep_their_address_when_the_node_becomes_the_goose_and_when_it_stops(self):
         duck, _ = self.duck_that_cannot_have_it()
         self.assert_says(duck, "10.0.0.100/32 is already configured")
-        harness.until("another node is the goose", lambda: not duck.is_goose())
+        harness.until("the node with the address conflict steps down", lambda: not duck.is_goose())
         self.check(duck)
         self.assertEqual(duck.stop(), 0)
         self.check(duck)
 
     def test_node_becomes_healthy_once_the_conflicting_address_is_removed(self):
         duck, goose = self.duck_that_cannot_have_it()
-        harness.until("another node is the goose", lambda: not duck.is_goose())
+        harness.until("the node with the address conflict steps down", lambda: not duck.is_goose())
         status = duck.status()
         self.assertFalse(status["healthy"])
         self.assertIn("10.0.0.100/32 is already configured", status["vip_trouble"])
         namespaces.do(f"ip -n {duck.link} address del 10.0.0.100/32 dev net0")
-        harness.until("the duck is healthy", lambda: duck.status()["healthy"])
+        harness.until("the node is healthy again", lambda: duck.status()["healthy"])
         self.assertNotIn("vip_trouble", duck.status())
         self.hand_over_to(duck, goose)
-        harness.until("the former duck has the VIP", lambda: duck.status()["has_vip"])
+        harness.until("the recovered node has the VIP", lambda: duck.status()["has_vip"])
 
 
 class Refusals(hosts.HostsTest):

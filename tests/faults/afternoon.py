@@ -330,11 +330,12 @@ class Afternoon(driver.Rounds):
         harness.call("secret", first.secret)
         for it in machines[:len(WORK)]:
             it.begin()
-        self.until("there is a goose", lambda: first.type("wait", "--quiet").wait() == 0)
+        self.until("`wait` succeeds on host a", lambda: first.type("wait", "--quiet").wait() == 0)
         for it in machines[len(WORK):]:
             it.begin()
         for setting in "replace-after", "shrink-after":
-            self.until(f"{setting} is set", lambda: first.has_set(setting, f"{REPLACE_AFTER_S}s"))
+            self.until(f"`set {setting}` succeeds",
+                       lambda: first.has_set(setting, f"{REPLACE_AFTER_S}s"))
         self.until("the worker has started", run.look)
         self.observe(vip_probe.Probe([ADDRESS]))
         self.checker = Checker(self.folder, machines, run)

@@ -71,7 +71,8 @@ class Group:
         self.size = SIZES[0]
         while len(self.members) < self.size:
             self.come(DUCK_JOIN=first.address)
-        harness.until("all nodes vote", lambda: (first.status() or {}).get("voters") == self.size)
+        harness.until(f"the first node reports {self.size} voters",
+                      lambda: (first.status() or {}).get("voters") == self.size)
         self.resizes_at = self.calm_at = time.monotonic()
 
     def come(self, **variables):
@@ -131,14 +132,15 @@ class Group:
     def bury(self, now):
         for it in list(self.members):
             if it.node.runs():
-                assert it.asked_at is None or now < it.asked_at + STOP_S, it.node.words()
+                assert it.asked_at is None or now < it.asked_at + STOP_S, (
+                    f"expected the node to exit within {STOP_S} s of SIGTERM:\n{it.node.words()}")
                 continue
             words = it.node.words()
             if HUNG in words:
                 self.forget(it, "hung")
                 continue
             assert it.asked_at is not None, f"expected no node to exit on its own:\n{words}"
-            assert it.node.wait() == 0, words
+            assert it.node.wait() == 0, f"expected exit code 0, got {it.node.wait()}:\n{words}"
             self.refused += "left the cluster" not in words
             self.forget(it, "leave")
 
@@ -177,7 +179,7 @@ class Churn(driver.Rounds):
         watched_s = self.client.watched_s()
         allowed_s = max((1 - self.options.share / 100) * watched_s, UNPROVEN_S)
         self.assertLessEqual((1 - self.client.share()) * watched_s, allowed_s,
-                             "expected fewer seconds without a goose")
+                             f"expected at most {allowed_s:.2f} s in total without a goose")
 
 
 if __name__ == "__main__":

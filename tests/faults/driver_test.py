@@ -85,7 +85,7 @@ class Observers(unittest.TestCase):
         observer.look = lambda: times.append(time.monotonic()) or True
         with observer:
             observer.verify()
-        self.assertFalse(observer.is_seeing(times[-1]), "expected no sighting after the last look")
+        self.assertFalse(observer.is_seeing(times[-1]))
 
     def test_each_violation_is_reported_once(self):
         observer = ScriptedObserver()

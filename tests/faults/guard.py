@@ -58,10 +58,10 @@ class Guard(AddressTest):
     def assert_closes(self, host, ways):
         """Checks that a freeze blocks `ways`, a list of (address, local interface) pairs."""
         for way in ways:
-            harness.until(f"{way} accepts connections", lambda it=way: connects(*it))
+            harness.until(f"{way[0]} is reachable via {way[1]}", lambda it=way: connects(*it))
         self.freeze(host)
         for way in ways:
-            harness.until(f"connections to {way} are blocked", lambda it=way: not connects(*it))
+            harness.until(f"{way[0]} is blocked via {way[1]}", lambda it=way: not connects(*it))
         for ip, interface in ways:
             namespaces.do(f"ip neighbour flush {ip} dev {interface}")
             self.assertFalse(connects(ip, interface))
@@ -76,7 +76,7 @@ class Guard(AddressTest):
             namespaces.do(f"ip {where} link set side up")
         self.assert_closes(host, [(SHARED[0], "net0"), (SHARED[1], "net0"), (SHARED[0], "side")])
         for it in SHARED:
-            harness.until("the firewall stops blocking the VIP", lambda ip=it: connects(ip))
+            harness.until(f"{it} is unblocked and accepts connections", lambda ip=it: connects(ip))
 
     def test_vip_of_a_frozen_node_is_blocked_on_a_host_with_300_interfaces(self):
         subprocess.run("ip -n duck1 -batch -".split(), text=True, check=True, input="".join(
@@ -98,7 +98,7 @@ class Guard(AddressTest):
         self.addCleanup(owner.communicate)
         print(f"add table arp duckduckgoose_{name} {{ flags owner; }}", file=owner.stdin,
               flush=True)
-        harness.until("nft lists the new table", lambda: name in text_of(f"{NFT} list tables"))
+        harness.until(f"nft lists the {name} table", lambda: name in text_of(f"{NFT} list tables"))
 
     def test_is_reported_as_unavailable_if_the_kernel_rejects_the_trial_rules(self):
         self.own_table("trial")
@@ -125,10 +125,11 @@ class Guard(AddressTest):
         self.addCleanup(namespaces.do, "ip -n duck2 neighbour flush dev net0")
         first.stop()
         first.start(DUCK_LISTEN="0.0.0.0", DUCK_VIP=BOTH)
-        harness.until("the goose regains the VIPs", lambda: (first.status() or {}).get("has_vip"))
+        harness.until("the restarted node has the VIPs again",
+                      lambda: (first.status() or {}).get("has_vip"))
         for place, ip in zip(places, SHARED, strict=True):
-            harness.until("the duck learns the VIP's MAC address", lambda it=place: "0a:00:00:01" in
-                          text_of(f"ip -n duck2 neighbour show {it}"))
+            harness.until(f"the duck maps {ip} to the goose's MAC address", lambda it=place: (
+                "0a:00:00:01" in text_of(f"ip -n duck2 neighbour show {it}")))
             dial = f"import socket; socket.create_connection(('{ip}', {PORT}), {harness.LIMIT})"
             self.assertEqual(start_in(duck, dial).wait(), 0)
 
@@ -139,7 +140,7 @@ class Guard(AddressTest):
         rules = "nsenter --net=/run/netns/duck2 nft list ruleset"
         harness.until("the duck has its firewall rules and responds",
                       lambda: "table ip6" in text_of(rules) and duck.status())
-        self.assertNotIn("elements", text_of(rules), "expected the duck to guard no address")
+        self.assertNotIn("elements", text_of(rules), "expected empty nftables sets on the duck")
 
     def test_is_reported_as_unavailable_for_ipv6_if_lo_has_no_ipv6(self):
         switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
@@ -154,12 +155,12 @@ class Guard(AddressTest):
         self.assertEqual(host.command("set", "promise", "8s")[0], 0)
         self.assertIn("in_2000ms", saved)
         self.assertIn("timeout 2s", saved)
-        harness.until("the old firewall rules are replaced",
+        harness.until("the firewall rules with the old 2 s timeout are gone",
                       lambda: "in_2000ms" not in text_of(f"{NFT} list ruleset"))
         first = re.sub(r"(?s)(chain in_.*?priority) -500", r"\1 -501", saved)
         nft(first.replace("timeout 2s", "timeout 1h") + """table ip watch { chain in {
             type filter hook prerouting priority -502; ip protocol 254 counter; }; }""")
-        harness.until("the keeper has sent two more firewall renewals", lambda: not re.search(
+        harness.until("nftables has counted two firewall renewal packets", lambda: not re.search(
                "counter packets [01] ", text_of(f"{NFT} list table ip watch")))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
@@ -172,7 +173,8 @@ class Guard(AddressTest):
                   type filter hook ingress device net0 priority 10
                   ip daddr {SHARED[0]} drop; }}; }}"""
         nft("flush ruleset\n" + saved.replace("in_", "in_9") + old)
-        harness.until("old rules are gone", lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
+        harness.until("the restored firewall rules are gone",
+                      lambda: "in_9" not in text_of(f"{NFT} list ruleset"))
         self.assert_closes(host, [(it, "net0") for it in SHARED])
 
 

@@ -20,7 +20,7 @@ class History(unittest.TestCase):
     def assert_wrong(self, what, *answers):
         for order in (answers, answers[::-1]):
             found = check(order)
-            self.assertTrue(any(what in it for it in found), f"expected {what} among {found}")
+            self.assertTrue(any(what in it for it in found), f"expected {what!r} in one of {found}")
 
     def test_accepts_an_empty_history_and_a_single_goose(self):
         self.assert_true()

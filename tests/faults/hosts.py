@@ -60,7 +60,7 @@ class HostsTest(harness.ClusterTest):
         return {it["address"] for it in goose.status()["members"]}
 
     def until_waits(self, host, *parts):
-        harness.until(f"host {host.number} logs {parts}", lambda: all(
+        harness.until(f"host {host.number} logs each of {list(parts)}", lambda: all(
                part in host.words() for part in parts))
 
 
@@ -214,7 +214,7 @@ class CutOff(HostsTest):
         duck, other = (it for it in self.nodes if it is not goose)
 
         def until_found(code):
-            harness.until(f"status --all finds {code}", lambda: (
+            harness.until(f"`status --all` on a duck reports the finding {code}", lambda: (
                    f'"code":"{code}"' in other.command("status", "--all", "--json")[1]))
 
         self.part(duck, other)
@@ -234,7 +234,8 @@ class CutOff(HostsTest):
         self.until_waits(duck, "no goose for", f"{other.address} can still reach a goose")
         other.signal(signal.SIGSTOP)
         os.kill(other.pid(), signal.SIGSTOP)  # The goose now loses its quorum.
-        harness.until("the hook reports no goose", lambda: "none" in book.read_text().splitlines())
+        harness.until("an on-change hook reports that there is no goose",
+                      lambda: "none" in book.read_text().splitlines())
         for pid in other.pid(), other.process.pid:
             os.kill(pid, signal.SIGCONT)
 
@@ -243,7 +244,7 @@ class Removed(HostsTest):
     def test_node_logs_its_removal_when_restarted(self):
         first = self.first_alone()
         gone = self.nodes[1].start(DUCK_JOIN=first.address)
-        harness.until("the second node has joined", lambda: (gone.status() or {}).get("goose"))
+        harness.until("the second node sees a goose", lambda: (gone.status() or {}).get("goose"))
         self.assertEqual(first.command("remove", gone.address)[0], 0)
         gone.kill()
         gone.log.unlink()
@@ -266,7 +267,7 @@ class Addresses(HostsTest):
         moved.be_at("10.0.0.33")
         moved.start()
         self.until_voters(self.nodes, 3)
-        harness.until("the new address is listed", lambda: moved.address in self.addresses())
+        harness.until(f"the goose lists {moved.address}", lambda: moved.address in self.addresses())
 
     def test_host_without_name_resolution_can_join_and_reach_the_goose(self):
         """The host joins through a duck that knows the goose's address."""
@@ -275,10 +276,9 @@ class Addresses(HostsTest):
             host.hosts.write_text("".join(f"{it.ip} {it.link}\n" for it in (goose, duck)))
         self.first_alone(DUCK_ADVERTISE=f"{goose.link}:4001")
         duck.start(DUCK_JOIN=f"{goose.link}:4001")
-        harness.until("the duck has joined", lambda: (duck.status() or {}).get("goose"))
+        harness.until("the duck sees a goose", lambda: (duck.status() or {}).get("goose"))
         newcomer.start(DUCK_JOIN=duck.address)
-        harness.until("the newcomer knows the goose",
-                      lambda: (newcomer.status() or {}).get("goose"))
+        harness.until("the newcomer sees a goose", lambda: (newcomer.status() or {}).get("goose"))
         code, out, err = newcomer.command("set", "promise", "900ms")
         self.assertEqual(code, 0, out + err)
 

@@ -28,7 +28,7 @@ class LinkState(harness.ClusterTest):
             namespaces.do(f"ip -n {host.link} link set side up")
         self.set_link(self.a, "up")
         self.start_runners(self.a)
-        self.until_all("run on machine a", lambda it: it.get("state") == "running")
+        self.until_all("are running", lambda it: it.get("state") == "running")
         self.start_runners(self.b)
         self.until_all("report that the link of spare b is down",
                        lambda it: [spare.get("link_down") for spare in it["waiting"]] == [True])
@@ -63,17 +63,17 @@ class LinkState(harness.ClusterTest):
         self.assertIn("side is down", error)
         self.assertEqual([it["token"] for it in self.services().values()], tokens)
         self.set_link(self.b, "up")
-        self.until_all("leave the cordoned machine",
+        self.until_all("have moved from the cordoned machine a to b",
                        lambda it: (it.get("goose") or {}).get("address") == self.b.address)
 
     def test_link_down_on_the_active_machine_is_reported_in_logs_and_status(self) -> None:
         self.set_link(self.a, "down")
-        harness.until("status --all finds vip_trouble on machine a", lambda: any(
+        harness.until("`status --all` reports vip_trouble on machine a", lambda: any(
             it["code"] == "vip_trouble" and it["nodes"] == [self.a.address]
             for it in self.c.survey()["findings"]))
         for runner in self.nodes[3:]:
-            harness.until("the runner warns that the link is down", lambda it=runner: re.search(
-                "level=warn.*side is down", it.words()))
+            harness.until(f"{runner.log.name} has a warning that the interface `side` is down",
+                          lambda it=runner: re.search("level=warn.*side is down", it.words()))
         out = self.c.command("status", "--name", "web")[1]
         self.assertIn("it is unreachable", out)
         self.assertIn(f"{self.b.address} (link down)", out)
@@ -86,7 +86,7 @@ class LinkState(harness.ClusterTest):
         self.until_all("are back on machine a",
                        lambda it: (it.get("goose") or {}).get("address") == self.a.address)
         cause = "the network interface for its virtual IP was down"
-        harness.until("the history gives the link as the cause", lambda: cause in json.dumps(
+        harness.until(f"the history of the service web says {cause!r}", lambda: cause in json.dumps(
             self.ask(self.c, "/names/web/history")))
 
 

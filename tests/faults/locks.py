@@ -55,7 +55,8 @@ class Locks:
                 "rounds", *commands.words))
         for member in self.members:
             member.start()
-        harness.until("etcd is healthy", lambda: all(map(self.is_healthy, range(3))), PATIENCE_S)
+        harness.until("all three etcd members are healthy",
+                      lambda: all(map(self.is_healthy, range(3))), PATIENCE_S)
 
     @staticmethod
     def fault_names():

@@ -89,7 +89,7 @@ class NatCluster(ServiceCluster):
 
     def expect_findings(self, hosts: list[Host], expected: set[str]) -> None:
         def expect_on(host: Host) -> None:
-            harness.until(f"the findings of host {host.number} are {sorted(expected)}",
+            harness.until(f"the findings reported by host {host.number} are {sorted(expected)}",
                           lambda: status_client.problem_codes(self.ask(host, "--all")) == expected,
                           faults.PATIENCE_S, lambda: self.ask(host, "--all")["findings"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -103,7 +103,7 @@ class NatCluster(ServiceCluster):
         return {" ".join(line.split()[2:]) for line in lines}
 
     def until_links_are_replaced(self, old: set[str]) -> None:
-        assert old
+        assert old, "expected the witness to have had connections before the fault"
         harness.until("the witness drops its half-open connections",
                       lambda: not old & self.links_of_witness(), faults.PATIENCE_S)
 
@@ -140,7 +140,8 @@ class NatCluster(ServiceCluster):
         def is_reported() -> bool:
             findings = self.ask(self.witness, "--all")["findings"]
             return any(it["code"] in ("cut_off", "disagrees") for it in findings)
-        harness.until("the witness reports the lost connection", is_reported, faults.PATIENCE_S)
+        harness.until("`status --all` on the witness reports the finding cut_off or disagrees",
+                      is_reported, faults.PATIENCE_S)
         namespaces.do("ip -n duck1 route delete blackhole 10.0.0.2")
 
     def power_cut(self, active: Host) -> None:
@@ -189,7 +190,8 @@ class NatRounds(ServiceRounds):
         return [*chosen, "witness_away"] if self.options.away_s else chosen
 
     def inject(self, fault: str) -> None:
-        active = self.until("only one host has the VIP", self.system.active, self.system.probe.now)
+        active = self.until("exactly one host responds on the VIPs", self.system.active,
+                            self.system.probe.now)
         self.owners = self.system.commands.owners()
         getattr(self.system, fault)(active)
 

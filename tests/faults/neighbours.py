@@ -57,7 +57,7 @@ class AddressTest(hosts.HostsTest):
             with contextlib.suppress(OSError), \
                     socket.create_connection((ip, PORT), harness.LIMIT / 10):
                 return True
-        harness.until(f"{ip} is reachable", is_reached)
+        harness.until(f"{ip} accepts connections on port {PORT}", is_reached)
 
 
 class Neighbours(AddressTest):
@@ -160,7 +160,7 @@ class Neighbours(AddressTest):
             return text_of("ip -n duck1 route get 10.8.0.1")
         self.assertIn("src 10.9.0.5", way(), "expected the VIP, the only address, as the source")
         namespaces.do("ip -n duck1 address add 10.9.0.8/24 dev side")
-        harness.until("the source is the machine's own address", lambda: "src 10.9.0.8" in way())
+        harness.until("the route's source address is 10.9.0.8", lambda: "src 10.9.0.8" in way())
         self.assertTrue(host.status()["has_vip"])
 
     def test_address_conflict_is_reported_until_it_is_resolved(self):

@@ -168,7 +168,7 @@ class Driver(harness.ClusterTest):
                  "tests.faults.rounds", harness.PROGRAM, "--rounds", "1"],
                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             self.assertIn(reason, done.stdout)
-            self.assertEqual(done.returncode, 1, f"expected a failure, but got:\n{done.stdout}")
+            self.assertEqual(done.returncode, 1, f"expected exit code 1; output:\n{done.stdout}")
 
 
 if __name__ == "__main__":

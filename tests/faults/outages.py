@@ -96,7 +96,8 @@ class Outages(driver.Rounds):
             return len(geese) == 1 and all(
                 it and it["goose"] and it["goose"]["id"] in geese and
                 it["goose"]["heard_ms"] < 1000 * since_s for it in statuses)
-        self.until("all hosts see one goose", follow, lambda: status_client.describe(self.nodes))
+        self.until("all hosts follow one goose and have heard from it since the outage", follow,
+                   lambda: status_client.describe(self.nodes))
         outage.all_follow_s = time.monotonic() - back_at
 
     @staticmethod

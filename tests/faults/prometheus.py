@@ -72,7 +72,7 @@ class Watched(RunnersTest):
     def until_firing(self, *alerts):
         """Waits until exactly these alerts about services fire."""
         wanted = {f"DuckDuckGoose{it}" for it in alerts}
-        harness.until(f"the firing service alerts are {wanted}", lambda: wanted == {
+        harness.until(f"the firing service alerts are exactly {sorted(wanted)}", lambda: wanted == {
             it for it in self.firing() if "Service" in it or "Name" in it})
 
     def test_service_alerts_fire_and_resolve(self):
@@ -104,10 +104,10 @@ class Watched(RunnersTest):
         victims = [goose, next(it for it in self.ducks if it is not goose)]
         for node in victims:
             node.kill()
-        harness.until("the alert fires", self.fires)
+        harness.until(f"the alert {NO_GOOSE} fires", self.fires)
         for node in victims:
             node.start(DUCK_PROMISE="1s")
-        harness.until("the alert stops firing", lambda: not self.fires())
+        harness.until(f"the alert {NO_GOOSE} stops firing", lambda: not self.fires())
         self.until_one_goose(self.ducks)
 
     def test_metrics_pass_promtool_check(self):

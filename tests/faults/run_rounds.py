@@ -39,7 +39,8 @@ class RunRounds(driver.Rounds):
         return self.system.is_settled()
 
     def inject(self, fault):
-        self.until("the command is running", self.is_settled)  # Killing leaks takes a while.
+        self.until("the cluster has settled and is running the command",
+                   self.is_settled)  # Killing leaks takes a while.
         self.behaviour = self.commands.word
         self.commands.be(next(self.behaviours))
         self.system.play(fault, self.chance)

@@ -49,7 +49,8 @@ class Runs:
             self.nodes.append(node)
         first, *others = self.nodes
         self.start_first(first, f"{promise_ms}ms")
-        status = harness.until("the first node runs", lambda: first.status() or not first.runs())
+        status = harness.until("the first node responds or exits",
+                               lambda: first.status() or not first.runs())
         if not first.runs() and any(why in first.words() for why in REFUSALS):
             raise unittest.SkipTest(first.words())
         if not first.runs():

@@ -48,7 +48,7 @@ def second_address(probe):
 def second_process(observer):
     scanner = getattr(observer, "outages", observer)
     *_, service = scanner.services
-    name = harness.until(f"{service} runs", lambda: scanner.processes(service)).pop().name
+    name = harness.until(f"{service} is running", lambda: scanner.processes(service)).pop().name
     spare = next(it for it in scanner.machines if it not in scanner.places(service))
     pid = spare.run(f"ln -s /bin/sleep /tmp/{name}; /tmp/{name} 60 &>/dev/null & echo $!")
     until_noticed(observer)

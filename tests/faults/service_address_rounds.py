@@ -66,7 +66,8 @@ class ServiceCluster(Cluster):
             to = self.chance.choice([it for it in self.hosts if (it is goose) == on_goose])
             goose.command("handover", "--name", NAME, "--to", to.address)
             return None
-        return harness.until("the service is on the chosen host", placed, faults.PATIENCE_S)
+        return harness.until("all voters are connected and the service is active only on "
+                             + ("the goose" if on_goose else "a duck"), placed, faults.PATIENCE_S)
 
     def prepare(self, prelude: str, on_goose: bool) -> Host | None:
         """Runs the prelude and returns the victim, or None if the roles have changed meanwhile."""
@@ -99,11 +100,11 @@ class ServiceCluster(Cluster):
         begin = time.monotonic()
         if fault != "partition":
             processes.kill_at_once(pids)
-        harness.until("another host takes over", lambda: self.active() not in (None, victim),
-                      faults.PATIENCE_S)
+        harness.until(f"exactly one host, other than host {victim.number}, responds on the VIPs",
+                      lambda: self.active() not in (None, victim), faults.PATIENCE_S)
         downtime_s = time.monotonic() - begin
-        harness.until("a newer command runs", lambda: self.commands.owners()[-1][0] > token,
-                      faults.PATIENCE_S)
+        harness.until(f"a command starts with a token higher than {token}",
+                      lambda: self.commands.owners()[-1][0] > token, faults.PATIENCE_S)
         time.sleep(self.chance.random())
         if fault == "power cut":
             self.wipe(victim)
@@ -151,7 +152,7 @@ class FailoverRounds(ServiceRounds):
 
     def inject(self, fault: tuple[str, str]) -> str:
         (failure, role), prelude = fault, next(self.preludes)
-        victim = self.until(f"{role} is active after {prelude}",
+        victim = self.until(f"the service is active on {role} after {prelude}",
                             lambda: self.system.prepare(prelude, role == "the goose"))
         downtime_s = self.system.fail(victim, failure)
         self.record(f"{failure} on {role}", downtime_s, downtime_s)

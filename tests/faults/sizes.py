@@ -99,7 +99,7 @@ class Sizes(harness.ClusterTest):
             code, out, err = left[0].command("remove", gone.address, "--confirm", "default")
             # On a busy machine the command can stop waiting before the removal has finished.
             self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
-            harness.until(f"{gone.address} is removed",
+            harness.until(f"{gone.address} reports that it was removed",
                           lambda it=gone: (it.status() or {}).get("role") == "removed")
             self.living = left
             self.settle()

@@ -50,7 +50,7 @@ class Make(uses.Scene):
                 self.last = self.answer(line)
                 return self.last["code"] == wanted
             with self.subTest(use):
-                harness.until(f"the command or request returns {code}", answered)
+                harness.until(f"`{use}` returns the code {code}", answered)
             if "/metrics" in use:
                 self.last["answer"] = {name: it for name, it in self.last["answer"].items()
                                        if not TIMING_DEPENDENT.search(name)}

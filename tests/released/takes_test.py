@@ -96,7 +96,7 @@ class Uses(uses.Scene):
             harness.until("the response matches the sample", is_same, seconds=self.patience)
         except AssertionError:
             self.patience = 0
-            self.fail("\n".join(self.left))
+            self.fail("expected the result to match the sample:\n" + "\n".join(self.left))
 
 
 def test_of(release):

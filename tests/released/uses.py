@@ -288,7 +288,7 @@ class Scene(harness.ClusterTest):
                       "long": 9000 * "x", "proof": 64 * "0"}
         self.prepare_services()
         for name, node in nodes.items():
-            harness.until(f"{name} answers", node.status)
+            harness.until(f"the node {name!r} responds", node.status)
             self.names |= {name: node.address, f"{name}.port": node.port,
                            f"{name}.data": node.data, f"{name}.id": node.status()["id"]}
         self.events = Events(nodes["n2"])
@@ -338,7 +338,8 @@ class Scene(harness.ClusterTest):
         if (method, path, answer.status) == ("POST", "members", 200):
             # Wait for the event, because events report only changes since the previous one. If the
             # new node left again immediately, there would be no event.
-            harness.until("n2 sends a members event", lambda: "members" in self.events.seen)
+            harness.until("n2 sends a members event", lambda: "members" in self.events.seen,
+                          show=lambda: list(self.events.seen))
         shown = {name: answer.headers[name] for name in HEADERS if name in answer.headers}
         return {"code": answer.status, "headers": shown} | parsed(text)
 

@@ -144,7 +144,7 @@ class Rounds(harness.ClusterTest):
 
         def blind():
             return [it.name for it in self.observers if not it.is_seeing(since)]
-        self.until(f"the cluster has settled after {after}, and all observers see it",
+        self.until(f"the cluster has settled after {after} and all observers see something running",
                    lambda: self.is_settled() and not blind(),
                    lambda: {"settled": bool(self.is_settled()), "seeing nothing": blind()})
 
@@ -152,7 +152,7 @@ class Rounds(harness.ClusterTest):
         def left():
             return {pid: processes.words_of(f"/proc/{pid}/cmdline")
                     for pid in processes.marked(self.folder)}
-        harness.until("all processes have exited", lambda: not left(), show=left)
+        harness.until("all processes have exited", lambda: not left())
 
     def setUp(self):
         super().setUp()

@@ -148,7 +148,7 @@ class Faults:
         def has_ended():
             harness.call("handover", "--node", victim.address)
             return not victim.runs()
-        harness.until(f"{victim.address} exits", has_ended, PATIENCE_S)
+        harness.until(f"{victim.address} exits after a failed disk write", has_ended, PATIENCE_S)
 
 
 class CommandFaults(Faults):

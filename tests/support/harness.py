@@ -237,7 +237,7 @@ class ClusterTest(unittest.TestCase):
         with. The node therefore starts with the short default timeout, and is then set to PROMISE.
         """
         node = self.first(DUCK_PROMISE="")
-        until("the election timeout is set",
+        until(f"`set promise {PROMISE}` succeeds",
               lambda: node.command("set", "promise", PROMISE)[0] == 0)
         return node
 
@@ -262,14 +262,15 @@ class ClusterTest(unittest.TestCase):
             return (status_client.are_connected([goose], count)
                     and all(it.get("voters") == count for it in statuses)
                     and nodes[statuses.index(goose)])
-        return until(f"{count} voters are connected", settled,
+        return until(f"all nodes agree on one goose and {count} voter(s), all connected", settled,
                      show=lambda: status_client.describe(nodes))
 
     def goose_of(self, nodes):
         """Waits for a goose among the nodes, and returns it. Other nodes can be unresponsive."""
         def goose():
             return next((it for it in nodes if it.is_goose(status_client.ATTEMPT_S)), None)
-        return until("there is a goose", goose, show=lambda: status_client.describe(nodes))
+        return until("one of the nodes is the goose", goose,
+                     show=lambda: status_client.describe(nodes))
 
     def until_one_goose(self, nodes):
         """Waits until all nodes agree that one of them is the goose, and returns that node."""
@@ -291,7 +292,7 @@ class ClusterTest(unittest.TestCase):
             code, out, err = through.command("handover", "--to", to.status()["id"])
             self.assertIn(code, (0, TRY_AGAIN), out + err)
             return code == 0
-        until(f"{to.address} is the goose", handed_over)
+        until(f"`handover` to {to.address} succeeds", handed_over)
 
     @staticmethod
     def ask(node, path, body=None):
@@ -304,9 +305,9 @@ class ClusterTest(unittest.TestCase):
     def assert_refused(self, answer, exit_code, *parts):
         """Asserts this exit code, no stdout, and a one-line error that contains all `parts`."""
         code, out, err = answer
-        self.assertEqual(code, exit_code, f"expected exit codes to match; output: {out}{err}")
+        self.assertEqual(code, exit_code, f"expected exit code {exit_code}; output: {out}{err}")
         self.assertEqual(out, "")
-        self.assertEqual(err.count("\n"), 1, err)
+        self.assertEqual(err.count("\n"), 1, f"expected a one-line error, got: {err}")
         for part in parts:
             self.assertIn(str(part), err)
 
@@ -315,7 +316,8 @@ class ClusterTest(unittest.TestCase):
         def has_said():
             count = node.words().count(part)
             return count > 0 if times is None else count == times
-        until(f"{node.address} logs {part!r}", has_said, show=lambda: node.words()[-1000:])
+        until(f"{node.log.name} contains {part!r}"
+              + ("" if times is None else f" exactly {times} time(s)"), has_said)
 
     def assert_ends(self, node, exit_code, *parts):
         """Asserts the node's exit code, and that its last log line contains all `parts`."""

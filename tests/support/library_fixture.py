@@ -24,7 +24,7 @@ class Worker(harness.Node):
 
     def until_line(self, start, times=1):
         """Waits until `times` lines begin with `start`, and returns the last such line."""
-        return harness.until(f"{times} lines start with {start!r}", lambda: (
+        return harness.until(f"{times} line(s) of the output start with {start!r}", lambda: (
             len(self.lines(start)) >= times and self.lines(start)), show=self.words)[-1]
 
     def kill(self):

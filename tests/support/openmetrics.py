@@ -16,25 +16,27 @@ class Metric:
         self.name, self.about, self.samples = name, {}, {}
 
     def describe(self, what, text):
-        assert not self.samples, f"{self.name}: expected {what} before the samples"
+        assert not self.samples, f"expected the {what} line of {self.name} before its samples"
         assert what not in self.about, f"{self.name}: expected only one {what} line"
         assert text, f"{self.name}: expected text after {what}"
         self.about[what] = text
 
     def add(self, name, labels, value):
         suffix = name.removeprefix(self.name)
-        assert suffix in SUFFIXES[self.about["TYPE"]], f"expected {name} to match {self.about}"
-        assert (suffix, labels) not in self.samples, f"expected {name}{labels} only once"
+        assert suffix in SUFFIXES[self.about["TYPE"]], (
+            f"expected {name} to be a sample of the {self.about['TYPE']} {self.name}")
+        assert (suffix, labels) not in self.samples, f"expected one {name} with the labels {labels}"
         assert math.isfinite(value), f"expected {name} to be finite, but it is {value}"
-        assert value >= 0 or self.about["TYPE"] == "gauge", f"expected {name} >= 0, got {value}"
+        assert value >= 0 or self.about["TYPE"] == "gauge", (
+            f"expected {name} >= 0, because it is not a gauge, but it is {value}")
         self.samples[suffix, labels] = value
 
     def check(self):
         assert {"TYPE", "HELP"} <= set(self.about), (
-            f"{self.name}: expected TYPE, HELP: {self.about}")
+            f"expected {self.name} to have TYPE and HELP lines, got {self.about}")
         unit = next((unit for unit in UNITS if self.name.endswith("_" + unit)), None)
         assert self.about.get("UNIT") == unit, (
-            f"expected the suffix of {self.name} to match its UNIT, {self.about.get('UNIT')}")
+            f"expected the UNIT of {self.name} to be {unit}, got {self.about.get('UNIT')}")
         if self.about["TYPE"] == "histogram":
             self.check_histogram()
 
@@ -45,9 +47,10 @@ class Metric:
         bounds = [float(bound) for bound, _ in buckets]
         counts = [count for _, count in buckets]
         assert bounds == sorted(set(bounds)), f"{self.name}: expected ascending bounds: {bounds}"
-        assert buckets[-1][0] == "+Inf", f"{self.name}: expected +Inf last, got {buckets[-1]}"
-        assert counts == sorted(counts), f"{self.name}: expected ascending counts: {counts}"
-        assert counts[-1] == self.samples["_count", ()], f"{self.name}: expected _count == +Inf"
+        assert buckets[-1][0] == "+Inf", f"{self.name}: expected the +Inf bucket last: {buckets}"
+        assert counts == sorted(counts), f"{self.name}: expected cumulative bucket counts: {counts}"
+        assert counts[-1] == self.samples["_count", ()], (
+            f"expected {self.name}_count to equal the +Inf bucket, got {self.samples}")
         assert ("_sum", ()) in self.samples, f"expected {self.name} to have a _sum"
 
 
@@ -58,16 +61,16 @@ def parse(text):
     for line in text.splitlines()[:-1]:
         if line.startswith("# "):
             what, name, words = line.removeprefix("# ").split(" ", 2)
-            assert what in ("TYPE", "UNIT", "HELP"), line
-            assert re.fullmatch(NAME, name), line
+            assert what in ("TYPE", "UNIT", "HELP"), f"expected TYPE, UNIT or HELP: {line}"
+            assert re.fullmatch(NAME, name), f"expected a valid metric name: {line}"
             if name not in metrics:
                 metrics[name] = Metric(name)
-            assert name == next(reversed(metrics)), f"expected the lines of {name} together"
+            assert name == next(reversed(metrics)), f"expected the lines of {name} to be adjacent"
             metrics[name].describe(what, words)
         else:
             name, labels, value = SAMPLE.fullmatch(line).groups()
             labels = re.findall(f'({NAME})="([^"]*)"', labels or "")
-            assert len(dict(labels)) == len(labels), f"expected unique labels: {line}"
+            assert len(dict(labels)) == len(labels), f"expected unique label names: {line}"
             next(reversed(metrics.values())).add(name, tuple(labels), float(value))
     for metric in metrics.values():
         metric.check()

@@ -72,7 +72,7 @@ def beside_a_newer_one(tokens):
         first, last = lines[0], lines[-1]
         if newer is not None and last.at >= newer.at:
             late = [it for it in lines if it.kind == "start" and it.at >= newer.at]
-            what = ("a start after that of a newer one" if late else
+            what = ("a start after a command with a newer token had started" if late else
                     f"an overlap of {(last.at - max(first.at, newer.at)) / 1e6:.1f} ms or more")
             yield Contradiction(what, last.token, (first, newer, *late[:1], last))
         if newer is None or first.at < newer.at:
@@ -84,7 +84,7 @@ def one_token_for_two(tokens):
     for lines in tokens:
         other = next((it for it in lines if it.owner != lines[0].owner), None)
         if other is not None:
-            yield Contradiction("one token of two nodes", other.token, (lines[0], other))
+            yield Contradiction("two nodes used the same token", other.token, (lines[0], other))
 
 
 def check(lines):

@@ -25,7 +25,8 @@ def until_probe(runner, path, status, part="", seconds=harness.LIMIT):
     def is_there():
         code, text = probe(runner, path)
         return code == status and part in text
-    harness.until(f"{path} returns {status} {part}", is_there, seconds, lambda: probe(runner, path))
+    harness.until(f"{path} returns status {status}" + (part and f" with {part!r} in the body"),
+                  is_there, seconds, lambda: probe(runner, path))
 
 
 def metrics_of(runner):

@@ -91,7 +91,7 @@ class ReleasesTest(harness.ClusterTest):
             code, out, err = through.command("handover", "--to", to.address)
             self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
             return code == 0
-        harness.until(f"{to.address} is the goose", handed_over)
+        harness.until(f"`handover` to {to.address} succeeds", handed_over)
         self.assertIs(self.until_one_goose(nodes), to)
 
     def hand_over_between_all_pairs(self, nodes):

@@ -70,8 +70,8 @@ class RunTest(BookTest):
 
     def until_line(self, start):
         """Waits for a line that begins with `start`, and returns it."""
-        return harness.until(f"a line starts with {start!r}", lambda: next(
-            (line for line in self.lines() if line.startswith(start)), None), show=self.lines)
+        return harness.until(f"a command or hook logs a line starting with {start!r}", lambda: next(
+            (line for line in self.lines() if line.startswith(start)), None))
 
     def hook(self, text):
         return f"BOOK={self.book}; {text}"
@@ -89,9 +89,8 @@ class RunTest(BookTest):
 
     def started(self, times=1):
         """Waits until the command has started `times` times. Returns its PID and its daemon's."""
-        harness.until(f"the command has started {times} times",
-                      lambda: sum(x.startswith("start ") for x in self.lines()) >= times,
-                      show=self.lines)
+        harness.until(f"the command has started {times} time(s)",
+                      lambda: sum(x.startswith("start ") for x in self.lines()) >= times)
         start = [line for line in self.lines() if line.startswith("start ")][times - 1]
         daemon = [line for line in self.lines() if line.startswith("daemon ")][times - 1]
         return int(start.split()[-1]), int(daemon.split()[1])

@@ -87,13 +87,13 @@ class ServiceTest(RunnersTest):
                     {})
 
     def until_state(self, state, why=""):
-        harness.until(f"the service is {state}: {why}", lambda: (
-            (it := self.entry()).get("state") == state and why in it.get("why", "")),
-            show=self.entry)
+        harness.until(f"the service's state is {state!r}" + (why and f" with {why!r} as a reason"),
+                      lambda: (it := self.entry()).get("state") == state
+                      and why in it.get("why", ""))
 
     def until_machines(self, *states):
-        harness.until(f"the service's machines are {states}", lambda: sorted(states) == sorted(
-            it["state"] for it in self.entry().get("machines", [])), show=self.entry)
+        harness.until(f"the states of the service's machines are {list(states)}", lambda: (
+            sorted(states) == sorted(it["state"] for it in self.entry().get("machines", []))))
 
     def until_findings(self, *codes):
         """Waits for exactly these service findings, and returns the output of `status --all`."""
@@ -102,5 +102,5 @@ class ServiceTest(RunnersTest):
             ours = {it for it in status_client.problem_codes(found)
                     if it.startswith(("name", "runner"))}
             return ours == set(codes) and json.dumps(found)
-        return harness.until(f"status --all finds {codes}", survey,
+        return harness.until(f"the service findings of `status --all` are {list(codes)}", survey,
                              show=lambda: self.c.survey()["findings"])

@@ -22,7 +22,8 @@ def check_output(output, source):
     """Fails if `output` reports an illegal state transition."""
     # Try a substring search before the much slower regex, because some logs are many megabytes.
     if b" unexpectedly" in output and (found := UNLISTED.search(output)):
-        raise AssertionError(f"unlisted state transition in {source}: {found[0].decode()}")
+        raise AssertionError(f"expected only legal state transitions in {source}, "
+                             f"but {found[0].decode()}")
 
 
 def check_logs(folder):

@@ -34,7 +34,7 @@ def parse(output):
 
 def printed_by(command):
     """Retries `command`, which returns a line of JSON or an error, until the node responds."""
-    return until("the node responds with a JSON object", lambda: parse(command()), show=command)
+    return until("the node responds with a JSON object", lambda: parse(command()))
 
 
 def problems(survey):

@@ -137,7 +137,7 @@ class Schema(unittest.TestCase):
                 continue
             accepted += judgement == "accepted"
             self.assertEqual(self.validator.is_valid(json.loads(line)), judgement == "accepted",
-                             f"expected the schema to agree with the parser: {judgement}\n{line}")
+                             f"expected the schema to agree with the decoder: {judgement}\n{line}")
         self.assertGreater(accepted, 500)
         self.assertGreater(len(lines) - accepted, 3000)
 
