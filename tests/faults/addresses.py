@@ -8,14 +8,12 @@ import contextlib
 import pathlib
 import selectors
 import socket
-import subprocess
 import threading
 
 from tests.faults import hosts
-from tests.faults.neighbours import (PORT, PORT_OF_BOTH, SHARED, AddressTest, metrics_of,
-                                     text_of)
+from tests.faults.neighbours import PORT, PORT_OF_BOTH, SHARED, AddressTest, text_of
 from tests.faults.neighbours import Neighbours  # noqa: F401  # Its tests run with these.
-from tests.support import harness, namespaces, vip_probe
+from tests.support import harness, namespaces, probes, vip_probe
 
 
 def first_packets_lost():
@@ -59,10 +57,7 @@ class Addresses(AddressTest):
     def setUp(self):
         super().setUp()
         self.probe = self.enterContext(vip_probe.Probe(SHARED))
-        for host in self.nodes:
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
-                       DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
-        self.until_voters(self.nodes, 3)
+        self.start_cluster(DUCK_VIP=f"{SHARED[0]}@net0,{SHARED[1]}/64@net0")
 
     def tearDown(self):
         super().tearDown()
@@ -139,7 +134,7 @@ class Settings(hosts.HostsTest):
             for part in f"{old.address} has --vip 10.0.0.99", f"has --vip {SHARED[0]}":
                 harness.until(f"the status of {host.address} contains {part!r}",
                               lambda it=host, part=part: part in it.command("status")[1])
-            self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
+            self.assertIn("\nduckduckgoose_vip_trouble 1\n", probes.probe(host, "/metrics")[1])
         self.assertEqual(old.stop(), 0)
         start(old, SHARED[0])
         self.until_voters(self.nodes, 3)
@@ -153,9 +148,7 @@ class OtherPrograms(hosts.HostsTest):
 
     def set_address(self, host):
         namespaces.do(f"ip -n {host.link} address replace 10.0.0.100/32 dev net0")
-        self.addCleanup(
-            subprocess.run, f"ip -n {host.link} address del 10.0.0.100/32 dev net0".split(),
-            check=False, stderr=subprocess.DEVNULL)
+        self.addCleanup(namespaces.attempt, f"ip -n {host.link} address del 10.0.0.100/32 dev net0")
 
     def check(self, host):
         lines = text_of(f"ip -n {host.link} address show dev net0")
@@ -165,10 +158,7 @@ class OtherPrograms(hosts.HostsTest):
         """Hands over to a duck on which another program has already configured the virtual IP.
         Returns that duck and the previous goose.
         """
-        for host in self.nodes:
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
-                       DUCK_VIP="10.0.0.100@net0")
-        self.until_voters(self.nodes, 3)
+        self.start_cluster(DUCK_VIP="10.0.0.100@net0")
         goose = self.until_one_goose(self.nodes)
         duck = next(it for it in self.nodes if it is not goose)
         self.set_address(duck)

@@ -73,8 +73,7 @@ class FleetHost(hosts.SecureHost):
         processes.kill_at_once(mine)
         self.process.wait()
         # A real power cut removes the virtual IP, which here would linger until it expired.
-        subprocess.run(f"ip -n {self.link} address del {ADDRESS}/32 dev net0".split(),
-                       stderr=subprocess.DEVNULL, check=False)
+        namespaces.attempt(f"ip -n {self.link} address del {ADDRESS}/32 dev net0")
 
 
 class Checker:

@@ -7,14 +7,13 @@ import contextlib
 import itertools
 import multiprocessing
 import os
-import pathlib
 import resource
 import select
 import signal
 import socket
 import ssl
 
-from tests.support import harness, watch
+from tests.support import harness, secret_fixture, watch
 
 HELD_OPEN = 15_000  # More than three nodes accept together.
 UPGRADE = (b"GET /peer HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
@@ -51,7 +50,7 @@ def flood(ports, beginnings, opened, is_full):
                 connections.pop(number).close()
 
 
-class Flood(harness.ClusterTest):
+class Flood(secret_fixture.SecretTest):
     def attack(self, nodes, *beginnings):
         """Starts an attack, and returns when all connections are open."""
         opened, is_full = multiprocessing.Value("L"), multiprocessing.Event()
@@ -65,11 +64,6 @@ class Flood(harness.ClusterTest):
             self.assertGreater(opened.value, before, "expected the flood to open more connections")
             before = opened.value
 
-    def with_secret(self):
-        secret = pathlib.Path(self.folder, "secret")
-        self.assertEqual(harness.call("secret", secret)[0], 0)
-        return {"DUCK_SECRET_FILE": secret}
-
     def attack_in_all_ways(self, nodes):
         hello = tls_greeting()
         many = b"GET /status HTTP/1.1\r\nHost: localhost\r\n\r\n" * 100
@@ -82,7 +76,7 @@ class Flood(harness.ClusterTest):
             (it for it in (node.status() for node in nodes) if it and it["mode"] == "goose"), None))
 
     def test_goose_keeps_its_lease_during_a_connection_flood(self):
-        secret = self.with_secret()
+        secret = {"DUCK_SECRET_FILE": self.secret}
         nodes = self.cluster(3, **secret)
         token = self.goose_of(nodes).status()["token"]
         asker = self.enterContext(watch.Watch(lambda: nodes[:3], seed=1))

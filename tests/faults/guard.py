@@ -34,9 +34,7 @@ class Guard(AddressTest):
     def setUp(self):
         super().setUp()
         for host in self.nodes[:2]:
-            own = f"fd00::{host.number}/64 dev net0"
-            namespaces.do(f"ip -n {host.link} address add {own} nodad")
-            self.addCleanup(namespaces.do, f"ip -n {host.link} address del {own}")
+            self.add_ipv6_address(host)
             namespaces.do(f"nsenter --net=/run/netns/{host.link} nft flush ruleset")
 
     def holder(self, addresses=BOTH):
@@ -52,8 +50,7 @@ class Guard(AddressTest):
             os.kill(pid, signal.SIGSTOP)
         for it in SHARED:
             namespaces.do(f"ip -n duck1 address replace {it} dev net0" + " nodad" * (":" in it))
-            self.addCleanup(subprocess.run, f"ip -n duck1 address del {it} dev net0".split(),
-                            check=False, stderr=subprocess.DEVNULL)
+            self.addCleanup(namespaces.attempt, f"ip -n duck1 address del {it} dev net0")
 
     def assert_closes(self, host, ways):
         """Checks that a freeze blocks `ways`, a list of (address, local interface) pairs."""
@@ -143,9 +140,7 @@ class Guard(AddressTest):
         self.assertNotIn("elements", text_of(rules), "expected empty nftables sets on the duck")
 
     def test_is_reported_as_unavailable_for_ipv6_if_lo_has_no_ipv6(self):
-        switch = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.lo.disable_ipv6="
-        namespaces.do(f"{switch}1")
-        self.addCleanup(namespaces.do, f"{switch}0")
+        self.enable_sysctl(self.nodes[0], "net.ipv6.conf.lo.disable_ipv6")
         host = self.first_alone(DUCK_VIP=f"{SHARED[1]}@net0")
         self.assertFalse(host.status()["frees_vip"])
 

@@ -54,6 +54,23 @@ class HostsTest(harness.ClusterTest):
         harness.until("the first host is the goose", first.is_goose)
         return first
 
+    def start_cluster(self, **variables):
+        """Starts all hosts with the same settings, and waits until they are connected voters."""
+        bootstrap = {"DUCK_JOIN": ",".join(it.address for it in self.nodes), "DUCK_EXPECT": 3}
+        for host in self.nodes:
+            host.start(**bootstrap | variables)
+        self.until_voters(self.nodes, 3)
+
+    def add_ipv6_address(self, host):
+        address = f"fd00::{host.number}/64 dev net0"
+        namespaces.do(f"ip -n {host.link} address add {address} nodad")
+        self.addCleanup(namespaces.do, f"ip -n {host.link} address del {address}")
+
+    def enable_sysctl(self, host, key):
+        sysctl = f"nsenter --net=/run/netns/{host.link} sysctl -qw {key}"
+        namespaces.do(f"{sysctl}=1")
+        self.addCleanup(namespaces.do, f"{sysctl}=0")
+
     def addresses(self):
         """The addresses in the goose's member list."""
         goose = self.until_one_goose(self.nodes)
@@ -82,11 +99,8 @@ class Hosts(HostsTest):
     def test_form_one_cluster_with_ip_nonlocal_bind(self):
         """Former keepalived users often have net.ipv4.ip_nonlocal_bind enabled."""
         for host in self.nodes:
-            switch = f"nsenter --net=/run/netns/{host.link} sysctl -qw net.ipv4.ip_nonlocal_bind="
-            namespaces.do(f"{switch}1")
-            self.addCleanup(namespaces.do, f"{switch}0")
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
-        self.until_voters(self.nodes, 3)
+            self.enable_sysctl(host, "net.ipv4.ip_nonlocal_bind")
+        self.start_cluster()
 
     def test_form_one_cluster_if_each_host_resolves_its_own_name_to_loopback(self):
         """The Debian installer maps the machine's own name to 127.0.1.1 in /etc/hosts."""
@@ -94,22 +108,16 @@ class Hosts(HostsTest):
             host.hosts.write_text("127.0.0.1 localhost\n" + "".join(
                 f"{'127.0.1.1' if it is host else it.ip} {it.link}\n" for it in self.nodes))
         join = ",".join(f"{it.link}:{it.port}" for it in self.nodes)
-        for host in self.nodes:
-            host.start(DUCK_JOIN=join, DUCK_EXPECT=3)
-        self.until_voters(self.nodes, 3)
+        self.start_cluster(DUCK_JOIN=join)
         self.assertEqual(self.addresses(), set(join.split(",")))
 
     def test_form_one_cluster_with_ipv6_only_hostnames(self):
         names = "".join(f"fd00::{it.number} {it.link}\n" for it in self.nodes)
         for host in self.nodes:
-            address = f"fd00::{host.number}/64 dev net0"
-            namespaces.do(f"ip -n {host.link} address add {address} nodad")
-            self.addCleanup(namespaces.do, f"ip -n {host.link} address del {address}")
+            self.add_ipv6_address(host)
             host.hosts.write_text("127.0.0.1 localhost\n" + names)
         join = ",".join(f"{it.link}:{it.port}" for it in self.nodes)
-        for host in self.nodes:
-            host.start(DUCK_JOIN=join, DUCK_EXPECT=3)
-        self.until_voters(self.nodes, 3)
+        self.start_cluster(DUCK_JOIN=join)
 
     def test_limit_the_tcp_segment_size_to_fit_through_tunnels(self):
         """Some tunnels silently drop packets of more than 1280 bytes."""
@@ -168,9 +176,7 @@ class Joining(HostsTest):
 
 class Asking(HostsTest):
     def test_status_all_names_the_machine_with_a_different_secret(self):
-        for host in self.nodes:
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
-        self.until_voters(self.nodes, 3)
+        self.start_cluster()
         first, _, odd = self.nodes
         odd.stop()
         odd.secret = pathlib.Path(self.folder, "other")
@@ -207,9 +213,7 @@ class CutOff(HostsTest):
             self.addCleanup(namespaces.do, f"ip -n {one.link} neighbour del {another.ip} dev net0")
 
     def test_status_all_reports_a_broken_connection(self):
-        for host in self.nodes:
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3)
-        self.until_voters(self.nodes, 3)
+        self.start_cluster()
         goose = self.until_one_goose(self.nodes)
         duck, other = (it for it in self.nodes if it is not goose)
 
@@ -224,10 +228,7 @@ class CutOff(HostsTest):
 
     def test_duck_reports_no_goose_only_once_no_peer_can_reach_one(self):
         book = pathlib.Path(self.folder, "book")
-        for host in self.nodes:
-            host.start(DUCK_JOIN=",".join(it.address for it in self.nodes), DUCK_EXPECT=3,
-                       DUCK_ON_CHANGE=f'echo "${{DUCK_GOOSE:-none}}" >>{book}')
-        self.until_voters(self.nodes, 3)
+        self.start_cluster(DUCK_ON_CHANGE=f'echo "${{DUCK_GOOSE:-none}}" >>{book}')
         goose = self.until_one_goose(self.nodes)
         duck, other = (it for it in self.nodes if it is not goose)
         self.part(duck, goose)

@@ -8,7 +8,7 @@ import sys
 import urllib.request
 
 from tests.faults import hosts
-from tests.support import harness, namespaces
+from tests.support import harness, namespaces, probes
 
 SHARED = ("10.0.0.100", "fd00::100")
 PORT, PORT_OF_BOTH = 7000, 7001
@@ -38,11 +38,6 @@ def start_in(host, code, *words, **options):
 
 def text_of(line):
     return subprocess.run(line.split(), check=True, capture_output=True, text=True).stdout
-
-
-def metrics_of(host):
-    with urllib.request.urlopen(f"http://{host.address}/metrics", timeout=harness.LIMIT) as answer:
-        return answer.read().decode()
 
 
 class AddressTest(hosts.HostsTest):
@@ -106,8 +101,7 @@ class Neighbours(AddressTest):
     def test_log_explains_how_to_fix_a_vip_on_lo_or_outside_the_subnet(self):
         namespaces.do("ip -n duck1 route add default via 10.0.0.254")  # Also covers 10.9.0.5.
         self.addCleanup(namespaces.do, "ip -n duck1 route del default")
-        namespaces.do("ip -n duck1 address add fd00::1/64 dev net0 nodad")
-        self.addCleanup(namespaces.do, "ip -n duck1 address del fd00::1/64 dev net0")
+        self.add_ipv6_address(self.nodes[0])
         host = self.first_alone(DUCK_VIP="10.0.0.100@lo,10.9.0.5@net0,10.0.0.101/32@lo,"
                                          "10.9.0.6/32@net0,fd09::5@net0")
         self.assert_says(host, "as in --vip 10.0.0.100@eth0; if a router forwards the address "
@@ -123,14 +117,11 @@ class Neighbours(AddressTest):
     def test_link_local_vip_is_announced_with_the_correct_router_flag(self):
         """If a gateway cleared the router flag, its hosts would drop their default route."""
         self.add_side()
-        forwarding = "nsenter --net=/run/netns/duck1 sysctl -qw net.ipv6.conf.net0.forwarding="
-        namespaces.do(f"{forwarding}1")
-        self.addCleanup(namespaces.do, f"{forwarding}0")
+        self.enable_sysctl(self.nodes[0], "net.ipv6.conf.net0.forwarding")
         places = "fe80::100 dev net0", "fe80::101 dev side"
         for place in places:
             namespaces.do(f"ip neighbour replace {place} lladdr 02:00:00:00:00:01 nud reachable")
-            self.addCleanup(subprocess.run, f"ip neighbour del {place}".split(), check=False,
-                            stderr=subprocess.DEVNULL)
+            self.addCleanup(namespaces.attempt, f"ip neighbour del {place}")
         self.first_alone(DUCK_VIP="fe80::100@net0,fe80::101@side")
         for place, is_router in zip(places, (True, False), strict=True):
             def heard(place=place):
@@ -166,8 +157,7 @@ class Neighbours(AddressTest):
     def test_address_conflict_is_reported_until_it_is_resolved(self):
         for address in "10.0.0.100/24", "fd00::100/64":
             namespaces.do(f"ip address add {address} dev net0" + " nodad" * (":" in address))
-            self.addCleanup(subprocess.run, f"ip address del {address} dev net0".split(),
-                            check=False, stderr=subprocess.DEVNULL)
+            self.addCleanup(namespaces.attempt, f"ip address del {address} dev net0")
         # The host also answers for the address on a second interface in the same network.
         namespaces.do("ip link add twin type veth peer name twin netns duck1")
         self.addCleanup(namespaces.do, "ip link del twin")
@@ -186,7 +176,7 @@ class Neighbours(AddressTest):
             return host.status().get("vip_trouble", "")
         self.assertIn(warning, trouble())
         self.assertIn(warning, host.command("status")[1])
-        self.assertIn("\nduckduckgoose_vip_trouble 1\n", metrics_of(host))
+        self.assertIn("\nduckduckgoose_vip_trouble 1\n", probes.probe(host, "/metrics")[1])
         duck = self.nodes[1].start(DUCK_JOIN=host.address, **same)
         harness.until("a duck shows the VIP conflict", lambda: f"{host.address}: another machine" in
                       duck.command("status")[1])
@@ -199,4 +189,4 @@ class Neighbours(AddressTest):
             namespaces.do(f"ip address del {address}/{64 if ':' in address else 24} dev net0")
         harness.until("vip_trouble is cleared", lambda: not trouble())
         self.assertNotIn("another machine", host.command("status")[1])
-        self.assertIn("\nduckduckgoose_vip_trouble 0\n", metrics_of(host))
+        self.assertIn("\nduckduckgoose_vip_trouble 0\n", probes.probe(host, "/metrics")[1])

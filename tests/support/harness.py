@@ -281,15 +281,15 @@ class ClusterTest(unittest.TestCase):
         return until("all nodes agree on one goose", agreed,
                      show=lambda: status_client.describe(nodes))
 
-    def hand_over_to(self, to, through):
-        """Makes `to` the goose by sending `handover` to the node `through`.
+    def hand_over_to(self, to, through, name=None):
+        """Makes `to` the goose by sending `handover` to `through`, with `name` or else its ID.
 
         The command is retried on TRY_AGAIN, which has two causes. A handover is refused for one
         election timeout after `to` connects, because `to` might have just started. And on a busy
         machine, another node might win the election.
         """
         def handed_over():
-            code, out, err = through.command("handover", "--to", to.status()["id"])
+            code, out, err = through.command("handover", "--to", name or to.status()["id"])
             self.assertIn(code, (0, TRY_AGAIN), out + err)
             return code == 0
         until(f"`handover` to {to.address} succeeds", handed_over)

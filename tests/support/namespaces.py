@@ -17,6 +17,11 @@ def do(line):
     subprocess.run(line.split(), check=True, stdout=subprocess.DEVNULL)
 
 
+def attempt(line):
+    """Like do(), but ignores failure: for example, the address to remove might be gone already."""
+    subprocess.run(line.split(), check=False, stderr=subprocess.DEVNULL)
+
+
 def enter(count=3):
     """Re-executes this program in new namespaces, with `count` hosts on the bridge `net0`.
 

@@ -25,8 +25,8 @@ def until_probe(runner, path, status, part="", seconds=harness.LIMIT):
     def is_there():
         code, text = probe(runner, path)
         return code == status and part in text
-    harness.until(f"{path} returns status {status}" + (part and f" with {part!r} in the body"),
-                  is_there, seconds, lambda: probe(runner, path))
+    harness.until(f"{runner.address}{path} returns status {status}"
+                  + (part and f" with {part!r} in the body"), is_there, seconds)
 
 
 def metrics_of(runner):

@@ -6,10 +6,8 @@ release, environment variables select its behaviour (see next_release.hpp).
 
 import os
 import signal
-import urllib.error
-import urllib.request
 
-from . import harness, pollers
+from . import harness, pollers, probes
 
 NOW = None
 NEXT = {"NEXT_PROTOCOL": "2-3"}
@@ -43,13 +41,6 @@ class UpgradableNode(harness.Node):
     def restart_as(self, release):
         self.release = release
         return self.start()
-
-    def is_ready(self):
-        try:
-            with urllib.request.urlopen(f"http://{self.address}/readyz", timeout=1) as answer:
-                return answer.status == 200
-        except (OSError, urllib.error.HTTPError):
-            return False
 
 
 class ReleasesTest(harness.ClusterTest):
@@ -85,13 +76,7 @@ class ReleasesTest(harness.ClusterTest):
 
     def hand_over(self, nodes, to, through):
         """Makes `to` the goose by sending `handover` to `through`, which can be a duck."""
-        def handed_over():
-            # Retry, because another node might win the election, or a poller might have a hold on
-            # the goose.
-            code, out, err = through.command("handover", "--to", to.address)
-            self.assertIn(code, (0, harness.TRY_AGAIN), out + err)
-            return code == 0
-        harness.until(f"`handover` to {to.address} succeeds", handed_over)
+        self.hand_over_to(to, through, to.address)  # Also retries while a poller has a hold.
         self.assertIs(self.until_one_goose(nodes), to)
 
     def hand_over_between_all_pairs(self, nodes):
@@ -141,7 +126,7 @@ class ReleasesTest(harness.ClusterTest):
             self.assertEqual(node.stop(), 0)
             self.until_one_goose([it for it in nodes if it is not node])
             node.restart_as(release)
-            harness.until(f"{node.address} is ready", node.is_ready)
+            probes.until_probe(node, "/readyz", 200)
             self.until_voters(nodes, 3)
         for node in nodes:
             for other in self.ask(node, "/members")["members"]:

@@ -34,10 +34,7 @@ def places(value, path=()):
 
 def changed(frame, path, change):
     frame = copy.deepcopy(frame)
-    at = frame
-    for key in path[:-1]:
-        at = at[key]
-    change(at, path[-1])
+    change(value_at(frame, path[:-1]), path[-1])
     return frame
 
 
