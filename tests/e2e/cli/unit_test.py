@@ -234,8 +234,7 @@ class End(WithScript):
 
     def test_lets_the_unit_run_exec_stop_post_by_thawing_the_cgroup(self) -> None:
         end = self.cleans_up()
-        self.assertEqual(harness.call(*GUARD), (1, "", ""),
-                         "expected the guard to refuse a start with exit code 1 and no output")
+        self.assertEqual(harness.call(*GUARD), (1, "", ""), "expected the guard to refuse a start")
         self.group_has()
         self.goes_on(end)
         self.unit_is("inactive", ExecStopPost="{ code=(null) }")
@@ -366,9 +365,8 @@ class WithRunner(WithScript):
 
     def runner(self, port: int, lines: str = "") -> Runner:
         (NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={port}\n{lines}")
-        runner = Runner(self.folder, port)
+        runner = self.new_runner(port)
         runner.log = self.home / f"runner-{len(self.nodes)}.log"
-        self.nodes.append(runner)
         return runner.start_as([harness.PROGRAM, "run", "--name", "web"], **self.variables)
 
     def runs(self, node: harness.Node, lines: str = "", **more: object) -> Runner:
@@ -385,21 +383,18 @@ class WithRunner(WithScript):
         code = subprocess.run(["unshare", "--net", harness.PROGRAM, *GUARD],
                               env=harness.environment(),
                               capture_output=True, timeout=harness.LIMIT, check=False).returncode
-        self.assertIn(code, range(255),
-                      "expected the guard to exit with 0 to 254; anything else fails the unit")
+        self.assertIn(code, range(255), "expected the guard not to fail the unit")
         return code == 0
 
 
 class Runs(WithRunner):
     def test_lets_the_unit_start_only_while_the_service_is_active_here(self) -> None:
         runner = self.runs(self.goose, f"DUCK_ON_DUCK=echo undone >>{self.home}/undone")
-        self.assertEqual(self.jobs()[0], "stop web.service",
-                         "expected the runner to stop the unit at startup")
+        self.assertEqual(self.jobs()[0], "stop web.service", "expected a unit stop at startup")
         self.assertTrue(self.may_start())
         with open(RUN / "started", encoding="utf-8") as started:
             fcntl.flock(started, fcntl.LOCK_EX)
-            self.assertFalse(self.may_start(),
-                             "expected the guard to refuse a start while `started` is locked")
+            self.assertFalse(self.may_start(), "expected no unit start while `started` is locked")
         self.on("stop", ":")
         runner.signal(signal.SIGTERM)
         self.until_job("stop --no-block web.service")
@@ -477,8 +472,7 @@ class Runs(WithRunner):
         runner = self.runs(node, UnitFileState="enabled")
         advice, survey = "systemctl disable --now web.service", ("status", "--all", "--json")
         self.assert_says(runner, advice)
-        harness.until(f"`status --all` suggests `{advice}`",
-                      lambda: advice in node.command(*survey)[1])
+        harness.until(f"a finding suggests `{advice}`", lambda: advice in node.command(*survey)[1])
         self.unit_is("active", UnitFileState="disabled")
         pathlib.Path("/run/systemd/generator").mkdir(parents=True)  # Mimics a daemon-reload.
         harness.until(f"`status --all` no longer suggests `{advice}`",
