@@ -155,7 +155,7 @@ TEST_P(Contained, kill_all_succeeds_after_the_cgroup_was_removed) {
 }
 
 TEST_P(Contained, kill_all_finds_processes_without_relying_on_their_parent) {
-  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "not needed in a PID namespace";
   const Ready ready;
   ASSERT_TRUE(containment_->start(with_daemon(ready.tell(), "sleep 1000")));
   ready.wait();
@@ -165,7 +165,7 @@ TEST_P(Contained, kill_all_finds_processes_without_relying_on_their_parent) {
 
 // nginx and other programs overwrite their environment with a process title for ps(1).
 TEST_P(Contained, kill_all_finds_a_process_that_cleared_its_environment) {
-  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "not needed in a PID namespace";
   const auto program = containment_->start(
       {.argv = {"env", "-i", "sleep", "1000"}, .environment = environment_with({})});
   ASSERT_TRUE(program);
@@ -195,7 +195,7 @@ TEST(Containment, finds_processes_in_a_pid_namespace_without_their_environment) 
 
 // A process that ps(1) shows as a zombie might still have running threads.
 TEST_P(Contained, kill_all_finds_a_process_whose_main_thread_has_exited) {
-  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "there the kernel kills";
+  if (GetParam() == ContainLevel::pidns) GTEST_SKIP() << "not needed in a PID namespace";
   const Ready ready;
   const std::string text =
       "import ctypes, os, threading, time\n"

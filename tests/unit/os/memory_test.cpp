@@ -18,7 +18,7 @@ long locked_kb() {
 TEST(Memory, locks_the_code_in_memory_if_the_limit_allows) {
   const auto kept = lock_memory(true);
   if (!kept) GTEST_SKIP() << kept.error();
-  if (locked_kb() == 0) GTEST_SKIP() << "mlock(2) does nothing here";
+  if (locked_kb() == 0) GTEST_SKIP() << "mlock(2) has no effect here";
   EXPECT_GT(locked_kb(), 1000);
 }
 
