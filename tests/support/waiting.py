@@ -32,7 +32,8 @@ def explain(check):
         lines = [repr(check())]
     finally:
         sys.setprofile(None)
-    lines += [f"{name}() returned {value!r}" for name, value in results[-12:]]
+    del results[8:-8]
+    lines += [f"{name}() returned {value!r}" for name, value in results]
     return "\n  ".join(it if len(it) < 3000 else f"{it[:1500]} [...] {it[-1500:]}" for it in lines)
 
 
