@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 import sys
+import time
 import urllib.request
 
 from tests.support import ROOT, fake_runner, harness
@@ -29,14 +30,15 @@ class EventsTest(harness.ClusterTest):
         return self.parsed(answer)
 
     def parsed(self, lines):
-        event = {}
-        for line in lines:
+        event, deadline = {}, time.monotonic() + harness.LIMIT
+        for line in lines:  # Keepalive comments prevent the socket from timing out.
+            assert time.monotonic() < deadline, f"expected an event within {harness.LIMIT} s"
             key, _, value = line.decode().rstrip("\n").partition(": ")
             if key:
                 event[key] = value
             elif event:
                 yield event["event"], json.loads(event["data"])
-                event = {}
+                event, deadline = {}, time.monotonic() + harness.LIMIT
 
     def until_event(self, events, name):
         """Returns the data of the next event with this name."""
@@ -71,7 +73,7 @@ class Events(EventsTest):
         self.until_voters([goose, duck, *others], 3)
         duck.kill()
         lost = ("link", {"id": added[0], "connected": False})
-        self.assertEqual(next(event for event in events if event == lost), lost)
+        self.assertIn(lost, events)
 
     def test_can_be_read_with_curl_and_include_keepalive_comments(self):
         node = self.first()
