@@ -190,10 +190,10 @@ class Demo(unittest.TestCase):
         self.addCleanup(os.close, ours)
         os.set_blocking(ours, False)
         demo = self.start("-n", "1", stdin=theirs, stdout=theirs)
-        self.until_printed(ours, r"the goose is node 1")
+        printed = self.until_printed(ours, r"the goose is node 1").string
         os.write(ours, b"q")
         self.assertEqual(demo.wait(harness.LIMIT), 0)
-        self.assertNotRegex(self.printed, r"\x1b\[[0-9;]*m")
+        self.assertNotRegex(printed, r"\x1b\[[0-9;]*m")
         os.close(theirs)
 
 

@@ -47,7 +47,8 @@ class Recover(harness.ClusterTest):
 
     def test_uncordons_the_node(self):
         """Only a goose can lift a cordon, and a cordoned node cannot become the goose."""
-        left, *_ = self.lost(before=lambda nodes: harness.call("cordon", nodes[0].address))
+        left, *_ = self.lost(before=lambda nodes: self.assertEqual(
+            nodes[0].command("cordon")[0], 0, "expected `cordon` to succeed"))
         self.assertEqual(self.recover(left, "--confirm", "default")[0], 0)
         left.start()
         harness.until("the recovered node is the goose", left.is_goose)

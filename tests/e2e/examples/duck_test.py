@@ -41,8 +41,8 @@ class Duck(harness.ClusterTest):
         return duck.start()
 
     def test_listens_and_prints_each_change(self):
-        first, second, third = nodes = self.cluster(3)
-        duck = self.python([first])
+        nodes = self.cluster(3)
+        duck = self.python(nodes[:1])
         old = self.until_one_goose(nodes)
         harness.until("duck.py logs the goose",
                       lambda: f"{old.address} is the goose" in duck.words())
@@ -52,8 +52,6 @@ class Duck(harness.ClusterTest):
         harness.until("duck.py logs the new goose",
                       lambda: f"{new.address} is the goose" in duck.words())
         self.assertEqual(new.status()["voters"], 3, "expected a node that only listens not to vote")
-        self.assertIn(third, nodes)
-        self.assertIn(second, nodes)
 
     def secret_and_certificate(self):
         secret, certificate = pathlib.Path(self.folder, "secret"), pathlib.Path(self.folder, "pem")

@@ -116,7 +116,7 @@ TEST(Damage, makes_the_load_fail_without_modifying_the_file) {
   FakeDisk disk = disk_after(2);
   disk.text_at(record_path)[7] ^= 1;
   const std::string before = disk.text_at(record_path);
-  EXPECT_FALSE(load(disk));
+  EXPECT_FALSE(Directory::open(disk, data_path).value().load());  // load(disk) would use a copy.
   EXPECT_EQ(disk.text_at(record_path), before);
 }
 

@@ -249,10 +249,10 @@ TEST(NameAllocator, chooses_a_holder_by_priority_and_then_by_fewest_names_held) 
     for (const auto& [id, claims] : it.nodes) goose.take(1900ms, node(id), claims);
     goose.effects(1900ms);  // renews the existing grants
     goose.effects(2s);
-    for (const NameAllocator::View& view : goose.allocator.view(at(2s))) {
-      if (view.name != "mail") continue;
-      EXPECT_EQ(view.holder, NodeId{it.gets}) << it.what;
-    }
+    const auto views = goose.allocator.view(at(2s));
+    const auto mail = std::ranges::find(views, std::string{"mail"}, &NameAllocator::View::name);
+    ASSERT_NE(mail, views.end()) << "expected the allocator to list mail if " << it.what;
+    EXPECT_EQ(mail->holder, NodeId{it.gets}) << it.what;
   }
 }
 
