@@ -10,8 +10,9 @@ function(ddg_use_googletest name)
     target_compile_options(ddg_googletest PUBLIC
       -O0 $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
     target_link_libraries(ddg_googletest PUBLIC GTest::gmock GTest::gtest)
+    target_include_directories(ddg_googletest PUBLIC ${PROJECT_SOURCE_DIR}/tests/support)
     target_precompile_headers(ddg_googletest PRIVATE
-      <gmock/gmock.h> <gtest/gtest.h> ${ddg_common_headers})
+      <gmock/gmock.h> <gtest/gtest.h> <printers.hpp> ${ddg_common_headers})
   endif()
   target_link_libraries(${name} PRIVATE ddg_googletest)
   target_precompile_headers(${name} REUSE_FROM ddg_googletest)

@@ -65,6 +65,9 @@ class Machine:
         self.set_up()
         self.start()
 
+    def __repr__(self):
+        return f"machine {self.name}"
+
     def make_disk(self, root):
         """Mounts an in-memory overlay on `root`. Changes survive a simulated power cut."""
         memory = DISKS / self.name
