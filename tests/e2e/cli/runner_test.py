@@ -39,7 +39,7 @@ class RunnerTest(RunnersTest):
     def until_asked(self, node, **keys):
         """Waits for a request with these fields, and returns it."""
         return harness.until(f"the runner sends a request with {keys}", lambda: next(
-            (it for it in node.asks() if keys.items() <= it.items()), None))
+            (it for it in node.asks() if keys.items() <= it.items()), None), show=node.asks)
 
     @staticmethod
     def until_reported(node, trouble):

@@ -30,7 +30,7 @@ TEST(GrantLimit, new_goose_waits_one_to_two_promise_periods_before_granting_a_na
   EXPECT_EQ(wait(1100ms), 1100ms);
   EXPECT_EQ(wait(700ms), 1s)
       << "expected at least one promise period, because machines need time to report blocks";
-  EXPECT_EQ(wait(2200ms), 2s) << "expected at most two promise periods, the full length of a grant";
+  EXPECT_EQ(wait(2200ms), 2s) << "expected a cap of two promise periods, the length of a grant";
   EXPECT_EQ(wait(0s), 2s)
       << "expected the full wait, because machines reconnect slowly after a long outage";
   EXPECT_EQ(wait(std::nullopt), 2s);

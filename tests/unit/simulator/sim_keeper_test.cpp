@@ -339,7 +339,7 @@ TEST(SimKeeper, keeps_the_vip_on_at_most_one_machine_while_the_promise_is_raised
     it.cluster.run_for(5s);
     EXPECT_EQ(it.cluster.status(told).promise_ms, 2000U);
     EXPECT_EQ(it.machines, 1);
-    EXPECT_EQ(it.most, 1) << "seed " << seed;
+    EXPECT_EQ(it.most, 1) << "expected the VIP never to be on two machines at once; seed " << seed;
   }
 }
 
@@ -351,7 +351,7 @@ TEST(SimKeeper, does_not_cause_a_failover_when_the_promise_changes) {
     for (const char* const promise : {"2000", "100", "1000"}) {
       post(it.cluster, goose, "/settings", R"({"promise_ms":)" + std::string{promise} + "}");
       it.cluster.run_for(3s);
-      EXPECT_EQ(it.cluster.goose(), goose) << "seed " << seed << ", " << promise;
+      EXPECT_EQ(it.cluster.goose(), goose) << "seed " << seed << ", promise_ms " << promise;
     }
   }
 }
@@ -391,8 +391,8 @@ TEST(SimKeeper, unblocks_the_vip_if_its_node_is_re_elected_immediately) {
     it.cluster.run_for(50ms);
     if (it.cluster.goose() == first) ++times;
     it.cluster.run_for(3s);
-    EXPECT_EQ(it.machines, 1) << "seed " << seed;
-    EXPECT_EQ(it.most, 1) << "seed " << seed;
+    EXPECT_EQ(it.machines, 1) << "expected one machine to have the VIP in the end; seed " << seed;
+    EXPECT_EQ(it.most, 1) << "expected the VIP never to be on two machines at once; seed " << seed;
   }
   EXPECT_GT(times, 0);
 }

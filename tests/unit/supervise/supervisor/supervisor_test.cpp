@@ -287,7 +287,7 @@ TEST_F(WarmCommand, releases_the_service_when_it_exits_and_restarts_after_the_le
   EXPECT_TRUE(step(ProgramExited{.kind = ProgramKind::command, .exit_code = 1}).give_back);
   EXPECT_FALSE(supervisor.is_clean());
   EXPECT_FALSE(supervisor.step(in, Timer::warm_restart).request)
-      << "expected no restart during the turn, because no hook would activate the new process";
+      << "expected no warm restart while the lease is held, because --on-goose would not run again";
   step(keeper::WorkStopping{});
   const Effects over = step(keeper::WorkEnded{});
   EXPECT_EQ(over.work_ended, true);
