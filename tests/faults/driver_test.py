@@ -61,6 +61,9 @@ class Driver(unittest.TestCase):
         self.assert_exits(1, "after the last round: overlap",
                           finish=lambda it: it.observer.found.append("overlap"))
 
+    def test_prints_an_unexpected_exception(self):
+        self.assert_exits(1, "ZeroDivisionError", inject=lambda *_: 1 / 0)
+
     def test_fails_if_the_cluster_does_not_recover(self):
         def inject(rounds, _fault):
             rounds.is_settled, rounds.patience_s = lambda: False, 0.1
@@ -92,6 +95,11 @@ class Observers(unittest.TestCase):
         for violation in "first", "second":
             observer.found.append(violation)
             self.assertEqual(observer.new_violations(), [violation])
+
+    def test_a_thread_that_exits_kills_its_observer(self):
+        with contextlib.suppress(SystemExit), (observer := ScriptedObserver()).reporting_errors():
+            raise SystemExit(1)
+        self.assertRaisesRegex(AssertionError, "died of SystemExit", observer.assert_alive)
 
     def test_a_dead_observer_can_neither_report_nor_stop_cleanly(self):
         sabotage.kill(observer := ScriptedObserver())

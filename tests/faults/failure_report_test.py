@@ -24,6 +24,12 @@ class FailureReports(unittest.TestCase):
             "  status() returned {'mode': 'duck', 'since_ms': 7}",
             "  is_goose() returned False"])
 
+    def test_a_long_report_keeps_the_first_and_last_results(self):
+        def term(node):
+            return node
+        with self.assertRaisesRegex(AssertionError, r"(?s)returned 0\n.*returned 19$"):
+            harness.until("a node is in term 20", lambda: 20 in map(term, range(20)), seconds=0)
+
     def test_a_failure_during_setup_prints_the_logs(self):
         class Broken(harness.ClusterTest):
             def setUp(self):

@@ -3,6 +3,9 @@
 usage: observers_test.py PROGRAM WORKER; needs root
 """
 
+import contextlib
+import functools
+import io
 import os
 import pathlib
 import socket
@@ -67,6 +70,12 @@ class Commands(Checks, harness.ClusterTest):
         self.start(*observer.words, DUCK_TOKEN="1")
         return observer
 
+    def test_is_blind_if_a_live_command_is_missing_from_the_log(self):
+        observer = commands.Commands(self.folder, "unused")
+        observer.starts = observer.newest = 1
+        observer.living = lambda: {100: 1, 200: 2}
+        self.assertFalse(observer.is_seeing(0), "expected the unlogged token 2 to mean blindness")
+
 
 class Starts(Checks, run_fixture.RunTest):
     def observer(self):
@@ -83,10 +92,28 @@ class Book(Checks, harness.ClusterTest):
         sabotage.begin_turn(book := self.observer(), token=1)
         self.assertRaisesRegex(AssertionError, "stale token 1", book.assert_no_violations)
 
-    def test_fails_if_a_runner_dies(self):
-        with mock.patch.object(fake_runner, "connect_to", side_effect=KeyError("token")):
+    def test_fails_if_a_runner_dies_of_invalid_json(self):
+        node_end, runner_end = map(self.enterContext, socket.socketpair())
+        node_end.sendall(b"not JSON\n")
+        with mock.patch.object(fake_runner, "connect_to", side_effect=[runner_end]):
             fake_runner.FakeRunner(book := self.observer(), self.node(), "mail").join(harness.LIMIT)
-        self.assertRaisesRegex(AssertionError, "died of KeyError", book.assert_no_violations)
+        self.assertRaisesRegex(AssertionError, "died of JSONDecodeError", book.assert_no_violations)
+
+    def output_of_test(self, body):
+        test = type("Planted", (fake_runner.FakeRunnersTest,), {"runTest": body})()
+        with contextlib.redirect_stderr(io.StringIO()) as output:
+            test.run(unittest.TestResult())
+        return output.getvalue()
+
+    def test_fails_a_test_whose_runners_never_start_a_service(self):
+        def body(test):
+            test.runners.append(mock.Mock())
+            test.book.verify = functools.partial(test.book.verify, seconds=0)
+        self.assertIn("Book sees something running", self.output_of_test(body))
+
+    def test_fails_a_test_with_an_overlap_between_unlisted_runners(self):
+        self.assertIn("expected no violations",
+                      self.output_of_test(lambda test: sabotage.second_turn(test.book)))
 
 
 class Probe(Checks, harness.ClusterTest):

@@ -212,5 +212,5 @@ class FakeRunnersTest(harness.ClusterTest):
         for it in self.runners:
             it.kill()
         super().tearDown()
-        if self.runners:
+        if self.runners or self.book.turns:
             self.book.verify()
