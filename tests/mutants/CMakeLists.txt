@@ -128,7 +128,7 @@ foreach(name runner node supervisor)
 endforeach()
 
 # Tests with real processes.
-set(tests change_hook_test.cpp orphan_reaper_test.cpp)
+set(tests change_hook_test.cpp orphan_reaper_test.cpp processes_test.cpp)
 list(TRANSFORM tests PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/os/)
 ddg_add_mutated(os_tests ${tests} ${os_units})
 target_link_libraries(mutated_os_tests PRIVATE ddg_processes)
