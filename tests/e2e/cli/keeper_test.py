@@ -39,33 +39,27 @@ def links(one, other):
 
 
 class Keeper(harness.ClusterTest):
-    def cluster_and_goose(self, **variables):
-        nodes = self.cluster(3, **variables)
-        return nodes, self.goose_of(nodes)
-
-    def cause_of(self, nodes, old):
-        """Waits for a goose other than `old`, and returns its cause code and cause."""
-        rest = [node for node in nodes if node is not old]
-        status = self.until_one_goose(rest).status()
+    def cause_of(self, survivors):
+        """Waits for a goose among these nodes, and returns its cause code and cause."""
+        status = self.until_one_goose(survivors).status()
         return status["cause_code"], status["cause"]
 
     def test_reports_the_death_of_its_node(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
+        old, *rest = self.cluster(3, DUCK_PROMISE=harness.LONG)
         self.assertTrue(old.status()["guarded"])
         kill_node(old)
-        code, cause = self.cause_of(nodes, old)
+        code, cause = self.cause_of(rest)
         self.assertEqual(code, "proof_of_death", cause)
         self.assertIn(old.address, cause)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "other voters were notified within")
 
     def test_voters_elect_the_next_goose_without_opening_new_connections(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
-        rest = [node for node in nodes if node is not old]
+        old, *rest = self.cluster(3, DUCK_PROMISE=harness.LONG)
         harness.until("the two ducks share exactly one connection", lambda: len(links(*rest)) == 1)
         before = links(*rest)
         kill_node(old)
-        self.cause_of(nodes, old)
+        self.cause_of(rest)
         self.assertEqual(links(*rest), before)
 
     def test_logs_the_death_of_its_node_in_the_configured_format(self):
@@ -87,22 +81,23 @@ class Keeper(harness.ClusterTest):
         for _ in range(3):
             old = self.goose_of(nodes)
             kill_node(old)
-            self.assertEqual(self.cause_of(nodes, old)[0], "proof_of_death")
+            rest = [node for node in nodes if node is not old]
+            self.assertEqual(self.cause_of(rest)[0], "proof_of_death")
             old.wait()
             old.start()
             self.until_voters(nodes, 3)
 
     def test_kills_a_goose_that_hangs(self):
-        nodes, old = self.cluster_and_goose()
+        old, *rest = self.cluster(3)
         kill_node(old, signal.SIGSTOP)
-        code, cause = self.cause_of(nodes, old)
+        code, cause = self.cause_of(rest)
         self.assertEqual(code, "proof_of_death", cause)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "killing the node because it is not responding: it was stopped")
         self.assert_says(old, "stopped responding and was killed")
 
     def test_suggests_a_longer_election_timeout_after_killing_a_frozen_goose(self):
-        _, old = self.cluster_and_goose(DUCK_PROMISE="900ms")
+        old, *_ = self.cluster(3, DUCK_PROMISE="900ms")
         kill_node(old, signal.SIGSTOP)
         self.assertEqual(old.wait(), 128 + signal.SIGKILL)
         self.assert_says(old, "the timeout for a response is only 225ms")
@@ -118,18 +113,18 @@ class Keeper(harness.ClusterTest):
         self.assertTrue(duck.runs())
 
     def test_node_hands_over_and_exits_if_its_keeper_dies(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
+        old, *rest = self.cluster(3, DUCK_PROMISE="10s")
         node = old.pid()
         old.signal(signal.SIGKILL)
-        code, cause = self.cause_of(nodes, old)
+        code, cause = self.cause_of(rest)
         self.assertEqual(code, "unguarded", cause)
         harness.until("the node exits after its keeper dies", lambda: not processes.exists(node))
         self.assert_says(old, "the keeper (watchdog process) died")
 
     def test_goose_hands_over_if_its_keeper_freezes(self):
-        nodes, old = self.cluster_and_goose()
+        old, *rest = self.cluster(3)
         old.signal(signal.SIGSTOP)
-        code, cause = self.cause_of(nodes, old)
+        code, cause = self.cause_of(rest)
         self.assertEqual(code, "unguarded", cause)
         harness.until("the old goose reports that it is unguarded",
                       lambda: not old.status()["guarded"])
@@ -138,39 +133,39 @@ class Keeper(harness.ClusterTest):
         self.assertTrue(old.runs())
 
     def test_failover_waits_for_the_election_timeout_if_keeper_and_node_both_die(self):
-        nodes, old = self.cluster_and_goose()
+        old, *rest = self.cluster(3)
         old.kill()
-        self.assertEqual(self.cause_of(nodes, old)[0], "promise_ran_out")
+        self.assertEqual(self.cause_of(rest)[0], "promise_ran_out")
 
     def test_forwards_sigterm_to_its_node(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
+        old, *rest = self.cluster(3, DUCK_PROMISE="10s")
         old.signal(signal.SIGTERM)
-        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertEqual(self.cause_of(rest)[0], "handover")
         self.assertEqual(old.wait(), 0)
 
     def test_waits_for_a_hold_to_expire_before_it_reports_a_death(self):
-        nodes, old = self.cluster_and_goose()
+        old, *rest = self.cluster(3)
         began = time.monotonic()
         held = self.ask(old, "/status?hold=1500")["held_for_ms"]
         self.assertGreater(held, 1000)
         kill_node(old)
-        code, cause = self.cause_of(nodes, old)
+        code, cause = self.cause_of(rest)
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
         self.assertEqual(code, "proof_of_death", cause)
 
     def test_shutdown_waits_for_a_hold_to_expire(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
+        old, *rest = self.cluster(3, DUCK_PROMISE="10s")
         began = time.monotonic()
         held = self.ask(old, "/hold", b'{"ms":5000}')["held_for_ms"]
         self.assertGreater(held, 4000)
         old.signal(signal.SIGTERM)
         harness.until("the goose reports `draining`", lambda: (old.status() or {}).get("draining"))
         self.assertEqual(self.ask(old, "/status?hold=1000")["held_for_ms"], 0)
-        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertEqual(self.cause_of(rest)[0], "handover")
         self.assertGreaterEqual(1000 * (time.monotonic() - began), held)
 
     def test_exits_immediately_on_a_second_signal_even_during_a_hold(self):
-        _, old = self.cluster_and_goose(DUCK_PROMISE=harness.LONG)
+        old, *_ = self.cluster(3, DUCK_PROMISE=harness.LONG)
         began = time.monotonic()
         held = self.ask(old, "/status?hold=55000")["held_for_ms"]
         old.signal(signal.SIGINT)
@@ -180,7 +175,7 @@ class Keeper(harness.ClusterTest):
         self.assertLess(1000 * (time.monotonic() - began), held)
 
     def test_shutdown_lets_a_pending_handover_finish(self):
-        nodes, old = self.cluster_and_goose(DUCK_PROMISE="10s")
+        old, *rest = self.cluster(3, DUCK_PROMISE="10s")
         self.assertGreater(self.ask(old, "/status?hold=1500")["held_for_ms"], 1000)
         handover = subprocess.Popen([harness.PROGRAM, "handover", "--node", old.address],
                                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -189,7 +184,7 @@ class Keeper(harness.ClusterTest):
         harness.until("the goose stops granting holds",
                       lambda: not self.ask(old, "/status?hold=9")["held_for_ms"])
         old.signal(signal.SIGTERM)
-        self.assertEqual(self.cause_of(nodes, old)[0], "handover")
+        self.assertEqual(self.cause_of(rest)[0], "handover")
         self.assertEqual(old.wait(), 0)
 
     def test_works_if_its_parent_ignores_sigchld(self):
@@ -208,7 +203,7 @@ class Keeper(harness.ClusterTest):
         nodes = [first] + [self.joined(first, DUCK_LISTEN="127.0.0.1") for _ in range(2)]
         self.until_voters(nodes, 3)
         kill_node(first)
-        self.assertEqual(self.cause_of(nodes, first)[0], "proof_of_death")
+        self.assertEqual(self.cause_of(nodes[1:])[0], "proof_of_death")
 
     def test_duck_does_not_grant_a_hold(self):
         node = self.first()
