@@ -50,8 +50,8 @@ class Bare(harness.Node):
 
 
 class Static(harness.ClusterTest):
-    def node(self, kind=Bare):
-        return super().node(kind)
+    def node(self, kind=Bare, port=None):
+        return super().node(kind, port)
 
     def test_elects_a_goose_and_fails_over_when_it_is_killed(self):
         nodes = self.cluster(3)

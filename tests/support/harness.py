@@ -211,9 +211,9 @@ class ClusterTest(unittest.TestCase):
         self.logs_text = "\n".join(f"--- {node.log.name}\n{node.words()}"
                                    for node in self.nodes if node.log.exists())
 
-    def node(self, kind=Node):
-        """Creates a node without starting it."""
-        self.nodes.append(kind(self.folder, free_port()))
+    def node(self, kind=Node, port=None):
+        """Creates a node without starting it. For a runner, `port` is its node's port."""
+        self.nodes.append(kind(self.folder, port or free_port()))
         return self.nodes[-1]
 
     def first(self, **variables):

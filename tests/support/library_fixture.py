@@ -36,7 +36,6 @@ class Worker(harness.Node):
 class WorkersTest(harness.ClusterTest):
     def worker(self, node, *command, **options):
         """Starts `command` as a client of `node`."""
-        worker = Worker(self.folder, node.port)
+        worker = self.node(Worker, node.port)
         worker.log = pathlib.Path(self.folder, f"worker-{len(self.nodes)}.log")
-        self.nodes.append(worker)
         return worker.start_at(node, *command, **options)

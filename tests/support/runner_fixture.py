@@ -56,9 +56,8 @@ class RunnersTest(RunTest):
 
     def run_at(self, port, *words, cmd=None, **variables):
         """Starts a runner that uses the node on this port."""
-        runner = Runner(self.folder, port)
+        runner = self.node(Runner, port)
         runner.log = pathlib.Path(self.folder, f"runner-{len(self.nodes)}.log")
-        self.nodes.append(runner)
         return runner.start_for(self.name, *words, "--", *(cmd or self.stays()), **variables)
 
     @staticmethod

@@ -206,9 +206,7 @@ class Port(AccessTest):
             self.assertEqual((code, err), (0, f"duckduckgoose: using {node.address} because "
                                               "/etc/default/duckduckgoose sets "
                                               f"DUCK_PORT={node.port}\n"), out)
-        usual = harness.Node(self.folder, 4001)
-        self.nodes.append(usual)
-        usual.start()
+        usual = self.node(port=4001).start()
         harness.until("the node on port 4001 is the goose", usual.is_goose)
         self.assertIn("localhost:4001", harness.call("status")[1])
         self.assertEqual(harness.call("only", "--", "printenv", "DUCK_TOKEN")[1].strip(),

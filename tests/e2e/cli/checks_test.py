@@ -199,7 +199,7 @@ class Checks(ServiceTest):
             first = next(it for it in runner.words().splitlines() if words in it)
             self.assertIn("level=info", first)
         pathlib.Path(f"{self.switch}.ready").touch()
-        self.nodes.append(harness.Node(self.folder, port).start(DUCK_JOIN=self.a.address))
+        self.node(port=port).start(DUCK_JOIN=self.a.address)
         self.assert_says(runner, "the health check has not passed yet")
         self.switch.touch()
         self.until_state("running")

@@ -27,8 +27,7 @@ class ElectorTest(RunTest):
 
     def run_one(self, lease=LEASE, runner=None, options=()):
         if runner is None:
-            runner = Runner(self.folder, harness.free_port())  # The port only names its files.
-            self.nodes.append(runner)
+            runner = self.node(Runner)  # Its port only names its files.
         return runner.start_as(
             [harness.PROGRAM, "run", "--elector", self.store.elector, "--name", "mail", "--lease",
              f"{lease}s", *options, "--", *self.stays(NO_OTHER)], DUCK_DATA=runner.data)

@@ -58,9 +58,8 @@ class Retries(JobTest):
 
 class ServiceJobTest(JobTest):
     def service_on(self, node: harness.Node) -> Runner:
-        runner = Runner(self.folder, node.port)
+        runner = self.node(Runner, node.port)
         runner.log = self.home / f"service-{len(self.nodes)}.log"
-        self.nodes.append(runner)
         runner.start_for(f"{self.name}.db", "--", "sleep", "infinity")
         self.addCleanup(self.stop, runner)
         harness.until("the service's status is `running`", lambda: json.loads(node.command(
@@ -132,9 +131,8 @@ class BesideService(ServiceJobTest):
         for number, stdin in enumerate((file, closed[0], idle[0], used[0])):
             words = self.words_for(self.a, script, options=f"--name {self.name}.db")
             words[words.index(self.name)] += f"-{number}"
-            it = Runner(self.folder, self.a.port)
+            it = self.node(Runner, self.a.port)
             it.input, it.log = stdin, self.home / f"input-{number}.log"
-            self.nodes.append(it)
             invocations.append(it.start_as([harness.PROGRAM, *words]))
         self.until_starts(4)
         used[1].write(b"late\n")

@@ -44,9 +44,8 @@ class JobTest(RunnersTest):
 
     def invoke(self, node: harness.Node, script: str, every: str = "1h", options: str = "",
                stdin: object = subprocess.DEVNULL, **variables: str) -> Runner:
-        it = Runner(self.folder, node.port)
+        it = self.node(Runner, node.port)
         it.log = self.home / f"invocation-{len(self.nodes)}.log"
-        self.nodes.append(it)
         it.input = stdin
         return it.start_as([harness.PROGRAM, *self.words_for(node, script, every, options)],
                            **variables)

@@ -99,9 +99,9 @@ class CommandTest(RunnersTest):
 
     def run_file(self, *lines, **variables):
         self.file.write_text("\n".join(lines) + "\n")
-        self.nodes.append(Runner(self.folder, self.machine.port))
-        self.nodes[-1].log = pathlib.Path(self.folder, f"runner-{len(self.nodes)}.log")
-        return self.nodes[-1].start_for(self.name, **variables)
+        runner = self.node(Runner, self.machine.port)
+        runner.log = pathlib.Path(self.folder, f"runner-{len(self.nodes)}.log")
+        return runner.start_for(self.name, **variables)
 
     def test_runs_without_a_shell_and_dies_with_its_keeper(self):
         runner = self.run_file("CMD=sleep '1000'")

@@ -22,8 +22,7 @@ class LostSocketTest(RunnersTest):
 
     def assert_found(self, name):
         """Asserts that a new runner can reach the node and start this service."""
-        self.nodes.append(Runner(self.folder, self.machine.port))
-        runner = self.nodes[-1]
+        runner = self.node(Runner, self.machine.port)
         runner.log = pathlib.Path(self.folder, f"{name}.log")
         runner.start_for(name, "--", *self.script(f"echo {name} >>$BOOK; exec sleep 1000"),
                          DUCK_DATA=self.machine.data)

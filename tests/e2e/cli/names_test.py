@@ -218,8 +218,8 @@ class DeadNameServer(harness.ClusterTest):
         resolv_conf, self.server = silent_name_server(self)
         self.wrapper = seeing(resolv_conf=resolv_conf)
 
-    def node(self, kind=harness.Node):
-        node = super().node(kind)
+    def node(self, kind=harness.Node, port=None):
+        node = super().node(kind, port)
         node.wrapper, node.address = self.wrapper, f"127.0.0.1:{node.port}"
         return node
 

@@ -136,9 +136,8 @@ class Units(StatesTest):
         self.file.write_text(text)
         self.run_folder.mkdir(parents=True, exist_ok=True)
         self.starts += 1
-        self.nodes.append(Runner(self.folder, harness.free_port()))  # The port only names the log.
-        return self.nodes[-1].start_as([harness.PROGRAM, "run", "--name", self.name],
-                                       **self.variables())
+        runner = self.node(Runner)  # Its port only names the log.
+        return runner.start_as([harness.PROGRAM, "run", "--name", self.name], **self.variables())
 
     def end_unit(self, runner):
         code = runner.wait()

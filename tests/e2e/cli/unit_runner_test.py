@@ -55,7 +55,7 @@ class JobBesideUnit(UnitRunnerTest):
         # well away from both polls, so that a late poll on a busy machine does not matter.
         self.unit_is("deactivating", "stopping", Job=17)
         script = f"[ $DUCK_ATTEMPT = 2 ] || {{ cd {self.home}; mv stopping unit; sleep 3; false; }}"
-        job = self.new_runner(self.goose.port)
+        job = self.node(Runner, self.goose.port)
         job.start_as([harness.PROGRAM, "only", "--job", "dump", "--every", "1h", "--name", "web",
                       "--node", self.goose.address, "--", "sh", "-c", script], **self.variables)
         harness.until("the job reports an interruption or exits",
@@ -178,7 +178,7 @@ class WorkingDirectory(UnitRunnerTest):
         self.unit_is("inactive", User="daemon", WorkingDirectory=setting)
         self.on("start", "sed -i s/=inactive/=active/ unit")
         (unit_test.NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={self.goose.port}")
-        runner = self.new_runner(self.goose.port)
+        runner = self.node(Runner, self.goose.port)
         return runner.start_as(["setpriv", "--bounding-set=-dac_override,-dac_read_search",
                                 harness.PROGRAM, "run", "--name", "web"], **self.variables)
 
@@ -254,7 +254,7 @@ class SecondRunner(UnitRunnerTest):
         before = [it.read_text() for it in files]
         for port, words in ((self.goose.port, "another runner"),
                             (harness.free_port(), "waiting for the local node")):
-            second = self.new_runner(port).start_for("web", "--", "sleep", "infinity")
+            second = self.node(Runner, port).start_for("web", "--", "sleep", "infinity")
             self.assert_says(second, words)
             self.assertEqual([it.read_text() for it in files], before)
 
@@ -298,7 +298,7 @@ class SecondServiceFile(UnitRunnerTest):
     def test_with_a_runner_on_another_machine_is_reported_by_status_all(self) -> None:
         self.other_runner_is("inactive")
         self.runs(self.goose, **WITH_COPY)
-        self.new_runner(self.goose.port).start_for("web.bak", "--", "sleep", "infinity")
+        self.node(Runner, self.goose.port).start_for("web.bak", "--", "sleep", "infinity")
         self.until_surveyed("findings", "the same systemd unit for service web while")
 
     def test_that_is_active_elsewhere_makes_the_runner_log_a_conflict(self) -> None:

@@ -358,14 +358,9 @@ class WithRunner(WithScript):
         (group.parent / "cgroup.kill").touch()
         return group
 
-    def new_runner(self, port: int) -> Runner:
-        """Creates a runner for the node on this port, without starting it."""
-        self.nodes.append(Runner(self.folder, port))
-        return self.nodes[-1]
-
     def runner(self, port: int, lines: str = "") -> Runner:
         (NAMES / "web").write_text(f"UNIT=web\nDUCK_PORT={port}\n{lines}")
-        runner = self.new_runner(port)
+        runner = self.node(Runner, port)
         runner.log = self.home / f"runner-{len(self.nodes)}.log"
         return runner.start_as([harness.PROGRAM, "run", "--name", "web"], **self.variables)
 
@@ -411,7 +406,7 @@ class Runs(WithRunner):
     def test_refuses_a_unit_start_while_the_service_is_being_handed_over(self) -> None:
         first, second = self.goose, self.joined(self.goose)
         self.runs(first)
-        self.new_runner(second.port).start_for("web", "--", "sleep", "infinity")
+        self.node(Runner, second.port).start_for("web", "--", "sleep", "infinity")
         self.on("stop", ":")
         harness.until("a handover causes a third systemctl job (the stop)", lambda: first.command(
                "handover", "--name", "web", "--timeout", "1s") and len(self.jobs()) > 2)
@@ -463,7 +458,7 @@ class Runs(WithRunner):
 
     def test_exec_condition_asks_the_node_if_the_runner_has_no_socket(self) -> None:
         node = self.goose
-        self.new_runner(node.port).start_for("web", "--", "sleep", "infinity")
+        self.node(Runner, node.port).start_for("web", "--", "sleep", "infinity")
         harness.until("the guard allows the unit to start", lambda: harness.call(
                *GUARD, env=harness.environment(DUCK_PORT=node.port))[0] == 0)
 
