@@ -4,14 +4,10 @@ Host 4 is the router, so call namespaces.enter(4) first. It drops incoming packe
 conntrack entry, so a connection whose entry is lost stays half-open.
 """
 
-import collections
-import select
-import socket
 import subprocess
-import threading
-import time
 
 from tests.support.namespaces import do
+from tests.support.slow_network import SlowNetwork
 
 ROUTER = ("nsenter", "--net=/run/netns/duck4")
 WITNESS_IP = "192.168.1.3"
@@ -24,35 +20,6 @@ table ip router {{
   }}
   chain in {{ type filter hook input priority 0; policy drop; }}
 }}"""
-SOL_PACKET, PACKET_VNET_HDR, ALL_PROTOCOLS = 263, 15, 3
-
-
-class Uplink(threading.Thread):
-    """Copies frames between two devices after a delay, because not every kernel has netem."""
-
-    def __init__(self, devices: tuple[str, str], delay_s: float) -> None:
-        super().__init__(daemon=True)
-        self.delay_s, self.is_up = delay_s, True
-        self.ends = []
-        for device in devices:
-            end = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ALL_PROTOCOLS))
-            end.setsockopt(SOL_PACKET, PACKET_VNET_HDR, 1)  # Keeps offloaded checksums valid.
-            end.bind((device, 0))
-            self.ends.append(end)
-        self.start()
-
-    def run(self) -> None:
-        queue: collections.deque[tuple[float, socket.socket, bytes]] = collections.deque()
-        while True:
-            wait_s = max(0, queue[0][0] - time.monotonic()) if queue else None
-            for end in select.select(self.ends, [], [], wait_s)[0]:
-                frame = end.recv(1 << 17)
-                if self.is_up:
-                    other = self.ends[1 - self.ends.index(end)]
-                    queue.append((time.monotonic() + self.delay_s, other, frame))
-            while queue and queue[0][0] <= time.monotonic():
-                _, other, frame = queue.popleft()
-                other.send(frame)
 
 
 class Nat:
@@ -66,7 +33,7 @@ class Nat:
             do(f"ip link set wan{number} up")
             do(f"ip -n duck{number} address add 192.168.1.{number}/24 dev wan")
             do(f"ip -n duck{number} link set wan up")
-        self.uplink = Uplink(("wan3", "wan4"), delay_s)
+        self.uplink = SlowNetwork(["wan3", "wan4"], delay_s)
         for number, gateway in (1, "10.0.0.4"), (2, "10.0.0.4"), (3, "192.168.1.4"):
             do(f"ip -n duck{number} route add default via {gateway}")
         self.device, self.network = ("net0", "10.0.0") if behind == "witness" else \

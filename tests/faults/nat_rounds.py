@@ -118,9 +118,9 @@ class NatCluster(ServiceCluster):
         self.until_links_are_replaced(old)
 
     def uplink_down(self, _active: Host, seconds: float = 0) -> None:
-        self.router.uplink.is_up = False
+        self.router.uplink.cut_off.add("wan3")
         time.sleep(seconds or self.chance.uniform(0, 5))
-        self.router.uplink.is_up = True
+        self.router.uplink.cut_off.clear()
 
     def witness_away(self, active: Host) -> None:
         self.uplink_down(active, self.options.away_s)
