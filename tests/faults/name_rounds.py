@@ -161,13 +161,15 @@ class Hosts:
         self._wait(5)
         namespaces.do(f"ip link set {link} up")
 
-    def host_died(self) -> None:
+    def _kill_host(self, link: str) -> None:
         """Kills all processes of a host simultaneously, as in a power cut."""
-        link = self._node().link
         processes.kill_at_once(list(processes.inside("net", f"/run/netns/{link}")))
         for process in self.all():
             if process.link == link:
                 process.wait(faults.PATIENCE_S)
+
+    def host_died(self) -> None:
+        self._kill_host(self._node().link)
         self._wait(4)
 
     def stop(self) -> None:
@@ -180,9 +182,12 @@ class Hosts:
 class NameRounds(driver.Rounds):
     fault_names = [it for it in faults.names(Hosts) if it not in Hosts.HELPERS]
 
+    def make_hosts(self) -> Hosts:
+        return Hosts(self.folder, self.options, self.chance)
+
     def setUp(self) -> None:
         super().setUp()
-        self.hosts = Hosts(self.folder, self.options, self.chance)
+        self.hosts = self.make_hosts()
         self.nodes = self.hosts.all()
         self.commands = {it.name: self.observe(it.commands) for it in self.hosts.services()}
 

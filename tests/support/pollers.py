@@ -14,7 +14,8 @@ class Client:
     """Requests the status of one node over a persistent connection."""
 
     def __init__(self, node):
-        self.connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=2)
+        ip = getattr(node, "ip", "127.0.0.1")  # Only a node in a network namespace has its own.
+        self.connection = http.client.HTTPConnection(ip, node.port, timeout=2)
 
     def ask(self, hold_ms):
         """Returns a history.Answer, or None if the node does not respond."""
