@@ -19,3 +19,11 @@ def machine():
     commit = subprocess.run(["git", "-C", str(ROOT), "rev-parse", "--short", "HEAD"], check=False,
                             capture_output=True, text=True).stdout.strip() or "unknown"
     return f"{os.cpu_count()} cores of {model}, Linux {platform.release()}; commit {commit}"
+
+
+def versions(packages):
+    """The names and versions of those Debian packages that are installed."""
+    found = [subprocess.run(["dpkg-query", "-W", package], capture_output=True, text=True,
+                            check=False).stdout.replace("\t", " ").strip()
+             for package in sorted(packages)]
+    return ", ".join(filter(None, found))

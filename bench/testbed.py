@@ -1,4 +1,6 @@
-"""The clusters of bench/hiccups: machines that can be cut off and paused, and their workloads."""
+"""The clusters of bench/hiccups and bench/distance: machines that can be cut off and paused, and
+their workloads.
+"""
 
 import contextlib
 import os
@@ -33,6 +35,7 @@ class Workload:
     node: str = ""  # the node's arguments, if the workload belongs to the goose
     job: str = ""  # the arguments of `only`
     is_on_observer: bool = False
+    round_trip_ms: int = 0  # between any two machines, in bench/distance
 
     def uses(self, text: str) -> bool:
         return text in self.service + self.node + self.job
@@ -69,6 +72,13 @@ class Testbed(NetnsCluster):
     def __init__(self, workload: Workload, cgroup: Path, logs: Path) -> None:
         super().__init__(4 if workload.is_on_observer else 3)
         self.workload, self.cgroup, self.logs = workload, cgroup, logs
+
+    def machine(self, number: int) -> NetnsHost:
+        ready = Path(self.folder, f"{number}.ready")
+        host = NetnsHost(number, self.bridge, ["unshare", "--mount", "--uts", "sh", "-ec", f"""
+            hostname m{number}; mount -t tmpfs -o mode=755 none /run; : >{ready}; exec sleep 1d"""])
+        poll(ready.exists)
+        return host
 
     def deploy(self) -> None:
         """Starts the workload, and makes ACTIVE its active machine."""
@@ -140,13 +150,6 @@ class DdgTestbed(Testbed):
         super().__init__(workload, cgroup, logs)
         self.program, self.slow_save = shlex.quote(str(program)), slow_save
         self.probed = SHARED if workload.uses(VIP) else "255.255.255.255"
-
-    def machine(self, number: int) -> NetnsHost:
-        ready = Path(self.folder, f"{number}.ready")
-        host = NetnsHost(number, self.bridge, ["unshare", "--mount", "--uts", "sh", "-ec", f"""
-            hostname m{number}; mount -t tmpfs -o mode=755 none /run; : >{ready}; exec sleep 1d"""])
-        poll(ready.exists)
-        return host
 
     def succeeds(self, number: int, arguments: str) -> bool:
         return self.shell(number, f"exec {self.program} {arguments}").wait(60) == 0
