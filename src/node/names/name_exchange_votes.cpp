@@ -26,7 +26,8 @@ wire::NamePayload NameExchange::vote_payload(Instant now) {
 void NameExchange::before_step(const Message& message, const wire::NamePayload& name_payload) {
   const Term term = engine_.record().term;
   if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
-  grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
+  if (!grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left))
+    return;
   std::erase_if(voter_turns_, [this](const auto& it) { return !engine_.config().has(it.first); });
   voter_turns_[message.from.id] = name_payload.turns;
 }

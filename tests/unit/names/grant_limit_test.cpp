@@ -130,11 +130,20 @@ TEST(GrantHistory, new_goose_needs_a_grant_expiry_from_every_elector_and_uses_th
   EXPECT_FALSE(end(term));
   witness.on_elector(at(1s), term, NodeId{2}, std::nullopt);
   EXPECT_FALSE(end(term));
-  witness.on_elector(at(1s), term, NodeId{2}, 1150ms);
-  EXPECT_EQ(end(term), at(2150ms));
-  EXPECT_FALSE(end(Term{5})) << "expected no expiry for term 5, because n2's report was for term 4";
-  witness.on_elector(at(1s), term, NodeId{2}, 0ms);
-  EXPECT_EQ(end(term), at(2100ms));
+  witness.on_elector(at(1s), Term{5}, NodeId{2}, 1150ms);
+  EXPECT_EQ(end(Term{5}), at(2150ms));
+  EXPECT_FALSE(end(Term{6})) << "expected no expiry for term 6, because n2's report was for term 5";
+  witness.on_elector(at(1s), Term{6}, NodeId{2}, 0ms);
+  EXPECT_EQ(end(Term{6}), at(2100ms));
+}
+
+TEST(GrantHistory, keeps_the_first_report_of_a_voter_that_repeats_its_vote) {
+  const std::array electors{NodeId{1}, NodeId{2}};
+  GrantHistory witness;
+  witness.on_heartbeat(Term{3}, Round{1}, false, at(900ms));
+  EXPECT_TRUE(witness.on_elector(at(1s), term, NodeId{2}, 1150ms));
+  EXPECT_FALSE(witness.on_elector(at(1050ms), term, NodeId{2}, 2150ms));
+  EXPECT_EQ(witness.grants_end(at(1050ms), promise, term, electors, {1}), at(2150ms));
 }
 
 }  // namespace
