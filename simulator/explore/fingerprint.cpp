@@ -162,6 +162,11 @@ class Fingerprint {
     });
   }
 
+  void see(const Rival& it) {
+    const auto& [id, asked, since, heard_at, was_granted] = it;
+    of(id, asked, was_granted);
+  }
+
   // Roles.
   void see(const Follower& it) {
     const auto& [leader, heard, campaign_at, cause] = it;
@@ -169,11 +174,11 @@ class Fingerprint {
     if (leader) see_wait(campaign_at);  // without a leader, a search tick ends this wait
   }
   void see(const PreCandidate& it) {
-    const auto& [round, asked, retry_at, cause, granted] = it;
-    of(round, asked, granted);
+    const auto& [round, asked, retry_at, stale_at, hurries, cause, granted] = it;
+    of(round, asked, stale_at, granted);
   }
   void see(const Candidate& it) {
-    const auto& [round, give_up_at, cause, granted, refused] = it;
+    const auto& [round, retry_at, give_up_at, cause, granted, refused] = it;
     of(round, granted, refused);
     see_wait(give_up_at);
   }

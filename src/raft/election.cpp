@@ -32,8 +32,40 @@ void Raft::receive(const Message& message, const VoteRequest& request) {
     if (!follows_it)
       become_follower(std::nullopt, campaign_cause(), free_to_campaign_at(message.from.id));
   }
+  if (request.pre) on_pre_vote_request(message.from.id, request.asked, ballot);
   send(message.from.id, VoteReply{request.pre, request.asked, request.round, ballot},
        message.stamp < record_.config.stamp);
+}
+
+/// Yields to each rival only once, because a rival that cannot win never stops asking. A voter that
+/// has not asked for a whole promise, or that asks for another term, is a new rival.
+void Raft::on_pre_vote_request(NodeId from, Term asked, Ballot ballot) {
+  if (!is_other_eligible(from)) return;
+  forget_idle_rivals();
+  std::erase_if(rivals_, [&](const Rival& it) { return it.id == from && it.asked != asked; });
+  const auto known = std::ranges::find(rivals_, from, &Rival::id);
+  Rival& rival = known != rivals_.end() ? *known : rivals_.emplace_back(from, asked, now_);
+  rival.heard_at = now_;
+  if (ballot == Ballot::granted && !std::exchange(rival.was_granted, true)) yield_to(rival);
+}
+
+void Raft::forget_idle_rivals() {
+  std::erase_if(rivals_,
+                [&](const Rival& it) { return now_ - it.heard_at > record_.config.promise; });
+}
+
+/// A pre-vote binds nobody, so two nodes can both pass theirs and then split the vote. This node
+/// therefore gives the rival time to finish. If both are already asking, the lower-ranked one
+/// abandons its round. The time counts from the rival's first request, so a rival that was already
+/// asking while the leader was alive does not use up the little time that services have left.
+void Raft::yield_to(const Rival& rival) {
+  if (!may_campaign()) return;
+  if (std::holds_alternative<PreCandidate>(role_) && is_outranked_by(rival.id))
+    become_follower(std::nullopt, leadership().cause, now_);
+  if (auto* follower = std::get_if<Follower>(&role_)) {
+    const Duration wait = record_.config.promise / 6 + jitter_ / 10;
+    follower->campaign_at = std::max(follower->campaign_at, rival.since + wait);
+  }
 }
 
 void Raft::receive(const Message& message, const VoteReply& reply) {
@@ -41,7 +73,10 @@ void Raft::receive(const Message& message, const VoteReply& reply) {
   const NodeId voter = message.from.id;
   if (!record_.config.has(voter)) return;
   const bool is_too_late = reply.round == lost_round_.id && reply.ballot == Ballot::granted;
-  if (is_too_late) vote_latency_ = now_ - lost_round_.sent_at;
+  if (is_too_late && std::ranges::count(lost_round_voters_, voter) == 0) {
+    lost_round_voters_.push_back(voter);
+    vote_latency_ = now_ - lost_round_.sent_at;
+  }
   if (auto* asking = std::get_if<PreCandidate>(&role_)) {
     if (!reply.pre || reply.round != asking->round || reply.asked != asking->asked) return;
     if (reply.ballot != Ballot::granted) return;
@@ -124,9 +159,16 @@ bool Raft::become_pre_candidate() {
   // Redraw the jitter for each attempt, or two candidates that drew the same value would collide
   // indefinitely (thesis 3.4).
   jitter_ = prng_.up_to(jitter_max());
+  // Only the first round hurries, so that a long outage does not cause a flood of requests. If two
+  // rivals both hurried, they would get the decisive pre-vote at the same time.
+  forget_idle_rivals();
+  const auto is_ahead = [&](const Rival& it) { return it.was_granted && is_outranked_by(it.id); };
+  const bool hurries =
+      std::holds_alternative<Follower>(role_) && std::ranges::none_of(rivals_, is_ahead);
   role_ = PreCandidate{.round = new_round(),
                        .asked = Term{record_.term.value + 1},
-                       .retry_at = now_ + record_.config.promise / 2 + jitter_,
+                       .stale_at = now_ + 2 * record_.config.promise,
+                       .hurries = hurries,
                        .cause = std::move(cause),
                        .granted_by = {self_.id}};
   return true;
@@ -139,12 +181,7 @@ void Raft::pre_campaign() {
     campaign();
     return;
   }
-  const auto& asking = std::get<PreCandidate>(role_);
-  request_votes({.pre = true,
-                 .asked = asking.asked,
-                 .round = asking.round,
-                 .promise = record_.config.promise,
-                 .release = releases_.last()});
+  request_votes();
 }
 
 void Raft::campaign() {
@@ -163,14 +200,24 @@ void Raft::campaign() {
     become_leader();
     return;
   }
-  request_votes({.pre = false,
-                 .asked = record_.term,
-                 .round = round.id,
-                 .promise = round.promise,
-                 .release = releases_.last()});
+  request_votes();
 }
 
-void Raft::request_votes(const VoteRequest& request) {
+/// A request is repeated because the voter's promise might have expired since it refused, and
+/// because TCP recovers a lost packet sooner if others follow it. The round stays the same, so a
+/// distant voter's reply still counts.
+void Raft::request_votes() {
+  const Duration soon = std::max(short_delay_max_, jitter_max() / 5);
+  const Duration promise = record_.config.promise;
+  VoteRequest request;
+  if (auto* asking = std::get_if<PreCandidate>(&role_)) {
+    asking->retry_at = now_ + (asking->hurries ? soon : promise / 2 + jitter_);
+    request = {true, asking->asked, asking->round, promise, releases_.last()};
+  } else {
+    auto& candidate = std::get<Candidate>(role_);
+    candidate.retry_at = now_ + soon;
+    request = {false, record_.term, candidate.round.id, candidate.round.promise, releases_.last()};
+  }
   for (const Member& member : record_.config.members) {
     if (member.id != self_.id) send(member.id, request, true);
   }
@@ -178,6 +225,7 @@ void Raft::request_votes(const VoteRequest& request) {
 
 void Raft::lose_election() {
   lost_round_ = std::get<Candidate>(role_).round;
+  lost_round_voters_ = std::get<Candidate>(role_).granted_by;
   Cause cause = std::move(std::get<Candidate>(role_).cause);
   trace(TraceKind::lost_election);
   become_follower(std::nullopt, std::move(cause),
@@ -218,10 +266,13 @@ Duration Raft::campaign_delay_after(const Release& release) const {
 std::ptrdiff_t Raft::voters_ahead(NodeId gone, std::optional<NodeId> first) const {
   const auto is_before = [&](const LinkedPeer& it) {
     const NodeId id = it.who.id;
-    const bool is_better = std::pair{rank(id), id} < std::pair{rank(self_.id), self_.id};
-    return is_other_eligible(id) && id != gone && (id == first || is_better);
+    return is_other_eligible(id) && id != gone && (id == first || is_outranked_by(id));
   };
   return std::ranges::count_if(links_, is_before);
+}
+
+bool Raft::is_outranked_by(NodeId id) const {
+  return std::pair{rank(id), id} < std::pair{rank(self_.id), self_.id};
 }
 
 /// A node's position in the host's ranking. Unlisted nodes come last.
@@ -277,19 +328,13 @@ void Raft::raise_promise_max(Duration length) {
   record_.promise_max = std::max({record_.promise_max, length, promises_.time_left(now_)});
 }
 
+/// When this node campaigns if `leader` stays silent. The voters take turns once their promises
+/// have expired: the first in line almost immediately, then the second, and then all others,
+/// within 150 ms in total. The random part separates voters that share a turn.
 Instant Raft::free_to_campaign_at(NodeId leader) const {
+  const auto turn = std::min<std::ptrdiff_t>(voters_ahead(leader, {}), 2);
   return promises_.barred_until(self_, now_).value_or(now_ + record_.config.promise) +
-         ranked_delay(jitter_, leader);
-}
-
-/// The random delay after the promise to an unreachable leader expires. If the host ranks the
-/// voters, the top one requests votes within the first fifth of the usual range, and the others
-/// start after that. The ranking delays the election only if the top voter has died too, and then
-/// only by a fifth of the range (at most 50 ms).
-Duration Raft::ranked_delay(Duration wait, NodeId leader) const {
-  if (preferred_.empty()) return wait;
-  const Duration head_start = jitter_max() / 5;
-  return voters_ahead(leader, {}) == 0 ? wait % head_start : head_start + wait;
+         turn * jitter_max() / 4 + jitter_ / 10;
 }
 
 Cause Raft::campaign_cause() const {

@@ -122,9 +122,10 @@ void Raft::on(const Tick& /*tick*/) {
   if (auto* follower = std::get_if<Follower>(&role_)) {
     if (now_ >= follower->campaign_at) pre_campaign();
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
-    if (now_ >= asking->retry_at) pre_campaign();
+    if (now_ >= asking->retry_at) now_ < asking->stale_at ? request_votes() : pre_campaign();
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
-    if (now_ >= candidate->give_up_at) lose_election();
+    if (now_ >= candidate->give_up_at) return lose_election();
+    if (now_ >= candidate->retry_at) request_votes();
   } else if (now_ >= std::get<Leader>(role_).heartbeat_at) {
     send_next_round();
   }
@@ -195,16 +196,6 @@ void Raft::on(const LinkDown& link) {
   // Forget only this peer rather than all non-voters. A node that was dropped earlier might become
   // a voter again, and its older incarnations must still be refused.
   if (!record_.config.has(link.who)) incarnations_.forget(link.who);
-  if (!is_voter()) return;  // an observer keeps its leader while it reconnects
-  // A closed connection does not end a promise. It only shortens the random delay after the promise
-  // expires (rule 8).
-  auto* follower = std::get_if<Follower>(&role_);
-  if (follower == nullptr || !follower->leader || follower->leader->id != link.who) return;
-  const Instant free_at = std::max(now_, promises_.barred_until(self_, now_).value_or(now_));
-  // All voters that were connected to the leader see the connection close at the same time. They
-  // would split the vote if their delays differed by less than the duration of an election.
-  const Duration wait = ranked_delay(prng_.up_to(campaign_spacing()), link.who);
-  follower->campaign_at = std::min(follower->campaign_at, free_at + wait);
 }
 
 void Raft::refuse(Incarnation who, Refusal why) {
@@ -342,7 +333,7 @@ std::optional<Instant> Raft::wake_at() const {
   } else if (const auto* asking = std::get_if<PreCandidate>(&role_)) {
     wake = asking->retry_at;
   } else if (const auto* candidate = std::get_if<Candidate>(&role_)) {
-    wake = candidate->give_up_at;
+    wake = std::min(candidate->retry_at, candidate->give_up_at);
   } else {
     wake = std::min(std::get<Leader>(role_).heartbeat_at, *lease_end());
   }

@@ -34,7 +34,10 @@ struct Follower {
 struct PreCandidate {
   Round round{};
   Term asked{};
-  Instant retry_at{};
+  Instant retry_at{};  ///< When this node repeats its request.
+  /// From this time on, a retry starts a new round, so that old replies no longer count.
+  Instant stale_at{};
+  bool hurries = false;  ///< The request is repeated at short intervals.
   Cause cause{};
   std::vector<NodeId> granted_by{};
 };
@@ -42,6 +45,7 @@ struct PreCandidate {
 /// The state of a node that has incremented its term, voted for itself, and is requesting votes.
 struct Candidate {
   SentRound round{};
+  Instant retry_at{};  ///< When this node repeats its request.
   Instant give_up_at{};
   Cause cause{};
   std::vector<NodeId> granted_by{};
@@ -104,6 +108,15 @@ struct LinkedPeer {
   Member member;
 };
 
+/// Another voter that keeps requesting pre-votes for the same term.
+struct Rival {
+  NodeId id{};
+  Term asked{};
+  Instant since{};     ///< When its first request arrived.
+  Instant heard_at{};  ///< When its latest request arrived.
+  bool was_granted = false;
+};
+
 /// The consensus core of one node: Raft without a log, as a copyable value type. It uses no I/O,
 /// clocks, threads, global randomness or callbacks. In comments, "rule 4" refers to
 /// docs/protocol.md, and "thesis" to Ongaro's "Consensus: Bridging Theory and Practice".
@@ -114,9 +127,8 @@ class Raft {
     Nonce nonce{};
     std::uint64_t seed = 0;  ///< Seeds the core's random number generator.
     /// The maximum random delay before a campaign that does not have to wait for a promise, for
-    /// example after a Release. Without this delay, two voters would campaign simultaneously and
-    /// split the vote. 2 ms suits a LAN. The delay is not adaptive, so on a slower network more
-    /// elections fail and are retried. The simulator sets it to match the simulated latency.
+    /// example after a Release. It keeps two voters on a LAN from campaigning simultaneously. On a
+    /// slower network, one of them yields instead.
     Duration short_delay_max = std::chrono::milliseconds{2};
     /// The maximum factor by which a candidate can extend its election. A vote is valid only as
     /// long as the promise that comes with it, so a candidate whose last votes arrived too late
@@ -196,7 +208,7 @@ class Raft {
   [[nodiscard]] auto state() const {
     return std::tie(record_, self_, may_vote_at_, promises_, releases_, incarnations_, links_,
                     last_round_id_, role_, aside_until_, held_until_, is_work_running_,
-                    pending_release_, preferred_);
+                    pending_release_, preferred_, rivals_);
   }
 
   static constexpr std::size_t heartbeat_observers_max = 8;
@@ -243,6 +255,9 @@ class Raft {
   void receive(const Message& message, const Notice& notice);
   void receive(const Message& /*message*/, const auto& /*heard_before*/) {
   }  // Release, Rejected: see on(Received)
+  void on_pre_vote_request(NodeId from, Term asked, Ballot ballot);
+  void yield_to(const Rival& rival);
+  void forget_idle_rivals();
   [[nodiscard]] bool become_pre_candidate();
   void pre_campaign();
   void campaign_as_successor(const Release& release);
@@ -251,14 +266,13 @@ class Raft {
   [[nodiscard]] Duration founder_delay() const;
   [[nodiscard]] Duration campaign_spacing() const;
   void campaign();
-  void request_votes(const VoteRequest& request);
+  void request_votes();
   void lose_election();
   [[nodiscard]] bool can_still_win(const Candidate& candidate) const;
   void retry_soon();
   void promise(Incarnation to, Term term, Duration length);
   void raise_promise_max(Duration length);
   [[nodiscard]] Instant free_to_campaign_at(NodeId leader) const;
-  [[nodiscard]] Duration ranked_delay(Duration wait, NodeId leader) const;
   [[nodiscard]] Cause campaign_cause() const;
   static void count_ballot(std::vector<NodeId>& ballots, NodeId voter);
   [[nodiscard]] bool is_majority(const std::vector<NodeId>& voters) const;
@@ -266,6 +280,7 @@ class Raft {
   [[nodiscard]] Duration election_promise() const;
   [[nodiscard]] Duration campaign_delay_after(const Release& release) const;
   [[nodiscard]] std::ptrdiff_t voters_ahead(NodeId gone, std::optional<NodeId> first) const;
+  [[nodiscard]] bool is_outranked_by(NodeId id) const;
   [[nodiscard]] std::ptrdiff_t rank(NodeId id) const;
 
   // leadership.cpp: rounds, the lease, changes, handing over (rules 5, 7, 8).
@@ -325,9 +340,11 @@ class Raft {
   /// The round of the last election that this node lost. Votes that arrive late for that round
   /// reveal how slow the network is.
   SentRound lost_round_{};
+  std::vector<NodeId> lost_round_voters_;  ///< The voters whose votes in that round have arrived.
   /// How long the votes of this node's last election took to arrive. If they were slow, the next
   /// election asks for a longer promise.
   Duration vote_latency_{0};
+  std::vector<Rival> rivals_;
   Role role_;
 
   Instant aside_until_;  ///< This node does not campaign before this time.

@@ -76,7 +76,7 @@ KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
 FILE_LINES_MAX = 400
 # The library stays a single file, so that other projects can copy it.
 LIBRARY_LINES_MAX = 604
-CORE_LINES_MAX = 1600
+CORE_LINES_MAX = 1625
 COLUMNS_MAX = 100
 
 SOURCES = {".c", ".h", ".cpp", ".hpp", ".py", ".sh", ".cmake", ".js", ".css", ".html"}

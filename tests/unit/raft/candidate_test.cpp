@@ -20,6 +20,7 @@ struct Asking {
 
 struct Campaigning : Asking {
   Effects effects = answer_vote(raft, now, n2);
+  Instant give_up_at = std::get<Candidate>(raft.role()).give_up_at;
 };
 
 // Thesis 9.6: a node asks whether it would win before it increments its term.
@@ -213,7 +214,7 @@ TEST(PreCandidate, becomes_a_follower_when_it_stands_aside) {
 
 TEST(Candidate, abandons_the_election_if_no_voter_replies) {
   Campaigning it;
-  const Effects effects = it.raft.step(it.effects.wake_at.value(), Tick{});
+  const Effects effects = it.raft.step(it.give_up_at, Tick{});
   EXPECT_TRUE(has_trace(effects, TraceKind::lost_election));
   EXPECT_EQ(sent<Release>(effects).size(), 2U);
 }
@@ -222,10 +223,10 @@ TEST(Candidate, abandons_the_election_if_no_voter_replies) {
 TEST(Candidate, cannot_win_an_election_that_it_has_abandoned) {
   Campaigning it;
   const auto round = std::get<Candidate>(it.raft.role()).round.id;
-  static_cast<void>(it.raft.step(it.effects.wake_at.value(), Tick{}));
+  static_cast<void>(it.raft.step(it.give_up_at, Tick{}));
   const VoteReply late{false, Term{2}, round, Ballot::granted};
-  static_cast<void>(it.raft.step(it.effects.wake_at.value(),
-                                 Received{message({.id = n2, .term = Term{2}}, late)}));
+  static_cast<void>(
+      it.raft.step(it.give_up_at, Received{message({.id = n2, .term = Term{2}}, late)}));
   EXPECT_FALSE(it.raft.leader());
 }
 

@@ -112,8 +112,7 @@ TEST(Follower, does_not_campaign_before_its_promise_expires) {
   EXPECT_GE(wait_until_it_asks(follower, at(1000ms)), at(1001ms));
 }
 
-// Losing the connection to the leader does not end a promise. It only shortens the random wait that
-// follows the promise (rule 8).
+// Losing the connection to the leader does not end a promise (rule 8).
 TEST(Follower, campaigns_soon_after_its_promise_expires_if_the_leader_has_disconnected) {
   Raft follower = node();
   static_cast<void>(follower.step(at(0ms), LinkUp{life(n2), 10, "localhost:4002", true}));
@@ -139,12 +138,11 @@ TEST(Follower, that_is_an_observer_does_not_forget_the_leader_when_the_connectio
 // Thesis 3.4: randomised timeouts keep two candidates from colliding indefinitely.
 TEST(Follower, picks_a_new_random_timeout_for_each_attempt) {
   Raft follower = node();
-  Instant now = wait_until_it_asks(follower, at(0ms));
+  static_cast<void>(wait_until_it_asks(follower, at(0ms)));
   std::vector<Duration> waits;
   for (int i = 0; i < 8; ++i) {
-    const Instant next = follower.step(now, Tick{}).wake_at.value();
-    waits.push_back(next - now);
-    now = next;
+    const Instant now = std::get<PreCandidate>(follower.role()).stale_at;
+    waits.push_back(follower.step(now, Tick{}).wake_at.value() - now);
   }
   std::ranges::sort(waits);
   EXPECT_GT(std::ranges::unique(waits).begin() - waits.begin(), 4);

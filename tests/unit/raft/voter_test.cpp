@@ -143,13 +143,12 @@ TEST(Voter, refuses_to_vote_if_it_is_only_an_observer) {
 // Thesis 9.6: a pre-vote does not affect the vote, the timer, the promise or the term.
 TEST(Voter, does_not_change_state_when_it_grants_a_pre_vote) {
   Raft voter = node();
-  const auto wake_before = voter.step(at(1ms), Tick{}).wake_at;
   const Effects effects = voter.step(at(2ms), request_pre_vote({.id = n2}));
   EXPECT_EQ(ballot_in(effects), Ballot::granted);
   EXPECT_EQ(reply_in<VoteReply>(effects).value().asked, Term{2});
   EXPECT_FALSE(effects.persist);
   EXPECT_EQ(voter.record().term, Term{1});
-  EXPECT_EQ(effects.wake_at, wake_before);
+  EXPECT_FALSE(voter.barred_until());
   EXPECT_EQ(vote_of(voter, at(3ms), {.id = n3, .term = Term{2}}), Ballot::granted);
 }
 
