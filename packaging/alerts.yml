@@ -180,6 +180,19 @@ groups:
           summary: "{{ $labels.job }} will lose its quorum if one more voter fails"
           description: "Run `duckduckgoose status` to see which voters are missing."
 
+      - alert: DuckDuckGooseVoterTooSlow
+        expr: >-
+          duckduckgoose_heartbeat_round_trip_seconds
+          > ignoring (peer) group_left () 0.88 * duckduckgoose_promise_seconds
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Voter {{ $labels.peer }} is too slow to add fault tolerance to {{ $labels.job }}"
+          description: >-
+            Run `duckduckgoose status --all` while there is still a goose. Fix the network, or raise
+            the election timeout.
+
       # The threshold is 3.5 because increase() extrapolates 3 changes to slightly more than 3.
       - alert: DuckDuckGooseChangesOften
         expr: >-

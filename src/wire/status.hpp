@@ -65,6 +65,9 @@ struct MemberStatus {
   /// that are configured on other nodes but not on this member. The items have the same form as in
   /// Status::job. None: the member lacks nothing, or its settings are unknown.
   std::optional<std::vector<std::string>> lacks{};
+  /// True if the member is a connected voter that responds too slowly to keep a lease alive. Only
+  /// the goose can tell.
+  std::optional<bool> slow{};
   bool operator==(const MemberStatus&) const = default;
 };
 

@@ -421,6 +421,27 @@ tests:
               summary: pond will lose its quorum if one more voter fails
               description: "Run `duckduckgoose status` to see which voters are missing."
 
+  - name: A voter is too slow for a minute. A single late response is ignored, and so is a distant voter.
+    interval: 15s
+    input_series:
+      - series: duckduckgoose_heartbeat_round_trip_seconds{job="pond", instance="a", peer="b1b2c3d4e5f60718"}
+        values: 1.7x20
+      - series: duckduckgoose_heartbeat_round_trip_seconds{job="pond", instance="a", peer="c1b2c3d4e5f60718"}
+        values: 0.1 3 0.1 0.1 1.8x16
+      - series: duckduckgoose_promise_seconds{job="pond", instance="a"}
+        values: 2x20
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: DuckDuckGooseVoterTooSlow}
+      - eval_time: 2m
+        alertname: DuckDuckGooseVoterTooSlow
+        exp_alerts:
+          - exp_labels: {job: pond, instance: a, peer: c1b2c3d4e5f60718, severity: warning}
+            exp_annotations:
+              summary: Voter c1b2c3d4e5f60718 is too slow to add fault tolerance to pond
+              description: >-
+                Run `duckduckgoose status --all` while there is still a goose. Fix the network, or
+                raise the election timeout.
+
   - name: Four changes in 10 min are too many, three are not.
     interval: 1m
     input_series:

@@ -12,7 +12,9 @@ import json
 import runpy
 import shutil
 import subprocess
+import sys
 import unittest
+from unittest import mock
 
 from tests.packaging import ansible_hosts, machines, upgrade_test
 from tests.released import building
@@ -46,6 +48,17 @@ class Source(unittest.TestCase):
     def test_role_stays_below_the_line_limit(self):
         lines = sum(it.read_text().count("\n") for it in ansible_hosts.ROLE.rglob("*.yml"))
         self.assertIn(lines, range(1, YAML_LINES_LIMIT))
+
+    def test_a_slow_voter_does_not_block_a_restart_but_a_missing_one_does(self):
+        modules = ("ansible.module_utils.basic", "ansible.module_utils.duckduckgoose")
+        with mock.patch.dict(sys.modules, dict.fromkeys(modules, mock.Mock())):
+            wait = runpy.run_path(str(ansible_hosts.ROLE / "library/duckduckgoose_wait.py"))
+        node = mock.Mock(**{"is_leader.return_value": False})
+        for connected, member, is_blocked in ((3, {"slow": True}, False), (2, {"slow": True}, True),
+                                              (3, {}, True)):
+            node.status.return_value = {"goose": {"id": "a"}, "tolerates": 0, "voters": 3,
+                                        "voters_connected": connected, "members": [member]}
+            self.assertEqual(bool(wait["why_not_restartable"](node, "")), is_blocked)
 
     def test_accepts_only_valid_schedules_and_periods(self):
         filters = runpy.run_path(str(FILTERS))

@@ -22,6 +22,11 @@ constexpr std::uint64_t delays_min = 3;
 /// observes only part of the stall: half, on average.
 constexpr int stall_of_delay = 2;
 
+/// The response to the next heartbeat has to arrive before the lease from this one expires.
+Duration round_trip_max(Duration promise) {
+  return minus_clock_drift(promise) - promise / Raft::heartbeats_per_promise;
+}
+
 std::int64_t minute_of(Instant now) {
   return std::chrono::floor<std::chrono::minutes>(now.time_since_epoch()).count();
 }
@@ -63,7 +68,7 @@ void Metrics::on_step(const Effects& effects, const Raft& raft, Instant now) {
   if (const Leader* const leader = raft.leader()) {
     const Instant end = *raft.lease_end();
     if (end != lease_end) record_renewal(end, raft.record().config.promise, now);
-    record_acks(*leader, now);
+    record_acks(*leader, raft.record().config.promise, now);
   } else {
     lease_end.reset();
     round_trips.clear();
@@ -105,15 +110,24 @@ void Metrics::record_renewal(Instant end, Duration promise, Instant now) {
   }
 }
 
-void Metrics::record_acks(const Leader& leader, Instant now) {
+void Metrics::record_acks(const Leader& leader, Duration promise, Instant now) {
   for (const Leader::Progress& it : leader.progress) {
     const auto known = std::ranges::find(round_trips, it.id, &RoundTrip::voter);
     if (known == round_trips.end()) {
-      round_trips.push_back({.voter = it.id, .sent_at = it.heard_at});
+      round_trips.push_back({.voter = it.id, .sent_at = it.heard_at, .in_time_at = now});
     } else if (it.heard_at > known->sent_at) {
-      *known = {.voter = it.id, .sent_at = it.heard_at, .took = now - it.heard_at};
+      known->sent_at = it.heard_at;
+      known->took = now - it.heard_at;
+      if (known->took < round_trip_max(promise)) known->in_time_at = now;
     }
   }
+}
+
+/// One late response is not enough, because a voter also sends those after a pause.
+bool Metrics::is_too_slow(NodeId voter, Duration promise, Instant now) const {
+  const auto it = std::ranges::find(round_trips, voter, &RoundTrip::voter);
+  return it != round_trips.end() && it->took >= round_trip_max(promise) &&
+         now - it->in_time_at >= 2 * promise;
 }
 
 void Metrics::record_slack(Duration slack, Instant now) {

@@ -41,6 +41,9 @@ struct Metrics {
     return no_goose_total + (no_goose_since ? now - *no_goose_since : Duration{0});
   }
 
+  /// True if all of the voter's recent round trips were too long to keep a lease.
+  [[nodiscard]] bool is_too_slow(NodeId voter, Duration promise, Instant now) const;
+
   /// The elections that this node has started, by kind.
   wire::Tally elections{{"pre_vote", 0}, {"vote", 0}};
   /// The number of goose changes, by cause.
@@ -69,6 +72,9 @@ struct Metrics {
     Instant sent_at{};  ///< When that round was sent.
     /// None: the voter has not acknowledged a round since the election.
     std::optional<Duration> took{};
+    /// When the voter last responded quickly enough to keep a lease, or else when it first
+    /// responded.
+    Instant in_time_at{};
   };
   std::vector<RoundTrip> round_trips;  ///< One for each other voter. Empty on a duck.
 
@@ -86,7 +92,7 @@ struct Metrics {
   void count(const Trace& trace, Instant now);
   void on_goose_change(const Leadership& leadership, Instant now);
   void record_renewal(Instant end, Duration promise, Instant now);
-  void record_acks(const Leader& leader, Instant now);
+  void record_acks(const Leader& leader, Duration promise, Instant now);
   void record_slack(Duration slack, Instant now);
 };
 

@@ -80,6 +80,7 @@ wire::MemberStatus other(const StatusInputs& inputs, NodeId id, const std::strin
   const Duration promise = inputs.engine.config().promise;
   it.connected =
       peer->is_responsive(promise, now) && !(silence && *silence >= promises_of_silence * promise);
+  if (is_voter && it.connected && inputs.metrics.is_too_slow(id, promise, now)) it.slow = true;
   if (!is_goose) it.mode = wire::Mode::duck;
   if (!peer->hello.address.empty()) it.address = peer->hello.address;
   if (silence || !it.connected) it.heard_ms = ms_of(silence.value_or(now - peer->last_heard));
@@ -150,7 +151,7 @@ bool is_too_old(const StatusInputs& inputs, NodeId voter) {
 }
 
 bool can_rely_on(const StatusInputs& inputs, const wire::MemberStatus& voter) {
-  return voter.connected && !is_too_old(inputs, voter.id);
+  return voter.connected && !voter.slow && !is_too_old(inputs, voter.id);
 }
 
 std::string too_old_text(const StatusInputs& inputs) {
@@ -161,6 +162,16 @@ std::string too_old_text(const StatusInputs& inputs) {
   if (too_old.empty()) return {};
   return "; upgrade " + inputs.names.names_of(too_old) +
          ", because voters on an older version add no fault tolerance while a service is disabled";
+}
+
+std::string too_slow_text(const wire::Status& status) {
+  std::vector<std::string> slow;
+  for (const wire::MemberStatus& it : status.members) {
+    if (it.slow) slow.push_back(it.address);
+  }
+  if (slow.empty()) return {};
+  return "; responses from " + joined(slow) +
+         " are too slow to add fault tolerance; run `duckduckgoose status --all`";
 }
 
 /// Reports how the cluster would cope with the failure of entire hosts.
@@ -382,7 +393,8 @@ wire::Status status_of(const StatusInputs& inputs, Instant now) {
   status.cause_code = std::move(why.code);
   status.since = inputs.observed.wall_since;
   status.since_ms = ms_of(now - inputs.observed.since);
-  status.cause += scarcity_text(status, record.config.limits.shrink_after) + too_old_text(inputs);
+  status.cause += scarcity_text(status, record.config.limits.shrink_after) + too_old_text(inputs) +
+                  too_slow_text(status);
   const auto was_goose = inputs.observed.was_goose_until;
   if (was_goose && status.mode == wire::Mode::duck) status.was_goose_ms = ms_of(now - *was_goose);
   status.draining = inputs.is_draining();

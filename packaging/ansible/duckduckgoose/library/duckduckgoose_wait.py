@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import time
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.duckduckgoose import POLL_INTERVAL_S, Node, has_runner, service_of
@@ -48,9 +49,16 @@ def why_not_stable(node: Node, service: str) -> str | None:
     return f"the service did not stay up for {STABLE_S} s on any machine"
 
 
+def has_spare_voter(status: dict[str, Any]) -> bool:
+    """A slow voter must not block the play, which might bring the change that fixes it."""
+    if any(it.get("slow") for it in status["members"]):
+        return bool(2 * (status["voters_connected"] - 1) > status["voters"])
+    return bool(status["tolerates"] > 0)
+
+
 def why_not_restartable(node: Node, service: str) -> str | None:
     status = node.status()
-    if not status.get("goose") or status["tolerates"] < 1:
+    if not status.get("goose") or not has_spare_voter(status):
         return "it was not restarted, because the cluster cannot survive a failure"
     if not node.is_leader(service):
         return None
