@@ -67,6 +67,7 @@ struct ConnectAttempt::State : std::enable_shared_from_this<ConnectAttempt::Stat
   std::size_t begun = 0;                 ///< The number of attempts so far.
   std::optional<TcpConnection> reached;  ///< The connection during its TLS handshake.
   Instant deadline;
+  Duration tcp_time{0};
   TimerId timer;  ///< For the next attempt, or for the deadline.
   bool was_refused = false;
 };
@@ -122,6 +123,7 @@ void ConnectAttempt::State::connected(Socket& socket, Error error) {
   // and TCP then connects the socket to itself.
   if (!error && remote == socket.local_endpoint(error)) error = asio::error::connection_refused;
   if (!error) {
+    tcp_time = Loop::now() - (deadline - options.connect_timeout);
     Error ignored;
     socket.set_option(asio::ip::tcp::no_delay{true}, ignored);
     TcpConnection plain{Stream{std::move(socket)}, to_string(remote)};
@@ -199,6 +201,8 @@ ConnectAttempt::ConnectAttempt(Loop& loop, std::string_view address, DialOptions
                     "cannot be resolved: " + reason);
       });
 }
+
+Duration ConnectAttempt::tcp_time() const { return state_->tcp_time; }
 
 ConnectAttempt::~ConnectAttempt() {
   state_->done = nullptr;

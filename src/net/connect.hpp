@@ -32,6 +32,9 @@ class ConnectAttempt {
   ConnectAttempt(const ConnectAttempt&) = delete;
   ConnectAttempt& operator=(const ConnectAttempt&) = delete;
 
+  /// How long the TCP handshake took. 0: it has not completed.
+  [[nodiscard]] Duration tcp_time() const;
+
   struct State;
 
  private:

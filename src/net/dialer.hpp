@@ -52,6 +52,9 @@ struct DialError {
   std::string reason{};
   /// TLS failed because the two machines have different secrets. Implies `not_a_peer`.
   bool has_other_secret = false;
+  /// Only from exchange(): how long the TCP handshake took, which depends on the network but not on
+  /// the server's process. 0: there was none.
+  Duration tcp_time{0};
 
   [[nodiscard]] std::string text() const {
     return address.empty() ? reason : address + " " + reason;

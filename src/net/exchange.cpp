@@ -150,7 +150,9 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void fail(DialError::Kind kind, std::string_view reason) {
     const bool has_other_secret = stream_ && stream_->has_other_secret();
-    finish(std::unexpected{DialError{kind, address_, std::string{reason}, has_other_secret}});
+    const Duration tcp_time = connect_ ? connect_->tcp_time() : Duration{0};
+    finish(std::unexpected{
+        DialError{kind, address_, std::string{reason}, has_other_secret, tcp_time}});
   }
 
   /// Defers the callback to the loop, because the callback might start the next request, which

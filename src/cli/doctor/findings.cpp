@@ -302,6 +302,7 @@ bool may_still_work(const Evidence& it, NodeId id) {
 Trouble trouble_of_silent(const Evidence& it, const ProbedNode& node, bool is_alone) {
   const auto place = wire::parse_address(node.address);
   if (node.error_kind == QueryError::bad_response) return {node.error, log_of(it, node.address)};
+  if (place && node.has_slow_network) return {node.error, {"ping " + place->host}};
   const auto hears_it = [&](const ProbedNode* member) { return hears(member, node.id); };
   const bool is_heard = place && std::ranges::any_of(it.members, hears_it);
   if (place && node.error_kind == QueryError::unresolved) {

@@ -4,6 +4,7 @@
 
 #include "cli/client/status_text.hpp"
 #include "cli/doctor/findings.hpp"
+#include "names/messages.hpp"
 #include "os/platform.hpp"
 #include "wire/duration.hpp"
 
@@ -20,6 +21,47 @@ std::string share_text(const wire::SlowEventCounts& slowness, const std::string&
   return "since the node started, " + std::to_string(slowness.slow) + " of " +
          std::to_string(slowness.all) + " " + noun + " " + verb + " more than " +
          wire::format_duration(promise / 10);
+}
+
+/// An election timeout of which `round_trip` is well below a tenth, or else the longest that this
+/// cluster can use.
+Duration promise_for(const Evidence& it, Duration round_trip) {
+  using namespace std::chrono_literals;
+  const bool has_jobs = it.results.jobs && !it.results.jobs->empty();
+  const bool has_names = has_jobs || !it.results.services.empty();
+  const Duration longest = has_names ? names::promise_max_with_names : promise_max;
+  const Duration wanted = 12 * std::min(round_trip, longest);
+  const Duration step = wanted < 1s ? 100ms : 1s;
+  return std::min((wanted + step - Duration{1}) / step * step, longest);
+}
+
+/// Only the goose measures round trips. All findings get the same command, so that running one
+/// cannot undo another.
+void find_slow_voters(const Evidence& it, const ProbedNode& goose, Findings& found) {
+  const Duration promise = capped_duration(goose.status->promise_ms.value_or(0));
+  std::vector<std::pair<std::string, Duration>> slow;
+  Duration needed{0};
+  for (const auto& [voter, took] : goose.diagnostics.round_trips) {
+    const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
+    if (at == it.results.nodes.end() || took < promise / 10) continue;
+    // A voter can be too slow for this command's own request and still respond to the goose.
+    const wire::MemberStatus* const listed = goose.status->find(voter);
+    if (at->error_kind && (listed == nullptr || !listed->connected)) continue;
+    slow.emplace_back(at->address, took);
+    needed = std::max(needed, promise_for(it, took));
+  }
+  for (const auto& [address, took] : slow) {
+    std::string text = "took " + wire::format_duration(took) +
+                       " to respond to the goose: its machine or the network is slow";
+    const auto host = remote_host(address);
+    Remedy remedy = host ? Remedy{"ping " + *host} : Remedy{};
+    if (needed > promise) {
+      if (host) text += " (try `ping " + *host + "`)";
+      text += "; if that persists, raise the election timeout while there is still a goose";
+      remedy = {"duckduckgoose set promise " + wire::to_text(needed)};
+    }
+    found.add("slow_answers", address, text, remedy);
+  }
 }
 
 /// The threshold is a tenth of the election timeout, as documented in docs/monitoring.md. The
@@ -45,15 +87,7 @@ void find_slow(const Evidence& it, Findings& found) {
                     share_text(timers, "internal timers", "were delayed by", promise),
                 cordon);
     }
-    for (const auto& [voter, took] : member->diagnostics.round_trips) {
-      const auto at = std::ranges::find(it.results.nodes, voter, &ProbedNode::id);
-      if (at == it.results.nodes.end() || at->error_kind || took < promise / 10) continue;
-      const auto host = remote_host(at->address);
-      found.add("slow_answers", at->address,
-                "took " + wire::format_duration(took) +
-                    " to respond to the goose: its machine or the network is slow",
-                host ? Remedy{"ping " + *host} : Remedy{});
-    }
+    find_slow_voters(it, *member, found);
   }
 }
 

@@ -11,6 +11,7 @@
 #include "net/exchange.hpp"
 #include "net/loop.hpp"
 #include "wire/address.hpp"
+#include "wire/duration.hpp"
 #include "wire/error.hpp"
 #include "wire/ids.hpp"
 
@@ -46,9 +47,18 @@ QueryError silence_of(const net::DialError& error) {
 struct Failure {
   QueryError error_kind;
   std::string why;
+  bool has_slow_network = false;
 };
 
-Failure failure_of(const net::DialError& error) {
+Failure failure_of(const net::DialError& error, Duration limit) {
+  // A request takes three round trips with TLS, and more if a packet is lost.
+  constexpr int round_trips = 5;
+  if (error.kind == Kind::timeout && round_trips * error.tcp_time >= limit) {
+    return {QueryError::stuck,
+            "did not respond in time, because the network is slow: connecting took " +
+                wire::format_duration(error.tcp_time),
+            true};
+  }
   // The timeout is the same for all nodes, so leave its length out of the message.
   if (error.kind == Kind::timeout) {
     return {QueryError::stuck, "accepts connections but is not responding"};
@@ -77,7 +87,7 @@ class NodeProbe {
                                 left);
     if (answer && answer->status == 200) return std::move(answer->body);
     if (!prefix_.empty()) return std::unexpected(Failure{QueryError::silent, "is not responding"});
-    if (!answer) return std::unexpected(failure_of(answer.error()));
+    if (!answer) return std::unexpected(failure_of(answer.error(), left));
     return std::unexpected(
         Failure{QueryError::bad_response,
                 "rejected the request: " + response_error(asked_, *answer).message});
@@ -95,6 +105,7 @@ void ask_for_status(const NodeProbe& probe, ProbedNode& node) {
   const auto fail = [&node](Failure failure) {
     node.error_kind = failure.error_kind;
     node.error = std::move(failure.why);
+    node.has_slow_network = failure.has_slow_network;
   };
   auto body = probe.get("/status?figures");
   if (!body) return fail(std::move(body.error()));

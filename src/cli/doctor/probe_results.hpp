@@ -48,6 +48,8 @@ struct ProbedNode {
   /// If `error_kind` is set, the reason as a phrase that follows the node's address, such as
   /// "refused the connection".
   std::string error{};
+  /// If `error_kind` is set, true if the request timed out because of the network, not the node.
+  bool has_slow_network = false;
   std::string body{};  ///< The JSON of /status exactly as the node sent it, for --json.
   std::optional<wire::Status> status{};  ///< The parsed `body`. None: the node did not respond.
   /// The node's measurements, its services, and warnings about its own settings. Empty if the

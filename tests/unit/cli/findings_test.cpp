@@ -310,8 +310,7 @@ TEST(Findings, report_slow_disks_machines_and_networks) {
       ElementsAre(
           "slow_disk: a:4001 has a slow disk: since the node started, 3 of 9 writes took more "
           "than 100 ms $ duckduckgoose cordon a:4001",
-          "slow_answers: c:4001 took 250 ms to respond to the goose: its machine or "
-          "the network is slow $ ping c",
+          testing::StartsWith("slow_answers: c:4001 took 250 ms to respond to the goose"),
           "busy: c:4001 is on an overloaded machine: since the node started, 2 of 20 internal "
           "timers were delayed by more than 100 ms $ duckduckgoose cordon c:4001"));
   results.nodes[0].diagnostics.saves = {.all = 9, .slow = 1};

@@ -1,0 +1,64 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cli/doctor/findings.hpp"
+#include "results_example.hpp"
+
+/// Tests the advice about voters that are slow to respond.
+namespace duckduckgoose::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using test::a;
+using test::c;
+using testing::ElementsAre;
+
+const std::string set_promise = "duckduckgoose set promise ";
+
+/// The commands of the findings about nodes, as opposed to services.
+std::vector<std::string> commands_in(const ProbeResults& results) {
+  std::vector<std::string> all;
+  for (const wire::Finding& it : diagnose(results)) {
+    if (!it.code.starts_with("name_")) all.push_back(it.command.value_or(""));
+  }
+  return all;
+}
+
+TEST(SlowVoter, is_reported_with_a_way_to_check_it_and_a_cure) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].diagnostics.round_trips = {{c, 250ms}};
+  EXPECT_EQ(diagnose(results).at(0).what,
+            "c:4001 took 250 ms to respond to the goose: its machine or the network is slow (try "
+            "`ping c`); if that persists, raise the election timeout while there is still a goose");
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "3s"));
+}
+
+TEST(SlowVoter, gets_an_election_timeout_that_suits_the_slowest_and_that_the_cluster_accepts) {
+  ProbeResults results = test::three_nodes();
+  ProbedNode& goose = results.nodes[1];
+  goose.diagnostics.round_trips = {{a, 800ms}, {c, 100ms}};
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "10s", set_promise + "10s"));
+  results.jobs = std::vector<wire::JobStatus>(1);
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "5s", set_promise + "5s"));
+  results.jobs.reset();
+  results.services = {{.name = "mail"}};
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "5s", set_promise + "5s"));
+  goose.status->promise_ms = 5000;
+  EXPECT_THAT(commands_in(results), ElementsAre("ping a"));
+  goose.status->promise_ms = 100;
+  goose.diagnostics.round_trips = {{a, 20ms}};
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "300ms"));
+}
+
+TEST(SlowVoter, is_not_to_be_restarted_if_the_network_made_the_request_time_out) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[1].diagnostics.round_trips = {{c, 400ms}};
+  test::silence(results.nodes[2], QueryError::stuck, "did not respond in time");
+  results.nodes[2].has_slow_network = true;
+  EXPECT_THAT(commands_in(results), ElementsAre("ping c", set_promise + "5s"));
+  results.nodes[1].status->members[2].connected = false;
+  EXPECT_THAT(commands_in(results), ElementsAre("ping c"));
+}
+
+}  // namespace
+}  // namespace duckduckgoose::cli
