@@ -245,13 +245,17 @@ bool World::is_open(MachineIndex from, MachineIndex to) const {
 
 std::optional<Duration> World::passage(MachineIndex from, MachineIndex to) {
   ++tally.sent;
-  const bool is_lost = !is_open(from, to) || (from != to && prng.below(1000) < faults.lost);
+  const auto known = routes.find({from, to});
+  const Route route = known == routes.end() ? Route{} : known->second;
+  const bool is_lost =
+      !is_open(from, to) || (from != to && prng.below(1000) < faults.lost + route.lost);
   if (is_lost) {
     ++tally.lost;
     return std::nullopt;
   }
   if (from == to) return loopback_delay;
-  const Duration delay = faults.delay_min + prng.up_to(faults.delay_max - faults.delay_min);
+  const Duration delay = faults.delay_min + route.delay +
+                         prng.up_to(faults.delay_max - faults.delay_min + route.jitter);
   const bool is_late = faults.late > 0 && prng.below(1000) < faults.late;
   return is_late ? delay + prng.up_to(faults.late_max) : delay;
 }

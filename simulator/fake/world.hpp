@@ -44,6 +44,13 @@ struct FaultProfile {
   Duration slow_save_max = std::chrono::milliseconds{300};
 };
 
+/// What a packet between two distant machines suffers in addition to the FaultProfile.
+struct Route {
+  Duration delay{0};       ///< The one-way delay.
+  Duration jitter{0};      ///< The maximum random delay on top of `delay`.
+  std::uint32_t lost = 0;  ///< The probability of a loss, in thousandths.
+};
+
 /// One machine. Its address is numeric, and World::names has the names that resolve to it.
 struct Machine {
   std::string address;
@@ -195,6 +202,8 @@ class World {
   Programs programs{*this};
   Addresses addresses{*this};
   FaultProfile faults;
+  /// The routes between distant machines, by sender and receiver. All other pairs share a LAN.
+  std::map<std::pair<MachineIndex, MachineIndex>, Route> routes;
   std::map<std::string, NameRecord> names;
   /// The machines that can dial all others, but that only accept links from each other.
   std::set<MachineIndex> behind_nat;

@@ -3,8 +3,8 @@ ddg_add_tests(sim_tests
     graphs_test.cpp holder_search_test.cpp scenario_test.cpp small_worlds_test.cpp world_test.cpp
   LIBS ddg_sim)
 ddg_add_tests(cluster_tests
-  SOURCES next_goose_test.cpp old_copy_test.cpp sim_keeper_test.cpp sim_cluster_test.cpp
-    replacing_test.cpp watching_duck_test.cpp wrong_name_test.cpp
+  SOURCES distance_test.cpp next_goose_test.cpp old_copy_test.cpp sim_keeper_test.cpp
+    sim_cluster_test.cpp replacing_test.cpp watching_duck_test.cpp wrong_name_test.cpp
   LIBS ddg_cluster)
 
 # sim.NAME LABEL TIMEOUT ARGUMENT...: runs the simulator once.
