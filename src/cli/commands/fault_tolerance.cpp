@@ -12,6 +12,9 @@ FaultTolerance tolerance_without(const wire::Status& status, NodeId gone) {
   std::uint64_t voters = status.voters.value_or(0);
   if (member == nullptr || !member->voter || voters == 0) return {before, before};
   std::uint64_t connected = status.voters_connected.value_or(0) - (member->connected ? 1 : 0);
+  for (const wire::MemberStatus& it : status.members) {
+    if (it.slow && it.id != gone && connected > 0) --connected;
+  }
   --voters;
   const bool is_even = voters % 2 == 0;
   if (is_even && status.observers.value_or(0) > 0) {

@@ -60,6 +60,14 @@ TEST(FaultTolerance, is_predicted_for_the_removal_of_a_node) {
   }
 }
 
+TEST(FaultTolerance, after_a_removal_does_not_count_on_a_slow_voter) {
+  wire::Status status = status_with(3, 1, false);
+  status.tolerates = 0;
+  status.members[0].slow = true;
+  EXPECT_EQ(tolerance_without(status, status.members[1].id).after, 0U);
+  EXPECT_EQ(tolerance_without(status, status.members[0].id).after, 1U);
+}
+
 TEST(FaultTolerance, change_is_described_in_one_sentence) {
   EXPECT_EQ(to_text({2, 1}), "The cluster now survives 1 failure (previously it could survive 2).");
   EXPECT_EQ(to_text({1, 0}),
