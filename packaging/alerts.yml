@@ -180,10 +180,12 @@ groups:
           summary: "{{ $labels.job }} will lose its quorum if one more voter fails"
           description: "Run `duckduckgoose status` to see which voters are missing."
 
+      # A dead voter's last round trip is still exported.
       - alert: DuckDuckGooseVoterTooSlow
         expr: >-
           duckduckgoose_heartbeat_round_trip_seconds
           > ignoring (peer) group_left () 0.88 * duckduckgoose_promise_seconds
+          and duckduckgoose_link_up == 1
         for: 1m
         labels:
           severity: warning

@@ -421,7 +421,7 @@ tests:
               summary: pond will lose its quorum if one more voter fails
               description: "Run `duckduckgoose status` to see which voters are missing."
 
-  - name: A voter is too slow for a minute. A single late response is ignored, and so is a distant voter.
+  - name: A voter is too slow for a minute. A single late response is ignored, and so is a distant or dead voter.
     interval: 15s
     input_series:
       - series: duckduckgoose_heartbeat_round_trip_seconds{job="pond", instance="a", peer="b1b2c3d4e5f60718"}
@@ -430,8 +430,15 @@ tests:
         values: 0.1 3 0.1 0.1 1.8x16
       - series: duckduckgoose_promise_seconds{job="pond", instance="a"}
         values: 2x20
+      - series: duckduckgoose_promise_seconds{job="pond", instance="b"}
+        values: 2x20
+      - series: duckduckgoose_link_up{job="pond", instance="a", peer="b1b2c3d4e5f60718"}
+        values: 1x20
+      - series: duckduckgoose_link_up{job="pond", instance="a", peer="c1b2c3d4e5f60718"}
+        values: 1x10 0x9
     alert_rule_test:
       - {eval_time: 1m45s, alertname: DuckDuckGooseVoterTooSlow}
+      - {eval_time: 3m, alertname: DuckDuckGooseVoterTooSlow}
       - eval_time: 2m
         alertname: DuckDuckGooseVoterTooSlow
         exp_alerts:
