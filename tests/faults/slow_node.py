@@ -16,13 +16,15 @@ class SlowNode(harness.ClusterTest):
         super().setUp()
         cluster = Cluster(self.folder, 1000 * harness.PROMISE_S)
         self.nodes = list(cluster.hosts)
-        self.near, _, self.far = cluster.hosts
         links = [host.link for host in cluster.hosts]
         slow_network.isolate_ports(links)
         self.network = slow_network.SlowNetwork(links, 0)
         self.addCleanup(self.network.close)
         cluster.bootstrap()
         harness.until("the cluster is complete", cluster.is_whole)
+        # A frozen goose would be killed by its keeper.
+        goose = self.goose_of(cluster.hosts)
+        self.near, self.far = (it for it in cluster.hosts if it is not goose)
 
     def advice(self) -> list[str]:
         """What the near host reports about the far one. A request takes two round trips."""

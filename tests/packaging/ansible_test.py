@@ -54,9 +54,10 @@ class Source(unittest.TestCase):
         with mock.patch.dict(sys.modules, dict.fromkeys(modules, mock.Mock())):
             wait = runpy.run_path(str(ansible_hosts.ROLE / "library/duckduckgoose_wait.py"))
         node = mock.Mock(**{"is_leader.return_value": False})
-        for connected, member, is_blocked in ((3, {"slow": True}, False), (2, {"slow": True}, True),
-                                              (3, {}, True)):
-            node.status.return_value = {"goose": {"id": "a"}, "tolerates": 0, "voters": 3,
+        slow = {"slow": True}
+        for voters, connected, member, is_blocked in ((3, 3, slow, False), (3, 2, slow, True),
+                                                      (2, 2, slow, True), (3, 3, {}, True)):
+            node.status.return_value = {"goose": {"id": "a"}, "tolerates": 0, "voters": voters,
                                         "voters_connected": connected, "members": [member]}
             self.assertEqual(bool(wait["why_not_restartable"](node, "")), is_blocked)
 

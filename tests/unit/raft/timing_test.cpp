@@ -62,6 +62,22 @@ TEST(Turns, follow_the_ids_if_the_host_ranks_nobody) {
   }
 }
 
+TEST(Turns, skip_the_silent_leader) {
+  Survivor it{n1};
+  it.step(Preference{{n5, n1, n2, n3, n4}});
+  it.step(heartbeat(in_sync_with(it.raft, n5), Round{2}));
+  EXPECT_LE(it.wait_until_it_asks(), at(1025ms));
+}
+
+TEST(Yielding, never_brings_a_turn_forward) {
+  Survivor it{n3};
+  it.run_until(at(500ms));
+  it.is_asked_by(n1);
+  it.run_until(at(1010ms));
+  EXPECT_EQ(it.is_asked_by(n1), Ballot::granted);
+  EXPECT_GE(it.wake_at, at(1125ms));
+}
+
 TEST(Yielding, postpones_the_campaign_of_a_follower_that_grants_a_pre_vote) {
   for (const NodeId rival : {n1, n3}) {
     Survivor it{n2};

@@ -55,8 +55,7 @@ TEST(Hiccup, that_stops_the_clock_of_the_holder_interrupts_nothing) {
   expect_no_interruption(&DisturbedCluster::pause_holder);
 }
 
-// At 1 s, about one election in a hundred is too late, because both voters draw a long delay.
-TEST(Hiccup, of_the_goose_is_ridden_out_19_times_in_20_even_if_the_disks_are_slow) {
+TEST(Hiccup, of_the_goose_is_ridden_out_even_if_the_disks_are_slow) {
   std::vector<std::uint64_t> interrupted;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     const Tolerance& limit = tolerances.at(seed < tolerances.size() ? seed : 0);
@@ -65,7 +64,7 @@ TEST(Hiccup, of_the_goose_is_ridden_out_19_times_in_20_even_if_the_disks_are_slo
     it.cluster.pause(it.goose, 3 * limit.promise);
     if (it.token() != it.first_token) interrupted.push_back(seed);
   }
-  EXPECT_THAT(interrupted, ::testing::SizeIs(::testing::Le(1)));
+  EXPECT_THAT(interrupted, ::testing::IsEmpty());
 }
 
 TEST(Hiccup, is_ridden_out_for_less_time_with_an_explicit_grace_period_or_a_hook) {
