@@ -189,7 +189,7 @@ constexpr auto table = std::to_array<OptionSpec>({
      "Grace period for stopping CMD after losing quorum",
      "A goose that has lost contact with the other voters starts to stop CMD this long before its "
      "lease expires, and --on-duck must also finish within this time. The maximum is half the "
-     "election timeout.", "a quarter of the election timeout; 20ms without CMD, hooks or a store"},
+     "election timeout.", "a quarter of the election timeout; 20ms for a virtual IP alone"},
     {Opt::kill_mode, "--kill-mode", "DUCK_KILL_MODE", "MODE",
      {.scope = Scope::workload, .group = HelpGroup::command,
       .field = field<&os::Workload::kill_mode, parser::choice>, .compare = always},

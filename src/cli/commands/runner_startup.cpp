@@ -65,16 +65,15 @@ std::vector<std::string> places_of_node(std::uint16_t port, const std::string& d
   return paths;
 }
 
-/// The work settings in effect. A service that only holds its name ignores the settings for
-/// programs, so its fingerprints must omit them too.
-config::ParsedWorkload workload_of(const ServiceConfig& config) {
+/// The settings that are compared across machines. A service that only holds its name runs no
+/// programs, so their settings are omitted.
+config::ParsedWorkload compared_settings(const ServiceConfig& config) {
   if (config.has_workload) return config.workload;
   config::ParsedWorkload workload;
   workload.ready = config.workload.ready;
   workload.health_interval = config.workload.health_interval;
   workload.expects_spare = config.workload.expects_spare;
   workload.containment_level = config.workload.containment_level;
-  workload.warnings = config.workload.warnings;
   return workload;
 }
 
@@ -90,7 +89,7 @@ std::vector<std::string> service_fingerprints(const ParsedCommand& call,
     sharing.insert(it.services.begin(), it.services.end());
   }
   sharing.erase(config.name);
-  return config::fingerprints_of(workload_of(config), program, sharing);
+  return config::fingerprints_of(compared_settings(config), program, sharing);
 }
 
 }  // namespace
@@ -110,7 +109,7 @@ Expected<runner::Settings> prepare_runner(const ParsedCommand& call, ServiceConf
     if (auto can = try_assign(config.elector->start(), external_store); !can)
       return std::unexpected(can.error());
   }
-  auto workload = config::prepare_workload(workload_of(config));
+  auto workload = config::prepare_workload(config.workload);
   if (!workload) return std::unexpected(workload.error());
   const auto data = config.values.data_directory();
   const std::string directory = data ? data->text : std::string{};

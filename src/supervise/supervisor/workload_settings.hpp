@@ -50,11 +50,11 @@ struct WorkloadSettings {
   /// The time from SIGTERM to SIGKILL: `grace` or its default, capped to fit into a lease with this
   /// promise (election timeout).
   [[nodiscard]] Duration grace_for(Duration promise) const {
-    // With nothing to stop, the keeper only needs a head start on its fallbacks. With a store, the
-    // grace period is also the only warning for a program that polls the runner.
+    // To remove a virtual IP, the keeper only needs a head start on its fallbacks. With a store or
+    // without a virtual IP, the grace period is the only warning for a program that polls.
     const bool has_programs = has_command() || has_last_hook() || !programs.on_goose.empty();
     Duration usual = keeper::grace_default(promise);
-    if (!has_programs && !uses_store)
+    if (!programs.addresses.empty() && !has_programs && !uses_store)
       usual = std::min<Duration>(usual, std::chrono::milliseconds{20});
     return std::min(grace.value_or(usual), keeper::grace_max(promise));
   }
