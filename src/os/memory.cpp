@@ -13,11 +13,13 @@
 
 #include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
+#include "os/process/seccomp.hpp"
 
 namespace duckduckgoose::os {
 namespace {
 
 bool has_failed_to_lock = false;
+bool may_lock = true;
 
 /// Raises RLIMIT_MEMLOCK as far as permitted. Returns true if no limit applies to this process.
 bool lift_lock_limit() {
@@ -70,16 +72,24 @@ int keep_object(dl_phdr_info* object, std::size_t /*size*/, void* request) {
 
 }  // namespace
 
+void check_memory_locking() {
+  may_lock = survives_seccomp([] {
+    mlock(nullptr, 0);
+    mlockall(0);
+  });
+}
+
 /// Without MCL_ONFAULT, every thread would occupy its entire stack.
 void lock_used_memory() {
-  has_failed_to_lock = !lift_lock_limit() || mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0;
+  has_failed_to_lock =
+      !may_lock || !lift_lock_limit() || mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0;
 }
 
 std::expected<void, std::string> lock_memory(bool uses_tls) {
   // Otherwise the first log line might have to read the time zone from the disk.
   tzset();  // NOLINT(concurrency-mt-unsafe): no other thread changes the environment
   LockRequest request{.uses_tls = uses_tls, .is_unlimited = lift_lock_limit()};
-  const int refusal = dl_iterate_phdr(keep_object, &request);
+  const int refusal = may_lock ? dl_iterate_phdr(keep_object, &request) : EPERM;
   lock_used_memory();
   if (refusal == 0) return {};
   errno = refusal;

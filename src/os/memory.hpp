@@ -8,6 +8,10 @@
 /// A child process inherits no locks. Source: mlock(2), RLIMIT_MEMLOCK; dl_iterate_phdr(3).
 namespace duckduckgoose::os {
 
+/// Disables locking in this process and its forks if a seccomp filter would kill them for it, as
+/// SystemCallFilter=~@memlock does. Call it at startup: see survives_seccomp().
+void check_memory_locking();
+
 /// Locks every page that this process has used or will use, including its heap and stacks. This is
 /// enough for a helper process, because its parent has locked the code that they share.
 ///

@@ -81,6 +81,7 @@ std::optional<int> run_hidden_command(const std::vector<std::string>& args) {
   const std::string name = Environment::from_process().find("DUCK_NAME").value_or("");
   // The keeper starts these two like a user's programs, but they are part of the runner.
   os::raise_priority();
+  os::check_memory_locking();
   os::lock_used_memory();
   if (args[1] == "follow") return systemd::follow_units(name, units);
   if (args[1] == "end") return systemd::terminate_units(name, units);

@@ -371,6 +371,7 @@ Expected<TargetNode> trusted_node(const Values& values) {
 /// Warns only on a terminal, because cron would mail the warning after every run.
 void protect_this_process() {
   os::raise_priority();
+  os::check_memory_locking();
   static_cast<void>(os::lock_memory(false));
   if (const auto warning = os::swap_warning(); warning && isatty(STDERR_FILENO) != 0) {
     print_error(*warning);

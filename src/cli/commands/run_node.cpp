@@ -23,6 +23,7 @@
 #include "node/context/preflight.hpp"
 #include "node/node.hpp"
 #include "os/process/command_line.hpp"
+#include "os/memory.hpp"
 #include "os/process/priority.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "systemd/systemd.hpp"
@@ -157,6 +158,7 @@ Expected<int> run_node(const ParsedCommand& call) {
     if (auto can = try_assign(config::prepare_workload(*work), settings->workload); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
+  os::check_memory_locking();
     for (const std::string& it : work->warnings)
       config::print_problem(&call.command, call.values, LogLevel::warn, it);
   }

@@ -1,19 +1,17 @@
 #include "os/process/priority.hpp"
 
 #include <sched.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <charconv>
-#include <csignal>
 #include <filesystem>
 #include <optional>
 #include <string>
 #include <system_error>
 
 #include "os/process/processes.hpp"
+#include "os/process/seccomp.hpp"
 
 namespace duckduckgoose::os {
 namespace {
@@ -49,26 +47,6 @@ void lower_oom_score(const std::string& file) {
   }
 }
 
-bool has_seccomp_filter(pid_t process) {
-  return read_pseudo_file(proc_path(process, "status")).contains("\nSeccomp:\t2");
-}
-
-/// With SystemCallFilter=~@resources, setpriority(2) kills the caller, so a child tries it first.
-bool survives_set_nice() {
-  if (!has_seccomp_filter(own_pid_in_proc())) return true;
-  const auto handler = std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the status is lost
-  const pid_t child = fork();
-  if (child == 0) {
-    prctl(PR_SET_DUMPABLE, 0);
-    set_nice(0, nice_of(0));
-    _exit(0);
-  }
-  int status = 0;
-  const bool has_survived = child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status);
-  std::signal(SIGCHLD, handler);
-  return has_survived;
-}
-
 /// Makes the kernel restore the thread's present nice value in its children. That is possible only
 /// if the value is 0.
 bool reset_nice_on_fork(pid_t thread) {
@@ -91,7 +69,8 @@ void raise_from_outside(pid_t process) {
 void raise_priority() {
   inherited_priority = {.nice = nice_of(0), .oom_score = read_oom_score(own_oom_file)};
   lower_oom_score(own_oom_file);
-  if (!survives_set_nice()) return;
+  // With SystemCallFilter=~@resources, setpriority(2) kills the caller.
+  if (!survives_seccomp([] { set_nice(0, nice_of(0)); })) return;
   // RLIMIT_NICE might permit only part of the range.
   for (int value = own_nice; value < inherited_priority->nice; ++value) {
     if (set_nice(0, value)) return;
