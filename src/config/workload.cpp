@@ -94,7 +94,7 @@ void warn_of_commands(ParsedWorkload& work, const Values& values, const MachineA
     const bool is_check = it.setting.group == HelpGroup::checks;
     if (is_check && os::is_url_check(std::get<std::string>(it.setting.field.get(work)))) continue;
     const std::string problem = validate_command(given->text, is_check, machine);
-    if (!problem.empty()) work.warnings.push_back(given->source + ": " + problem);
+    if (!problem.empty()) work.warn_of_command(given->source, problem);
   }
 }
 

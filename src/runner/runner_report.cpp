@@ -146,7 +146,7 @@ std::string unit_stop_failure(const Settings& settings) {
 names::Report report_of(const RunnerFacts& facts) {
   const Instant now = net::Loop::now();
   names::Report report{.trouble = trouble_of(facts, now),
-                       .notes = facts.settings.workload->warnings,
+                       .notes = facts.settings.workload->notes(),
                        .job = facts.settings.fingerprints,
                        .unhealthy_token = facts.driver.supervisor().unhealthy_token(),
                        .units = facts.settings.units};

@@ -122,7 +122,7 @@ void warn_of_risks(ServiceConfig& config, const config::MachineAccess& machine) 
   }
   if (const std::string flaw = config::validate_command(config.file.command, false, machine);
       !flaw.empty()) {
-    work.warnings.push_back("CMD: " + flaw);
+    work.warn_of_command("CMD", flaw);
   }
   warn_of_shared_addresses(config, machine);
 }

@@ -89,7 +89,7 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
     }
   }
   if (const auto& workload = inputs.context.settings.workload) {
-    for (const std::string& it : workload->warnings) figures.notes.push_back({std::nullopt, it});
+    for (const std::string& it : workload->notes()) figures.notes.push_back({std::nullopt, it});
   } else if (old_kernel) {
     figures.notes.push_back({std::nullopt, *old_kernel});
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,6 +42,8 @@ struct WorkloadSettings {
   /// Warnings about risky settings, each a sentence that says what to change. They are logged at
   /// startup and shown as notes in `status --all`.
   std::vector<std::string> warnings{};
+  /// The warnings that can quote a command, and therefore a password, each with its setting.
+  std::map<std::string, std::string> private_warnings{};
   /// The systemd unit that the command starts and monitors, such as "nginx.service". Empty: none.
   std::string unit{};
   bool uses_store = false;  ///< The lease is a record in an external store.
@@ -78,6 +81,19 @@ struct WorkloadSettings {
   [[nodiscard]] Duration planned_stop_time(Duration promise) const {
     if (takeover_delay == Duration{0}) return stop_timeout;
     return std::max(stop_timeout + hook_reserve(), grace_for(promise) + safe_takeover_delay());
+  }
+  void warn_of_command(const std::string& setting, const std::string& problem) {
+    private_warnings[warnings.emplace_back(setting + ": " + problem)] = setting;
+  }
+  /// The warnings in a form that anyone who can reach the node is allowed to read.
+  [[nodiscard]] std::vector<std::string> notes() const {
+    std::vector<std::string> all = warnings;
+    for (std::string& it : all) {
+      const auto setting = private_warnings.find(it);
+      if (setting == private_warnings.end()) continue;
+      it = setting->second + ": the shell cannot run it as written; see that machine's log";
+    }
+    return all;
   }
   /// The virtual IPs, without prefixes or interfaces.
   [[nodiscard]] std::vector<std::string> vips() const {

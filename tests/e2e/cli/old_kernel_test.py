@@ -114,7 +114,30 @@ class BlockedCalls(OldKernel):
     error = "EPERM"
 
 
+@unittest.skipIf(platform.machine() != "x86_64", "needs the system call numbers of x86-64")
+class ForbiddenMemoryLocks(RunnersTest):
+    def test_only_runs_its_command_without_the_lock(self):
+        node = self.first_for_services()
+        for job in (), ("--job", self.name, "--every", "1h", "--now"):
+            done = subprocess.run(
+                [harness.PROGRAM, "only", "--node", node.address, *job, "--", "echo", "ran"],
+                env=harness.environment(), preexec_fn=old_kernel.forbid_memory_locking,
+                capture_output=True, text=True, timeout=harness.LIMIT, check=False)
+            self.assertEqual((done.returncode, done.stdout), (0, "ran\n"), done.stderr)
+
+
 class Notes(RunnersTest):
+    def test_name_a_mistyped_hook_without_quoting_it(self):
+        hook = "https://hooks.example/PASSWORD"
+        node = self.first_for_services()
+        runner = self.run_at(node.port, "--on-change", hook)
+        other = self.node().start("--on-change", hook, "--on-duck", "true")
+        for process, serving in (runner, node), (other, other):
+            self.assert_says(process, hook)
+            harness.until("a note names the setting", lambda it=serving: any(
+                "--on-change" in note for note in notes_of(it)))
+            self.assertNotIn("PASSWORD", str(serving.status(query="?figures")))
+
     def test_mention_an_old_kernel(self):
         node = self.node()
         node.wrapper = ("setarch", "--uname-2.6")
