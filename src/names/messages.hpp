@@ -173,6 +173,9 @@ struct Claim {
   /// affects placement (docs/protocol.md, rules N9 and N17), but proves nothing.
   std::optional<Token> lapsed{};
   bool flaky = false;  ///< Turns keep lapsing on this machine, so `lapsed` earns it no preference.
+  /// The readiness check has no result yet, so the node wants the name only if no other node has
+  /// had it since `lapsed`.
+  bool unchecked = false;
   bool operator==(const Claim&) const = default;
 };
 

@@ -72,6 +72,7 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
   entry->last_resort = request.last_resort;
   entry->lapsed = request.lapsed && request.cluster_id == cluster_ ? request.token : std::nullopt;
   entry->flaky = request.flaky;
+  entry->unchecked = request.unchecked;
   response.superseded =
       entry->is_superseded &&
       (request.blocks || (holds_name(request.is) && request.token == entry->token));
@@ -229,6 +230,7 @@ std::optional<Claim> NameAgent::claim_of(Instant now, const std::string& name,
   if (entry.turn == TurnState::orphaned || (is_held && !entry.is_inherited)) return {};
   claim.lapsed = entry.lapsed;
   claim.flaky = entry.flaky;
+  claim.unchecked = entry.unchecked;
   if (entry.is_over && !is_held) {
     claim.token = entry.token;
     claim.stopped = entry.is_stopped;

@@ -144,6 +144,7 @@ class NameAgent {
     bool is_superseded = false;
     std::optional<Token> lapsed{};  ///< Claim::lapsed, from the runner's last request.
     bool flaky = false;             ///< Claim::flaky, from the runner's last request.
+    bool unchecked = false;         ///< Claim::unchecked, from the runner's last request.
     bool after_lapse = false;       ///< See Grant::after_lapse.
     bool has_new_renewal = false;   ///< `until` has been extended since the runner's last request.
     bool operator==(const Entry&) const = default;

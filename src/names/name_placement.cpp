@@ -26,7 +26,8 @@ const Claim* NameAllocator::waiting_claim(Instant now, const Node& node, const s
   const Claim* const claim = find_claim(node, name);
   const bool waits =
       claim != nullptr && claim->is == ClaimState::waits && (or_last_resort || !claim->last_resort);
-  return waits && is_responsive(now, node) ? claim : nullptr;
+  const bool is_ready = waits && (!claim->unchecked || is_latest_lapse(*claim));
+  return is_ready && is_responsive(now, node) ? claim : nullptr;
 }
 
 bool NameAllocator::has_other_waiter(Instant now, const std::string& name, NodeId except,

@@ -100,7 +100,8 @@ struct RunnerRequest {
   bool last_resort = false;              ///< The node passes this on as Claim::last_resort.
   /// How long ago the turn `token` lapsed (see Claim::lapsed). None: it has not lapsed.
   std::optional<Duration> lapsed{};
-  bool flaky = false;  ///< The node passes this on as Claim::flaky.
+  bool flaky = false;      ///< The node passes this on as Claim::flaky.
+  bool unchecked = false;  ///< The node passes this on as Claim::unchecked.
   bool operator==(const RunnerRequest&) const = default;
 };
 

@@ -121,6 +121,7 @@ void NameLeaseSource::send_request() {
     request.last_resort = is_last_resort_;
     if (has_lapsed_) request.lapsed = now - lapses_.back();
     request.flaky = has_lapsed_ && lapses_.size() > lapses_tolerated;
+    request.unchecked = is_unchecked();
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.workload->planned_stop_time(promise());
     request_number_ = request.number;

@@ -44,8 +44,11 @@ void RunnerLeaseSource::stand_aside(Instant until) {
   on_aside_changed();
 }
 
-void RunnerLeaseSource::set_ready(bool is_ready) {
-  if (std::exchange(is_ready_, is_ready) != is_ready) on_aside_changed();
+void RunnerLeaseSource::set_ready(bool is_ready, bool is_unchecked) {
+  if (is_ready == is_ready_ && is_unchecked == is_unchecked_) return;
+  is_ready_ = is_ready;
+  is_unchecked_ = is_unchecked;
+  on_aside_changed();
 }
 
 void RunnerLeaseSource::end_lease_if_over() {

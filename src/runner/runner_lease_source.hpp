@@ -98,8 +98,9 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void set_failures(bool is_failing, Instant failed_until) = 0;
   /// Forwards the state of the --vip interfaces to the goose. An external store ignores it.
   virtual void set_carrier(names::CarrierState /*carrier*/) {}
-  /// Sets the result of --ready. A machine that is not ready does not request a lease.
-  void set_ready(bool is_ready);
+  /// Sets the result of --ready. A machine that is not ready does not request a lease. If it
+  /// `is_unchecked`, it only asks to get back the turn that has lapsed (names::Claim::unchecked).
+  void set_ready(bool is_ready, bool is_unchecked = false);
   /// The environment variables that describe this lease to the command: "DUCK_TOKEN=7".
   [[nodiscard]] virtual std::vector<std::string> variables() const = 0;
   /// Adds what only the node knows. An external store has nothing to add.
@@ -126,6 +127,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   virtual void on_aside_changed() = 0;
   /// This machine does not want a new lease before this time.
   [[nodiscard]] Instant aside_until() const { return is_ready_ ? aside_until_ : Instant::max(); }
+  [[nodiscard]] bool is_unchecked() const { return is_unchecked_; }
   /// Sets the derived class's timer to its next deadline.
   virtual void arm_timer() = 0;
   /// Computes when this machine can take the --vip addresses. Call this when a lease begins.
@@ -168,6 +170,7 @@ class RunnerLeaseSource : public supervise::LeaseSource {
   std::optional<Token> superseded_token_;  ///< The lease that supersede() was last called for.
   Instant aside_until_;                    ///< The argument of the last stand_aside().
   bool is_ready_ = !settings_.ready;       ///< The last --ready check passed, or there is no check.
+  bool is_unchecked_ = false;              ///< `is_ready_` is only presumed, after a lapse.
   net::Timer end_timer_;                   ///< Ends the lease after an offer has been accepted.
 };
 

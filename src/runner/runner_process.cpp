@@ -233,12 +233,12 @@ std::vector<std::string> RunnerProcess::environment() const {
 
 /// The --ready check runs only while the service is not on this machine. After a lapse, a spare
 /// would get the service before the first check had finished, so the machine counts as ready until
-/// then.
+/// then, unless the goose knows of a later turn.
 void RunnerProcess::update_readiness() {
   if (!ready_check_) return;
   lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
-  lease_source_->set_ready(ready_check_->verdict() ? ready_check_->is_ready()
-                                                   : lease_source_->has_lapsed());
+  const bool is_unchecked = !ready_check_->verdict() && lease_source_->has_lapsed();
+  lease_source_->set_ready(is_unchecked || ready_check_->is_ready(), is_unchecked);
 }
 
 /// Suppose that HAProxy is stopped on n1, the VIP moves to n2, and HAProxy is restarted on n1. If

@@ -42,11 +42,12 @@ struct RunnerRequestJson {
   bool last_resort = false;
   std::optional<Duration> lapsed_us;
   bool flaky = false;
+  bool unchecked = false;
 };
 BOOST_DESCRIBE_STRUCT(RunnerRequestJson, (),
                       (number, is, token, cluster_id, left_us, frees_vip, stop, failed, blocks,
-                       link, last_resort, lapsed_us, flaky))
-static_assert(json::arity<names::RunnerRequest>() == 13);
+                       link, last_resort, lapsed_us, flaky, unchecked))
+static_assert(json::arity<names::RunnerRequest>() == 14);
 
 std::optional<std::string> validate(const RunnerRequestJson& shape) {
   if (!holds_name(shape.is) || (shape.token && shape.cluster_id && shape.left_us)) return {};
@@ -166,6 +167,8 @@ inline constexpr bool omit_if_default<&RunnerResponseJson::after_lapse> = true;
 template <>
 inline constexpr bool omit_if_default<&RunnerRequestJson::flaky> = true;
 template <>
+inline constexpr bool omit_if_default<&RunnerRequestJson::unchecked> = true;
+template <>
 inline constexpr bool omit_if_default<&names::RunnerHello::vips> = true;
 template <>
 inline constexpr bool omit_if_default<&names::HoldResponse::superseded> = true;
@@ -186,14 +189,15 @@ struct JsonMapping<names::RunnerRequest> {
             it.link,
             it.last_resort,
             it.lapsed,
-            it.flaky};
+            it.flaky,
+            it.unchecked};
   }
   static names::RunnerRequest from_shape(const Shape& shape) {
     const Duration left = holds_name(shape.is) ? *shape.left_us : Duration{0};
     names::RunnerRequest request{shape.number, shape.is,        shape.token,       shape.cluster_id,
                                  left,         shape.frees_vip, shape.stop,        shape.failed,
                                  shape.blocks, shape.link,      shape.last_resort, shape.lapsed_us,
-                                 shape.flaky};
+                                 shape.flaky,  shape.unchecked};
     decode_last_resort(request);
     return request;
   }

@@ -134,6 +134,20 @@ class Ready(ServiceTest):
         self.started(2)
         self.assertIn(f"had to stop {self.name} at", self.a.command("status", "--all")[1])
 
+    def test_a_lapsed_machine_needs_its_check_once_another_has_been_active(self):
+        self.switch.touch()
+        stale = self.run_at(self.a.port, "--ready", f"test -e {self.switch} || sleep 1000",
+                            "--health-timeout", "5m")
+        self.started()
+        self.switch.unlink()
+        self.run_at(self.b.port)
+        self.a.kill()
+        self.assert_says(stale, "the lease was not renewed in time")
+        self.started(2)
+        self.a.start()
+        self.until_machines("running", "aside")
+        self.assertEqual(self.b.command("handover", "--name", self.name)[0], 1)
+
     def test_a_spare_is_not_ready_while_the_process_that_runs_its_check_is_frozen(self):
         self.run_at(self.a.port)
         self.started()

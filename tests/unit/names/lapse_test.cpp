@@ -35,6 +35,15 @@ TEST(EarlyReturn, happens_exactly_when_the_earlier_grants_expire) {
   EXPECT_FALSE(goose.allocator.view(at(200ms)).front().is_inherited);
 }
 
+TEST(UncheckedMachine, gets_the_name_back_only_if_it_was_the_last_to_have_it) {
+  Claim claim = lapsed_claim();
+  claim.unchecked = true;
+  EXPECT_EQ(after_outage().ask(200ms, node(2), {claim}), "mail 1011001");
+  Goose goose = after_outage({.end = at(200ms), .turns = {{"mail", Token{earlier.value + 1}}}});
+  EXPECT_EQ(goose.ask(3s, node(2), {claim}), "");
+  EXPECT_EQ(goose.ask(3100ms, node(2), {lapsed_claim()}), "mail 1011001 late");
+}
+
 TEST(EarlyReturn, needs_a_complete_report_from_the_electors_without_a_later_turn) {
   for (const EarlierGrants& grants : std::vector<EarlierGrants>{
            {.has_all_turns = true},
