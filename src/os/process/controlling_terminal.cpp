@@ -3,9 +3,14 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "os/clock.hpp"
@@ -14,18 +19,41 @@
 
 namespace duckduckgoose::os {
 
-/// One SIGCONT is not enough, because a pager catches SIGTSTP and stops itself a little later.
-void PipelineResumer::on_suspend() { until_ = now() + std::chrono::seconds{1}; }
+namespace {
+
+/// True if the process neither blocks, ignores nor catches SIGTSTP. Source: proc_pid_status(5).
+bool is_stopped_by_ctrl_z(pid_t process) {
+  const std::string status = read_pseudo_file(proc_path(process, "status"));
+  return std::ranges::all_of(
+      std::array{"\nSigBlk:", "\nSigIgn:", "\nSigCgt:"}, [&](std::string_view key) {
+        const std::size_t at = status.find(key);
+        return at != std::string::npos &&
+               (std::strtoull(&status[at + key.size()], nullptr, 16) >> (SIGTSTP - 1) & 1U) == 0;
+      });
+}
+
+}  // namespace
 
 /// With `use_pty`, sudo runs this process in a new session, and the rest of the pipeline stays in
 /// sudo's process group. Source: sudo(8), "Process model".
-bool PipelineResumer::resume() const {
-  if (!until_ || now() >= *until_) return false;
+void PipelineResumer::on_suspend() {
+  groups_ = {getpgrp()};
   for (const pid_t it : self_and_ancestors()) {
-    if (read_pseudo_file(proc_path(it, "comm")) != "sudo\n") continue;
-    if (const pid_t group = getpgid(it); group > 1) killpg(group, SIGCONT);
+    const pid_t group = getpgid(it);
+    if (read_pseudo_file(proc_path(it, "comm")) == "sudo\n") {
+      if (group > 1) groups_.push_back(group);
+    } else if (std::ranges::count(groups_, group) > 0 && is_stopped_by_ctrl_z(it)) {
+      return groups_.clear();
+    }
   }
-  return kill(0, SIGCONT) == 0;
+  // One SIGCONT is not enough, because a pager catches SIGTSTP and stops itself a little later.
+  until_ = now() + std::chrono::seconds{1};
+}
+
+bool PipelineResumer::resume() const {
+  if (groups_.empty() || now() >= until_) return false;
+  for (const pid_t it : groups_) kill(it == getpgrp() ? 0 : -it, SIGCONT);
+  return true;
 }
 
 ControllingTerminal::ControllingTerminal()

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <optional>
+#include <vector>
 
 #include "base/types.hpp"
 #include "os/descriptor.hpp"
@@ -13,6 +14,7 @@ namespace duckduckgoose::os {
 
 /// Undoes Ctrl-Z for the rest of this process's group. This process never stops, so the shell would
 /// keep waiting for `only ... | tee log` while the command is blocked on the pipe to a stopped tee.
+/// If Ctrl-Z stops a calling script too, the shell does prompt, so the group has to wait for `fg`.
 class PipelineResumer {
  public:
   /// This process has received SIGTSTP.
@@ -21,7 +23,8 @@ class PipelineResumer {
   [[nodiscard]] bool resume() const;
 
  private:
-  std::optional<Instant> until_;  ///< When to stop resuming. None: there was no SIGTSTP.
+  std::vector<pid_t> groups_;  ///< The process groups to resume.
+  Instant until_;              ///< When to stop resuming.
 };
 
 /// Lends this process's terminal to a child in another process group. The kernel stops such a child
