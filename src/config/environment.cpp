@@ -18,9 +18,9 @@ constexpr std::string_view prefix = "DUCK_";
 
 /// Variables that a node sets for its commands. If such a command starts another node, that node
 /// inherits them.
-constexpr std::array<std::string_view, 10> set_for_commands{
-    "DUCK_TOKEN", "DUCK_TERM",   "DUCK_ID",   "DUCK_CLUSTER", "DUCK_CAUSE",
-    "DUCK_GOOSE", "DUCK_RUN_ID", "DUCK_NAME", "DUCK_ATTEMPT", "DUCK_BESIDE"};
+constexpr std::array<std::string_view, 11> set_for_commands{
+    "DUCK_TOKEN",  "DUCK_TERM", "DUCK_ID",      "DUCK_CLUSTER", "DUCK_CAUSE",     "DUCK_GOOSE",
+    "DUCK_RUN_ID", "DUCK_NAME", "DUCK_ATTEMPT", "DUCK_BESIDE",  "DUCK_JOB_BESIDE"};
 
 bool is_known(std::string_view name) {
   return std::ranges::find(all_options(), name, &OptionSpec::variable) != all_options().end() ||

@@ -66,6 +66,11 @@ struct Workload {
   return "DUCK_BESIDE=" + service;
 }
 
+/// Like beside_variable(), but only for a job.
+[[nodiscard]] inline std::string job_beside_variable(const std::string& service) {
+  return "DUCK_JOB_BESIDE=" + service;
+}
+
 /// Explains why the on-duck hook failed, as a phrase to put in parentheses in a log line.
 /// `killed_after` is set to the hook's timeout if it was killed for exceeding it. The phrase then
 /// warns that the service might still be running, because killing a hook such as `systemctl stop`

@@ -225,8 +225,10 @@ std::vector<std::string> RunnerProcess::environment() const {
   std::vector<std::string> variables = lease_source_->variables();
   variables.push_back("DUCK_NAME=" + settings_.name);
   if (job_) variables.push_back("DUCK_ATTEMPT=" + std::to_string(job_->attempt()));
-  if (settings_.schedule && !settings_.schedule->service.empty())
+  if (settings_.schedule && !settings_.schedule->service.empty()) {
     variables.push_back(os::beside_variable(settings_.schedule->service));
+    variables.push_back(os::job_beside_variable(settings_.schedule->service));
+  }
   if (library_) variables.push_back("DUCK_LINE=" + library_->path());
   return variables;
 }

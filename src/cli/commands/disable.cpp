@@ -136,12 +136,18 @@ Expected<int> run_disable(const ParsedCommand& call) {
   wire::DisableRequest request;
   if (const auto because = call.values.find(Opt::because)) request.because = because->text;
   if (const auto flaw = wire::validate(request)) return refuse(exit_code::usage, "--{}", *flaw);
-  if (os::has_inherited(os::beside_variable(call.arguments.front()))) {
+  if (os::has_inherited(os::job_beside_variable(call.arguments.front()))) {
     return refuse(
         exit_code::no,
-        "cannot disable {0} under `only --name {0}`: that would kill the calling command, so "
+        "cannot disable {0} from a job with `--name {0}`: that would kill the job, so "
         "nothing would enable {0} again; see \"Stop a service for a backup\" in docs/jobs.md",
         call.arguments.front());
+  }
+  if (os::has_inherited(os::beside_variable(call.arguments.front()))) {
+    print_error(fmt::format(
+        "disabling {0} also stops the command under `only --name {0}`, which therefore cannot "
+        "enable {0} again",
+        call.arguments.front()));
   }
   const auto it = switch_in(call);
   if (!it) return std::unexpected(it.error());
