@@ -206,6 +206,10 @@ void show_jobs(wire::MetricsWriter& out, const StatusInputs& inputs) {
        [](auto& it) { return it.invoked.time_since_epoch(); });
   each("duckduckgoose_job_last_run_duration_seconds", "How long the job's latest run has taken.",
        [](auto& it) { return std::chrono::milliseconds{it.lasted_ms.value_or(0)}; });
+  each("duckduckgoose_job_in_doubt",
+       "1 if the job's latest run might be incomplete, because its background processes were "
+       "killed or its service went down.",
+       [](auto& it) { return !it.killed.empty() || it.service_down ? 1U : 0U; });
   out.gauge("duckduckgoose_job_state",
             "Always 1; the labels give the latest run's state and node.");
   for (const auto& it : jobs) {

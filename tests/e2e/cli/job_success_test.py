@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import unittest
+import urllib.request
 
 from tests.e2e.cli import job_idioms, job_idioms_test
 from tests.e2e.cli.job_retry_test import ServiceJobTest
@@ -114,6 +115,22 @@ class Success(ServiceJobTest):
         self.service_on(self.a)
         self.assert_survives_ctrl_z(f"--name {self.name}.db")
 
+    def assert_ctrl_z_holds_the_calling_script(self, options: str = "") -> None:
+        wait = "touch done; until [ -e ended ]; do sleep 0.1; done; sleep 1"
+        result = self.in_terminal(f"echo working; {UNTIL_DONE}; touch ended",
+                                  ("working", job_idioms.CTRL_Z),
+                                  (job_idioms.Until.SHELL, f"{wait}; ls second; fg\n"),
+                                  options=options, line="sh -c 'guard ./job; touch second'")
+        self.assertIn("No such file", result.output, "expected the second step to wait for fg")
+        self.assertIn("second", result.files)
+
+    def test_ctrl_z_holds_the_script_that_calls_a_job(self) -> None:
+        self.assert_ctrl_z_holds_the_calling_script()
+
+    def test_ctrl_z_holds_the_script_that_calls_only(self) -> None:
+        self.service_on(self.a)
+        self.assert_ctrl_z_holds_the_calling_script(f"--name {self.name}.db")
+
     def assert_names_leftovers(self, options: str = "") -> None:
         script = "mkfifo up; echo >line; (tail -f line 1<>up; true) & read it <up"
         code, _, err = self.call(self.a, script, options)
@@ -121,9 +138,17 @@ class Success(ServiceJobTest):
         self.assertIn("(sh, tail)", err)
         self.assertRegex("".join(self.notes()), r"^job_in_doubt .*\(sh, tail\) were killed")
 
+    def assert_doubt_metric(self, value: int) -> None:
+        goose = self.a.status()["goose"]["address"]
+        with urllib.request.urlopen(f"http://{goose}/metrics") as response:
+            metrics = response.read().decode()
+        self.assertIn(f'duckduckgoose_job_in_doubt{{name="{self.name}"}} {value}\n', metrics)
+
     def test_killed_processes_are_named_until_the_next_run(self) -> None:
         self.assert_names_leftovers()
+        self.assert_doubt_metric(1)
         self.assertEqual((self.call(self.a, options="--now"), self.notes()), ((0, "", ""), []))
+        self.assert_doubt_metric(0)
 
     @unittest.skipIf(os.geteuid() != 0, "a PID namespace needs root")
     def test_killed_processes_are_named_in_a_pid_namespace(self) -> None:
@@ -192,14 +217,15 @@ class Success(ServiceJobTest):
             inner = self.words_for(self.a, "", options="--now")
             self.assertEqual(harness.call(*outer, harness.PROGRAM, *inner), (0, "", ""))
 
-    def test_a_command_cannot_disable_the_service_that_it_runs_beside(self) -> None:
+    def test_only_a_command_that_is_not_a_job_can_disable_its_own_service(self) -> None:
         self.service_on(self.a)
         service, node = f"{self.name}.db", ["--node", self.a.address]
         disable = [harness.PROGRAM, "disable", service, *node]
-        self.assert_refused(harness.call("only", "--name", service, *node, "--", *disable), 1,
-                            "Stop a service for a backup")
         self.assert_ends(self.beside(self.a, f"env -i {shlex.join(disable)} || exit 9"), 9,
                          "Stop a service for a backup")
+        _, _, warning = harness.call("only", "--name", service, *node, "--", *disable)
+        self.assertIn("also stops the command", warning)
+        self.assertIn("disabled", self.ask(self.a, f"/names/{service}/status"))
 
     def cold_backup(self, node: harness.Node, work: str) -> int:
         """Runs the manual's recipe with `work` as the backup, and returns its exit code."""
