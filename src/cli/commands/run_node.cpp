@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/base/terminal.hpp"
+#include "cli/client/client.hpp"
 #include "cli/client/installed_node.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/service_config.hpp"
@@ -22,8 +23,8 @@
 #include "log/log.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node.hpp"
-#include "os/process/command_line.hpp"
 #include "os/memory.hpp"
+#include "os/process/command_line.hpp"
 #include "os/process/priority.hpp"
 #include "supervise/keeper/system_host.hpp"
 #include "systemd/systemd.hpp"
@@ -136,11 +137,32 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
   return work->warnings;
 }
 
+namespace {
+
+/// If the installed node listens on a single address, its port is still free on localhost. A node
+/// started there by mistake would receive the commands that are meant for the installed node.
+Expected<void> check_installed_node(const ParsedCommand& call) {
+  const auto is_set = [&call](Opt opt) { return call.values.find(opt).has_value(); };
+  if (call.main_args.size() > 1 || std::ranges::any_of(config::node_options(), is_set)) return {};
+  const auto host = installed_setting("DUCK_LISTEN");
+  if (!host || installed_port() != wire::port_default) return {};
+  const std::string address = bracket_ipv6(*host) + ":" + std::to_string(wire::port_default);
+  if (!fetch_status({.address = address, .timeout = std::chrono::seconds{1}})) return {};
+  return refuse(exit_code::in_use,
+                "cannot start a node: the installed node is already running at {}; run "
+                "`duckduckgoose status` or `duckduckgoose help`, or choose another --port",
+                address);
+}
+
+}  // namespace
+
 Expected<int> run_node(const ParsedCommand& call) {
   os::raise_priority();
+  os::check_memory_locking();
   config::warn_of_ignored_settings(call);
   const bool has_elector = call.command.takes_program && call.values.find(Opt::elector);
   if (has_elector || call.values.has_flag(Opt::name)) return run_service(call);
+  if (auto can = check_installed_node(call); !can) return std::unexpected(can.error());
   auto settings = settings_without_workload(call);
   // Before version 240, systemd does not set STATE_DIRECTORY either, so the settings can fail too.
   if (!settings || settings->secret_file) {
@@ -158,7 +180,6 @@ Expected<int> run_node(const ParsedCommand& call) {
     if (auto can = try_assign(config::prepare_workload(*work), settings->workload); !can)
       return std::unexpected(can.error());
   } else {  // Otherwise the supervisor logs them.
-  os::check_memory_locking();
     for (const std::string& it : work->warnings)
       config::print_problem(&call.command, call.values, LogLevel::warn, it);
   }

@@ -27,6 +27,18 @@ class ListenAddress(harness.ClusterTest):
         env = harness.environment(DUCK_PORT=self.goose.port, DUCK_LISTEN="127.0.0.9")
         self.assertEqual(harness.call("status", "--quiet", env=env)[0], 0)
 
+    def test_keeps_a_bare_node_from_taking_over_the_default_port(self):
+        self.settings.write_text("DUCK_LISTEN=127.0.0.9\n")
+        installed = self.node(port=4001)
+        installed.address = "127.0.0.9:4001"
+        harness.until("the installed node is the goose",
+                      installed.start(DUCK_LISTEN="127.0.0.9").is_goose)
+        env = harness.environment(XDG_STATE_HOME=self.folder)
+        self.assert_refused(harness.call(env=env), 73, "already running at 127.0.0.9:4001")
+        deliberate = self.node(port=4001)
+        deliberate.data = pathlib.Path(self.folder, "deliberate")
+        harness.until("a node with settings is the goose", deliberate.start().is_goose)
+
 
 if __name__ == "__main__":
     sandbox.main()
