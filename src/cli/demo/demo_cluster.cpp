@@ -14,6 +14,7 @@
 
 #include "cli/demo/sockets.hpp"
 #include "net/exchange.hpp"
+#include "net/local.hpp"
 #include "os/descriptor.hpp"
 #include "os/diagnostics.hpp"
 #include "os/process/processes.hpp"
@@ -108,6 +109,10 @@ DemoCluster::~DemoCluster() {
   for (const DemoNode& node : nodes_) {
     if (node.state == NodeState::dead) continue;
     while (waitpid(node.keeper_pid, nullptr, 0) < 0 && errno == EINTR) continue;
+  }
+  // The ports are still reserved, so these sockets cannot belong to other nodes.
+  for (const DemoNode& node : nodes_) {
+    for (const std::string& path : net::runner_socket_paths(node.port, {})) unlink(path.c_str());
   }
 }
 

@@ -84,6 +84,9 @@ class Demo(unittest.TestCase):
         pids = list(map(int, re.findall(r"\(PID (\d+)\)\n", out)))
         self.assertEqual(len(pids), 3, out)
         self.assert_nothing_is_left(pids)
+        for port in re.findall(r"on localhost:(\d+) ", out):
+            for runtime in "/run", self.env.get("XDG_RUNTIME_DIR", "/run"):
+                self.assertFalse(pathlib.Path(runtime, "duckduckgoose", f"{port}.sock").exists())
 
     def test_once_option_works_with_five_nodes(self):
         code, out, err = harness.call("demo", "--once", "-n5", env=self.env,
