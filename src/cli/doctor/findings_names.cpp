@@ -189,6 +189,7 @@ void find_services_without_spare(const Evidence& it, Findings& found) {
     if (!name.goose || name.free_in_ms || cordoned.size() < name.waiting.size()) continue;
     if (name.disabled || is_spare_optional(it, name.name)) continue;
     if (is_refused_somewhere(it, name.name) || find_unready_spares(it, name.name, found)) continue;
+    if (has_resource_conflict(it, name.name)) continue;  // it might be the one to stop
     const std::string machine = address_or_id(*name.goose);
     names[{machine, cordoned}].push_back(name.name);
   }

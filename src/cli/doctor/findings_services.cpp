@@ -172,6 +172,13 @@ void find_resource_conflicts(const Evidence& it, Findings& found) {
   }
 }
 
+bool has_resource_conflict(const Evidence& it, const std::string& name) {
+  return std::ranges::any_of(overlaps_in(it.members), [&](const Overlap& overlap) {
+    return overlap.is_in_use_twice() &&
+           (overlap.first.second->name == name || overlap.second.second->name == name);
+  });
+}
+
 void find_broken_services(const Evidence& it, Findings& found) {
   using enum names::ServiceState;
   std::set<std::string> unexplained = services_not_running(it.results);
