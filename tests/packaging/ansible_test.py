@@ -49,10 +49,25 @@ class Source(unittest.TestCase):
         lines = sum(it.read_text().count("\n") for it in ansible_hosts.ROLE.rglob("*.yml"))
         self.assertIn(lines, range(1, YAML_LINES_LIMIT))
 
-    def test_a_slow_voter_does_not_block_a_restart_but_a_missing_one_does(self):
+    @staticmethod
+    def wait_module():
         modules = ("ansible.module_utils.basic", "ansible.module_utils.duckduckgoose")
         with mock.patch.dict(sys.modules, dict.fromkeys(modules, mock.Mock())):
-            wait = runpy.run_path(str(ansible_hosts.ROLE / "library/duckduckgoose_wait.py"))
+            return runpy.run_path(str(ansible_hosts.ROLE / "library/duckduckgoose_wait.py"))
+
+    def test_a_worker_with_short_batches_is_stable_but_a_crash_loop_is_not(self):
+        for pause, tokens, is_stable in (("starting", (1, 1), True), ("failing", (1, 1), False),
+                                         ("starting", (1, 2), False)):
+            stability, node = self.wait_module()["Stability"](), mock.Mock()
+            for now, state, token in ((0, "running", tokens[0]), (5, pause, tokens[0]),
+                                      (11, "running", tokens[1])):
+                node.service.return_value = {"state": state, "state_ms": 1000, "token": token}
+                with mock.patch("time.monotonic", return_value=now):
+                    why = stability.why_not(node, "batch")
+            self.assertEqual(why is None, is_stable)
+
+    def test_a_slow_voter_does_not_block_a_restart_but_a_missing_one_does(self):
+        wait = self.wait_module()
         node = mock.Mock(**{"is_leader.return_value": False})
         slow = {"slow": True}
         for voters, connected, member, is_blocked in ((3, 3, slow, False), (3, 2, slow, True),
@@ -127,7 +142,8 @@ class NewCluster(RoleTest):
         self.assertEqual(len(set(stamps)), len(stamps), "expected at most one run per minute")
 
     def refuses_bad_input(self):
-        bad = {"duckduckgoose_services": {"Web": {"HOLD": True}}, "duckduckgoose_jobs": {
+        bad = {"duckduckgoose_services": {"Web": {"CMD": "a \\\n b\n", "DUCK_ON_DUCK": "a\nb"}},
+               "duckduckgoose_settings": {"DUCK_ON_CHANGE": "a;\nb\n"}, "duckduckgoose_jobs": {
             "late": {"schedule": "0 24 * * *", "every": "1d", "command": "true"},
             "unitless": {"schedule": "@daily", "every": 1, "command": "true"},
             "poll": {"schedule": "0/5 * * * *", "every": "5m", "command": "true"},
@@ -139,8 +155,10 @@ class NewCluster(RoleTest):
         self.hosts["b"] = None
         for reason in ("invalid service name", "from 0 to 23 instead of 24", "invalid period",
                        "1-5/2 instead of", "is too long", "invalid user",
-                       "cannot determine the address of b"):
+                       "cannot determine the address of b", "invalid value of DUCK_ON_DUCK",
+                       "invalid value of DUCK_ON_CHANGE"):
             self.assertIn(reason, output)
+        self.assertNotIn("invalid value of CMD", output)
         for key, value, reason in ("serial", 1, "remove `serial`"), ("strategy", "free", "free"):
             self.playbook[0][key] = value
             self.play_fails(reason)

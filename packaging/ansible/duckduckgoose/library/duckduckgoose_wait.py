@@ -38,15 +38,28 @@ def why_not_running(node: Node, service: str) -> str | None:
     return "the service is not running on any machine"
 
 
-def why_not_stable(node: Node, service: str) -> str | None:
-    """Relies on the cluster's measurement, because polling would miss a quick restart."""
-    if not service:
-        return why_not_joined(node, service)
-    entry = node.service(service)
-    uptime_ms = entry.get("state_ms", 0) if entry.get("state") == "running" else 0
-    if "disabled" in entry or uptime_ms >= STABLE_S * 1000:
-        return None
-    return f"the service did not stay up for {STABLE_S} s on any machine"
+class Stability:
+    """A service is stable once it has run for a while without failing. It can exit with 0 and be
+    restarted in that time. After any other exit it is `failing` for a second, which a poll sees.
+    """
+
+    def __init__(self) -> None:
+        self._turn: int | None = None
+        self._since: float | None = None
+
+    def why_not(self, node: Node, service: str) -> str | None:
+        if not service:
+            return why_not_joined(node, service)
+        entry = node.service(service)
+        state, now = entry.get("state"), time.monotonic()
+        if state not in ("running", "starting") or entry.get("token") != self._turn:
+            self._turn, self._since = entry.get("token"), None
+        if state == "running" and self._since is None:
+            self._since = now - entry.get("state_ms", 0) / 1000
+        is_stable = state == "running" and self._since is not None and now - self._since >= STABLE_S
+        if "disabled" in entry or is_stable:
+            return None
+        return f"the service did not stay up for {STABLE_S} s on any machine"
 
 
 def has_spare_voter(status: dict[str, Any]) -> bool:
@@ -75,7 +88,7 @@ def why_not_restartable(node: Node, service: str) -> str | None:
     return None if has_successor else "it was not restarted, because no machine can take over"
 
 
-CONDITIONS = {"joined": why_not_joined, "running": why_not_running, "stable": why_not_stable,
+CONDITIONS = {"joined": why_not_joined, "running": why_not_running,
               "restartable": why_not_restartable}
 
 
@@ -103,8 +116,9 @@ def wait(module: AnsibleModule, unit: str) -> None:
         timeout += STABLE_S
     deadline = time.monotonic() + timeout
     polls_left = polls = STABLE_POLLS if service and until == "running" else 1
+    why_not = Stability().why_not if until == "stable" else CONDITIONS[until]
     while True:
-        why = CONDITIONS[until](Node(module), service)
+        why = why_not(Node(module), service)
         polls_left = polls if why else polls_left - 1
         if polls_left == 0:
             return
@@ -119,7 +133,7 @@ def wait(module: AnsibleModule, unit: str) -> None:
 def main() -> None:
     module = AnsibleModule(supports_check_mode=True, argument_spec={
         "units": {"type": "list", "elements": "str", "required": True},
-        "until": {"choices": list(CONDITIONS), "required": True},
+        "until": {"choices": [*CONDITIONS, "stable"], "required": True},
         "timeout": {"type": "int", "required": True},
         "updated_ids": {"type": "list", "elements": "str"},
         "absent_hosts": {"type": "list", "elements": "str", "default": []},
