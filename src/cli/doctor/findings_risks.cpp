@@ -23,13 +23,17 @@ std::string share_text(const wire::SlowEventCounts& slowness, const std::string&
          wire::format_duration(promise / 10);
 }
 
+/// The longest election timeout that `set promise` accepts in this cluster.
+Duration longest_promise(const Evidence& it) {
+  const bool has_jobs = it.results.jobs && !it.results.jobs->empty();
+  return has_jobs || !it.results.services.empty() ? names::promise_max_with_names : promise_max;
+}
+
 /// An election timeout of which `round_trip` is well below a tenth, or else the longest that this
 /// cluster can use.
 Duration promise_for(const Evidence& it, Duration round_trip) {
   using namespace std::chrono_literals;
-  const bool has_jobs = it.results.jobs && !it.results.jobs->empty();
-  const bool has_names = has_jobs || !it.results.services.empty();
-  const Duration longest = has_names ? names::promise_max_with_names : promise_max;
+  const Duration longest = longest_promise(it);
   const Duration wanted = 12 * std::min(round_trip, longest);
   const Duration step = wanted < 1s ? 100ms : 1s;
   return std::min((wanted + step - Duration{1}) / step * step, longest);
@@ -110,12 +114,16 @@ void find_short_lease(const Evidence& it, Findings& found) {
   // a partition, in which case a longer election timeout would only slow down the next failover.
   if (status.lease_slack_ms.value_or(0) == 0 || !status.promise_ms) return;
   if (*status.lease_slack_ms * 100 >= *status.promise_ms * percent_min) return;
+  const Duration promise = capped_duration(*status.promise_ms);
+  const Duration longer = std::min(2 * promise, longest_promise(it));
+  const std::string command =
+      "duckduckgoose set promise " + std::to_string(longer / std::chrono::milliseconds{1}) + "ms";
   found.add("short_lease", it.goose->name,
             "nearly lost its lease in the last hour: it renewed the lease only " +
                 duration_text(*status.lease_slack_ms) +
                 " before expiry; increase the election timeout (currently " +
                 duration_text(*status.promise_ms) + ")",
-            {"duckduckgoose set promise " + std::to_string(2 * *status.promise_ms) + "ms"});
+            longer > promise ? Remedy{command} : Remedy{});
 }
 
 void find_fatal_host(const Evidence& it, Findings& found) {

@@ -67,7 +67,7 @@ void Metrics::on_step(const Effects& effects, const Raft& raft, Instant now) {
   if (effects.announce) on_goose_change(*effects.announce, now);
   if (const Leader* const leader = raft.leader()) {
     const Instant end = *raft.lease_end();
-    if (end != lease_end) record_renewal(end, raft.record().config.promise, now);
+    if (end != lease_end) record_renewal(end, *raft.lease_promise(), now);
     record_acks(*leader, raft.record().config.promise, now);
   } else {
     lease_end.reset();

@@ -50,6 +50,17 @@ TEST(SlowVoter, gets_an_election_timeout_that_suits_the_slowest_and_that_the_clu
   EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "300ms"));
 }
 
+TEST(ShortLease, gets_no_election_timeout_that_the_cluster_would_refuse) {
+  ProbeResults results = test::three_nodes();
+  results.services = {{.name = "mail"}};
+  wire::Status& goose = *results.nodes[1].status;
+  goose.lease_slack_ms = 500;
+  goose.promise_ms = 4000;
+  EXPECT_THAT(commands_in(results), ElementsAre(set_promise + "5000ms"));
+  goose.promise_ms = 5000;
+  EXPECT_THAT(commands_in(results), ElementsAre(""));
+}
+
 TEST(SlowVoter, is_not_to_be_restarted_if_the_network_made_the_request_time_out) {
   ProbeResults results = test::three_nodes();
   results.nodes[1].diagnostics.round_trips = {{c, 400ms}};

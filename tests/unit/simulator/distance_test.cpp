@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "distant_cluster.hpp"
+#include "fake/http.hpp"
 
 /// Tests that the first election succeeds in time, wherever the voters are.
 namespace duckduckgoose::sim {
@@ -175,6 +176,22 @@ TEST(Distance, a_repeated_vote_does_not_delay_the_return_of_a_service_after_an_o
     it.nodes.run_for(5s);
     it.nodes.world.heal_all();
     EXPECT_TRUE(it.nodes.run_until([&] { return it.starts == 2; }, 1500ms)) << "seed " << seed;
+  }
+}
+
+TEST(Distance, the_slack_of_the_old_lease_is_forgotten_when_the_timeout_is_raised) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    DistantCluster it{three_sites({300}), seed};
+    const fake::MachineIndex goose = it.goose();
+    fake::ask({.from = goose,
+               .to = goose,
+               .port = 4001,
+               .method = net::Method::post,
+               .target = "/settings",
+               .body = R"({"promise_ms":4000})"},
+              10s, [](const auto& /*response*/) {});
+    it.nodes.run_for(10s);
+    EXPECT_GT(it.nodes.status(goose).lease_slack_ms, 3000U) << "seed " << seed;
   }
 }
 
