@@ -113,7 +113,8 @@ class Rules(unittest.TestCase):
     def test_raft_size_limit_does_not_count_comments_or_text_formatting_code(self):
         lines = "int line;\n" * 400
         files = {f"src/raft/{name}.cpp": lines for name in "abcd"}
-        lists = "add_library(ddg_raft STATIC vote.cpp a.cpp b.cpp c.cpp d.cpp text.cpp)\n"
+        files["src/raft/e.cpp"] = "int line;\n" * 25
+        lists = "add_library(ddg_raft STATIC vote.cpp a.cpp b.cpp c.cpp d.cpp e.cpp text.cpp)\n"
         build = {"src/raft/CMakeLists.txt": lists, "src/raft/text.cpp": lines}
         self.assertEqual(broken_rules({**build, **files}), {"the_core_is_small"})
         comments = {"src/raft/d.cpp": "// none\n}\n" * 200}
