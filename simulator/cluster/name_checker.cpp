@@ -73,11 +73,18 @@ void NameChecker::start() {
           settings.programs.warm_stop_timeout = settings.stop_timeout = slow_hook;
         }
         at->second->on_line = [this, who = name_of_place(duck.machine) + " " + name + ": "](
-                                  std::string_view line) { on_line_(who + std::string{line}); };
+                                  std::string_view line) { hear(who + std::string{line}); };
       }
       if (at->second != nullptr) at->second->start();
     }
   }
+}
+
+/// Only a stopped clock can leave a machine with a turn that has been superseded (N16, N18).
+void NameChecker::hear(const std::string& line) {
+  on_line_(line);
+  if (!has_paused_ && line.find("another machine has already taken over") != std::string::npos)
+    checker_.violate("names stay", line, cluster_.world.now());
 }
 
 /// Never freezes both a runner and its keeper. If neither of them can run, nothing can kill the
@@ -192,6 +199,7 @@ std::map<std::string, Token> NameChecker::tokens() const {
 }
 
 void NameChecker::excuse(fake::MachineIndex machine) {
+  has_paused_ = true;
   for (auto& commands : commands_ | std::views::values) {
     for (Command& it : commands | std::views::values) it.is_excused = it.machine == machine;
   }

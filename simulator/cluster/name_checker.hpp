@@ -60,6 +60,7 @@ class NameChecker {
 
  private:
   [[nodiscard]] static std::string name_in(const std::string& word);
+  void hear(const std::string& line);
 
   struct Command {
     fake::MachineIndex machine = 0;
@@ -83,6 +84,7 @@ class NameChecker {
   std::map<std::string, Turn> last_;  ///< The last turn of each name.
   bool are_everywhere_;
   bool is_calm_ = false;
+  bool has_paused_ = false;  ///< A machine's clock has stopped during this run.
   Instant stopping_until_;
 };
 

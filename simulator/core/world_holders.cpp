@@ -85,7 +85,9 @@ bool World::attends_names(PlaceIndex index) {
   const auto mine = core.leadership().own_tenure;
   if (!mine) machine.allocator.reset();
   if (mine && (!machine.allocator || machine.led != mine->term)) {
-    machine.allocator.emplace(*mine, core.record().config.promise, now);
+    const Configuration& config = core.record().config;
+    machine.allocator.emplace(*mine, config.promise, now,
+                              names::EarlierGrants{.version = config.stamp.version});
     machine.led = mine->term;
   }
   for (std::size_t name = 0; name < Holders::names; ++name) talk_about_name(index, name);

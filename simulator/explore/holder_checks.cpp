@@ -39,8 +39,23 @@ void HolderSearch::check_promises(const State& state) {
   }
 }
 
+/// No clock stops in these worlds, so a turn with a valid lease is always the latest (N16, N18).
+void HolderSearch::check_superseded(const State& state) {
+  for (std::size_t place = 0; place < world_.machines; ++place) {
+    const HolderMachine& machine = machines_[state.machines.at(place)];
+    for (std::size_t name = 0; machine.agent && name < world_.names; ++name) {
+      const auto entry = machine.agent->entries().find(holder_name(name));
+      const bool is_superseded =
+          entry != machine.agent->entries().end() && entry->second.is_superseded;
+      if (is_superseded && machine.runners.at(name).until() > now_at(state, place))
+        violate("needless stop", "a turn is superseded although its lease is valid", state);
+    }
+  }
+}
+
 void HolderSearch::check(const State& state) {
   check_vips(state);
+  check_superseded(state);
   check_promises(state);
   for (std::size_t name = 0; name < world_.names; ++name) {
     std::string holders;

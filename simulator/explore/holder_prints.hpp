@@ -39,8 +39,9 @@ inline auto parts(const names::NameAllocator::Entry& it) {
                   it.successor, it.stopping, it.delay, it.is_granted, it.full_grant_length);
 }
 inline auto parts(const names::NameAllocator::LastTurn& it) {
-  return std::tie(it.token, it.must_move);
+  return std::tie(it.token, it.must_move, it.before_election);
 }
+inline auto parts(const names::NameAllocator::Block& it) { return std::tie(it.until, it.turn); }
 inline auto parts(const names::NameAllocator::Node& it) {
   return std::tie(it.who, it.number, it.list_number, it.list, it.last_request_at, it.transport,
                   it.has_request, it.is_urgent, it.blocks);

@@ -321,7 +321,7 @@ void HolderSearch::lead(State& state, std::size_t place) {
   const Duration promise = authority(state, false).promise;
   const Instant now = now_at(state, place);
   names::GrantHistory witness = witnesses_[state.witness];
-  names::EarlierGrants earlier{.has_all_turns = world_.claims_lapses};
+  names::EarlierGrants earlier{.has_all_turns = world_.claims_lapses, .version = 1};
   if (world_.has_witness && world_.older != place) {
     const auto left = witness.grants_left(time_at(true, state.step), promise);
     if (left || state.term == 1) earlier.end = now + left.value_or(Duration{0});

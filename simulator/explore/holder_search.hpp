@@ -140,6 +140,7 @@ class HolderSearch {
   void obey_ends(State& state);
   void check(const State& state);
   void check_vips(const State& state);
+  void check_superseded(const State& state);
   void check_promises(const State& state);
   void check_that_names_get_holders(State state);
   void violate(std::string invariant, std::string what, const State& state);

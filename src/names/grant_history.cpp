@@ -38,12 +38,12 @@ std::optional<Duration> GrantHistory::grants_left(Instant now, Duration promise)
   return std::max(Duration{0}, promised_until_ + grant_overhang(promise) - now);
 }
 
-bool GrantHistory::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
+void GrantHistory::on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left) {
   if (std::exchange(election_term_, term) != term) reported_ends_.clear();
   // No new goose waits longer than this, and the limit keeps the sum from overflowing.
   constexpr Duration longest = grant_length(promise_max);
   const auto end = left ? std::optional{now + std::min(*left, longest)} : std::nullopt;
-  return reported_ends_.try_emplace(voter, end).second;
+  reported_ends_.try_emplace(voter, end);
 }
 
 std::optional<Instant> GrantHistory::grants_end(Instant now, Duration promise, Term term,

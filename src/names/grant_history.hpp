@@ -31,9 +31,9 @@ class GrantHistory {
   [[nodiscard]] std::optional<Duration> grants_left(Instant now, Duration promise) const;
 
   /// Records the `grants_left` of a vote that this node has received as a candidate in `term`.
-  /// Returns false and ignores the report if the voter is repeating its vote, because the report
-  /// then covers the promise of that very vote.
-  bool on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left);
+  /// Ignores the report if the voter is repeating its vote, because the report then covers the
+  /// promise of that very vote.
+  void on_elector(Instant now, Term term, NodeId voter, std::optional<Duration> left);
   /// The time by which all grants of earlier geese have expired. Call it when `electors` have just
   /// elected the node `self` in `term`. None: one of the electors cannot tell.
   [[nodiscard]] std::optional<Instant> grants_end(Instant now, Duration promise, Term term,

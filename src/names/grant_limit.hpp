@@ -21,6 +21,9 @@ struct EarlierGrants {
   /// The latest turn of each name, from this node's history and from those of its electors.
   std::vector<OtherTurn> turns{};
   bool has_all_turns = false;  ///< Every elector has contributed to `turns`.
+  /// The goose's configuration version at its election. No earlier goose has issued a token under a
+  /// higher version (docs/protocol.md, rule N7).
+  std::uint64_t version = 0;
 };
 
 /// When a goose elected at `now` can start granting unclaimed names (docs/protocol.md, rule N3).

@@ -10,7 +10,7 @@
 #include "base/types.hpp"
 
 /// Support for many names (services) in one cluster. Each name, such as `mail` or `web`, is held by
-/// one machine at a time, which the goose chooses. N1 to N17 are rules in docs/protocol.md.
+/// one machine at a time, which the goose chooses. N1 to N18 are rules in docs/protocol.md.
 ///
 /// - NameAllocator: the goose's side. It tracks which node holds each name, and grants free names.
 /// - GrantHistory: a voter's side. It tells the next goose when the earlier grants will expire.
@@ -223,8 +223,8 @@ struct RenewResponse {
   std::vector<std::string> end{};  ///< The names among `yours` that the node must hand over.
   /// The cluster's promise, if `lasts` is shorter than grant_length(promise). Otherwise 0.
   Duration promise{0};
-  /// The names that the node claims to hold or block, but that another node has (docs/protocol.md,
-  /// rule N16).
+  /// The names that the node claims to hold or block, but of which another node has begun a later
+  /// turn (docs/protocol.md, rules N16 and N18).
   std::vector<OtherTurn> elsewhere{};
   /// How long the node was out of contact before this request, if that might have cost it a name.
   /// A paused VM cannot measure this itself. It affects only messages.

@@ -14,6 +14,11 @@ void begin_delay(NameAllocator::Entry& entry) {
   if (entry.holder) entry.stopping = std::exchange(entry.holder, std::nullopt)->id;
 }
 
+/// See rule N7. Turns are numbered from 1.
+Token make_token(const Tenure& tenure, std::uint64_t version, std::uint64_t turn) {
+  return Token{(tenure.token.value + version) * (NameAllocator::tokens_max + 1) + turn};
+}
+
 }  // namespace
 
 NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now,
@@ -21,6 +26,7 @@ NameAllocator::NameAllocator(const Tenure& tenure, Duration promise, Instant now
     : tenure_(tenure),
       promise_(promise),
       elected_at_(now),
+      token_floor_(make_token(tenure, earlier.version, 0)),
       initial_wait_end_(earliest_grant_at(now, promise, earlier)),
       limit_(now, promise, earlier),
       is_first_goose_(earlier.is_first_goose) {
@@ -100,15 +106,16 @@ bool NameAllocator::can_start(const Node& node, const Claim& claim) const {
 
 /// Reconciles a node's claims with this goose's table.
 void NameAllocator::apply_claims(Instant now, Node& node) {
-  std::erase_if(node.blocks, [now](const auto& it) { return it.second <= now; });
+  std::erase_if(node.blocks, [now](const auto& it) { return it.second.until <= now; });
   for (const Claim& claim : node.list) {
+    drop_if_superseded(now, claim.name);
     apply_block(now, node, claim);
     const auto known = entries_.find(claim.name);
     if (known == entries_.end()) {
       // A holder from an earlier tenure keeps its name (N4). Once the new goose's initial wait is
       // over, that holder's grant has expired and the name might already have gone to another node.
       const bool goes_on = holds_name(claim.is) && claim.token && now < initial_wait_end_;
-      if (goes_on) {
+      if (goes_on && !is_superseded(claim)) {
         entries_[claim.name] = {.holder = node.who,
                                 .token = *claim.token,
                                 .until = now,
@@ -137,12 +144,19 @@ void NameAllocator::apply_claims(Instant now, Node& node) {
 /// Each blocking claim withholds the name for one grant plus one takeover delay, so the delay
 /// starts when the node stops responding or its runner is stopped. A node that reports `waits` or
 /// `stopped` is no longer running any part of the service, so its block is lifted immediately
-/// (N12).
+/// (N12). However, a node reports the end of a superseded turn before its runner has stopped the
+/// service, so only a confirmed stop lifts that block (N18).
 void NameAllocator::apply_block(Instant now, Node& node, const Claim& claim) const {
-  if (!claim.blocks) {
-    if (claim.is == ClaimState::waits || claim.stopped) node.blocks.erase(claim.name);
-  } else if (node.blocks.size() < 2 * names_max || node.blocks.contains(claim.name)) {
-    node.blocks[claim.name] = now + grant_length(promise_) + claim.delay;
+  const auto block = node.blocks.find(claim.name);
+  if (claim.blocks || is_superseded(claim)) {
+    if (block == node.blocks.end() && node.blocks.size() >= 2 * names_max) return;
+    node.blocks[claim.name] = {.until = now + grant_length(promise_) + claim.delay,
+                               .turn = claim.blocks ? std::nullopt : claim.token};
+  } else if (block != node.blocks.end()) {
+    const std::optional<Token> turn = block->second.turn;
+    const bool has_stopped = turn ? claim.stopped && claim.token == turn
+                                  : claim.stopped || claim.is == ClaimState::waits;
+    if (has_stopped) node.blocks.erase(block);
   }
 }
 
@@ -185,7 +199,7 @@ Instant NameAllocator::blocked_until(const std::string& name) const {
   Instant until;
   for (const Node& node : nodes_ | std::views::values) {
     const auto block = node.blocks.find(name);
-    if (block != node.blocks.end()) until = std::max(until, block->second);
+    if (block != node.blocks.end()) until = std::max(until, block->second.until);
   }
   return until;
 }
@@ -278,6 +292,10 @@ RenewResponse NameAllocator::response(Instant now, Node& node) {
   if (response.lasts < full_grant_length()) response.promise = shorter_promise_.value_or(promise_);
   update_caution(now, node);
   for (const Claim& claim : node.list) {
+    if (is_superseded(claim)) {
+      response.elsewhere.push_back({claim.name, last_turns_.at(claim.name).before_election});
+      continue;
+    }
     const auto known = entries_.find(claim.name);
     if (known == entries_.end()) continue;
     Entry& entry = known->second;
@@ -380,8 +398,7 @@ bool NameAllocator::grant_free_names(Instant now) {
     }
     if (tokens_issued_ == tokens_max) return false;
     ++tokens_issued_;
-    constexpr std::uint64_t places = tokens_max + 1;
-    const Token token{(tenure_.token.value + version_) * places + tokens_issued_};
+    const Token token = make_token(tenure_, version_, tokens_issued_);
     const auto known = entries_.find(name);
     const bool late =
         known == entries_.end() ? is_late_if_unclaimed(now, name) : known->second.late;

@@ -165,6 +165,14 @@ class NameAllocator {
   }
   /// The earliest time at which a name without a holder can be granted.
   [[nodiscard]] Instant free_at(Instant now, const std::string& name) const;
+  /// A period during which no node gets a name, because it might still be running on one machine.
+  struct Block {
+    Instant until{};
+    /// The superseded turn that the machine has claimed (rule N18). None: the machine has reported
+    /// the block itself (rule N12).
+    std::optional<Token> turn{};
+    bool operator==(const Block&) const = default;
+  };
   /// The goose's view of one node.
   struct Node {
     Incarnation who{};
@@ -179,16 +187,16 @@ class NameAllocator {
     bool speaks_only_v1 = false;  ///< The node speaks only protocol version 1.
     bool has_request = false;     ///< A request has arrived since the last response.
     bool is_urgent = false;       ///< The next response to the node must not wait for a heartbeat.
-    /// The names that this node has blocked and for which it has not yet confirmed a stop, each
-    /// with the time at which the block expires (docs/protocol.md, rule N12).
-    std::map<std::string, Instant> blocks{};
+    /// The names that this node blocks, and for which it has not yet confirmed a stop.
+    std::map<std::string, Block> blocks{};
     Duration away{0};  ///< RenewResponse::away for the next response.
     bool operator==(const Node&) const = default;
   };
   /// The latest turn of a name that this goose knows of. Unlike an Entry, it does not expire.
   struct LastTurn {
     Token token{};
-    bool must_move = false;  ///< An operator has asked to move the name away from its holder.
+    bool must_move = false;   ///< An operator has asked to move the name away from its holder.
+    Token before_election{};  ///< The latest turn that an earlier goose granted.
   };
   /// All members that determine the allocator's future behaviour. The simulator compares them to
   /// recognise states that it has explored.
@@ -233,8 +241,11 @@ class NameAllocator {
   [[nodiscard]] Node* choose_holder(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t held_name_count(NodeId id) const;
   [[nodiscard]] bool grant_free_names(Instant now);
-  // name_lapses.cpp: returning a name to the node on which it lapsed (rules N9 and N17).
+  // name_lapses.cpp: what follows from the latest turn of a name (rules N9, N17 and N18).
   void remember_turn(const std::string& name, std::optional<Token> token);
+  [[nodiscard]] bool has_later_turn(const std::string& name, Token token) const;
+  [[nodiscard]] bool is_superseded(const Claim& claim) const;
+  void drop_if_superseded(Instant now, const std::string& name);
   void record_absence(Node& node, Duration gap) const;
   [[nodiscard]] bool is_latest_lapse(const Claim& claim) const;
   [[nodiscard]] std::optional<NodeId> find_lapse(const std::string& name) const;
@@ -244,6 +255,8 @@ class NameAllocator {
   Tenure tenure_;
   Duration promise_;
   Instant elected_at_;
+  /// All tokens of earlier geese are below this value, and all of this goose's are above it.
+  Token token_floor_;
   /// The time by which all grants of earlier geese have expired. Before this time the goose does
   /// not grant a name that nobody has claimed (docs/protocol.md, rule N3).
   Instant initial_wait_end_;

@@ -2,7 +2,8 @@
 
 #include "names/name_allocator.hpp"
 
-/// Returns a name to the node on which its turn lapsed (docs/protocol.md, rules N9 and N17).
+/// What follows from the latest turn of a name: the name returns to the node on which that turn
+/// lapsed, and no older turn can be reclaimed (docs/protocol.md, rules N9, N17 and N18).
 namespace duckduckgoose::names {
 
 void NameAllocator::remember_turn(const std::string& name, std::optional<Token> token) {
@@ -11,7 +12,32 @@ void NameAllocator::remember_turn(const std::string& name, std::optional<Token> 
     std::erase_if(last_turns_, [this](const auto& it) { return !entries_.contains(it.first); });
   }
   LastTurn& last = last_turns_[name];
-  if (*token > last.token) last = {.token = *token};
+  if (*token > last.token) last = {.token = *token, .before_election = last.before_election};
+  if (*token < token_floor_) last.before_election = std::max(last.before_election, *token);
+}
+
+bool NameAllocator::has_later_turn(const std::string& name, Token token) const {
+  const auto last = last_turns_.find(name);
+  return last != last_turns_.end() && last->second.before_election > token;
+}
+
+/// A later turn begins only after this one has expired, so the node's clock must have stopped.
+bool NameAllocator::is_superseded(const Claim& claim) const {
+  return holds_name(claim.is) && claim.token && has_later_turn(claim.name, *claim.token);
+}
+
+/// Takes back a reclaim if the proof of a later turn arrives after it. The later holder can then
+/// reclaim the name itself.
+void NameAllocator::drop_if_superseded(Instant now, const std::string& name) {
+  const Entry* const entry = entry_of(name);
+  if (entry == nullptr || !entry->is_reclaimed || !has_later_turn(name, entry->token)) return;
+  const auto node = nodes_.find(entry->holder ? entry->holder->id : *entry->stopping);
+  if (node != nodes_.end()) {
+    node->second.blocks[name] = {.until = now + grant_length(promise_) + entry->delay,
+                                 .turn = entry->token};
+  }
+  entries_.erase(name);
+  ++change_count_;
 }
 
 void NameAllocator::record_absence(Node& node, Duration gap) const {

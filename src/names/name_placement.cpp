@@ -135,7 +135,8 @@ NameAllocator::MoveResult NameAllocator::move(Instant now, const std::string& na
       successor || held == nullptr ? CarrierState::down : worst_target_link(held->link);
   if (!has_other_waiter(now, name, holder, worst)) return MoveResult::links_down;
   entry.must_move = true;
-  last_turns_[name] = {.token = entry.token, .must_move = true};
+  last_turns_[name].token = entry.token;
+  last_turns_[name].must_move = true;
   entry.successor = successor;
   if (at != nodes_.end()) at->second.is_urgent = true;
   return MoveResult::started;

@@ -140,7 +140,7 @@ struct NamePayload {
   bool is_cautious = false;  ///< On a heartbeat: see docs/protocol.md, rule N15.
   /// On a vote_reply: the result of names::GrantHistory::grants_left().
   std::optional<Duration> grants_left{};
-  /// On a vote_reply: the latest turn of each name that the voter knows of (rule N17).
+  /// On a vote_reply: the latest turn of each name that the voter knows of (rules N17, N18).
   std::optional<std::vector<names::OtherTurn>> turns{};
   bool operator==(const NamePayload&) const = default;
 };

@@ -3,7 +3,7 @@
 #include "node/names/name_exchange.hpp"
 
 /// The parts of NameExchange by which the voters tell a new goose about earlier grants
-/// (docs/protocol.md, rules N14, N15 and N17).
+/// (docs/protocol.md, rules N14, N15, N17 and N18).
 namespace duckduckgoose::node {
 
 bool NameExchange::is_vote(const Message& message) {
@@ -11,23 +11,21 @@ bool NameExchange::is_vote(const Message& message) {
   return reply != nullptr && !reply->pre && reply->ballot == Ballot::granted;
 }
 
-/// The turns are left out of an ordinary failover, because no name can return early from one.
+/// The candidate needs the turns even in an ordinary failover: it might have been paused while its
+/// own service moved (N18).
 wire::NamePayload NameExchange::vote_payload(Instant now) {
   const Duration promise = engine_.config().promise;
   wire::NamePayload about{.grants_left = grant_history_.grants_left(now, promise)};
   grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
-  if (about.grants_left && *about.grants_left <= promise) {
-    if (auto turns = context_.history.names().last_tokens(); !turns.empty())
-      about.turns = std::move(turns);
-  }
+  if (auto turns = context_.history.names().last_tokens(); !turns.empty())
+    about.turns = std::move(turns);
   return about;
 }
 
 void NameExchange::before_step(const Message& message, const wire::NamePayload& name_payload) {
   const Term term = engine_.record().term;
   if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
-  if (!grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left))
-    return;
+  grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
   std::erase_if(voter_turns_, [this](const auto& it) { return !engine_.config().has(it.first); });
   voter_turns_[message.from.id] = name_payload.turns;
 }
@@ -38,7 +36,8 @@ names::EarlierGrants NameExchange::earlier_grants(const Cause& election, Instant
                                        election.electors, engine_.id()),
       .is_first_goose = election.code == CauseCode::founded && !election.previous,
       .turns = context_.history.names().last_tokens(),
-      .has_all_turns = true};
+      .has_all_turns = true,
+      .version = engine_.config().stamp.version};
   for (const NodeId elector : election.electors) {
     const auto known = voter_turns_.find(elector);
     if (known != voter_turns_.end() && known->second) {

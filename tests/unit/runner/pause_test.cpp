@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "cluster/name_checker.hpp"
 #include "machine.hpp"
 
 /// Rule N16 with complete nodes and runners: a machine resumes from a pause that stopped its clock.
@@ -44,8 +45,11 @@ struct PausableCluster {
       return fake::Behaviour{.stops_after = std::nullopt};
     };
     cluster.on_program = [this](const fake::Program& it) {
-      if (it.machine != holder) return;
       const std::string& name = it.what.argv.back();
+      if (name == "web" && !it.exit_code)
+        starts.push_back({it.machine, sim::token_of(it), cluster.world.now()});
+      if (name == "web" && it.exit_code) ++exits;
+      if (it.machine != holder) return;
       if (!it.exit_code) running.insert(name);
       if (it.exit_code) running.erase(name);
       if (it.exit_code) ended_at[name] = cluster.world.now();
@@ -76,6 +80,23 @@ struct PausableCluster {
     return ended_at.at(program) - began;
   }
 
+  /// Pauses the holder until the service has moved. The goose loses power `early` before the holder
+  /// resumes. Returns the goose's place.
+  std::size_t pause_and_lose_the_goose(Duration early) {
+    const std::size_t goose = cluster.goose().value();
+    cluster.world.call_at(cluster.world.now() + 10s - early, 0,
+                          [this, goose] { cluster.cut_power(goose); });
+    cluster.pause(holder, 10s);
+    return goose;
+  }
+
+  struct Start {
+    std::size_t machine = 0;
+    Token token{};
+    Instant at{};
+  };
+  std::vector<Start> starts;  ///< Every start of `web`, on any machine.
+  std::size_t exits = 0;      ///< How often `web` has exited, on any machine.
   std::size_t holder = 0;
   sim::SimCluster::Runner* active = nullptr;  ///< The holder's runner.
   Duration hook_time = 1ms;
@@ -153,6 +174,38 @@ TEST(ResumedMachine, keeps_its_service_after_a_short_pause) {
   it.cluster.pause(it.holder, 1s);
   it.cluster.run_for(10s);
   EXPECT_FALSE(it.ended_at.contains("web"));
+}
+
+/// Returns true if the later holder survived the loss of the goose and kept the service.
+bool check_that_the_old_turn_ends(std::uint64_t seed, Duration early, bool has_delay) {
+  SCOPED_TRACE("seed " + std::to_string(seed) + ", goose lost " + std::to_string(early / 1ms) +
+               " ms before the end of the pause" + (has_delay ? ", with a takeover delay" : ""));
+  PausableCluster it{Holder::duck, seed, has_delay ? add_delay_and_hook : nullptr};
+  const std::size_t goose = it.pause_and_lose_the_goose(early);
+  EXPECT_EQ(it.starts.size(), 2U) << "expected the service to move during the pause";
+  const Instant resumed_at = it.cluster.world.now();
+  it.cluster.run_for(20s);
+  EXPECT_EQ(it.starts.size(), it.exits + 1) << "expected exactly one running command";
+  EXPECT_TRUE(std::ranges::is_sorted(it.starts, {}, &PausableCluster::Start::token));
+  if (!it.ended_at.contains("web")) {
+    ADD_FAILURE() << "the resumed machine still runs its old turn";
+    return false;
+  }
+  EXPECT_LT(it.ended_at.at("web") - resumed_at, 2s);
+  if (it.starts.size() == 2) return true;
+  EXPECT_GT(it.starts.at(2).at, it.ended_at.at("web"));
+  EXPECT_TRUE(it.starts.at(1).machine == goose || early > 1s)
+      << "expected a later holder that is still running to keep the service";
+  return false;
+}
+
+TEST(ResumedMachine, cannot_reclaim_its_old_turn_from_a_new_goose) {
+  std::set<bool> outcomes;
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    for (const Duration early : {100ms, 2500ms})
+      outcomes.insert(check_that_the_old_turn_ends(seed, early, seed % 3 == 0));
+  }
+  EXPECT_EQ(outcomes.size(), 2U) << "expected runs with and without a surviving later holder";
 }
 
 TEST(SupersededRunner, runs_its_next_turn_normally_and_can_be_superseded_again) {
