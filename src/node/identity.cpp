@@ -154,6 +154,7 @@ bool Identity::on_own_address_dial(NodeId who, const std::string& local) {
 
 void Identity::on_local_address(const std::string& local) {
   adopt_local_address(local);
+  context_.link_host = wire::parse_address(local).value_or(wire::Address{}).host;
   declared_ips_.clear();
   for (const std::string& text : {local, context_.address}) {
     const auto address = wire::parse_address(text);

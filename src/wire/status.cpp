@@ -27,7 +27,8 @@ BOOST_DESCRIBE_STRUCT(Note, (), (name, what))
 BOOST_DESCRIBE_STRUCT(ForeignNode, (), (address, cluster_id))
 BOOST_DESCRIBE_STRUCT(Diagnostics, (),
                       (saves, timers, round_trips, names, ill_names, notes, runners, foreign_names,
-                       disk_full, delays, disabled, foreign_node, lapses))
+                       disk_full, delays, disabled, foreign_node, lapses, lacks_address,
+                       seen_directly))
 BOOST_DESCRIBE_STRUCT(CauseParts, (), (summary, own))
 BOOST_DESCRIBE_STRUCT(Status, (),
                       (mode, peers, id, cluster, cluster_id, address, role, term, token, lease_ms,
@@ -48,6 +49,10 @@ template <>
 inline constexpr bool omit_if_default<&Diagnostics::disabled> = true;
 template <>
 inline constexpr bool omit_if_default<&Diagnostics::lapses> = true;
+template <>
+inline constexpr bool omit_if_default<&Diagnostics::lacks_address> = true;
+template <>
+inline constexpr bool omit_if_default<&Diagnostics::seen_directly> = true;
 template <>
 inline constexpr bool is_lenient<Status> = true;
 template <>

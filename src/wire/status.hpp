@@ -152,6 +152,10 @@ struct Diagnostics {
   /// None: the node has not been in contact with another cluster in the last minute.
   std::optional<ForeignNode> foreign_node{};
   std::vector<Lapse> lapses{};  ///< The lapses on this machine in the last day, oldest first.
+  /// The node is a voter, and announces an IP address that it chose itself but its machine lacks.
+  bool lacks_address = false;
+  /// The connected voters that this node sees at one of their own addresses, without NAT.
+  std::vector<NodeId> seen_directly{};
   bool operator==(const Diagnostics&) const = default;
 };
 /// Validates all names in `diagnostics` (names::is_valid_name()), because they appear in commands

@@ -443,6 +443,7 @@ std::vector<wire::Finding> collect_notes(const ProbeResults& results) {
   rules::note_services(responding_members(results), found);
   rules::note_disabled_services(results, found);
   rules::note_jobs(results, found);
+  rules::note_lost_addresses(responding_members(results), found);
   rules::note_untested_pairs(results, found);
   return std::move(found).all();
 }

@@ -99,6 +99,8 @@ void find_cut_links(const Evidence& it, Findings& found);
 void find_hidden_clusters(const Evidence& it, Findings& found);
 /// Finds connected voters that cannot open a new connection in either direction.
 void find_closed_pairs(const Evidence& it, Findings& found);
+/// Adds a note for each voter that announces an address that its machine has lost.
+void note_lost_addresses(const ProbedNodes& members, Findings& found);
 /// Adds a note for each voter whose missing test leaves find_closed_pairs() without a verdict.
 void note_untested_pairs(const ProbeResults& results, Findings& found);
 

@@ -94,6 +94,22 @@ void find_closed_pairs(const Evidence& it, Findings& found) {
   }
 }
 
+/// Behind NAT, a node can rightly announce the address of its router.
+void note_lost_addresses(const ProbedNodes& members, Findings& found) {
+  for (const ProbedNode* const member : members) {
+    const auto sees_nat = [member](const ProbedNode* it) {
+      const wire::MemberStatus* const listed = it->status->find(member->id);
+      return it != member && listed != nullptr && listed->connected &&
+             std::ranges::count(it->diagnostics.seen_directly, member->id) == 0;
+    };
+    if (!member->diagnostics.lacks_address || std::ranges::any_of(members, sees_nat)) continue;
+    found.add("settings", member->address,
+              "announces an address that its machine does not have, so other nodes might be unable "
+              "to connect to it; set DUCK_ADVERTISE to its current address, and restart the node",
+              {});
+  }
+}
+
 void note_untested_pairs(const ProbeResults& results, Findings& found) {
   std::set<std::string> noted;
   for (const PairTest& pair : results.pairs) {

@@ -24,7 +24,7 @@ class Keyring;
 using datadir::program_version;
 
 /// The settings and components shared across a node. They are fixed for the life of the process,
-/// except for `address` and `slot`, which a node can learn when it joins. All referenced objects
+/// except for the addresses, which a node can learn from its links. All referenced objects
 /// outlive the context's users.
 struct Context {
   net::Loop& loop;
@@ -39,6 +39,7 @@ struct Context {
   /// This node's own --join entry, which it has verified by dialling it and reaching itself. None:
   /// unknown.
   std::optional<std::string> slot{};
+  std::string link_host{};    ///< The local IP address of the newest link. Empty: there was none.
   Instant began;              ///< When the node started, on the loop's clock.
   wire::WallTime started_at;  ///< When the node started, for display.
   /// True if no other machine can reach this node: it listens only on loopback, and --advertise is

@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <charconv>
 #include <utility>
+
+#include "net/address.hpp"
+#include "node/context/preflight.hpp"
 #include "os/platform.hpp"
 #include "os/usage.hpp"
+#include "wire/address.hpp"
 
 namespace duckduckgoose::node {
 
@@ -48,6 +52,13 @@ Result on_no_machine(const wire::NameStatus& status) {
                                      (status.cause.empty() ? "" : ": " + status.cause) + ".");
 }
 
+/// Avoids asking the kernel if the newest link uses the address, because the query can block.
+bool lacks_own_address(const Context& context) {
+  const auto address = wire::parse_address(context.address);
+  return !has_explicit_address(context.settings) && address && !net::is_host_name(address->host) &&
+         address->host != context.link_host && !net::is_local_ip(address->host);
+}
+
 wire::Diagnostics figures_of(const StatusInputs& inputs) {
   const Configuration& config = inputs.engine.config();
   const auto slowness_in = [&config](const wire::Histogram& all) {
@@ -61,6 +72,11 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
                             .delays = true};
   for (const Metrics::RoundTrip& it : inputs.metrics.round_trips) {
     if (it.took && config.has(it.voter)) figures.round_trips.push_back({it.voter, *it.took});
+  }
+  figures.lacks_address = config.has(inputs.engine.id()) && lacks_own_address(inputs.context);
+  for (const Member& it : config.members) {
+    if (inputs.name_exchange.member_addresses().is_seen_directly(it.id))
+      figures.seen_directly.push_back(it.id);
   }
   inputs.name_exchange.units().refresh();
   figures.foreign_names = inputs.name_exchange.units().foreign();

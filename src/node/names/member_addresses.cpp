@@ -1,6 +1,7 @@
 #include "node/names/member_addresses.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "net/address.hpp"
 #include "wire/address.hpp"
@@ -24,6 +25,10 @@ void MemberAddresses::add(NodeId who, std::vector<std::string> hosts) {
 
 void MemberAddresses::forget(NodeId who) {
   std::erase_if(owners_, [who](const auto& it) { return it.second == who; });
+}
+
+bool MemberAddresses::is_seen_directly(NodeId who) const {
+  return std::ranges::count(owners_ | std::views::values, who) > 0;
 }
 
 std::string MemberAddresses::why_refused(const std::vector<std::string>& vips) const {

@@ -24,6 +24,8 @@ class MemberAddresses {
   void add(NodeId who, std::vector<std::string> hosts);
   void forget(NodeId who);
 
+  /// True if `who` is connected, and was seen at an address that it declares as its own.
+  [[nodiscard]] bool is_seen_directly(NodeId who) const;
   /// A sentence that names the member to which one of `vips` belongs. Empty: there is none.
   [[nodiscard]] std::string why_refused(const std::vector<std::string>& vips) const;
 

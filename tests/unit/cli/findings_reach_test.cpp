@@ -276,6 +276,18 @@ TEST(Reach, pair_is_reported_only_if_new_connections_fail_in_both_directions) {
       ElementsAre(testing::Field(&wire::Finding::what, testing::StartsWith("c:4001 is too old"))));
 }
 
+TEST(Reach, address_that_a_machine_lacks_is_a_note_unless_the_node_is_behind_nat) {
+  ProbeResults results = test::three_nodes();
+  results.nodes[2].diagnostics.lacks_address = true;
+  results.nodes[0].diagnostics.seen_directly = {b, c};
+  results.nodes[1].status->members[2].connected = false;
+  EXPECT_THAT(collect_notes(results),
+              ElementsAre(testing::Field(&wire::Finding::what,
+                                         testing::ContainsRegex("^c:4001 .* DUCK_ADVERTISE"))));
+  results.nodes[0].diagnostics.seen_directly = {b};
+  EXPECT_THAT(collect_notes(results), IsEmpty());
+}
+
 TEST(Reach, lost_connection_to_a_node_behind_nat_is_explained_from_its_side) {
   ProbeResults results = test::three_nodes();
   results.nodes[2].relay = Relay{};

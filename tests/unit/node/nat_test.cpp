@@ -163,6 +163,29 @@ TEST_P(BehindNat, node_relays_queries_to_a_connected_node) {
   EXPECT_THAT(cluster.get(0, peer + "/status").body, HasSubstr("not connected to n3:4001"));
 }
 
+TEST(LostAddress, is_reported_by_a_voter_that_still_announces_it) {
+  for (const bool is_explicit : {false, true}) {
+    NatCluster cluster{{}};
+    for (sim::SimCluster::Duck& it : cluster.nodes.ducks())
+      it.settings.join = {"10.0.0.1:4001", "10.0.0.2:4001", "10.0.0.3:4001"};
+    if (is_explicit) cluster.nodes[1].settings.advertise = "10.0.0.2:4001";
+    for (const std::size_t place : StartOrder{0, 1, 2}) ASSERT_TRUE(cluster.nodes.start(place));
+    const auto figures = [&](std::size_t place) {
+      return wire::parse_status(cluster.get(place, "/status?figures").body).value().figures.value();
+    };
+    cluster.nodes.run_for(20s);
+    EXPECT_FALSE(figures(1).lacks_address);
+    cluster.nodes.cut_power(1);
+    cluster.nodes.move(1);
+    ASSERT_TRUE(cluster.nodes.start(1));
+    cluster.nodes.run_for(20s);
+    ASSERT_TRUE(cluster.nodes.agree());
+    EXPECT_EQ(figures(1).lacks_address, !is_explicit);
+    EXPECT_FALSE(figures(0).lacks_address);
+    EXPECT_THAT(figures(0).seen_directly, ::testing::Contains(cluster.nodes.status(1).id));
+  }
+}
+
 TEST_P(BehindNat, connection_test_tells_which_direction_is_open_and_leaves_the_links_alone) {
   NatCluster cluster{GetParam()};
   ASSERT_TRUE(cluster.start());
