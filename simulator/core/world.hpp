@@ -159,8 +159,7 @@ class World {
   bool upkeep = false;  ///< Leaders maintain the voter set with reconcile().
   /// Nodes announce their profiles. Without this, all nodes are equivalent.
   bool profiles = false;
-  /// Raft::Options::short_delay_max for newly started processes. It must match the network delays,
-  /// so that two voters do not campaign simultaneously.
+  /// Raft::Options::short_delay_max for newly started processes.
   Duration short_delay_max = std::chrono::milliseconds{4};
   std::optional<Duration> work_ends_within;  ///< How long a command takes to exit when stopped.
   /// How long a keeper takes to report a death to the voters.
