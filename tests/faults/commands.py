@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import time
 
 from tests.support import overlap, processes
 from tests.support.observer import Observer
@@ -41,22 +42,34 @@ class Commands(Observer):
         text = text[:text.rfind("\n") + 1]
         self.offset += len(text)
         lines = list(overlap.parse(text))
+        suspended_s = time.clock_gettime(time.CLOCK_BOOTTIME) - time.monotonic()
         for line in lines:
             if line.kind == "start":
                 self.starts += 1
                 if line.token >= self.newest:
                     self.newest, self.word = line.token, line.word
-        self.beats += len(lines)
+            elif line.kind == "beat":
+                self.beats += 1
+                self.heard_from(f"beats of token {line.token}", line.at / 1e9 - suspended_s)
         self.kept = overlap.ends([*self.kept, *lines])
         return bool(lines)
 
     def tasks(self):
         return []
 
-    def is_seeing(self, _since):
-        """Whether the log is growing, or at least knows the live commands, which can be frozen."""
-        return self.look() or (self.starts > 0
-                               and all(it <= self.newest for it in self.living().values()))
+    def sources(self):
+        """The beats of each command that is not frozen. Starts alone do not reveal an overlap."""
+        living = self.living()
+        tokens = {token for pid, token in living.items() if not processes.stands_still(pid)}
+        if not living:  # A job can start and exit between two scans.
+            tokens = {self.newest}
+        return [f"beats of token {it}" for it in sorted(tokens)]
+
+    def is_seeing(self, since):
+        """Whether the log has the start of each live command, and new beats unless it is frozen."""
+        self.look()
+        return (self.starts > 0 and self.beats > 0 and not self.silent_sources(since)
+                and all(it <= self.newest for it in self.living().values()))
 
     def violations(self):
         self.look()

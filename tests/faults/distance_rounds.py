@@ -88,6 +88,7 @@ class DistanceRounds(name_rounds.NameRounds):
         return super().check(fault) + self.pollers.new_violations()
 
     def finish(self):
+        self.until("a poller has been granted a hold", self.pollers.has_held)
         if self.options.loss_percent:
             self.until("the network has lost a packet", lambda: self.network.lost)
         self.totals.update({"tenures": len(self.pollers.tokens()),

@@ -8,15 +8,18 @@ import functools
 import io
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
+import time
 import unittest
 from unittest import mock
 
 from tests.faults import commands, sabotage
 from tests.packaging import observers
-from tests.support import fake_runner, harness, namespaces, pollers, run_fixture, vip_probe, watch
+from tests.support import (fake_runner, harness, namespaces, overlap, pollers, processes,
+                           run_fixture, vip_probe, watch)
 
 
 class Checks:
@@ -29,6 +32,14 @@ class Checks:
 
     def plant(self, observer):
         sabotage.overlap(observer)
+
+    def assert_silent(self, observer, *sources):
+        """Expects the observer to fail because of these sources, while it hears all others."""
+        since = time.monotonic()
+        harness.until(f"only {sources} are silent",
+                      lambda: observer.silent_sources(since) == list(sources))
+        self.assertRaisesRegex(AssertionError, f"silent sources: .*{sources[0]}",
+                               observer.verify, seconds=0.5)
 
     def test_fails_if_it_is_killed(self):
         sabotage.kill(observer := self.observer())
@@ -57,22 +68,58 @@ class Pollers(Checks, harness.ClusterTest):
         self.nodes[1].start()  # It becomes the goose of its own cluster, with the same token.
         sabotage.until_noticed(observer)
 
+    def test_fails_if_it_cannot_hear_a_duck(self):
+        duck = self.joined(goose := self.first())
+        observer = pollers.Pollers([goose, duck], hold_ms_max=10)
+        observer.clients[1].ask = lambda _: None
+        self.assert_silent(self.enterContext(observer), duck.address)
+
 
 class Watch(Checks, harness.ClusterTest):
     def observer(self):
         self.first()
         return watch.Watch(lambda: self.nodes, seed=1)
 
+    def test_fails_if_it_cannot_hear_a_duck(self):
+        duck = self.joined(self.first())
+        observer = watch.Watch(lambda: self.nodes, seed=1)
+        observer.ask = lambda it: None if it is duck else watch.Watch.ask(observer, it)
+        self.assert_silent(self.enterContext(observer), duck.address)
+
 
 class Commands(Checks, harness.ClusterTest):
     def observer(self):
         observer = commands.Commands(self.folder, harness.path_argument(2))
-        self.start(*observer.words, DUCK_TOKEN="1")
+        self.worker = self.start(*observer.words, DUCK_TOKEN="1")
         return observer
+
+    @staticmethod
+    def dropping(kind):
+        parse = overlap.parse
+        return mock.patch.object(overlap, "parse",
+                                 lambda text: (it for it in parse(text) if it.kind != kind))
+
+    def test_fails_if_the_beats_stop_arriving(self):
+        (observer := self.observer()).verify()
+        with self.dropping("beat"):
+            self.assert_silent(observer, "beats of token 1")
+
+    def test_fails_if_only_beats_arrive(self):
+        observer = self.observer()
+        with self.dropping("start"):
+            harness.until("a beat arrives", observer.look)
+            self.assertRaisesRegex(AssertionError, "sees something", observer.verify, seconds=0.5)
+
+    def test_expects_no_beats_from_a_frozen_command(self):
+        (observer := self.observer()).verify()
+        self.worker.send_signal(signal.SIGSTOP)
+        harness.until("the worker is frozen", lambda: processes.stands_still(self.worker.pid))
+        observer.verify()
 
     def test_is_blind_if_a_live_command_is_missing_from_the_log(self):
         observer = commands.Commands(self.folder, "unused")
-        observer.starts = observer.newest = 1
+        observer.starts = observer.beats = observer.newest = 1
+        observer.sources = list
         observer.living = lambda: {100: 1, 200: 2}
         self.assertFalse(observer.is_seeing(0), "expected the unlogged token 2 to mean blindness")
 
@@ -121,6 +168,18 @@ class Probe(Checks, harness.ClusterTest):
         namespaces.do("ip -n duck1 address replace 10.0.0.100/32 dev net0")
         return vip_probe.Probe(["10.0.0.100"])
 
+    def test_fails_if_the_socket_on_the_empty_bridge_is_deaf(self):
+        observer = self.observer()
+        link, *rest = observer.questions[1]
+        deaf = mock.Mock(wraps=link, recv=mock.Mock(side_effect=BlockingIOError))
+        observer.questions[1] = deaf, *rest
+        self.assert_silent(self.enterContext(observer),
+                           *(f"{it} on away" for it in vip_probe.REPLY_NAMES.values()))
+
+    def test_fails_if_it_misses_one_kind_of_reply(self):
+        with mock.patch.dict(vip_probe.ANSWERS, {0: None}), self.observer() as observer:
+            self.assert_silent(observer, "ping on net0", "ping on away")
+
 
 class Recorder(Checks, harness.ClusterTest):
     def observer(self):
@@ -146,6 +205,9 @@ class FakeMachine:
         for pid in range(10):
             (self.table / f"0{pid}").mkdir(parents=True)
 
+    def has_power(self):
+        return True
+
     def proc(self):
         return self.table
 
@@ -157,11 +219,17 @@ class Scanner(Checks, harness.ClusterTest):
     def observer(self):
         machines = [FakeMachine(self.folder, it) for it in "ab"]
         machines[0].add(self.start("sleep", "1000"))
+        machines[1].add(self.start("tail", "-f", "/dev/null"))
         return observers.Scanner(machines, {"web": "sleep", "stopped": "absent"})
 
     def plant(self, observer):
         observer.machines[1].add(self.start("sleep", "1000"))
         sabotage.until_noticed(observer)
+
+    def test_fails_if_it_cannot_read_the_processes_of_a_spare(self):
+        observer = self.observer()
+        observer.machines[1].proc = lambda: pathlib.Path(self.folder, "missing")
+        self.assert_silent(self.enterContext(observer), "b")
 
     def test_moves_during_scans_are_not_an_overlap(self):
         a, b = (FakeMachine(self.folder, it) for it in "ab")

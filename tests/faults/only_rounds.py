@@ -29,12 +29,19 @@ class Cron(Observer):
         super().__init__()
         self.nodes, self.words, self.exit_codes = nodes, words, []
 
+    def sources(self):
+        return [f"`only` on {it.address}" for it in self.nodes]
+
     def tasks(self):
         return [functools.partial(self.look, it) for it in self.nodes]
 
     def look(self, node):
         time.sleep(PERIOD_S - time.monotonic() % PERIOD_S)
-        self.exit_codes.append(harness.call("only", "--node", node.address, "--", *self.words)[0])
+        began = time.monotonic()
+        code, _, _ = harness.call("only", "--node", node.address, "--", *self.words)
+        self.exit_codes.append(code)
+        if code == 0:  # The job has run, or the node has responded that it is a duck.
+            self.heard_from(f"`only` on {node.address}", began)
         return True
 
 

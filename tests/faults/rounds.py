@@ -38,6 +38,7 @@ class HoldRounds(driver.Rounds):
 
     def finish(self):
         answers = self.pollers.answers
+        self.until("a poller has been granted a hold", self.pollers.has_held)
         self.totals.update(answers=len(answers), holds=sum(it.held > 0 for it in answers),
                            tenures=len(self.pollers.tokens()))
 

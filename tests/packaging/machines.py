@@ -126,6 +126,9 @@ class Machine:
         first = self.first_process() or processes.child_named(self.process.pid, "systemd-shutdow")
         return os.path.join("/proc", str(first), "root", "proc")
 
+    def has_power(self):
+        return self.process.poll() is None
+
     def is_up(self):
         assert self.process.poll() is None, (self.shared / f"{self.name}.console").read_text()
         return self.first_process() and self.call("systemctl is-active multi-user.target")[0] == 0

@@ -40,8 +40,15 @@ class Scanner(Observer):
         super().__init__()
         self.machines, self.services, self.overlaps = list(machines), services, []
 
+    def sources(self):
+        return [it.name for it in self.machines if it.has_power()]
+
     def scan(self):
-        return {process for it in self.machines for process in processes_on(it)}
+        began = time.monotonic()
+        found = {process for it in self.machines for process in processes_on(it)}
+        for machine in {it.machine for it in found}:  # Even a spare runs systemd.
+            self.heard_from(machine.name, began)
+        return found
 
     def processes(self, service, scan=None):
         matches = re.compile(self.services[service]).fullmatch

@@ -51,7 +51,8 @@ class TakeoverRounds(machines.Rounds):
 
     def is_settled(self):
         time.sleep(0.2)  # Each check starts processes, so polling faster would keep a core busy.
-        return all(map(self.home, self.services)) and self.machines["a"].is_healthy()
+        return (all(self.home(it) in self.scanner.places(it.name) for it in self.services)
+                and self.machines["a"].is_healthy())
 
     def gather(self):
         """Moves all services to one machine, and returns that machine."""

@@ -146,7 +146,9 @@ class Rounds(harness.ClusterTest):
             return [it.name for it in self.observers if not it.is_seeing(since)]
         self.until(f"the cluster has settled after {after} and all observers see something running",
                    lambda: self.is_settled() and not blind(),
-                   lambda: {"settled": bool(self.is_settled()), "seeing nothing": blind()})
+                   lambda: {"settled": bool(self.is_settled()), "seeing nothing": blind(),
+                            "silent sources": [source for it in self.observers
+                                               for source in it.silent_sources(since)]})
 
     def until_nothing_is_left(self):
         def left():

@@ -1,7 +1,7 @@
 """The base class for everything that looks for overlaps.
 
 "No overlap" means nothing unless somebody was looking. An observer therefore fails the test if it
-dies, or if it sees nothing while something is running.
+dies, if it sees nothing while something is running, or if one of its sources is silent.
 """
 
 import contextlib
@@ -19,6 +19,7 @@ class Observer:
     def __init__(self):
         self.looks = 0
         self._seen_at = 0  # When the latest look that saw something began.
+        self._heard_at = {}  # Maps each source to the last time that it was known to work.
         self._error = None
         self._reported = set()
         self._threads = []
@@ -31,6 +32,19 @@ class Observer:
     def violations(self):
         """Returns all violations so far. They must be hashable and printable."""
         return []
+
+    def sources(self):
+        """Names the sockets, nodes or machines for which look() must keep calling heard_from().
+
+        An overlap shows in two sources, so a sighting in only one of them proves too little.
+        """
+        return []
+
+    def heard_from(self, source, at):
+        self._heard_at[source] = at
+
+    def silent_sources(self, since):
+        return [it for it in self.sources() if self._heard_at.get(it, 0) <= since]
 
     def tasks(self):
         """The functions to repeat in the background, each in its own thread."""
@@ -78,9 +92,9 @@ class Observer:
                                  f"but it died of {self._error!r}") from self._error
 
     def is_seeing(self, since):
-        """Whether the observer has seen something running after this time.monotonic()."""
+        """Whether it has seen something run, and heard all sources, after this time.monotonic()."""
         self.assert_alive()
-        return self._seen_at > since
+        return self._seen_at > since and not self.silent_sources(since)
 
     def new_violations(self):
         """Returns the violations that no earlier call has returned."""
@@ -101,5 +115,5 @@ class Observer:
         """
         now = time.monotonic()
         until(f"{self.name} sees something running", lambda: self.is_seeing(now), seconds,
-              show=lambda: f"nothing new after {self.looks} looks")
+              show=lambda: f"{self.looks} looks; silent sources: {self.silent_sources(now)}")
         self.assert_no_violations()

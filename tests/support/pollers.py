@@ -14,6 +14,7 @@ class Client:
     """Requests the status of one node over a persistent connection."""
 
     def __init__(self, node):
+        self.node = node
         ip = getattr(node, "ip", "127.0.0.1")  # Only a node in a network namespace has its own.
         self.connection = http.client.HTTPConnection(ip, node.port, timeout=2)
 
@@ -37,8 +38,12 @@ class Pollers(Observer):
 
     def __init__(self, nodes, hold_ms_max, seed=1):
         super().__init__()
-        self.clients, self.answers = [Client(it) for it in nodes], []
+        self.nodes = list(nodes)
+        self.clients, self.answers = [Client(it) for it in self.nodes], []
         self.hold_ms_max, self.random = hold_ms_max, random.Random(seed)
+
+    def sources(self):
+        return [it.address for it in self.nodes if it.runs()]
 
     def tasks(self):
         return [functools.partial(self.look, it) for it in self.clients]
@@ -48,10 +53,15 @@ class Pollers(Observer):
         answer = client.ask(self.random.choice((0, 0, self.random.randrange(self.hold_ms_max))))
         if answer:
             self.answers.append(answer)
+            self.heard_from(client.node.address, answer.sent)
         return answer and answer.is_goose
 
     def violations(self):
         return history.check(list(self.answers))
+
+    def has_held(self):
+        """Whether any response has granted a hold. Otherwise, no hold has been checked."""
+        return any(it.held for it in self.answers)
 
     def tokens(self):
         return sorted({it.token for it in self.answers if it.is_goose})

@@ -11,16 +11,22 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import os
 import socket
 import struct
 import time
 from collections.abc import Iterable, Iterator, Sequence
 
+from . import namespaces
 from .observer import Observer
 
 ALL = b"\xff" * 6  # The broadcast MAC address.
 PING, PING_6, SOLICIT, ICMP, ICMP_6 = 8, 128, 135, 1, 58
 ANSWERS = {0: ICMP, 129: ICMP_6, 136: ICMP_6}
+REPLY_NAMES = {-1: "ARP", 0: "ping", 129: "IPv6 ping", 136: "neighbour discovery"}
+BRIDGES = ("net0", "away")
+BEACON = ("10.0.0.253", "fd00::253")  # The addresses of a host that always replies, on each bridge.
+BEACON_EVERY = 20  # The beacons are probed once in this many looks.
 
 
 def summed(data: bytes) -> bytes:
@@ -63,18 +69,34 @@ def answered(frame: bytes) -> tuple[str, int] | None:
     return None
 
 
+def add_beacon(bridge: str) -> None:
+    """Connects a host with the BEACON addresses to the bridge, unless it already has one."""
+    name = f"beacon-{bridge}"
+    if os.path.exists(f"/run/netns/{name}"):
+        return
+    for line in (f"netns add {name}", f"link add {name} type veth peer name net0 netns {name}",
+                 f"link set {name} master {bridge} up", f"-n {name} link set net0 up",
+                 f"-n {name} address add {BEACON[0]}/24 dev net0",
+                 f"-n {name} address add {BEACON[1]}/64 dev net0 nodad"):
+        namespaces.do(f"ip {line}")
+
+
+def probes(hardware: bytes, addresses: Iterable[str]) -> list[bytes]:
+    """The frames for all addresses. The source is the probed address, changed to end in 254."""
+    return [frame for it in addresses for frame in questions(hardware, f"{it[:-3]}254", it)]
+
+
 class Answers:
     """Records which machines reply for each address, and when that changes."""
 
     def __init__(self, devices: Sequence[str], addresses: Iterable[str]) -> None:
-        """Probes through `devices`. The source is the probed address, changed to end in 254."""
+        """Probes through `devices`."""
         self.questions = []
         for device in devices:
             link = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
             link.bind((device, 0))
             hardware = link.getsockname()[4]
-            self.questions.append((link, hardware, [
-                frame for it in addresses for frame in questions(hardware, f"{it[:-3]}254", it)]))
+            self.questions.append((link, hardware, probes(hardware, addresses)))
         self.asked_at = time.monotonic()
         self.changes = {it: [(self.asked_at, frozenset[int]())] for it in addresses}
 
@@ -88,6 +110,7 @@ class Answers:
                     answer = frame[:6] == hardware and answered(frame)
                     if answer:
                         heard[answer].add(frame[11])
+                        self.on_reply(link, *answer)
         for address, changes in self.changes.items():
             machines = frozenset(max((it for (at, _), it in heard.items() if at == address),
                                      key=len, default=()))
@@ -97,6 +120,9 @@ class Answers:
         for link, _, frames in self.questions:
             for frame in frames:
                 link.send(frame)
+
+    def on_reply(self, link: socket.socket, address: str, kind: int) -> None:
+        """Lets a subclass see each reply, with the socket that received it."""
 
     def now(self) -> set[frozenset[int]]:
         """Returns the set of machines that reply for each address, with duplicates merged."""
@@ -112,16 +138,33 @@ class Answers:
 
 
 class Probe(Answers, Observer):
-    """Probes continuously from both bridges of namespaces.py."""
+    """Probes continuously from both bridges of namespaces.py.
+
+    Nothing should reply for a virtual IP on `away`, so a deaf socket there would look like success.
+    Each socket must therefore also receive every kind of reply from a beacon on its bridge.
+    """
 
     interval_s = 0.001
 
     def __init__(self, addresses: Iterable[str]) -> None:
         Observer.__init__(self)
-        Answers.__init__(self, ("net0", "away"), addresses)
+        for it in BRIDGES:
+            add_beacon(it)
+        Answers.__init__(self, BRIDGES, addresses)
+
+    def sources(self) -> list[str]:
+        return [f"{kind} on {bridge}" for bridge in BRIDGES for kind in REPLY_NAMES.values()]
+
+    def on_reply(self, link: socket.socket, address: str, kind: int) -> None:
+        if address in BEACON:
+            self.heard_from(f"{REPLY_NAMES[kind]} on {link.getsockname()[0]}", self.asked_at)
 
     def look(self) -> bool:
         self.ask()
+        if self.looks % BEACON_EVERY == 0:
+            for link, hardware, _ in self.questions:
+                for frame in probes(hardware, BEACON):
+                    link.send(frame)
         return all(self.now())
 
     def holder(self, hosts):

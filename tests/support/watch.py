@@ -33,6 +33,9 @@ class Watch(Observer):
         self._began = self._seen = None  # The times of the first and last response from a goose.
         self._missed = False  # True if a round has found no goose since `_seen`.
 
+    def sources(self):
+        return [it.address for it in self.living() if it.runs()]
+
     def look(self):
         began, nodes = time.monotonic(), self.living()
         self.longest_pause_s = max(self.longest_pause_s, began - (self._paused_at or began))
@@ -58,6 +61,7 @@ class Watch(Observer):
         if not (answer := self._clients[node].ask(hold)):
             return None
         self.asked += 1
+        self.heard_from(node.address, answer.sent)
         if answer.is_goose or answer.held:
             self.answers.append(answer)
         return answer.heard if answer.is_goose else None
