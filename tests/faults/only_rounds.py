@@ -9,6 +9,7 @@ rules was broken.
 """
 
 import functools
+import re
 import time
 
 from tests.faults import commands
@@ -53,7 +54,6 @@ class OnlyRounds(driver.Rounds):
         self.commands = self.observe(commands.Commands(self.folder, self.options.worker))
         self.commands.be("job")
         self.faults = faults.Faults(self.chance, PROMISE_MS / 1000)
-        self.tenures = {}  # Maps each token to the ID of its goose.
         self.nodes = three_local_nodes(self.folder, PROMISE_MS)
         self.cron = self.observe(Cron(self.nodes, self.commands.words))
 
@@ -61,7 +61,6 @@ class OnlyRounds(driver.Rounds):
         """Whether all nodes are connected and agree on the goose, and its job has run."""
         restart_exited(self.nodes)
         statuses = [it.status() for it in self.nodes]
-        self.tenures |= {it["token"]: it["id"] for it in statuses if it and it["mode"] == "goose"}
         goose = status_client.agreed_goose(statuses)
         if not goose or not status_client.are_connected(statuses):
             return False
@@ -80,14 +79,22 @@ class OnlyRounds(driver.Rounds):
         time.sleep(self.chance.random() * 2 * PERIOD_S)  # Hits the job at a random point.
         getattr(self.faults, fault)(self.goose)
 
+    def geese_of(self, token):
+        """The IDs that the nodes have logged for this token. Polling would miss a short tenure."""
+        pattern = rf"event=goose .* goose=(\w+) token={token}\b"
+        return {goose for it in self.nodes for goose in re.findall(pattern, it.words())}
+
     def finish(self):
         self.cron.stop()
         self.assertEqual(list(processes.marked(str(self.commands.log))), [],
                          "expected no process to outlive `only`")
-        for token, owner in self.commands.owners():
-            self.assertEqual(owner, self.tenures.get(token, owner),
+        owners = self.commands.owners()
+        for token, owner in owners:
+            geese = self.until(f"a node has logged the goose of token {token}",
+                               functools.partial(self.geese_of, token))
+            self.assertEqual({owner}, geese,
                              f"expected the job with token {token} to run on its goose")
-        self.totals.update(jobs=self.commands.starts, tenures=len(self.tenures))
+        self.totals.update(jobs=self.commands.starts, tenures=len(owners))
         self.totals.update(f"calls with exit code {it}" for it in sorted(self.cron.exit_codes))
 
 
