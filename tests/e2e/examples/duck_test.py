@@ -116,13 +116,22 @@ class Duck(harness.ClusterTest):
 
     def test_votes(self):
         first, second, duck = nodes = self.whole()
+
+        def is_cordoned():
+            """As a candidate, duck.py could win without ever granting a vote."""
+            if self.until_one_goose(nodes) is duck:  # Only another goose can cordon it.
+                duck.stop()
+                self.until_one_goose([first, second])
+                duck.start()
+                self.until_three_vote(nodes)
+            return first.command("cordon", duck.address)[0] == 0
+        harness.until("duck.py is cordoned", is_cordoned)
         old = self.until_one_goose(nodes)
-        if old is not duck:
-            other = second if old is first else first
-            old.kill()  # two of three voters are left, so the one in Python has to vote
-            self.assertIn(self.until_one_goose([other, duck]), (other, duck))
-            old.start()
-            self.until_three_vote(nodes)
+        other = second if old is first else first
+        old.kill()  # two of three voters are left, so the one in Python has to vote
+        self.assertIs(self.until_one_goose([other, duck]), other)
+        old.start()
+        self.until_three_vote(nodes)
 
     def test_hears_inside_tls_of_a_death_that_was_proven_in_clear(self):
         """To the other voter, which passes the proof on when it asks for a vote."""
