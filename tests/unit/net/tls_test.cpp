@@ -103,6 +103,18 @@ class Recorded {
   trust::Tls tls_{node_credentials(), ends_[0], trust::Tls::Side::client};
 };
 
+/// The first bytes of a TLS handshake record (RFC 8446 5.1).
+constexpr std::string_view handshake_record = "\x16\x03\x03";
+
+/// Reads until the server closes the connection.
+std::string read_to_end(RawClient& client) { return client.bytes(1'000'000); }
+
+/// Matches a server's side of a handshake. A server that closes without responding does not match.
+auto is_only_a_handshake() {
+  return testing::AllOf(testing::StartsWith(std::string{handshake_record}),
+                        testing::SizeIs(testing::Lt(10'000U)));
+}
+
 TEST(TlsServer, serves_plaintext_and_tls_on_the_same_port) {
   TlsServer server;
   EXPECT_EQ(RawClient(server.port(), v4, std::nullopt).get("/x").body, "/x");
@@ -136,9 +148,14 @@ TEST(TlsServer, times_out_a_slow_handshake) {
   RawClient silent{server.port(), v4, std::nullopt};
   silent.send(Recorded{}.hello().substr(0, 20));
   EXPECT_TRUE(silent.ends());
-  RawClient half_done{server.port(), v4, std::nullopt};
-  half_done.send(Recorded{}.hello());
-  EXPECT_LT(half_done.bytes(1'000'000).size(), 10'000U)
+  // On a busy machine, the timeout can expire before the server has read the hello.
+  std::string received;
+  for (int attempt = 0; attempt < 100 && received.empty(); ++attempt) {
+    RawClient half_done{server.port(), v4, std::nullopt};
+    half_done.send(Recorded{}.hello());
+    received = read_to_end(half_done);
+  }
+  EXPECT_THAT(received, is_only_a_handshake())
       << "expected the server to close the connection after sending only its handshake";
 }
 
@@ -149,7 +166,7 @@ TEST(TlsServer, closes_a_connection_that_sends_garbage) {
        {std::string(100, '\0'), std::string(20'000, 'x'), std::string{request}, hello}) {
     RawClient client{server.port(), v4, std::nullopt};
     client.send(hello + garbage);
-    EXPECT_LT(client.bytes(1'000'000).size(), 10'000U);
+    EXPECT_THAT(read_to_end(client), is_only_a_handshake());
   }
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
 }
@@ -165,20 +182,23 @@ TEST(TlsServer, refuses_a_replayed_request) {
   EXPECT_EQ(asked, 1);
   RawClient again{server.port(), v4, std::nullopt};
   again.send(recorded);
-  EXPECT_LT(again.bytes(1'000'000).size(), 10'000U)
-      << "expected the server to close the replayed connection after sending under 10 kB";
+  EXPECT_THAT(read_to_end(again), is_only_a_handshake())
+      << "expected the server to respond to the replayed hello, and then close the connection";
   EXPECT_EQ(asked, 1);
 }
 
 TEST(TlsServer, drops_the_oldest_handshake_when_too_many_are_in_progress) {
   ServerOptions options;
   options.limits.handshakes_max = 10;
+  options.limits.handshake_timeout = 600s;  // Only the limit can close a connection in time.
   TlsServer server{echo, options};
   std::vector<RawClient> half_done;
   for (int i = 0; i < 11; ++i) {
     half_done.emplace_back(server.port(), v4, std::nullopt).send(Recorded{}.hello());
+    ASSERT_EQ(half_done.back().bytes(handshake_record.size()), handshake_record)
+        << "expected the server to begin handshake " << i;
   }
-  EXPECT_LT(half_done.front().bytes(1'000'000).size(), 10'000U)
+  EXPECT_LT(read_to_end(half_done.front()).size(), 10'000U)
       << "expected the server to close the connection after sending only its handshake";
   EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
 }
@@ -195,6 +215,8 @@ TEST(TlsServer, evicts_connections_from_voters_last_when_full) {
     for (const std::string& said : {std::string{}, Recorded{}.hello()}) {
       for (int i = 0; i < 30; ++i) {
         strangers.emplace_back(server.port(), v4, std::nullopt).send(said);
+        // A handshake that began late could evict the request below.
+        if (!said.empty()) strangers.back().bytes(1);
       }
     }
     EXPECT_EQ(RawClient(server.port(), v4, node_credentials()).get("/x").body, "/x");
