@@ -54,8 +54,8 @@ class Scripts : public testing::Test {
     loop_.run();
     return shown;
   }
-  void swap(const std::string& version) {
-    script_->swap({.version = version, .record = record}, [this] { loop_.stop(); });
+  void swap(const std::string& version, const LeaseRecord& next = record) {
+    script_->swap({.version = version, .record = next}, [this] { loop_.stop(); });
     loop_.run();
   }
   [[nodiscard]] std::string text_of(const std::string& name) const {
@@ -86,8 +86,12 @@ TEST_F(Scripts, can_read_and_swap_the_lease_record) {
       << "expected an empty result, because no record has been written yet";
   swap("");
   EXPECT_EQ(read(), (ReadResult{.version = to_text(record), .record = record}));
-  swap("another one");
-  EXPECT_EQ(read()->record, record);
+  const LeaseRecord next{.holder = "b.2", .token = Token{8}, .ttl = 30s, .nonce = 6};
+  swap("another one", next);
+  EXPECT_EQ(read(), (ReadResult{.version = to_text(record), .record = record}))
+      << "expected no change, because the swap did not name the stored version";
+  swap(to_text(record), next);
+  EXPECT_EQ(read(), (ReadResult{.version = to_text(next), .record = next}));
   EXPECT_EQ(said_, std::vector<std::string>{});
 }
 
