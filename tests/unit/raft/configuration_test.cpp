@@ -215,8 +215,16 @@ TEST(Change, that_is_invalid_is_refused_with_a_reason) {
 TEST(Change, adds_one_voter_at_a_time) {
   auto [raft, now] = leader_with_observer();
   static_cast<void>(raft.step(now, LinkUp{life(n5), 10, "localhost:4005", true}));
-  static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{1}}));
+  const Effects effects = raft.step(now, ChangeRequest{AddVoter{member(n4)}, Ticket{3}});
   EXPECT_EQ(raft.record().config.members.size(), 4U);
+  EXPECT_EQ(ask(raft, now, AddVoter{member(n5)}), Outcome::change_in_flight);
+  EXPECT_FALSE(raft.record().config.has(n5))
+      << "expected n5 to wait, because a majority has not acknowledged the addition of n4";
+  for (const NodeId voter : {n2, n3, n4}) {
+    static_cast<void>(acknowledge(raft, now, voter, round_in(effects)));
+  }
+  static_cast<void>(raft.step(now, ChangeRequest{AddVoter{member(n5)}, Ticket{4}}));
+  EXPECT_TRUE(raft.record().config.has(n5));
 }
 
 // The removal is recorded so that the node's id can never become a voter again.
