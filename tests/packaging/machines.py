@@ -316,8 +316,9 @@ class Machines(MachinesTest):
         self.on_each("install -D run.conf /etc/systemd/system/duckduckgoose.service.d/run.conf; "
                      "systemctl daemon-reload")
         self.restart_one_after_the_other()
-        harness.until("exactly one copy of the command is running", lambda: sorted(
-               self.on_each("pgrep --exact sleep | wc --lines")) == ["0\n", "0\n", "1\n"])
+        copies = "duckduckgoose status --quiet && echo goose; pgrep --exact sleep | wc --lines"
+        harness.until("the goose runs the only copy of the command",
+                      lambda: sorted(self.on_each(copies)) == ["0\n", "0\n", "goose\n1\n"])
 
         block = drop_in[drop_in.index("#User="):drop_in.index("# For a command")]
         lifted = re.sub("(?m)^#(?=[A-Z])", "", block).replace("User=worker", "User=daemon")
