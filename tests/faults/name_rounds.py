@@ -67,8 +67,6 @@ class Hosts:
             node.variables["DUCK_JOIN"] = first.address
         for node in self._nodes:
             node.start()
-        self.is_claimed = True
-        self._level = options.contain
 
     def _make_services(self, folder: str, options: argparse.Namespace) -> list[Service]:
         contain = ["--contain", options.contain] if options.contain else []
@@ -116,9 +114,14 @@ class Hosts:
         processes.send(self._runner().keeper(), signal.SIGKILL)
 
     def runner_and_keeper_killed(self) -> None:
-        """The kernel kills the command only at the containment levels in KERNEL_KILLS."""
-        self.is_claimed = self._level in runs.KERNEL_KILLS
-        self._runner().kill()
+        """The node must kill the command's processes, unless the kernel does."""
+        victim = self._runner()
+        held = [(it.commands, it.commands.newest) for it in self._services if it.holder() is victim]
+        victim.kill()
+        # Restarting the runner any sooner would kill a surviving command before it could overlap.
+        for log, token in held:
+            harness.until(f"a command starts with a token higher than {token}",
+                          lambda: log.owners()[-1][0] > token, faults.PATIENCE_S)
 
     def runner_stopped(self) -> None:
         self._stop_for_a_while(self._runner().pid())
@@ -198,18 +201,12 @@ class NameRounds(driver.Rounds):
         behaviour = self.chance.choice(BEHAVIOURS)
         for it in self.commands.values():
             it.be(behaviour)
-        self.hosts.is_claimed = True
         getattr(self.hosts, fault)()
         return f"with the next behaviour {behaviour}"
 
-    def check(self, fault: str) -> list[str]:
-        problems = [f"{name}: {problem}" for name, it in self.commands.items()
-                    for problem in it.kill_leaks() + it.new_violations()]
-        if self.hosts.is_claimed:
-            return problems
-        for it in problems:
-            print(f"{fault} (not claimed): {it}")
-        return []
+    def check(self, _fault: str) -> list[str]:
+        return [f"{name}: {problem}" for name, it in self.commands.items()
+                for problem in it.kill_leaks() + it.new_violations()]
 
     def finish(self) -> None:
         self.hosts.stop()
