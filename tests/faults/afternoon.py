@@ -321,6 +321,8 @@ def machines_in(folder, words):
 
 
 class Afternoon(driver.Rounds):
+    fault_names = EVENTS
+
     def setUp(self):
         super().setUp()
         run = self.observe(commands.Commands(self.folder, self.options.worker))

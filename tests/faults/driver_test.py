@@ -2,11 +2,12 @@
 
 import contextlib
 import io
+import re
 import time
 import unittest
 
 from tests.faults import sabotage
-from tests.support import driver, harness
+from tests.support import ROOT, driver, harness
 from tests.support.observer import Observer
 
 
@@ -37,9 +38,9 @@ class Healthy:
 
 
 class Driver(unittest.TestCase):
-    def assert_exits(self, code, text, **overrides):
+    def assert_exits(self, code, text, *words, **overrides):
         """Plays three rounds of Healthy, with these methods and attributes replaced."""
-        options = driver.parser(__doc__, rounds=3).parse_args(["unused"])
+        options = driver.parser(__doc__, rounds=3).parse_args(["unused", *words])
         output = io.StringIO()
         with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output), \
                 self.assertRaises(SystemExit) as exited:
@@ -49,6 +50,11 @@ class Driver(unittest.TestCase):
 
     def test_plays_every_round_even_if_they_do_not_divide_evenly_among_clusters(self):
         self.assert_exits(0, "3 rounds from seed 1, 3 faults, 0 wrong")
+
+    def test_can_require_that_every_fault_is_played(self):
+        self.assert_exits(0, "0 wrong", "--all-faults", fault_names=["crash", "pause", "cut"])
+        self.assert_exits(1, "the run missed ['pause']", "--all-faults",
+                          schedule=lambda _: ["crash"])
 
     def test_counts_every_failed_check(self):
         self.assert_exits(1, "3 wrong", check=lambda *_: ["too late"])
@@ -76,6 +82,22 @@ class Driver(unittest.TestCase):
         self.assert_exits(1, "'seeing nothing': ['the observer ScriptedObserver'", inject=inject)
 
 
+class ListedRuns(unittest.TestCase):
+    def test_the_nightly_run_plays_every_fault_of_every_program(self):
+        listed = re.sub(r"#.*|\\\n", "", (ROOT / "tests/process_tests.txt").read_text())
+        nightly = [it for it in map(str.split, listed.splitlines()) if it and "nightly" in it[1]]
+        programs = [it for it in (ROOT / "tests").rglob("*.py")
+                    if "driver.main(" in it.read_text() and it.name != "driver_test.py"]
+        self.assertTrue(programs, "expected to find the programs that use the driver")
+        for program in programs:
+            module = ".".join(program.relative_to(ROOT / "tests").with_suffix("").parts)
+            runs = [it for it in nightly if module in it[2:]]
+            self.assertTrue(runs, f"expected a nightly run of {module}")
+            for run in runs:
+                self.assertIn("$all_faults", run, f"expected {run[0]} to require every fault")
+                self.assertNotIn("--faults", run, f"expected {run[0]} to leave out no fault")
+
+
 class Observers(unittest.TestCase):
     def test_an_earlier_sighting_does_not_hide_blindness(self):
         with ScriptedObserver() as observer:
@@ -89,6 +111,13 @@ class Observers(unittest.TestCase):
         with observer:
             observer.verify()
         self.assertFalse(observer.is_seeing(times[-1]))
+
+    def test_a_sighting_does_not_hide_a_silent_source(self):
+        with ScriptedObserver() as observer:
+            observer.sources = lambda: ["left"]
+            observer.heard_from("left", time.monotonic())  # Hearing it once is not enough.
+            self.assertRaisesRegex(AssertionError, r"silent sources: \['left'\]",
+                                   observer.verify, 0.1)
 
     def test_each_violation_is_reported_once(self):
         observer = ScriptedObserver()

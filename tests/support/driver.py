@@ -31,6 +31,8 @@ def parser(docstring, *paths, rounds=None, seed=True, choose_faults=False):
     made.set_defaults(rounds=1, seed=1, faults=None, logs=None)
     for name in "program", *paths:
         made.add_argument(name, type=os.path.abspath)
+    made.add_argument("--all-faults", action="store_true",
+                      help="fail if the run ends before it has played every fault")
     if rounds:
         made.add_argument("--rounds", type=int, default=rounds)
     if seed:
@@ -59,6 +61,7 @@ class Session:
     def __init__(self, options, fault_names):
         self.options, self.chance = options, random.Random(options.seed)
         self.deck = faults.deck(self.chance, options.faults or fault_names)
+        self.unplayed = set(options.faults or fault_names)
         self.played = self.wrong = 0
         self.rows = collections.defaultdict(list)
         self.totals = collections.Counter()
@@ -184,6 +187,7 @@ class Rounds(harness.ClusterTest):
         self.settle(label)
         print(f"{time.monotonic() - self.began:.1f} s", details or "", file=sys.stderr)
         self.session.played += 1
+        self.session.unplayed.discard(fault)
         self._report(label, self.check(fault))
 
     def _report(self, label, problems):
@@ -210,5 +214,8 @@ def main(title, kind, options):
     for _, reason in result.skipped:
         skips.skip_all(reason)
     session.wrong += not result.wasSuccessful()
+    if options.all_faults and session.unplayed and result.wasSuccessful():
+        session.wrong += 1
+        print(f"expected every fault to be played, but the run missed {sorted(session.unplayed)}")
     session.print_summary(title, kind.columns)
     sys.exit(1 if session.wrong else 0)
