@@ -8,6 +8,7 @@ import sys
 import unittest
 from unittest import mock
 
+from tests.e2e.cli.unit_test import WithScript
 from tests.packaging import old_kernel
 from tests.support import harness, sandbox
 from tests.support.processes import alive, child_named
@@ -124,6 +125,15 @@ class ForbiddenMemoryLocks(RunnersTest):
                 env=harness.environment(), preexec_fn=old_kernel.forbid_memory_locking,
                 capture_output=True, text=True, timeout=harness.LIMIT, check=False)
             self.assertEqual((done.returncode, done.stdout), (0, "ran\n"), done.stderr)
+
+
+@unittest.skipIf(platform.machine() != "x86_64", "needs the system call numbers of x86-64")
+class UnitWithForbiddenMemoryLocks(WithScript):
+    def test_is_started_without_the_lock(self):
+        _, _, err = harness.call("unit", "follow", "web.service", self.group,
+                                 env=harness.environment(DUCK_NAME="web", **self.variables),
+                                 preexec_fn=old_kernel.forbid_memory_locking)
+        self.assertEqual(self.jobs(), ["start --no-block web.service"], err)
 
 
 class Notes(RunnersTest):
