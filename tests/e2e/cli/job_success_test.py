@@ -115,6 +115,9 @@ class Success(ServiceJobTest):
         self.service_on(self.a)
         self.assert_survives_ctrl_z(f"--name {self.name}.db")
 
+    def test_ctrl_z_does_not_hang_a_pipeline_if_the_calling_script_traps_it(self) -> None:
+        self.assert_survives_ctrl_z(guard="sh -c 'trap : TSTP; guard $0; true'")
+
     def assert_ctrl_z_holds_the_calling_script(self, options: str = "") -> None:
         wait = "touch done; until [ -e ended ]; do sleep 0.1; done; sleep 1"
         result = self.in_terminal(f"echo working; {UNTIL_DONE}; touch ended",
@@ -159,6 +162,7 @@ class Success(ServiceJobTest):
         self.assert_ends(self.beside(self.b, f"kill -9 {server}"), 0, "went down", "pipefail")
         self.assertEqual((self.record()["state"], len(self.starts())), ("succeeded", 1))
         self.assertRegex("".join(self.notes()), "job_in_doubt .*its service went down")
+        self.assert_doubt_metric(1)
 
     def test_killed_processes_do_not_hide_a_crash_of_the_service(self) -> None:
         server = server_of(self.service_on(self.b))
