@@ -51,20 +51,30 @@ class Source(unittest.TestCase):
 
     @staticmethod
     def wait_module():
-        modules = ("ansible.module_utils.basic", "ansible.module_utils.duckduckgoose")
-        with mock.patch.dict(sys.modules, dict.fromkeys(modules, mock.Mock())):
+        with mock.patch.dict(sys.modules, {"ansible.module_utils.basic": mock.Mock()}):
+            utils = runpy.run_path(str(ansible_hosts.ROLE / "module_utils/duckduckgoose.py"))
+            sys.modules["ansible.module_utils.duckduckgoose"] = mock.Mock(
+                has_runner=utils["has_runner"])
             return runpy.run_path(str(ansible_hosts.ROLE / "library/duckduckgoose_wait.py"))
 
     def test_a_worker_with_short_batches_is_stable_but_a_crash_loop_is_not(self):
-        for pause, tokens, is_stable in (("starting", (1, 1), True), ("failing", (1, 1), False),
-                                         ("starting", (1, 2), False)):
+        """Each poll has the states of two machines. The first poll finds `running waiting`."""
+        for polls, is_stable in ((("starting waiting", "running waiting"), True),
+                                 (("stopping waiting", "waiting running"), True),
+                                 (("failing waiting", "running waiting"), False),
+                                 (("aside running", "aside running"), False),
+                                 (("failed running", "waiting running"), False)):
             stability, node = self.wait_module()["Stability"](), mock.Mock()
-            for now, state, token in ((0, "running", tokens[0]), (5, pause, tokens[0]),
-                                      (11, "running", tokens[1])):
-                node.service.return_value = {"state": state, "state_ms": 1000, "token": token}
+            for now, poll in zip((0, 5, 11), ("running waiting", *polls)):
+                states = poll.split()
+                active = int(states[1] == "running")
+                node.service.return_value = {
+                    "goose": {"id": active}, "token": active, "state": states[active],
+                    "state_ms": 1000,
+                    "machines": [{"id": id_, "state": it} for id_, it in enumerate(states)]}
                 with mock.patch("time.monotonic", return_value=now):
                     why = stability.why_not(node, "batch")
-            self.assertEqual(why is None, is_stable)
+            self.assertEqual(why is None, is_stable, polls)
 
     def test_a_slow_voter_does_not_block_a_restart_but_a_missing_one_does(self):
         wait = self.wait_module()

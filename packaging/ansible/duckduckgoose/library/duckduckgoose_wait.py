@@ -39,27 +39,35 @@ def why_not_running(node: Node, service: str) -> str | None:
 
 
 class Stability:
-    """A service is stable once it has run for a while without failing. It can exit with 0 and be
-    restarted in that time. After any other exit it is `failing` for a second, which a poll sees.
+    """A service is stable once it has run for a while without failing. It can exit with 0 in that
+    time, and be restarted or handed over. After any other exit, polls see the service `failing`,
+    its runner down, or the machine that it has left standing aside.
     """
 
     def __init__(self) -> None:
-        self._turn: int | None = None
         self._since: float | None = None
+        self._holders: set[str] = set()  # The machines that have run the service since then.
 
     def why_not(self, node: Node, service: str) -> str | None:
         if not service:
             return why_not_joined(node, service)
         entry = node.service(service)
-        state, now = entry.get("state"), time.monotonic()
-        if state not in ("running", "starting") or entry.get("token") != self._turn:
-            self._turn, self._since = entry.get("token"), None
-        if state == "running" and self._since is None:
-            self._since = now - entry.get("state_ms", 0) / 1000
-        is_stable = state == "running" and self._since is not None and now - self._since >= STABLE_S
-        if "disabled" in entry or is_stable:
+        if "disabled" in entry or self._is_stable(entry):
             return None
         return f"the service did not stay up for {STABLE_S} s on any machine"
+
+    def _is_stable(self, entry: dict[str, Any]) -> bool:
+        states = {it["id"]: it["state"] for it in entry.get("machines", []) if has_runner(it)}
+        if entry.get("state") == "failing" or not self._holders.issubset(states):
+            self._since, self._holders = None, set()
+        if entry.get("state") != "running":
+            return False
+        now, uptime = time.monotonic(), entry.get("state_ms", 0) / 1000
+        if self._since is None:
+            self._since = now - uptime
+        self._holders.add(entry["goose"]["id"])
+        has_failed_over = any(states.get(it) not in ("running", "waiting") for it in self._holders)
+        return uptime >= STABLE_S or (now - self._since >= STABLE_S and not has_failed_over)
 
 
 def has_spare_voter(status: dict[str, Any]) -> bool:
