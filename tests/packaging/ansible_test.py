@@ -9,6 +9,7 @@ without asking the cluster.
 
 import base64
 import json
+import re
 import runpy
 import shutil
 import subprocess
@@ -152,8 +153,10 @@ class NewCluster(RoleTest):
         self.assertEqual(len(set(stamps)), len(stamps), "expected at most one run per minute")
 
     def refuses_bad_input(self):
-        bad = {"duckduckgoose_services": {"Web": {"CMD": "a \\\n b\n", "DUCK_ON_DUCK": "a\nb"}},
-               "duckduckgoose_settings": {"DUCK_ON_CHANGE": "a;\nb\n"}, "duckduckgoose_jobs": {
+        web = {"CMD": "a \\\n b \\ \r\n c\n", "UNIT": ["a\n", "b\n"], "DUCK_ON_DUCK": "a\nb"}
+        settings = {"DUCK_ON_CHANGE": "a;\nb\n", "DUCK_ON_GOOSE": "a\rb", "DUCK_VIP": ["a\nb"]}
+        bad = {"duckduckgoose_services": {"Web": web},
+               "duckduckgoose_settings": settings, "duckduckgoose_jobs": {
             "late": {"schedule": "0 24 * * *", "every": "1d", "command": "true"},
             "unitless": {"schedule": "@daily", "every": 1, "command": "true"},
             "poll": {"schedule": "0/5 * * * *", "every": "5m", "command": "true"},
@@ -165,10 +168,10 @@ class NewCluster(RoleTest):
         self.hosts["b"] = None
         for reason in ("invalid service name", "from 0 to 23 instead of 24", "invalid period",
                        "1-5/2 instead of", "is too long", "invalid user",
-                       "cannot determine the address of b", "invalid value of DUCK_ON_DUCK",
-                       "invalid value of DUCK_ON_CHANGE"):
+                       "cannot determine the address of b"):
             self.assertIn(reason, output)
-        self.assertNotIn("invalid value of CMD", output)
+        self.assertEqual(set(re.findall(r"invalid value of (\w+)", output)),
+                         {"DUCK_ON_DUCK", *settings})
         for key, value, reason in ("serial", 1, "remove `serial`"), ("strategy", "free", "free"):
             self.playbook[0][key] = value
             self.play_fails(reason)
