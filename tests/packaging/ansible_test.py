@@ -240,6 +240,7 @@ class Success(RoleTest):
         self.use_a_condition_facts_and_the_vault()
         active = self.shows_findings()
         self.assertIn("DUCK_ON_CHANGE=true TOKEN\n", self.files()[0])
+        self.assertEqual(self.a.run(f"stat --format=%a /etc/default/{NODE}"), "600\n")
         self.assertIn("sh -c 'true TOKEN'\n", self.a.run(f"cat /etc/cron.d/{NODE}"))
         logged = self.a.run("journalctl --output=cat | grep 'Invoked with'")
         self.assertIn("upgrade_runners=", logged)
@@ -282,6 +283,39 @@ class Success(RoleTest):
         output = self.play_is_refused("cannot add the service", "--limit", "a")
         self.assertIn(f"{OUTSIDER} has the service", output)
         del self.services["new"]
+
+
+class Passwords(RoleTest):
+    FILES = f"/etc/default/{NODE} /etc/{NODE}/names.d/mail /etc/{NODE}/names.d/web"
+
+    def test_are_not_printed_and_their_files_are_private(self):
+        settings = self.variables["duckduckgoose_settings"]
+        settings |= {"DUCK_PORT": 4100, "DUCK_ON_CHANGE": self.encrypted("true 'TOKEN' \"1\"")}
+        self.variables["vault_word"] = self.encrypted("TOKEN2")
+        self.variables["duckduckgoose_jobs"]["backup"]["command"] = "true {{ vault_word }}"
+        self.services["mail"] |= {"DUCK_READY": self.encrypted("true TOKEN3"),
+                                  "DUCK_ON_CHANGE": "{{ vault_wrod }}"}
+        self.assertNotIn("TOKEN", self.play_fails("'vault_wrod' is undefined"))
+        self.services["mail"] |= {"DUCK_READY": None, "DUCK_ON_CHANGE": "true {{ vault_word }}"}
+        output = self.play_privately("644 600 644")
+        self.assertIn("+UNIT=nginx.service", output)
+        self.assertIn("[WARNING]: all users can read a Vault value", output)
+        self.a.run(f"runuser -u admin -- {NODE} status --name mail")
+
+        self.services["mail"]["DUCK_HEALTH_RETRIES"] = "{{ vault_word }}"
+        self.assertNotIn("TOKEN", self.play_is_refused("DUCK_HEALTH_RETRIES", "--diff"))
+        del self.services["mail"]["DUCK_HEALTH_RETRIES"]
+        self.variables["duckduckgoose_jobs"]["backup"]["command"] = "true"
+        self.variables["duckduckgoose_private"] = ["settings", "services"]
+        before = self.invocations()
+        self.play_privately("600 600 600")
+        self.assertEqual(self.invocations(), before)
+
+    def play_privately(self, modes):
+        output = self.play("-vvv", "--diff")
+        self.assertNotIn("TOKEN", output)
+        self.assertEqual(self.a.run(f"stat --format=%a {self.FILES}").split(), modes.split())
+        return output
 
 
 class SecondAttempt(RoleTest):

@@ -1,12 +1,14 @@
-"""Checks the parts of a cron job's line. Each filter returns what it expected, or nothing.
+"""Checks the parts of a cron job's line, and locates Vault values in files.
 
-Debian's cron ignores a whole file if one line is invalid, and reports that only in its log.
+Debian's cron ignores a whole file if one line is invalid, and reports that only in its log. Each
+check returns what it expected, or nothing.
 """
 
 from __future__ import annotations
 
+import json
 import re
-from typing import Callable
+from typing import Any, Callable
 
 NICKNAMES = "@hourly @daily @midnight @weekly @monthly @yearly @annually".split()
 MONTHS = "jan feb mar apr may jun jul aug sep oct nov dec".split()
@@ -61,7 +63,19 @@ def period_problem(period: str) -> str:
     return ""
 
 
+def spans(files: dict[str, str], values: list[str]) -> dict[str, list[list[int]]]:
+    """Where each file contains one of the values, which settings.j2 might have escaped.
+
+    A module cannot take the values themselves: with no_log, Ansible would mask them wherever they
+    occur in its result, even in a path.
+    """
+    forms = sorted({*values, *(json.dumps(it, ensure_ascii=False)[1:-1] for it in values)})
+    return {unit: [[text.find(it), text.find(it) + len(it)] for it in forms if it in text]
+            for unit, text in files.items()}
+
+
 class FilterModule:
-    def filters(self) -> dict[str, Callable[[str], str]]:
-        return {"duckduckgoose_schedule_problem": schedule_problem,
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {"duckduckgoose_spans": spans,
+                "duckduckgoose_schedule_problem": schedule_problem,
                 "duckduckgoose_period_problem": period_problem}

@@ -7,7 +7,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.duckduckgoose import (
-    BINARY, DATA, SECRET, SERVICE_FILES, Node, has_changed_since_start, service_of)
+    BINARY, DATA, JOBS_FILE, SECRET, SERVICE_FILES, Node, has_changed_since_start, service_of)
 
 
 def services(module: AnsibleModule) -> list[str]:
@@ -50,6 +50,8 @@ def main() -> None:
         "services": names,
         "loaded_hashes": {it: loaded_hash(module, it) for it in names},
         "has_cron": any(map(module.get_bin_path, ("cron", "crond"))),
+        # jobs.j2 writes this comment.
+        "has_private_jobs": JOBS_FILE.exists() and b"\n# Private:" in JOBS_FILE.read_bytes(),
         "is_debian": os.path.exists("/etc/debian_version"),
     })
 

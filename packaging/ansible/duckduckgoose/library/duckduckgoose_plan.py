@@ -8,15 +8,21 @@ that was interrupted between a change and its restart.
 from __future__ import annotations
 
 import os
+import pathlib
 import re
+import stat
 import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.duckduckgoose import (
-    NODE_FILE, POLL_INTERVAL_S, SECRET, SERVICE_FILES, Node, has_changed_since_start, service_of)
+    DEFAULT_PORT, NODE_FILE, POLL_INTERVAL_S, SECRET, SERVICE_FILES, WILDCARDS, Node,
+    has_changed_since_start, service_of)
 
 ELECTION_LIMIT_S = 10
+# Runs its arguments, and removes the quoted parts of their errors.
+WITHOUT_QUOTATIONS = r"""sh -c 'text=$("$@" 2>&1) && exit
+printf "%%s\n" "$text" | LC_ALL=C sed "s/\".*\"/(hidden)/" >&2; exit 1' sh """
 
 
 def runs_old_binary(properties: dict[str, str]) -> bool:
@@ -39,6 +45,32 @@ def workloads(text: str) -> list[str]:
     return re.findall(r"[^\s,\"']+", lines[-1]) if lines else []
 
 
+def has_custom_endpoint(text: str) -> bool:
+    """Whether commands have to read the node's file to find the node."""
+    settings = dict(re.findall(r"(?m)^(\w+)=(.*)$", text))
+    return ((settings.get("DUCK_PORT") or str(DEFAULT_PORT)) != str(DEFAULT_PORT)
+            or settings.get("DUCK_LISTEN", "").strip("[]") not in WILDCARDS)
+
+
+def protection(module: AnsibleModule, unit: str, path: pathlib.Path, text: str) -> dict[str, Any]:
+    """Chooses the file's mode, and whether the play must avoid printing its old and new text."""
+    old_mode = path.stat().st_mode & 0o777 if path.exists() else 0o644
+    old_text = path.read_text(errors="replace") if path.exists() else ""
+    secrets = [text[start:end] for start, end in module.params["vault_spans"][unit]]
+    # Someone might rely on the mode of a file that already has these values.
+    has_new_secret = any(it not in old_text for it in secrets)
+    is_needed = not service_of(unit) and has_custom_endpoint(text)
+    is_private = module.params["private"] or (has_new_secret and not is_needed)
+    mode = 0o600 if is_private and old_mode & stat.S_IROTH else old_mode
+    if secrets and mode & stat.S_IROTH:
+        kind = "services" if service_of(unit) else "settings"
+        price = ", but then only root's commands find the node without --node" if is_needed else ""
+        module.warn(f"all users can read a Vault value in {path}; to prevent that, add `{kind}` to "
+                    f"duckduckgoose_private{price}")
+    return {"mode": f"{mode:04o}", "needs_chmod": path.exists() and mode != old_mode,
+            "is_hidden": bool(secrets) or not mode & stat.S_IROTH}
+
+
 def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     node, service = Node(module), service_of(unit)
     path = SERVICE_FILES / service if service else NODE_FILE
@@ -55,15 +87,18 @@ def plan(module: AnsibleModule, unit: str, text: str) -> dict[str, Any]:
     # A node without a goose does not have to wait for its turn. Otherwise, the role could never
     # correct the setting that keeps the node out of the cluster.
     is_serving = is_running and (bool(service) or sees_goose(node))
+    access = protection(module, unit, path, text)
+    option = f"--name {service}" if service else "--node-file"
+    wrapper = WITHOUT_QUOTATIONS if access["is_hidden"] else ""
     return {
+        **access,
         "name": unit,
         "action": "none" if not is_outdated else "restart" if is_serving else "start",
         "has_new_file": has_new_file,
         "is_leader": node.is_leader(service),
         "is_enabled": properties.get("UnitFileState") == "enabled",
         "path": str(path),
-        "mode": f"{path.stat().st_mode & 0o777:04o}" if path.exists() else "0644",
-        "validate_option": f"--name {service}" if service else "--node-file",
+        "validate": f"{wrapper}duckduckgoose validate --strict {option} %s",
         "workloads": workloads(text) if service else [],
     }
 
@@ -72,6 +107,8 @@ def main() -> None:
     module = AnsibleModule(supports_check_mode=True, argument_spec={
         # The files might contain passwords, which must not reach the journal.
         "files": {"type": "dict", "required": True, "no_log": True},
+        "vault_spans": {"type": "dict", "required": True},
+        "private": {"type": "bool", "required": True},
         "upgrade_runners": {"type": "bool", "required": True},
         "assume_upgrade": {"type": "bool", "required": True},
     })

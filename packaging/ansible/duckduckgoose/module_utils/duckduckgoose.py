@@ -13,10 +13,12 @@ from ansible.module_utils.basic import AnsibleModule
 
 BINARY = pathlib.Path("/usr/bin/duckduckgoose")
 DATA = pathlib.Path("/var/lib/duckduckgoose")
+JOBS_FILE = pathlib.Path("/etc/cron.d/duckduckgoose")
 NODE_FILE = pathlib.Path("/etc/default/duckduckgoose")
 SECRET = pathlib.Path("/etc/duckduckgoose/secret")
 SERVICE_FILES = pathlib.Path("/etc/duckduckgoose/names.d")
 DEFAULT_PORT = 4001
+WILDCARDS = ("", "::", "0.0.0.0")
 REQUEST_LIMIT_S = 10
 POLL_INTERVAL_S = 0.5
 
@@ -56,7 +58,7 @@ class Node:
             return None
         variables = dict(it.split("=", 1) for it in text.split("\0") if "=" in it)
         host = variables.get("DUCK_LISTEN", "").strip("[]")
-        return ("localhost" if host in ("", "::", "0.0.0.0") else host,
+        return ("localhost" if host in WILDCARDS else host,
                 int(variables.get("DUCK_PORT") or DEFAULT_PORT))
 
     def status(self) -> dict[str, Any]:

@@ -54,12 +54,17 @@
     _ddg_files: "{{ lookup('template', 'services.j2') | from_yaml }}"
 
 - name: Write the cron jobs
-  ansible.builtin.template:
+  ansible.builtin.template: &jobs
     src: jobs.j2
     dest: /etc/cron.d/duckduckgoose
     owner: root
     mode: "0600"
-  when: _ddg_jobs | length > 0
+  when: _ddg_jobs | length > 0 and not (_ddg_has_private_jobs or _ddg_machine.has_private_jobs)
+
+- name: Write the cron jobs that --diff must not show
+  ansible.builtin.template: *jobs
+  diff: false
+  when: _ddg_jobs | length > 0 and (_ddg_has_private_jobs or _ddg_machine.has_private_jobs)
 
 - name: Remove the last cron job
   ansible.builtin.file:

@@ -33,7 +33,7 @@
         fail_msg: "{{ _ddg_problems }}"
         quiet: true
       vars:
-        _ddg_problems: "{{ lookup('template', 'problems.j2').splitlines() | map('trim') | select | list }}"
+        _ddg_problems: "{{ query('duckduckgoose_errors') or lookup('template', 'problems.j2').splitlines() | map('trim') | select | list }}"
 
     - name: Install the package
       ansible.builtin.import_tasks: package.yml

@@ -21,11 +21,8 @@
       changed_when: true
 
     - name: Write the file of {{ _ddg_turn }}
-      ansible.builtin.copy:
-        content: "{{ _ddg_files[turn.unit.name] }}"
-        dest: "{{ turn.unit.path }}"
-        mode: "{{ turn.unit.mode }}"
-        validate: duckduckgoose validate --strict {{ turn.unit.validate_option }} %s
+      ansible.builtin.import_tasks: write.yml
+      vars: {_ddg_written: ["{{ turn.unit }}"]}
 
     - name: Restart {{ _ddg_turn }}
       ansible.builtin.systemd:

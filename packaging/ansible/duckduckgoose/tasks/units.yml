@@ -5,15 +5,27 @@
 - name: Apply the configuration
   any_errors_fatal: true
   vars:
+    _ddg_kind: "{{ 'settings' if 'duckduckgoose' in _ddg_files else 'services' }}"
     _ddg_down: "{{ _ddg_plan.units | selectattr('action', '==', 'start') | list }}"
     _ddg_workloads: "{{ _ddg_down | map(attribute='workloads') | flatten }}"
   block:
     - name: Find out what to start or restart
       duckduckgoose_plan:
         files: "{{ _ddg_files }}"
+        vault_spans: "{{ _ddg_files | duckduckgoose_spans(query('duckduckgoose_vault', _ddg_kind, 'host_settings')) }}"
+        private: "{{ _ddg_kind in duckduckgoose_private }}"
         upgrade_runners: "{{ duckduckgoose_upgrade_runners }}"
         assume_upgrade: "{{ ansible_check_mode and _ddg_upgrade is changed }}"
       register: _ddg_plan
+
+    - name: Make files private before they get a password
+      ansible.builtin.file:
+        path: "{{ unit.path }}"
+        mode: "{{ unit.mode }}"
+      loop: "{{ _ddg_plan.units | selectattr('needs_chmod') | list }}"
+      loop_control: &unit
+        loop_var: unit
+        label: "{{ unit.name }}"
 
     - name: Disable the systemd units that new runners will supervise
       ansible.builtin.command: systemctl disable {{ item }}  # noqa: command-instead-of-module
@@ -21,15 +33,8 @@
       changed_when: true
 
     - name: Write the files of new or stopped units
-      ansible.builtin.copy:
-        content: "{{ _ddg_files[unit.name] }}"
-        dest: "{{ unit.path }}"
-        mode: "{{ unit.mode }}"
-        validate: duckduckgoose validate --strict {{ unit.validate_option }} %s
-      loop: "{{ _ddg_down }}"
-      loop_control: &unit
-        loop_var: unit
-        label: "{{ unit.name }}"
+      ansible.builtin.import_tasks: write.yml
+      vars: {_ddg_written: "{{ _ddg_down }}"}
 
     - name: Stop the systemd units that new runners will supervise
       ansible.builtin.command: systemctl stop {{ item }}  # noqa: command-instead-of-module
