@@ -291,11 +291,13 @@ class Passwords(RoleTest):
     def test_are_not_printed_and_their_files_are_private(self):
         settings = self.variables["duckduckgoose_settings"]
         settings |= {"DUCK_PORT": 4100, "DUCK_ON_CHANGE": self.encrypted("true 'TOKEN' \"1\"")}
-        self.variables["vault_word"] = self.encrypted("TOKEN2")
+        self.hosts["a"] = self.hosts["b"] = {"vault_word": self.encrypted("TOKEN2")}
         self.variables["duckduckgoose_jobs"]["backup"]["command"] = "true {{ vault_word }}"
         self.services["mail"] |= {"DUCK_READY": self.encrypted("true TOKEN3"),
                                   "DUCK_ON_CHANGE": "{{ vault_wrod }}"}
         self.assertNotIn("TOKEN", self.play_fails("'vault_wrod' is undefined"))
+        self.services["mail"]["DUCK_ON_CHANGE"] = "{{ vault_word | qoute }}"  # Fails on c too.
+        self.assertNotIn("TOKEN", self.play_fails("mail.DUCK_ON_CHANGE: its template failed"))
         self.services["mail"] |= {"DUCK_READY": None, "DUCK_ON_CHANGE": "true {{ vault_word }}"}
         output = self.play_privately("644 600 644")
         self.assertIn("+UNIT=nginx.service", output)

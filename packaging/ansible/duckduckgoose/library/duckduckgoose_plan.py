@@ -55,7 +55,7 @@ def has_custom_endpoint(text: str) -> bool:
 def protection(module: AnsibleModule, unit: str, path: pathlib.Path, text: str) -> dict[str, Any]:
     """Chooses the file's mode, and whether the play must avoid printing its old and new text."""
     old_mode = path.stat().st_mode & 0o777 if path.exists() else 0o644
-    old_text = path.read_text(errors="replace") if path.exists() else ""
+    old_text = path.read_text("utf-8", errors="replace") if path.exists() else ""
     secrets = [text[start:end] for start, end in module.params["vault_spans"][unit]]
     # Someone might rely on the mode of a file that already has these values.
     has_new_secret = any(it not in old_text for it in secrets)

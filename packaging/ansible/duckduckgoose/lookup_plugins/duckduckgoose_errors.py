@@ -9,7 +9,6 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.lookup import LookupBase
 
 # The endings of Ansible's errors that quote only a name.
@@ -18,11 +17,10 @@ SAFE_CAUSE = re.compile(r"('\w+' is undefined|'[\w. ]+' has no attribute '\w+')\
 
 class LookupModule(LookupBase):
     def run(self, terms: list[str], variables: Any = None, **_: Any) -> list[str]:
-        names = ["duckduckgoose_settings", "duckduckgoose_host_settings"]
-        # A witness might lack the facts that the services and jobs use.
-        witness = self._templar.template(variables.get("duckduckgoose_witness"))
-        if not boolean(witness, strict=False):
-            names += ["duckduckgoose_services", "duckduckgoose_jobs"]
+        # The role's own variables tolerate facts that a witness lacks, because it has no services.
+        broken = [it for it in ("services", "jobs")
+                  if self._errors("", variables.get(f"_ddg_{it}"))]
+        names = [f"duckduckgoose_{it}" for it in ("settings", "host_settings", *broken)]
         return [error for name in names for error in self._errors(name, variables.get(name))]
 
     def _errors(self, path: str, value: Any) -> list[str]:
