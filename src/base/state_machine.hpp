@@ -26,6 +26,20 @@ inline void (*transition_observer)(const Transition&) = [](const auto& it) {
   ensure(it.is_allowed);
 };
 
+/// False in a release build, which only logs a broken invariant, as it does an unlisted transition.
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables)
+inline bool aborts_on_violation = true;
+
+/// Appends `what` to `violations` unless it `holds`. Unlike ensure(), this is for code that must
+/// keep running in order to stop a service in time. Never use it on anything that a peer controls.
+inline void check_invariant(bool holds, std::string_view what,
+                            std::vector<std::string_view>& violations,
+                            std::source_location where = std::source_location::current()) {
+  if (holds) return;
+  ensure(!aborts_on_violation, where);
+  violations.push_back(what);
+}
+
 /// A row in the table of a StateMachine: a state, its name in the log, and its allowed successors.
 template <typename State>
 struct StateRow {

@@ -42,6 +42,7 @@ void survive_signals_for_services() {
 int main(int argc, char** argv) {
 #ifdef NDEBUG
   duckduckgoose::transition_observer = nullptr;
+  duckduckgoose::aborts_on_violation = false;
 #endif
   const std::vector<std::string> args{argv + (argc > 0 ? 1 : 0), argv + argc};
   if (const auto exit_code = cli::run_hidden_command(args)) return *exit_code;

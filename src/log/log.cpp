@@ -124,6 +124,13 @@ void Log::transition(const Transition& it) {
                     it.is_allowed ? "" : " unexpectedly; please report this bug"));
 }
 
+void Log::violations(const std::vector<std::string_view>& invariants) {
+  for (const std::string_view it : invariants) {
+    repeat(LogLevel::error, "invariant", std::string{it},
+           fmt::format("the invariant \"{}\" failed unexpectedly; please report this bug", it));
+  }
+}
+
 void Log::repeat(LogLevel level, std::string_view event, const std::string& topic,
                  std::string_view message, Instant now) {
   if (!is_enabled(level)) return;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/state_machine.hpp"
 #include "base/types.hpp"
@@ -53,6 +54,8 @@ class Log {
 
   /// Logs at debug level, or as an error if the state machine's table does not list the transition.
   void transition(const Transition& it);
+  /// Logs the violations that check_invariant() has collected, as errors.
+  void violations(const std::vector<std::string_view>& invariants);
 
   /// Writes a line that might recur often, rate-limited by LogThrottle. Lines with the same `topic`
   /// share one backoff.

@@ -60,8 +60,14 @@ names::RunnerHello hello_of(const Settings& settings) {
 
 }  // namespace
 
-NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener)
-    : RunnerLeaseSource{loop, settings, std::move(listener)},
+NameLeaseSource::NameLeaseSource(net::Loop& loop, Log& log, const Settings& settings,
+                                 Listener listener)
+    : RunnerLeaseSource{loop,
+                        log,
+                        settings,
+                        std::move(listener),
+                        {.needs_permit = settings.schedule.has_value(),
+                         .ends_with_command = has_only_command(*settings.workload)}},
       hello_{hello_of(settings_)},
       node_{
           loop,
@@ -78,7 +84,7 @@ NameLeaseSource::NameLeaseSource(net::Loop& loop, const Settings& settings, List
                }}} {}
 
 void NameLeaseSource::start(std::string_view /*last_run*/) {
-  if (net::Loop::now() < aside_until()) lease_state_.set_state(names::ClaimState::over);
+  if (net::Loop::now() < turn_.aside_until()) lease_state_.set_state(names::ClaimState::over);
   node_.connect_after(Duration{0});
 }
 
@@ -112,16 +118,16 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
 void NameLeaseSource::send_request() {
   const Instant now = net::Loop::now();
   const auto until = lease_state_.until();
-  if (!until || (now < *until ? !stop_has_failed_ : has_unconfirmed_stop())) {
+  if (!until || (now < *until ? !turn_.stop_has_failed() : has_unconfirmed_stop())) {
     names::RunnerRequest request = lease_state_.request(now);
     request.frees_vip = os::has_guarded_vips(settings_.workload->programs);
-    request.failed = has_lease() ? is_failing_ : now < failed_until_;
+    request.failed = has_lease() ? turn_.is_failing() : now < failed_until_;
     request.link = carrier_;
-    is_last_resort_ = request.is == names::ClaimState::waits && now < aside_until();
+    is_last_resort_ = request.is == names::ClaimState::waits && now < turn_.aside_until();
     request.last_resort = is_last_resort_;
-    if (has_lapsed_) request.lapsed = now - lapses_.back();
-    request.flaky = has_lapsed_ && lapses_.size() > lapses_tolerated;
-    request.unchecked = is_unchecked();
+    if (standing_.has_lapsed) request.lapsed = now - lapses_.back();
+    request.flaky = standing_.has_lapsed && lapses_.size() > lapses_tolerated;
+    request.unchecked = turn_.is_unchecked();
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.workload->planned_stop_time(promise());
     request_number_ = request.number;
@@ -135,33 +141,32 @@ void NameLeaseSource::send_request() {
 /// processes from the last one are dead. If aside_until() is finite, the machine is backing off
 /// after a failure, and still requests the name as a last resort.
 void NameLeaseSource::request_or_decline() {
-  const bool declines = is_stopping_ || aside_until() == Instant::max();
+  const bool declines = turn_.aside_until() == Instant::max();
   lease_state_.set_state(declines ? names::ClaimState::over : names::ClaimState::waits);
   send_request();
 }
 
 void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
-  if (hello_.delay == Duration{0} || is_working_ ||
-      lease_state_.has_unconfirmed_stop() == has_unconfirmed_stop)
+  if (hello_.delay == Duration{0} || lease_state_.has_unconfirmed_stop() == has_unconfirmed_stop)
     return;
   lease_state_.set_unconfirmed_stop(has_unconfirmed_stop);
   listener_.on_unconfirmed_stop(has_unconfirmed_stop);
-  if (!has_lease()) request_or_decline();
+  if (!lease_state_.until()) request_or_decline();
 }
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
-  if (!response.conflict.empty()) return listener_.on_conflict(response.conflict);
+  if (!response.conflict.empty()) return log_.error("name_twice", response.conflict);
   has_response_ = has_response_ || response.number == request_number_;
-  if (response.number == request_number_) vip_refusal_ = response.vip_refused;
-  was_vip_refused_ = was_vip_refused_ || !vip_refusal_.empty();
-  is_disabled_ = response.disabled;
+  if (response.number == request_number_) standing_.vip_refusal = response.vip_refused;
+  was_vip_refused_ = was_vip_refused_ || !standing_.vip_refusal.empty();
+  standing_.is_disabled = response.disabled;
   if (response.superseded) supersede();
-  const bool had_lease = has_lease();
   const Duration promise_before = promise();
   lease_state_.on_response(response);
-  if (has_lease() && !had_lease) {
+  const auto until = lease_state_.until();
+  if (until && !has_lease()) {
     cluster_ = response.cluster_id;
-    has_lapsed_ = false;
+    standing_.has_lapsed = false;
     is_after_lapse_ = response.after_lapse;
     // If the previous holder timed out, it might have been using the shorter of the two promises,
     // in which case it keeps the VIP for longer. A member that owns the VIP might only be
@@ -169,113 +174,33 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
     schedule_vip_takeover(lease_state_.is_late() || was_vip_refused_,
                           std::min(promise_before, promise()));
   }
-  if (lease_state_.must_end()) offer_timer_.cancel();
-  if (lease_state_.must_end() && !is_working_ && !stop_has_failed_) return end_lease();
+  if (until) {
+    perform(
+        turn_.on_lease(net::Loop::now(), {*until, *lease_state_.token(), lease_state_.must_end()}));
+    if (!has_lease()) return;
+  }
   arm_timer();
   // Reports also change with time, but rebuilding them for every renewal would waste CPU.
-  const bool is_routine =
-      is_working_ && response.token && !response.end && !response.disabled && vip_refusal_.empty();
+  const bool is_routine = turn_.is_working() && response.token && !response.end &&
+                          !response.disabled && standing_.vip_refusal.empty();
   if (is_routine && net::Loop::now() < refresh_at_) return listener_.on_renewal();
   refresh_at_ = net::Loop::now() + promise() / 4;
   listener_.on_change();
 }
 
-std::optional<supervise::LeaseSource::WorkLease> NameLeaseSource::lease() const {
-  const auto until = lease_state_.until();
-  if (!until || net::Loop::now() < restart_at_) return std::nullopt;
-  if (settings_.schedule && permitted_token_ != lease_state_.token()) return std::nullopt;
-  WorkLease lease{.until = std::min(*until, job_deadline_),
-                  .token = lease_state_.token().value_or(Token{})};
-  const ReleaseReason move_reason = on_answer_ ? offer_reason_ : ReleaseReason::handover;
-  if (release_reason_ || lease_state_.must_end())
-    lease.revocation = make_revocation(release_reason_.value_or(move_reason));
-  return lease;
-}
-
-/// All the turn's processes are dead, so another machine can take the name immediately.
-void NameLeaseSource::end_lease() {
-  // A machine that was frozen past the end of its lease has had no chance to give it back.
-  const bool has_expired = has_lease() && net::Loop::now() >= *until();
-  if (has_expired && !release_reason_ && !lease_state_.must_end()) record_lapse();
-  release_reason_.reset();
-  stop_has_failed_ = false;
-  on_answer_ = {};
-  offer_timer_.cancel();
-  request_or_decline();
-  listener_.on_change();
-}
-
-void NameLeaseSource::on_aside_changed() {
-  if (!has_lease()) request_or_decline();
-}
-
-/// If another machine should take over, asks the goose for a successor and continues the turn until
-/// one is found. Otherwise this machine cannot continue, and the name is freed once all processes
-/// are dead.
-void NameLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
-  if (!has_lease() || release_reason_ || lease_state_.must_end()) return;
-  if (on_answer && why == ReleaseReason::handover && has_only_command(*settings_.workload)) {
-    // The command exited successfully, and all its children are dead. If there is no spare, the
-    // name returns to this machine. The next beat tells the keeper that the turn has ended.
-    is_working_ = false;
-    set_unconfirmed_stop(false);
-    restart_at_ = net::Loop::now() + restart_delay;
-    end_lease();
-    return on_answer(true);
+void NameLeaseSource::send(const Turn::Effects& effects) {
+  using enum Turn::Request;
+  if (effects.lapsed_at && !hello_.job) {
+    std::erase_if(lapses_, [](Instant it) { return net::Loop::now() - it > lapse_window; });
+    lapses_.push_back(*effects.lapsed_at);
+    standing_.has_lapsed = true;
   }
-  if (on_answer) {
-    if (on_answer_) return;
-    offer_reason_ = why;
-    on_answer_ = std::move(on_answer);
-    lease_state_.set_state(names::ClaimState::leaves);
-    send_request();
-    offer_timer_ =
-        loop_.timer_at(net::Loop::now() + offer_timeout(promise()), [this] { on_offer_timeout(); });
-    return;
-  }
-  if (why == ReleaseReason::lease_ran_low) record_lapse();
-  release_reason_ = why;
-  on_answer_ = {};  // this machine cannot wait for a successor
-  offer_timer_.cancel();
-  if (!is_working_) return end_lease();
-  listener_.on_change();
-}
-
-/// A turn that was already failing or on offer did not end only because of its lease.
-void NameLeaseSource::record_lapse() {
-  if (hello_.job || is_failing_ || on_answer_) return;
-  const Instant now = net::Loop::now();
-  std::erase_if(lapses_, [now](Instant it) { return now - it > lapse_window; });
-  lapses_.push_back(std::min(now, *until()));
-  has_lapsed_ = true;
-}
-
-void NameLeaseSource::on_offer_timeout() {
-  if (!has_lease() || !on_answer_) return;
-  lease_state_.set_state(names::ClaimState::runs);
+  const Turn::Request it = effects.request;
+  if ((it == ask || it == release) && !has_lease()) request_or_decline();
+  if (it != offer && it != keep) return;
+  lease_state_.set_state(it == offer ? names::ClaimState::leaves : names::ClaimState::runs);
   send_request();
-  std::exchange(on_answer_, {})(false);
-}
-
-void NameLeaseSource::stop(ReleaseReason why) {
-  is_stopping_ = true;
-  on_answer_ = {};
-  offer_timer_.cancel();
-  if (!has_lease()) return request_or_decline();
-  if (!release_reason_) release_reason_ = why;
-  if (!is_working_ && !stop_has_failed_) return end_lease();
-  listener_.on_change();
-}
-
-void NameLeaseSource::on_timer() {
-  const auto until = lease_state_.until();
-  if (!until) return request_or_decline();
-  const Instant now = net::Loop::now();
-  if (!is_working_ && now >= *until) return end_lease();
-  send_request();
-  if (restart_at_ == Instant{} || now < restart_at_) return;
-  restart_at_ = {};
-  listener_.on_change();
+  if (it == offer) await_successor(offer_timeout(promise()));
 }
 
 /// A runner that is only waiting needs no timer, because its node sends it a RunnerWakeup.
@@ -285,19 +210,18 @@ void NameLeaseSource::arm_timer() {
   std::optional<Instant> at;
   const Instant now = net::Loop::now();
   if (const auto until = lease_state_.until()) {
-    if (!is_working_) at = *until;
     const auto request_at = lease_state_.request_at();
-    const bool may_ask = node_.is_connected() && now < *until && !stop_has_failed_;
+    const bool may_ask = node_.is_connected() && now < *until && !turn_.stop_has_failed();
     if (may_ask && request_at) at = std::min(*request_at, *until);
-    if (now < restart_at_) at = std::min(at.value_or(restart_at_), restart_at_);
-  } else if (!vip_refusal_.empty()) {
+  } else if (!standing_.vip_refusal.empty()) {
     at = now + vip_retry_delay;
   } else if (is_last_resort_) {
-    at = aside_until();
+    at = turn_.aside_until();
   } else if (now < failed_until_) {
     at = failed_until_;
   }
-  if (at) timer_ = loop_.timer_at(*at, [this] { on_timer(); });
+  if (at)
+    timer_ = loop_.timer_at(*at, [this] { has_lease() ? send_request() : request_or_decline(); });
 }
 
 keeper::Proof NameLeaseSource::death_proof() const {
@@ -323,7 +247,7 @@ std::string NameLeaseSource::trouble() const {
 }
 
 void NameLeaseSource::add_facts(StateFacts& facts) const {
-  if (has_lapsed_ && facts.stop_cause.empty())
+  if (standing_.has_lapsed && facts.stop_cause.empty())
     facts.stop_cause = end_cause(ReleaseReason::lease_ran_low);
   if (facts.why_cut_off.empty() && !notice_.has_goose)
     facts.why_cut_off = "the local node sees no goose, because it cannot reach a quorum";
@@ -340,7 +264,7 @@ void NameLeaseSource::report(const names::Report& report) {
 /// The node learns of the failure from the next request. That request is due soon, because work can
 /// fail only under a lease.
 void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
-  is_failing_ = is_failing;
+  turn_.set_failing(is_failing);
   failed_until_ = failed_until;
 }
 
@@ -369,7 +293,7 @@ std::vector<std::string> NameLeaseSource::variables() const {
 }
 
 std::string NameLeaseSource::end_cause(ReleaseReason why) const {
-  if (is_superseded()) return "another machine has already taken over " + settings_.name;
+  if (turn_.is_superseded()) return "another machine has already taken over " + settings_.name;
   switch (why) {
     case ReleaseReason::stopped:
     case ReleaseReason::removed:
@@ -391,7 +315,8 @@ std::string NameLeaseSource::end_cause(ReleaseReason why) const {
       break;
   }
   // An older node does not distinguish the two cases.
-  return settings_.name + (is_disabled_ ? " has been disabled" : " is moving or has been disabled");
+  return settings_.name +
+         (standing_.is_disabled ? " has been disabled" : " is moving or has been disabled");
 }
 
 }  // namespace duckduckgoose::runner

@@ -11,7 +11,6 @@
 #include "runner/local_node_connection.hpp"
 #include "runner/runner_lease_source.hpp"
 #include "runner/settings.hpp"
-#include "supervise/supervisor/restart_policy.hpp"
 
 namespace duckduckgoose::runner {
 
@@ -20,12 +19,7 @@ namespace duckduckgoose::runner {
 /// under the lease are dead (docs/protocol.md, rule N5).
 class NameLeaseSource final : public RunnerLeaseSource {
  public:
-  /// `settings` must outlive this object.
-  NameLeaseSource(net::Loop& loop, const Settings& settings, Listener listener);
-
-  /// The delay before restarting a command that exited on its own, if the name returns to this
-  /// machine.
-  static constexpr Duration restart_delay = supervise::RestartPolicy::backoff_min;
+  NameLeaseSource(net::Loop& loop, Log& log, const Settings& settings, Listener listener);
 
   /// How long a stopping runner waits for the node to confirm the release. Without a confirmation,
   /// the keeper resends it.
@@ -35,10 +29,6 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   // RunnerLeaseSource
   void start(std::string_view last_run) override;
-  void stop(ReleaseReason why) override;
-  [[nodiscard]] std::optional<Token> held_token() const override {
-    return has_lease() ? lease_state_.token() : std::nullopt;
-  }
   [[nodiscard]] bool has_unconfirmed_stop() const override {
     return lease_state_.has_unconfirmed_stop();
   }
@@ -46,15 +36,8 @@ class NameLeaseSource final : public RunnerLeaseSource {
   [[nodiscard]] bool is_release_confirmed() const override {
     return has_response_ || !lease_state_.token();
   }
-  [[nodiscard]] Duration release_timeout() const override { return response_timeout; }
   [[nodiscard]] keeper::Proof death_proof() const override;
   [[nodiscard]] std::string trouble() const override;
-  [[nodiscard]] std::string waiting_text() const override {
-    return "waiting as a spare for " + settings_.name;
-  }
-  [[nodiscard]] bool is_disabled() const override { return is_disabled_; }
-  [[nodiscard]] bool has_lapsed() const override { return has_lapsed_; }
-  [[nodiscard]] std::string vip_refusal() const override { return vip_refusal_; }
   void report(const names::Report& report) override;
   void set_failures(bool is_failing, Instant failed_until) override;
   void set_carrier(names::CarrierState carrier) override;
@@ -62,31 +45,23 @@ class NameLeaseSource final : public RunnerLeaseSource {
   void add_facts(StateFacts& facts) const override;
 
   // LeaseSource
-  [[nodiscard]] std::optional<WorkLease> lease() const override;
   [[nodiscard]] Duration promise() const override { return lease_state_.promise(); }
-  void give_back(ReleaseReason why, OnOfferResult on_answer) override;
   [[nodiscard]] std::string end_cause(ReleaseReason why) const override;
 
  private:
-  [[nodiscard]] std::optional<Instant> until() const override { return lease_state_.until(); }
-  [[nodiscard]] bool has_successor() const override { return lease_state_.must_end(); }
-  void end_lease() override;
-  void record_lapse() override;
-  void on_aside_changed() override;
-  void arm_timer() override;
+  void send(const Turn::Effects& effects) override;
+  [[nodiscard]] Duration release_timeout() const override { return response_timeout; }
 
   void on_node_hello(const names::NodeHello& hello);
   void on_response(const names::RunnerResponse& response);
   void send_request();
   void request_or_decline();
-  void on_offer_timeout();
-  void on_timer();
+  void arm_timer();
 
   names::RunnerHello hello_;  ///< The first message on each connection to the node.
   LocalNodeConnection node_;
   std::optional<names::NodeHello> node_hello_;  ///< The node's last hello, if any.
   std::string refusal_;         ///< Why the node refuses this runner. Empty: it does not.
-  std::string vip_refusal_;     ///< From the response to the last request.
   names::Report last_report_;   ///< The last report sent to the node.
   names::RunnerNotice notice_;  ///< The node's last notice.
   /// Builds the requests and computes the lease from the responses.
@@ -94,19 +69,14 @@ class NameLeaseSource final : public RunnerLeaseSource {
   std::uint64_t request_number_ = 0;  ///< The number of the last request to the node.
   std::optional<ClusterId> cluster_;  ///< The cluster that granted the last lease.
   bool has_response_ = false;         ///< The node has answered the last request.
-  bool was_vip_refused_ = false;      ///< `vip_refusal_` has been set at some time.
-  bool is_disabled_ = false;
+  bool was_vip_refused_ = false;      ///< Standing::vip_refusal has been set at some time.
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
   Instant refresh_at_;    ///< Until this time, a routine renewal does not count as a change.
-  Instant restart_at_;    ///< The command is not restarted before this time.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
-  bool has_lapsed_ = false;
   bool is_after_lapse_ = false;  ///< See names::Grant::after_lapse.
   std::vector<Instant> lapses_;  ///< The times of the latest lapse and of those shortly before it.
-  /// Times out give_back() if no other machine takes the name.
-  net::Timer offer_timer_;
-  net::Timer timer_;  ///< Calls on_timer().
+  net::Timer timer_;             ///< Sends the next request.
 };
 
 }  // namespace duckduckgoose::runner

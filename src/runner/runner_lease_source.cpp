@@ -1,60 +1,53 @@
 #include "runner/runner_lease_source.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace duckduckgoose::runner {
+
+RunnerLeaseSource::RunnerLeaseSource(net::Loop& loop, Log& log, const Settings& settings,
+                                     Listener listener, const Turn::Options& options)
+    : loop_{loop}, log_{log}, settings_{settings}, listener_{std::move(listener)}, turn_{options} {
+  if (settings.ready) static_cast<void>(turn_.set_readiness(Turn::Readiness::unready));
+}
 
 bool RunnerLeaseSource::try_begin_work() {
   if (has_lease()) set_unconfirmed_stop(true);
-  return is_working_ = has_lease();
+  perform(turn_.begin_work());
+  return turn_.is_working();
 }
 
-void RunnerLeaseSource::on_work_ended(bool ok) {
-  is_working_ = false;
-  if (ok) set_unconfirmed_stop(false);
-  if (!has_lease()) return;
-  const bool is_offer_taken = on_answer_ && has_successor();
-  if (is_offer_taken) std::exchange(on_answer_, {})(true);
-  if (!ok) {
-    stop_has_failed_ = true;
-    // If the machine was frozen past its lease, the watchdog thread has probably killed the hook.
-    if (!release_reason_ && !has_successor() && net::Loop::now() >= *until()) {
-      record_lapse();
-      release_reason_ = ReleaseReason::lease_ran_low;
-    }
-    if (!release_reason_) release_reason_ = ReleaseReason::command_failed;
-    stop_renewing();
-    arm_timer();
-    return listener_.on_change();
+void RunnerLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
+  if (!on_answer) return perform(turn_.give_back(net::Loop::now(), why));
+  if (!turn_.has_offer()) on_answer_ = std::move(on_answer);
+  perform(turn_.offer(net::Loop::now(), why));
+}
+
+void RunnerLeaseSource::await_successor(Duration timeout) {
+  turn_.await_successor(net::Loop::now() + timeout);
+  perform({});
+}
+
+bool RunnerLeaseSource::await_release() {
+  const Instant now = net::Loop::now();
+  const bool is_pending = !is_release_confirmed() && trouble().empty();
+  perform(turn_.await_release(now, is_pending ? now + release_timeout() : now));
+  return turn_.can_exit();
+}
+
+/// The callbacks come last, because they can cause the turn's next event.
+void RunnerLeaseSource::perform(const Turn::Effects& effects) {
+  for (const Transition& it : effects.transitions) log_.transition(it);
+  log_.violations(effects.violations);
+  turn_timer_.cancel();
+  if (const auto at = turn_.deadline()) {
+    turn_timer_ = loop_.timer_at(std::max(*at, net::Loop::now()),
+                                 [this] { perform(turn_.on_deadline(net::Loop::now())); });
   }
-  if (!is_offer_taken) return end_lease_if_over();
-  // Deferred until the supervisor stands aside in its next step. Otherwise this runner would
-  // request a new lease.
-  end_timer_ = loop_.timer_at(net::Loop::now(), [this] { end_lease_if_over(); });
-}
-
-/// give_back() does nothing if the work is already stopping, but that stop has to hurry too.
-void RunnerLeaseSource::supersede() {
-  if (!has_lease() || is_superseded()) return;
-  superseded_token_ = held_token();
-  give_back(ReleaseReason::lease_ran_low, {});
-  listener_.on_change();
-}
-
-void RunnerLeaseSource::stand_aside(Instant until) {
-  aside_until_ = until;
-  on_aside_changed();
-}
-
-void RunnerLeaseSource::set_ready(bool is_ready, bool is_unchecked) {
-  if (is_ready == is_ready_ && is_unchecked == is_unchecked_) return;
-  is_ready_ = is_ready;
-  is_unchecked_ = is_unchecked;
-  on_aside_changed();
-}
-
-void RunnerLeaseSource::end_lease_if_over() {
-  if (!has_lease() || is_working_) return;
-  const bool is_over = release_reason_ || has_successor() || net::Loop::now() >= *until();
-  return is_over ? end_lease() : arm_timer();
+  if (effects.confirms_stop) set_unconfirmed_stop(false);
+  send(effects);
+  if (effects.is_offer_taken) std::exchange(on_answer_, {})(*effects.is_offer_taken);
+  if (effects.has_changed) listener_.on_change();
 }
 
 }  // namespace duckduckgoose::runner

@@ -55,7 +55,6 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
       .on_end = [this](const ProcessExit& exit) { stop(ReleaseReason::stopped, exit); },
       .on_unconfirmed_stop =
           [this](bool has_unconfirmed_stop) { save_unconfirmed_stop(has_unconfirmed_stop); },
-      .on_conflict = [this](const std::string& it) { log_.error("name_twice", it); },
       .on_renewal =
           [this] {
             driver_->reconcile();
@@ -63,7 +62,7 @@ std::unique_ptr<RunnerLeaseSource> RunnerProcess::make_lease_source() {
           }};
   if (settings_.external_store)
     return std::make_unique<StoreLeaseSource>(loop_, log_, settings_, listener);
-  return std::make_unique<NameLeaseSource>(loop_, settings_, listener);
+  return std::make_unique<NameLeaseSource>(loop_, log_, settings_, listener);
 }
 
 void RunnerProcess::start() {
@@ -133,7 +132,7 @@ void RunnerProcess::start_components() {
   if (!settings_.start_socket.empty()) {
     start_socket_.emplace(loop_, settings_.start_socket, [this] {
       if (may_start_unit()) return StartResponse::yes;
-      return lease_source_->is_disabled() ? StartResponse::disabled : StartResponse::no;
+      return lease_source_->standing().is_disabled ? StartResponse::disabled : StartResponse::no;
     });
     const std::string why = start_socket_->listen();
     if (!why.empty()) {
@@ -180,7 +179,7 @@ void RunnerProcess::start_components() {
                          int code,
                          ReleaseReason why) { job_ ? job_->finish(code) : stop(why, {code, {}}); },
           .on_change = [this] { lease_source_->has_lease() ? publish_soon() : report_state(); },
-          .vip_refusal = [this] { return lease_source_->vip_refusal(); }});
+          .vip_refusal = [this] { return lease_source_->standing().vip_refusal; }});
   driver_->start();
   if (settings_.workload->takeover_delay > Duration{0} && directory_->has_unconfirmed_stop())
     inherit_unconfirmed_stop();
@@ -194,7 +193,8 @@ void RunnerProcess::start_components() {
 /// that started after that point.
 bool RunnerProcess::may_start_unit() const {
   const auto lease = lease_source_->lease();
-  if (!lease || lease->revocation || is_stopping_ || lease_source_->stop_has_failed()) return false;
+  if (!lease || lease->revocation || is_stopping_ || lease_source_->turn().stop_has_failed())
+    return false;
   const Duration promise = lease_source_->promise();
   return net::Loop::now() <
          keeper::sigterm_time(lease->until, promise, settings_.workload->grace_for(promise));
@@ -239,8 +239,10 @@ std::vector<std::string> RunnerProcess::environment() const {
 void RunnerProcess::update_readiness() {
   if (!ready_check_) return;
   lease_source_->has_lease() || is_stopping_ ? ready_check_->stop() : ready_check_->start();
-  const bool is_unchecked = !ready_check_->verdict() && lease_source_->has_lapsed();
-  lease_source_->set_ready(is_unchecked || ready_check_->is_ready(), is_unchecked);
+  using enum Turn::Readiness;
+  const bool is_unchecked = !ready_check_->verdict() && lease_source_->standing().has_lapsed;
+  const Turn::Readiness result = ready_check_->is_ready() ? ready : unready;
+  lease_source_->set_readiness(is_unchecked ? unchecked : result);
 }
 
 /// Suppose that HAProxy is stopped on n1, the VIP moves to n2, and HAProxy is restarted on n1. If
@@ -298,7 +300,8 @@ bool RunnerProcess::is_stop_confirmed() const {
 
 void RunnerProcess::on_lease_changed() {
   // The owner of the virtual IP can connect while the keeper is still waiting to add it.
-  if (driver_ && driver_->has_addresses() == false && !lease_source_->vip_refusal().empty())
+  if (driver_ && driver_->has_addresses() == false &&
+      !lease_source_->standing().vip_refusal.empty())
     lease_source_->give_back(ReleaseReason::handover, {});
   if (job_) job_->follow_lease();
   update_readiness();
@@ -343,7 +346,6 @@ void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
   if (job_) static_cast<void>(job_->abandon());
   pending_exit_ = std::move(exit);
   log_.info("stop", "stopping the runner");
-  release_deadline_ = Instant::max();
   if (driver_) driver_->begin_shutdown();
   lease_source_->stop(why);
   resume_stopping();
@@ -353,20 +355,15 @@ void RunnerProcess::stop(ReleaseReason why, ProcessExit exit) {
 /// respond or the last hook failed, the keeper sends the release when it is safe to do so.
 void RunnerProcess::resume_stopping() {
   if (has_ended_) return;
-  const auto again_at = [this](Instant at) {
-    timer_ = loop_.timer_at(at, [this] { resume_stopping(); });
-  };
-  const Instant now = net::Loop::now();
-  const bool stop_has_failed = lease_source_->stop_has_failed();
+  const bool stop_has_failed = lease_source_->turn().stop_has_failed();
   if (lease_source_->has_lease() && !stop_has_failed) return;  // on_lease_changed() resumes
-  if (driver_ && driver_->is_cleaning_up())
-    return again_at(now + supervise::KeeperFallback::first_poll_delay);
-  const bool awaits_confirmation = !stop_has_failed && !lease_source_->is_release_confirmed();
-  release_deadline_ = std::min(release_deadline_, now + lease_source_->release_timeout());
-  if (awaits_confirmation && lease_source_->trouble().empty() && now < release_deadline_) {
-    return again_at(release_deadline_);
+  if (driver_ && driver_->is_cleaning_up()) {
+    timer_ = loop_.timer_at(net::Loop::now() + supervise::KeeperFallback::first_poll_delay,
+                            [this] { resume_stopping(); });
+    return;
   }
-  if (!awaits_confirmation && !stop_has_failed) keeper_.send(keeper::CleanExit{});
+  if (!lease_source_->await_release()) return;
+  if (!stop_has_failed && lease_source_->is_release_confirmed()) keeper_.send(keeper::CleanExit{});
   const bool is_all_dead = driver_ && driver_->supervisor().is_clean() &&
                            !driver_->supervisor().is_unkillable() &&
                            !driver_->supervisor().is_warm();  // the keeper stops the command later
@@ -392,7 +389,8 @@ void RunnerProcess::exit_with(ProcessExit why) {
   };
   // The keeper resends an unconfirmed release once this process has exited, so in that case the
   // exit must not be delayed.
-  const bool may_linger = lease_source_->is_release_confirmed() || lease_source_->stop_has_failed();
+  const bool may_linger =
+      lease_source_->is_release_confirmed() || lease_source_->turn().stop_has_failed();
   if (!driver_ || !may_linger) return finish();
   driver_->withdraw_endpoint(finish);
 }

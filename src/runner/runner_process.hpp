@@ -105,8 +105,6 @@ class RunnerProcess {
   bool is_stopping_ = false;    ///< stop() was called.
   bool has_ended_ = false;      ///< `on_end_` has been scheduled or called.
   ProcessExit pending_exit_;    ///< The exit code and message to use after a stop.
-  /// When a stopping runner gives up waiting for its release to be confirmed.
-  Instant release_deadline_;
   /// Identifies the start of the warm command whose stop this runner has yet to confirm. 0: the
   /// command belonged to the earlier run.
   std::uint64_t start_to_confirm_ = 0;

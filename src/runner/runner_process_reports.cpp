@@ -81,7 +81,7 @@ void RunnerProcess::show_status(const std::string& sentence, const std::string& 
   if (lease_source_->trouble().empty()) {
     warn_at_.reset();
     trouble_timer_.cancel();
-    if (!lease_source_->vip_refusal().empty()) return log_.warn("address", sentence);
+    if (!lease_source_->standing().vip_refusal.empty()) return log_.warn("address", sentence);
     return log_.info("name", sentence);
   }
   if (!warn_at_) {

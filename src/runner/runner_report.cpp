@@ -14,7 +14,7 @@ std::string trouble_of(const RunnerFacts& facts, Instant now) {
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   const std::string stands_aside = "this machine will not run " + facts.settings.name;
   if (facts.lease_source.has_lease()) {
-    if (facts.lease_source.stop_has_failed()) {
+    if (facts.lease_source.turn().stop_has_failed()) {
       if (std::string why = unit_stop_failure(facts.settings); !why.empty()) return why;
     }
     if (const auto* const stayed = supervisor.stand_aside().recent_retry(now)) return stayed->why();
@@ -45,7 +45,7 @@ std::string why_not_ready(const RunnerFacts& facts) {
 
 supervise::Condition with_lease(const RunnerFacts& facts, Instant now) {
   using enum names::ServiceState;
-  if (facts.lease_source.stop_has_failed()) {
+  if (facts.lease_source.turn().stop_has_failed()) {
     if (facts.driver.supervisor().last_hook().is_interrupted()) return {stopping};
     const std::string why = unit_stop_failure(facts.settings);
     return {stopping, why.empty() ? facts.settings.last_hook_name + " failed" : why};
@@ -63,8 +63,8 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
   using enum names::ServiceState;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
   if (facts.is_stopping) return {aside, "the runner is stopping"};
-  const bool is_aside =
-      supervisor.stand_aside().refuses_lease(now) || !facts.lease_source.vip_refusal().empty();
+  const bool is_aside = supervisor.stand_aside().refuses_lease(now) ||
+                        !facts.lease_source.standing().vip_refusal.empty();
   const std::string not_ready = why_not_ready(facts);
   if (!trouble.empty()) return {is_aside || !not_ready.empty() ? aside : waiting, trouble};
   if (!supervisor.is_clean()) return {aside, "the runner " + facts.driver.cleanup_text()};
@@ -84,7 +84,7 @@ supervise::Condition without_lease(const RunnerFacts& facts, const std::string& 
 std::string why_unhealthy(const RunnerFacts& facts, Instant now) {
   const RunnerLeaseSource& source = facts.lease_source;
   const supervise::Supervisor& supervisor = facts.driver.supervisor();
-  const auto refused = source.refused_since();
+  const auto refused = source.standing().refused_since;
   if (refused && now - *refused >= source.promise()) return source.trouble();
   const auto is_fault = [&](const supervise::RecentFailure* failure) {
     return failure != nullptr && !supervisor.service().might_be_slow_start(failure->cause, now);
@@ -182,7 +182,7 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
   if (!facts.waits_for_library && !supervisor.is_clean() && !supervisor.last_hook().failure()) {
     return "this runner " + facts.driver.cleanup_text();
   }
-  if (facts.lease_source.is_disabled()) {
+  if (facts.lease_source.standing().is_disabled) {
     const std::string& name = facts.settings.name;
     return name + " is disabled; " +
            (trouble.empty() ? "run `duckduckgoose enable " + name + "` to start it" : trouble);
@@ -196,7 +196,7 @@ std::string status_sentence(const RunnerFacts& facts, const std::string& trouble
 StateFacts state_facts_of(const RunnerFacts& facts) {
   const names::Report report = report_of(facts);
   StateFacts it{.state = report.state, .start_cause = why_it_starts(facts)};
-  if (report.state == names::ServiceState::failing || facts.lease_source.stop_has_failed()) {
+  if (report.state == names::ServiceState::failing || facts.lease_source.turn().stop_has_failed()) {
     it.failure = report.why;
   }
   add_cause_of_stop(facts, it);
@@ -226,7 +226,7 @@ ProbeState probe_state_of(const RunnerFacts& facts) {
           .is_running = facts.driver.is_up(),
           .has_trouble = !report.trouble.empty(),
           .is_store_healthy = facts.lease_source.trouble().empty(),
-          .is_store_refusing = facts.lease_source.refused_since().has_value(),
+          .is_store_refusing = facts.lease_source.standing().refused_since.has_value(),
           .expects_spare = facts.settings.expects_spare,
           .failures = facts.driver.supervisor().service().counts().exits.at("failure")};
 }

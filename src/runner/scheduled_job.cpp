@@ -110,7 +110,7 @@ void ScheduledJob::follow_lease() {
   if (failed_at_) return;
   const bool can_run = !hold_ || hold_->has_begun();
   apply_effects(
-      invocation_.on_lease(net::Loop::now(), can_run ? lease_.held_token() : std::nullopt));
+      invocation_.on_lease(net::Loop::now(), can_run ? lease_.turn().token() : std::nullopt));
 }
 
 void ScheduledJob::on_keeper_message(const keeper::FromKeeper& message) {

@@ -26,7 +26,7 @@ void ServiceHold::send_request() {
 }
 
 void ServiceHold::follow_lease() {
-  if (std::exchange(job_token_, lease_.held_token()) == job_token_) return;
+  if (std::exchange(job_token_, lease_.turn().token()) == job_token_) return;
   service_token_.reset();
   node_.set_fast_reconnect(job_token_.has_value());
   expiry_timer_.cancel();
@@ -54,7 +54,7 @@ void ServiceHold::on_response(const names::HoldResponse& response) {
   const Duration interval =
       job_token_ ? lease_.promise() / renewals_per_promise : service_poll_interval;
   request_timer_ = loop_.timer_at(now + interval, [this] { send_request(); });
-  lease_.set_ready(is_running_);
+  lease_.set_readiness(is_running_ ? Turn::Readiness::ready : Turn::Readiness::unready);
   if (!job_token_) return;
   if (!has_begun() && !is_running_) return lease_.give_back(ReleaseReason::handover, {});
   if (response.superseded) return lease_.supersede();

@@ -40,8 +40,7 @@ std::string why_over(ReleaseReason reason) {
 
 StoreLeaseSource::StoreLeaseSource(net::Loop& loop, Log& log, const Settings& settings,
                                    Listener listener)
-    : RunnerLeaseSource{loop, settings, std::move(listener)},
-      log_{log},
+    : RunnerLeaseSource{loop, log, settings, std::move(listener), {.keeps_handover_reason = true}},
       store_settings_{*settings.external_store},
       store_{store_settings_.open(
           loop, {.on_error =
@@ -69,131 +68,64 @@ void StoreLeaseSource::start(std::string_view last_run) {
 /// Tells the elector whether this machine wants the lease, and reads the store immediately.
 void StoreLeaseSource::reconcile() {
   if (!elector_) return;
-  const bool is_ready = aside_until() != Instant::max();
-  if (!poller_ && is_ready && !is_stopping_) {
+  const Instant aside_until = turn_.aside_until();
+  if (!poller_ && aside_until != Instant::max()) {
     poller_.emplace(loop_, *elector_, *store_,
                     [this](bool has_response) { on_read(has_response); });
   }
-  elector_->set_wants_lease(!is_stopping_ && net::Loop::now() >= aside_until());
-  if (poller_ && !stop_has_failed_) poller_->poll_now();
-  arm_timer();
+  elector_->set_wants_lease(net::Loop::now() >= aside_until);
+  if (poller_ && !turn_.stop_has_failed()) poller_->poll_now();
+  timer_.cancel();
+  if (!has_lease() && !elector_->wants_lease() && aside_until != Instant::max())
+    timer_ = loop_.timer_at(aside_until, [this] { reconcile(); });
 }
 
+/// An operator can ask for a successor too, by writing to the record.
 void StoreLeaseSource::on_read(bool has_response) {
   has_response_ = has_response;
   if (store_->refusal().empty()) {
-    refused_since_.reset();
-  } else if (!refused_since_) {
-    refused_since_ = net::Loop::now();
+    standing_.refused_since.reset();
+  } else if (!standing_.refused_since) {
+    standing_.refused_since = net::Loop::now();
   }
-  if (has_lease() && !had_lease_) schedule_vip_takeover(elector_->took_over_expired(), promise());
-  had_lease_ = has_lease();
-  if (has_lease() && !release_reason_) seek_successor();
-  arm_timer();
+  if (const auto until = elector_->until()) {
+    if (!has_lease()) schedule_vip_takeover(elector_->took_over_expired(), promise());
+    perform(
+        turn_.on_lease(net::Loop::now(), {*until, elector_->token(), elector_->has_successor()}));
+  }
+  if (!elector_->sought_successor().empty())
+    await_successor(std::min(elector::successor_timeout, store_settings_.ttl));
   listener_.on_change();
-}
-
-/// Ends the turn once there is a successor. If none appears in time, the turn continues.
-void StoreLeaseSource::seek_successor() {
-  if (elector_->has_successor())
-    return release_lease(on_answer_ ? offer_reason_ : ReleaseReason::handover);
-  if (elector_->sought_successor().empty() || successor_timer_.was_set()) return;
-  const Duration timeout = std::min(elector::successor_timeout, store_settings_.ttl);
-  successor_timer_ = loop_.timer_at(net::Loop::now() + timeout, [this] {
-    successor_timer_.cancel();
-    elector_->seek_successor(is_failing_ ? elector::any_machine : std::string_view{});
-    poller_->poll_now();
-    if (on_answer_) std::exchange(on_answer_, {})(false);
-  });
 }
 
 /// While the work is failing, the record keeps asking for a successor. The record has no room to
 /// list the machines that have failed, so any machine that is not standing aside can respond.
 void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
-  const bool begins = is_failing && !is_failing_;
-  is_failing_ = is_failing;
-  if (begins && has_lease() && !release_reason_ && elector_->sought_successor().empty()) {
+  const bool begins = is_failing && !turn_.is_failing();
+  turn_.set_failing(is_failing);
+  if (begins && turn_.goes_on() && elector_->sought_successor().empty())
     elector_->seek_successor(elector::any_machine);
-  }
 }
 
-void StoreLeaseSource::release_lease(ReleaseReason why) {
-  release_reason_ = release_reason_.value_or(why);
-  successor_timer_.cancel();
-  if (!is_working_ && !stop_has_failed_) end_lease();
-}
-
-std::optional<supervise::LeaseSource::WorkLease> StoreLeaseSource::lease() const {
-  if (!has_lease()) return std::nullopt;
-  WorkLease lease{.until = *elector_->until(), .token = elector_->token()};
-  if (release_reason_) lease.revocation = make_revocation(*release_reason_);
-  return lease;
-}
-
-void StoreLeaseSource::stop_renewing() {
-  poller_->pause();
-  successor_timer_.cancel();
-}
-
-/// All the turn's processes are dead, so another machine can take the record immediately.
-void StoreLeaseSource::end_lease() {
-  const ReleaseReason why =
-      std::exchange(release_reason_, std::nullopt).value_or(ReleaseReason::lease_ran_low);
-  elector_->end_turn(stop_has_failed_ ? std::string{elector::reason_stop_failed} : why_over(why));
-  had_lease_ = false;
-  stop_has_failed_ = false;
-  on_answer_ = {};
-  successor_timer_.cancel();
-  reconcile();
-  listener_.on_change();
-}
-
-void StoreLeaseSource::on_aside_changed() { reconcile(); }
-
-/// If another machine should take over, looks for a successor and continues the turn until one is
-/// found. Otherwise this machine cannot continue, and the record is freed once all processes are
-/// dead.
-void StoreLeaseSource::give_back(ReleaseReason why, OnOfferResult on_answer) {
-  if (!has_lease() || release_reason_) return;
-  if (on_answer) {
-    if (on_answer_) return;
-    offer_reason_ = why;
-    on_answer_ = std::move(on_answer);
-    elector_->seek_successor(elector::any_machine);
-    return poller_->poll_now();
-  }
-  on_answer_ = {};  // this machine cannot wait for a successor
-  release_lease(why);
-  listener_.on_change();
-}
-
-void StoreLeaseSource::stop(ReleaseReason why) {
-  is_stopping_ = true;
-  on_answer_ = {};
-  reconcile();
-  if (!has_lease()) return;
-  release_lease(why);
-  listener_.on_change();
+void StoreLeaseSource::send(const Turn::Effects& effects) {
+  using enum Turn::Request;
+  const Turn::Request it = effects.request;
+  if (it == stop_renewing) poller_->pause();
+  if (it == release)
+    elector_->end_turn(effects.why ? why_over(*effects.why) : elector::reason_stop_failed);
+  if (it == ask || it == release) reconcile();
+  if (it != offer && it != keep) return;
+  elector_->seek_successor(it == offer || turn_.is_failing() ? elector::any_machine : "");
+  poller_->poll_now();
 }
 
 bool StoreLeaseSource::is_release_confirmed() const {
   return !elector_ || !elector_->last_read() || !elector_->may_hold(net::Loop::now());
 }
 
-Duration StoreLeaseSource::release_timeout() const { return elector::script_timeout(promise()); }
-
 keeper::Proof StoreLeaseSource::death_proof() const {
   if (!poller_) return {};
   return {.request = {}, .response = {}, .voters = {{store_settings_.release_address}}};
-}
-
-void StoreLeaseSource::arm_timer() {
-  timer_.cancel();
-  const bool is_aside = !is_stopping_ && net::Loop::now() < aside_until();
-  const bool needs_timer = has_lease() ? !is_working_ : is_aside && aside_until() != Instant::max();
-  if (!needs_timer) return;
-  timer_ = loop_.timer_at(until().value_or(aside_until()),
-                          [this] { has_lease() ? end_lease() : reconcile(); });
 }
 
 std::string StoreLeaseSource::trouble() const {

@@ -1,7 +1,7 @@
 """Temporary directories that fail the test if a log in them reports an illegal state transition.
 
-The release binary only logs a transition that its state machine does not list
-(src/base/state_machine.hpp). Mutant w47 checks that the pattern below still matches its message.
+The release binary only logs a broken invariant, or a transition that its state machine lacks
+(src/base/state_machine.hpp). Mutants w47 and t5 check that the pattern below matches both.
 """
 
 import contextlib
@@ -13,7 +13,7 @@ import re
 import subprocess
 import tempfile
 
-UNLISTED = re.compile(rb"\w+ changed from \S+ to \S+ unexpectedly")
+UNLISTED = re.compile(rb"(\w+ changed from \S+ to \S+|the invariant .+ failed) unexpectedly")
 SANDBOXED = "OWN_MACHINE_INSIDE"  # This variable is set if all of /run is private already.
 CLONE_NEWNS = 0x20000
 
@@ -22,7 +22,7 @@ def check_output(output, source):
     """Fails if `output` reports an illegal state transition."""
     # Try a substring search before the much slower regex, because some logs are many megabytes.
     if b" unexpectedly" in output and (found := UNLISTED.search(output)):
-        raise AssertionError(f"expected only legal state transitions in {source}, "
+        raise AssertionError(f"expected only legal states and transitions in {source}, "
                              f"but {found[0].decode()}")
 
 

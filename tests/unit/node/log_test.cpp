@@ -37,6 +37,21 @@ TEST(Log, writes_the_fields_of_logfmt_in_a_fixed_order) {
                            "msg=\"a is the goose\" token=12\n"));
 }
 
+TEST(Log, reports_a_broken_invariant_that_would_abort_a_debug_build) {
+  std::vector<std::string_view> violations;
+  EXPECT_DEATH(check_invariant(false, "ducks float", violations), "broken invariant");
+  aborts_on_violation = false;
+  check_invariant(true, "geese fly", violations);
+  check_invariant(false, "ducks float", violations);
+  aborts_on_violation = true;
+  std::string lines;
+  LogSettings settings;
+  settings.format = LogFormat::systemd;
+  settings.sink = [&lines](std::string_view line) { lines += line; };
+  Log{settings}.violations(violations);
+  EXPECT_THAT(lines, MatchesRegex("<3>[^\n]*event=invariant [^\n]*ducks float[^\n]*\n"));
+}
+
 TEST(Log, systemd_format_has_a_priority_prefix_and_no_timestamp) {
   EXPECT_THAT(line_of(LogFormat::systemd, LogLevel::warn, "hm"), StartsWith("<4>level=warn node="));
   EXPECT_THAT(line_of(LogFormat::systemd, LogLevel::error, "oh"), StartsWith("<3>level=error "));

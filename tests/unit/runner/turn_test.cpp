@@ -192,7 +192,7 @@ TEST(Turn, ends_immediately_when_a_command_that_needs_no_cleanup_exits_successfu
   it.give(7);
   EXPECT_LT(it.until_said("waits 7"), 10ms);
   it.give(8);  // no other machine is waiting
-  EXPECT_EQ(it.until_runs(), NameLeaseSource::restart_delay);
+  EXPECT_EQ(it.until_runs(), Turn::restart_delay);
   it.until_said("waits 8");
   it.give(9);
   it.run_for(100ms);

@@ -1,0 +1,210 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "base/state_machine.hpp"
+#include "supervise/supervisor/lease_source.hpp"
+#include "supervise/supervisor/restart_policy.hpp"
+
+namespace duckduckgoose::runner {
+
+/// The states of a runner's turn. The "work" is all programs that run under the lease, including
+/// the on-duck hook. A turn ends when its lease is released, which leads to `waiting`, or to
+/// `releasing` if the runner has been told to stop. An expired lease is never renewed, but the turn
+/// lasts until the work has ended.
+struct TurnStates {
+  enum class State {
+    waiting,
+    granted,
+    working,
+    offering,
+    stopping,
+    handed_over,
+    expiring,
+    retrying_hook,
+    releasing,
+    released
+  };
+  using enum State;
+  static constexpr std::string_view machine = "turn";
+  static constexpr auto table = std::to_array<StateRow<State>>({
+      // There is no lease. The runner gets one, or is told to stop.
+      {waiting, "waiting", {granted, releasing}},
+      // There is a lease but no work, so the turn ends as soon as the lease expires, is given back
+      // or has a successor. The work of the previous turn can still report a failed cleanup.
+      {granted, "granted", {working, offering, expiring, waiting, releasing}},
+      // The work runs until the lease is offered or revoked. It can also end unasked, because the
+      // keeper stops it in time even if this process is frozen.
+      {working, "working", {offering, stopping, granted, expiring, waiting}},
+      // Like `working`, while a successor is sought. If none is found in time, the offer is
+      // declined. If the lease runs low or the runner stops, the offer is dropped without an
+      // answer.
+      {offering, "offering", {working, stopping, granted, expiring, waiting}},
+      // The lease is revoked, because it was given back or has a successor, or because the runner
+      // is stopping. The lease is still renewed until the work has ended.
+      {stopping, "stopping", {handed_over, expiring, waiting, releasing}},
+      // The work has ended and the offer is accepted. The release waits for one loop iteration, so
+      // that the supervisor can stand aside before the runner asks for the next lease.
+      {handed_over, "handed_over", {stopping, waiting, releasing}},
+      // The on-duck hook failed, so the lease is neither renewed nor released before it expires. A
+      // runner that is told to stop stays in this state, and exits without waiting for the expiry.
+      {expiring, "expiring", {retrying_hook, waiting, releasing}},
+      // Like `expiring`, but the hook is running again. Its success ends the turn.
+      {retrying_hook, "retrying_hook", {expiring, waiting, releasing}},
+      // A stopping runner has no lease, and waits briefly for the release to be confirmed.
+      {releasing, "releasing", {released}},
+      // The release is confirmed, or the runner has given up waiting. The runner exits.
+      {released, "released", {}},
+  });
+};
+
+/// Decides when a runner can work under its lease, and when it releases that lease. A turn does no
+/// I/O: each event returns the Effects to perform. names::RunnerLease or elector::LeaseElector
+/// computes when the lease expires.
+class Turn {
+ public:
+  using State = TurnStates::State;
+  struct Options {
+    bool needs_permit = false;  ///< The runner is a scheduled job. See permit().
+    /// Nothing remains to be done once the command has exited, so a handover needs no successor.
+    bool ends_with_command = false;
+    /// A turn with a successor counts as a handover even if its runner then stops or fails.
+    bool keeps_handover_reason = false;
+  };
+  explicit Turn(const Options& options) : options_{options} {}
+  /// The delay before a command that has exited restarts, if the lease returns to this machine.
+  static constexpr Duration restart_delay = supervise::RestartPolicy::backoff_min;
+
+  /// What to tell the node or the store.
+  enum class Request {
+    none,
+    ask,    ///< Request or decline the next lease, because aside_until() might have changed.
+    offer,  ///< Look for a successor, and call await_successor().
+    keep,   ///< Stop looking for a successor, and keep the lease.
+    stop_renewing,  ///< Let the lease expire.
+    release         ///< The turn has ended. Free the lease, and then act as for `ask`.
+  };
+  /// The actions that follow from one event, in the order in which to perform them.
+  struct Effects {
+    std::vector<Transition> transitions{};
+    std::vector<std::string_view> violations{};  ///< See check_invariant().
+    bool confirms_stop = false;  ///< The work has ended cleanly (docs/protocol.md, rule N11).
+    /// When the turn lapsed: it is ending only because its lease was not renewed in time. A turn
+    /// that was failing or on offer never counts as lapsed.
+    std::optional<Instant> lapsed_at{};
+    Request request = Request::none;
+    /// With `release`: why the turn has ended. None: its on-duck hook failed.
+    std::optional<ReleaseReason> why{};
+    std::optional<bool> is_offer_taken{};  ///< The answer to offer(). None: there is none yet.
+    bool has_changed = false;              ///< lease() or can_exit() might have changed.
+  };
+
+  // ---- Events from the node or the store.
+
+  struct Lease {
+    Instant until{};
+    Token token{};
+    bool has_successor = false;  ///< Another machine has been chosen to get the lease next.
+  };
+  /// The lease has been granted or updated.
+  [[nodiscard]] Effects on_lease(Instant now, const Lease& lease);
+  /// Limits the search for a successor to `until`, unless it already has a limit.
+  void await_successor(Instant until);
+  /// Another machine has already taken over, so the work must stop within the grace period
+  /// (docs/protocol.md, rule N16).
+  [[nodiscard]] Effects supersede(Instant now);
+
+  // ---- Events from the supervisor. See supervise::LeaseSource.
+
+  /// The work begins, which requires a lease. Check is_working() afterwards.
+  [[nodiscard]] Effects begin_work();
+  /// All programs are dead. `ok` is false if the on-duck hook failed.
+  [[nodiscard]] Effects on_work_ended(Instant now, bool ok);
+  /// This machine cannot continue, for example because its lease has run low.
+  [[nodiscard]] Effects give_back(Instant now, ReleaseReason why);
+  /// Another machine should take over, but the turn continues if there is none.
+  [[nodiscard]] Effects offer(Instant now, ReleaseReason why);
+  [[nodiscard]] Effects stand_aside(Instant until);
+  /// `is_failing`: the work is failing here, and no other machine has taken it over.
+  void set_failing(bool is_failing) { is_failing_ = is_failing; }
+
+  // ---- Events from the rest of the runner.
+
+  /// The result of the readiness check. `unchecked`: there is none yet, so the machine asks only
+  /// for the turn that has lapsed (names::Claim::unchecked).
+  enum class Readiness { ready, unchecked, unready };
+  [[nodiscard]] Effects set_readiness(Readiness readiness);
+  /// Lets a scheduled job's command start under the lease with this token.
+  [[nodiscard]] Effects permit(Token token);
+  /// Makes a scheduled job's command stop by this time, even if the lease lasts longer.
+  [[nodiscard]] Effects limit_work(Instant until);
+  /// The runner must exit, for example because of SIGTERM. It takes no further lease.
+  [[nodiscard]] Effects stop(Instant now, ReleaseReason why);
+  /// A stopping runner waits until `until` at the latest for its release to be confirmed.
+  [[nodiscard]] Effects await_release(Instant now, Instant until);
+  /// Call this at deadline().
+  [[nodiscard]] Effects on_deadline(Instant now);
+
+  // ---- Queries.
+
+  [[nodiscard]] std::optional<Instant> deadline() const;
+  /// The lease as the supervisor sees it. None: no work can start yet.
+  [[nodiscard]] std::optional<supervise::LeaseSource::WorkLease> lease(Instant now) const;
+  /// The token of the current turn. None: there is no lease, not even an expired one.
+  [[nodiscard]] std::optional<Token> token() const {
+    return lease_ ? std::optional{lease_->token} : std::nullopt;
+  }
+  [[nodiscard]] bool has_lease() const { return lease_.has_value(); }
+  [[nodiscard]] bool has_offer() const { return offer_.has_value(); }
+  [[nodiscard]] bool is_working() const {
+    return state_.is(State::working, State::offering, State::stopping, State::retrying_hook);
+  }
+  /// True if the turn has a lease that is not revoked.
+  [[nodiscard]] bool goes_on() const {
+    return state_.is(State::granted, State::working, State::offering);
+  }
+  [[nodiscard]] bool stop_has_failed() const {
+    return state_.is(State::expiring, State::retrying_hook);
+  }
+  [[nodiscard]] bool can_exit() const { return stop_has_failed() || state_.is(State::released); }
+  [[nodiscard]] bool is_failing() const { return is_failing_; }
+  [[nodiscard]] bool is_superseded() const { return is_superseded_; }
+  [[nodiscard]] bool is_unchecked() const { return readiness_ == Readiness::unchecked; }
+  /// This machine does not want a new lease before this time.
+  [[nodiscard]] Instant aside_until() const {
+    return is_exiting_ || readiness_ == Readiness::unready ? Instant::max() : aside_until_;
+  }
+  /// All members that the search varies.
+  [[nodiscard]] auto state() const {
+    return std::tuple{state_.get(), lease_,      reason_,       offer_,
+                      wait_end_,    restart_at_, permitted_,    work_limit_,
+                      is_exiting_,  is_failing_, is_superseded_};
+  }
+
+ private:
+  void revoke(Instant now, ReleaseReason why, Effects& out);
+  void end(Instant now, Effects& out);
+  void note_lapse(Instant now, Effects& out) const;
+  void enter(State state, Effects& out);
+
+  Options options_;
+  StateMachine<TurnStates> state_;
+  std::optional<Lease> lease_;
+  std::optional<ReleaseReason> reason_;  ///< Why this machine is giving up the lease.
+  std::optional<ReleaseReason> offer_;   ///< The reason for an offer that has no answer yet.
+  /// When the wait for a successor, or for the confirmation of the release, ends.
+  std::optional<Instant> wait_end_;
+  std::optional<Instant> restart_at_;  ///< When `restart_delay` has elapsed.
+  std::optional<Token> permitted_;
+  Instant work_limit_ = Instant::max();
+  Instant aside_until_;
+  Readiness readiness_ = Readiness::ready;
+  bool is_exiting_ = false;
+  bool is_failing_ = false;
+  bool is_superseded_ = false;
+};
+
+}  // namespace duckduckgoose::runner
