@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/state_machine.hpp"
 #include "raft/lease.hpp"
 
 namespace duckduckgoose::names {
@@ -14,6 +15,17 @@ namespace {
 std::uint64_t first_number(std::uint64_t starts) {
   constexpr std::uint64_t starts_max = std::uint64_t{1} << 20U;
   return (starts % starts_max) << 32U;
+}
+
+void check_invariants(const NameAgent::Entry& it, Instant now,
+                      std::vector<std::string_view>& violations) {
+  using enum NameAgent::TurnState;
+  check_invariant(it.turn == none || now < it.until, "a turn ends with its grant", violations);
+  check_invariant(it.turn == none || !(it.is_over || it.is_superseded),
+                  "an ended turn never resumes", violations);
+  check_invariant(it.is_over || !it.is_stopped, "only an ended turn has stopped", violations);
+  check_invariant(it.turn == none || it.turn == orphaned || !it.runners.empty(),
+                  "a turn without a runner is orphaned", violations);
 }
 
 }  // namespace
@@ -382,6 +394,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
     effects.wake_at = std::min(at, effects.wake_at.value_or(at));
   };
   for (const auto& [name, entry] : entries_) {
+    check_invariants(entry, now, effects.violations);
     if (entry.turn != TurnState::none) wake_at(entry.until);
     if (entry.turn == TurnState::offered) wake_at(entry.first_granted_at + promise_);
     if (entry.held_until > now) wake_at(entry.held_until);

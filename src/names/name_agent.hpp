@@ -65,6 +65,7 @@ class NameAgent {
         false;  ///< The node must send request() to the goose now, in a frame of its own.
     /// When to call effects() next. An early call is harmless.
     std::optional<Instant> wake_at{};
+    std::vector<std::string_view> violations{};  ///< See check_invariant().
   };
   /// Returns the actions that are due. `term` is the goose's term, or none if there is no known
   /// goose to ask.

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "base/state_machine.hpp"
+
 namespace duckduckgoose::names {
 
 namespace {
@@ -352,7 +354,23 @@ NameAllocator::Effects NameAllocator::effects(Instant now,
   }
   if (has_names() && now < initial_wait_end_)
     effects.wake_at = std::min(initial_wait_end_, recheck_at_.value_or(initial_wait_end_));
+  check_invariants(now, effects.violations);
   return effects;
+}
+
+void NameAllocator::check_invariants(Instant now, std::vector<std::string_view>& violations) const {
+  check_invariant(tokens_issued_ <= tokens_max, "a version has at most 999 tokens", violations);
+  check_invariant(nodes_.size() <= nodes_max, "the table of nodes is bounded", violations);
+  for (const Entry& it : entries_ | std::views::values) {
+    const bool has_turn = it.holder || it.stopping;
+    check_invariant(!it.holder || !it.stopping, "a stopping name has no holder", violations);
+    check_invariant(has_turn || !(it.is_granted || it.is_reclaimed), "a free name has no turn",
+                    violations);
+    check_invariant(!has_turn || it.is_reclaimed || it.token > token_floor_,
+                    "a new turn has a higher token than those of earlier geese", violations);
+    check_invariant(!it.holder || it.until <= now + grant_length(promise_max_with_names),
+                    "no grant outlasts the wait of `recover`", violations);
+  }
 }
 
 /// True if the node has sent a request recently enough to be considered alive. A node that receives

@@ -51,6 +51,7 @@ class NameAllocator {
     bool renew_version = false;
     /// When to call effects() next. An early call is harmless.
     std::optional<Instant> wake_at{};
+    std::vector<std::string_view> violations{};  ///< See check_invariant().
   };
   /// Grants free names, and returns the actions that are due.
   [[nodiscard]] Effects effects(Instant now, const std::optional<GrantAuthority>& authority);
@@ -216,6 +217,7 @@ class NameAllocator {
   void apply_block(Instant now, Node& node, const Claim& claim) const;
   void apply_turn_end(Instant now, NodeId from, const Claim& claim, Entry& entry);
   void drop_expired(Instant now);
+  void check_invariants(Instant now, std::vector<std::string_view>& violations) const;
   [[nodiscard]] Duration delay_of(Instant now, const std::string& name) const;
   [[nodiscard]] Instant stopped_by(Instant now, const std::string& name, const Entry& entry) const;
   [[nodiscard]] Instant blocked_until(const std::string& name) const;

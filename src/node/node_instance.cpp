@@ -40,7 +40,7 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
              .on_change = [this] { reporter_.report(); },
              .vip_refusal =
                  [this] {
-                   return name_exchange_.member_addresses().why_refused(
+                   return name_exchange_.local().member_addresses().why_refused(
                        context_.settings.workload->vips());
                  }}},
       peers_{context.loop,    context.log, context.keyring,
@@ -49,19 +49,33 @@ NodeInstance::NodeInstance(Context& context, const Record& record,
       name_exchange_{context,
                      engine_,
                      peers_,
-                     {.on_holder_change = [this] { history_sync_.update_names(); },
-                      .find = std::bind_front(&NameFinder::describe_holder, &name_finder_),
+                     {.find = std::bind_front(&NameFinder::describe_holder, &name_finder_),
                       .find_conflict = std::bind_front(&NameFinder::find_conflict, &name_finder_),
-                      .has_job_record = std::bind_front(&JobCoordinator::has_record, &jobs_),
                       .on_job = std::bind_front(&JobRelay::forward, &job_relay_),
-                      .on_job_exit = std::bind_front(&JobRelay::report_missed, &job_relay_)}},
-      inputs_{context,        engine_,   peers_,
-              address_book_,  observed_, work_,
-              metrics_,       sequence_, joiner_,
-              name_exchange_, jobs_,     [this] { return graceful_stop_.is_in_progress(); }},
+                      .on_job_exit = std::bind_front(&JobRelay::report_missed, &job_relay_)},
+                     {.on_holder_change = [this] { history_sync_.update_names(); },
+                      .has_job_record = std::bind_front(&JobCoordinator::has_record, &jobs_)}},
+      inputs_{context,
+              engine_,
+              peers_,
+              address_book_,
+              observed_,
+              work_,
+              metrics_,
+              sequence_,
+              joiner_,
+              name_exchange_.local(),
+              name_exchange_.granter(),
+              jobs_,
+              [this] { return graceful_stop_.is_in_progress(); }},
       reporter_{inputs_, observed_, metrics_, history_sync_, [this] { api_.invalidate_status(); }},
-      api_{inputs_,    engine_,      peers_,
-           forwarder_, name_finder_, std::bind_front(&NodeInstance::on_death, this)},
+      api_{inputs_,
+           engine_,
+           peers_,
+           name_exchange_.local(),
+           forwarder_,
+           name_finder_,
+           std::bind_front(&NodeInstance::on_death, this)},
       connector_{inputs_, engine_, peers_, address_book_, reporter_, [this] { resume_requests(); }},
       notices_{context.loop, engine_, peers_},
       rejoin_detector_{context, engine_, address_book_},
@@ -134,7 +148,7 @@ void NodeInstance::enrol(const EnrolEvent& enrolled) {
   engine_.step(enrolled);
   if (end_timer_.was_set()) return;
   peers_.on_joined();
-  name_exchange_.on_joined();
+  name_exchange_.local().on_joined();
   connector_.reconnect();
   engine_.step(Tick{});
   connector_.wait_for_goose();
@@ -182,7 +196,7 @@ void NodeInstance::on_step(const Effects& effects) {
 
 void NodeInstance::on_withdraw() {
   api_.invalidate_status();
-  name_exchange_.on_withdraw();
+  name_exchange_.granter().end_tenure();
 }
 
 void NodeInstance::send(const Effects& effects) {
@@ -249,7 +263,7 @@ std::optional<Refusal> NodeInstance::on_link_up(const wire::Hello& theirs, bool 
 void NodeInstance::on_link_down(NodeId who, const LostLink& link) {
   reporter_.on_link_down(who, link, graceful_stop_.is_stopping());
   name_exchange_.sync().forget(who);
-  name_exchange_.member_addresses().forget(who);
+  name_exchange_.local().on_link_down(who);
   engine_.step(LinkDown{who});
   connector_.on_link_down();
 }
@@ -267,13 +281,13 @@ void NodeInstance::on_message(Message message, const wire::NamePayload& name_pay
   const bool has_no_goose = notice != nullptr && !notice->leader;
   const bool is_answer = std::holds_alternative<names::RenewResponse>(name_payload.renewal);
   if (is_answer) name_exchange_.on_names(from, name_payload, names::Transport::heartbeat);
-  name_exchange_.before_step(message, name_payload);
+  name_exchange_.witness().before_step(message, name_payload);
   const Term term = message.term;
   const auto* const heartbeat = std::get_if<Heartbeat>(&message.body);
   const auto round = heartbeat != nullptr ? std::optional{heartbeat->round} : std::nullopt;
   const auto why = engine_.step(Received{std::move(message)}).refusal_of(from.id);
   if (!why && round)
-    name_exchange_.after_heartbeat(from, term, *round, stamp, name_payload.is_cautious);
+    name_exchange_.witness().after_heartbeat(from, term, *round, stamp, name_payload.is_cautious);
   if (why) peers_.on_refused(from, *why);
   // The sender might be looking for the voters at stale addresses or host names.
   if (!why && has_no_goose && !engine_.config().has(from.id)) connector_.on_link_up(from.id);
@@ -321,7 +335,7 @@ void NodeInstance::on_call(NodeId who, const wire::Call& call) {
 }
 
 void NodeInstance::on_peer_hosts(NodeId who, const std::vector<std::string>& hosts) {
-  name_exchange_.on_peer_hosts(who, hosts);
+  name_exchange_.local().on_peer_hosts(who, hosts);
   const auto address = wire::parse_address(address_book_.address_of(who));
   if (!address) return;
   std::vector<std::string> places;

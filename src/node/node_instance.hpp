@@ -127,14 +127,14 @@ class NodeInstance final : private EngineOwner, private PeersOwner {
   supervise::SupervisorDriver work_;
   Peers peers_;
   NameExchange name_exchange_;
-  JobCoordinator jobs_{context_, engine_, peers_, name_exchange_};
+  JobCoordinator jobs_{context_, engine_, peers_, name_exchange_.granter()};
   Observed observed_{.since = net::Loop::now(), .wall_since = wall_now()};
   Metrics metrics_{net::Loop::now()};
   StatusSequence sequence_;
   StatusInputs inputs_;
   HistorySync history_sync_{inputs_, peers_};
   Reporter reporter_;
-  AdminHandler admin_{inputs_, engine_, peers_, identity_};
+  AdminHandler admin_{inputs_, engine_, peers_, name_exchange_.granter(), identity_};
   LeaderForwarder forwarder_{inputs_, peers_, admin_};
   NameFinder name_finder_{inputs_, forwarder_};
   JobRelay job_relay_{inputs_, forwarder_};

@@ -43,7 +43,7 @@ PeerConnector::PeerConnector(const StatusInputs& inputs, Engine& engine, Peers& 
       peers_{peers},
       address_book_{address_book},
       reporter_{reporter},
-      agent_{inputs.name_exchange.agent()},
+      agent_{inputs.local.agent()},
       warnings_{inputs},
       on_reconnect_{std::move(on_reconnect)} {}
 

@@ -107,8 +107,12 @@ bool path_matches(std::string_view pattern, std::string_view path) {
 }
 
 AdminHandler::AdminHandler(const StatusInputs& inputs, Engine& engine, Peers& peers,
-                           const ThisNode& me)
-    : inputs_{inputs}, node_{inputs.context, engine, peers, inputs.names}, members_{node_, me} {}
+                           NameGranter& granter, const ThisNode& me)
+    : inputs_{inputs},
+      node_{inputs.context, engine, peers, inputs.names},
+      members_{node_, me},
+      settings_{node_, granter},
+      names_{node_, inputs, granter} {}
 
 void AdminHandler::perform(const AdminRequest& request, OnResult on_result) {
   // Only requests about names accept arbitrary queries. Elsewhere the query is part of the pattern.

@@ -15,7 +15,8 @@ namespace duckduckgoose::node {
 class AdminHandler {
  public:
   /// `me` provides the hello (the first frame of a link) for the nodes that this node invites.
-  AdminHandler(const StatusInputs& inputs, Engine& engine, Peers& peers, const ThisNode& me);
+  AdminHandler(const StatusInputs& inputs, Engine& engine, Peers& peers, NameGranter& granter,
+               const ThisNode& me);
 
   /// A type of request that only the goose can perform.
   struct Operation {
@@ -50,8 +51,8 @@ class AdminHandler {
   MembershipChanges members_;
   Handover handover_{node_};
   Cordons cordons_{node_, handover_};
-  SettingsChanges settings_{node_, inputs_.name_exchange};
-  NameRequests names_{node_, inputs_};
+  SettingsChanges settings_;
+  NameRequests names_;
 };
 
 /// The prefix of path patterns that can refer to a single name. See path_matches().

@@ -38,7 +38,7 @@ std::string why_no_spare(const StatusInputs& inputs, const names::NameAllocator:
   if (!std::ranges::binary_search(view.last_resorts, machine->id)) return text;
   // The backoff began no later than the runner entered the state `aside`, so this is an upper
   // bound.
-  const Instant since = inputs.name_exchange.sync().services().at(name.name).at(machine->id).since;
+  const Instant since = inputs.granter.services().at(name.name).at(machine->id).since;
   const Duration left = std::max<Duration>(since + supervise::StandAside::stand_aside_time - now,
                                            std::chrono::seconds{1});
   return text + " That machine will become a spare again within " +
@@ -80,10 +80,10 @@ void NameRequests::run_once_names_known(std::function<void(OnResult)> action, On
 
 Result NameRequests::page_after(std::string_view name) const {
   const Instant now = net::Loop::now();
-  const auto views = inputs_.name_exchange.view(now);
+  const auto views = granter_.view(now);
   if (!views) return not_goose();
   std::map<std::string, const names::NameAllocator::View*> all;  // null: no machine wants it
-  for (const auto& [it, runners] : inputs_.name_exchange.sync().services()) all[it] = nullptr;
+  for (const auto& [it, runners] : granter_.services()) all[it] = nullptr;
   for (const DisabledName& it : node_.engine.config().disabled) all[it.name] = nullptr;
   for (const names::NameAllocator::View& view : *views) all[view.name] = &view;
   wire::NamesPage page;
@@ -107,9 +107,9 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   const std::string name{wire::parse_name_path(net::path_of(request.target))->name};
   const auto wanted = wire::parse_request<wire::HandoverRequest>(request.body);
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
-  const auto views = inputs_.name_exchange.view(net::Loop::now());
+  const auto views = granter_.view(net::Loop::now());
   if (!views) return on_result(not_goose());
-  if (inputs_.name_exchange.is_job(name)) return on_result(not_a_service(name));
+  if (granter_.is_job(name)) return on_result(not_a_service(name));
   if (node_.engine.config().find_disabled(name) != nullptr) {
     return on_result(conflict(
         "disabled", name + " is disabled. Run `duckduckgoose enable " + name + "` to start it."));
@@ -136,7 +136,7 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
   if (to == view->holder)
     return on_result(applied(name + " is on " + from + ", so there is nothing to move."));
   using MoveResult = names::NameAllocator::MoveResult;
-  const auto moved = inputs_.name_exchange.move(name, to);
+  const auto moved = granter_.move(name, to);
   if (!moved) return on_result(not_goose());
   const std::string unready = why_no_spare(inputs_, *view, to);
   switch (*moved) {
@@ -174,7 +174,7 @@ void NameRequests::begin_move(const AdminRequest& request, OnResult on_result) {
 /// Responds as soon as another machine holds the name. The command must exit first.
 void NameRequests::await_move(const MovingName& moving, Instant until, OnResult on_result) {
   const Instant now = net::Loop::now();
-  const auto views = inputs_.name_exchange.view(now);
+  const auto views = granter_.view(now);
   if (!node_.engine.leads(now) || !views) return on_result(goose_was_lost());
   const auto* const view = find_view(*views, moving.name);
   if (view != nullptr && view->holder && view->token != moving.token) {

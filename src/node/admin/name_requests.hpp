@@ -9,7 +9,8 @@ namespace duckduckgoose::node {
 /// enabling services, and deciding whether a job runs.
 class NameRequests {
  public:
-  NameRequests(AdminContext& node, const StatusInputs& inputs) : node_{node}, inputs_{inputs} {}
+  NameRequests(AdminContext& node, const StatusInputs& inputs, NameGranter& granter)
+      : node_{node}, inputs_{inputs}, granter_{granter} {}
 
   void list(const AdminRequest& request, OnResult on_result);     ///< GET /names?after=NAME.
   void move(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/handover.
@@ -46,6 +47,7 @@ class NameRequests {
 
   AdminContext& node_;
   const StatusInputs& inputs_;
+  NameGranter& granter_;
   /// Requests that are deferred because this node has just become the goose and does not yet know
   /// which machine holds which name. Unauthenticated callers can send them, so this queue has its
   /// own limit and cannot crowd out operators' requests.

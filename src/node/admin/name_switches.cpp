@@ -83,7 +83,7 @@ std::optional<Duration> NameRequests::known_delay(const std::string& name) const
   std::optional<Duration> longest;
   if (const auto* const known = node_.engine.config().find_disabled(name)) longest = known->delay;
   if (const auto view = view_of(name)) longest = std::max(longest, std::optional{view->delay});
-  const auto& services = inputs_.name_exchange.sync().services();
+  const auto& services = granter_.services();
   const auto service = services.find(name);
   if (service == services.end()) return longest;
   for (const auto& [id, runner] : service->second) {
@@ -93,7 +93,7 @@ std::optional<Duration> NameRequests::known_delay(const std::string& name) const
 }
 
 std::optional<names::NameAllocator::View> NameRequests::view_of(const std::string& name) const {
-  auto views = inputs_.name_exchange.view(net::Loop::now());
+  auto views = granter_.view(net::Loop::now());
   if (!views) return std::nullopt;
   const auto view = std::ranges::find(*views, name, &names::NameAllocator::View::name);
   return view == views->end() ? std::nullopt : std::optional{std::move(*view)};
@@ -109,7 +109,7 @@ std::optional<Result> NameRequests::disable_refusal(const std::string& name) con
   for (const Member& voter : config.members) affected.insert(voter.id);
   // An observer on an older version would miss changes to the voters, and would lose its services
   // once a node that it does not know became the goose.
-  for (const auto& [service, runners] : inputs_.name_exchange.sync().services()) {
+  for (const auto& [service, runners] : granter_.services()) {
     for (const auto& [id, runner] : runners) affected.insert(id);
   }
   std::vector<NodeId> too_old;
@@ -131,10 +131,10 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
   const auto wanted = wire::parse_request<wire::DisableRequest>(request.body);
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
-  if (inputs_.name_exchange.is_job(name)) return on_result(not_a_service(name));
+  if (granter_.is_job(name)) return on_result(not_a_service(name));
   const auto delay = known_delay(name);
   if (!delay) return on_result(no_runner_for("disable", name));
-  if (wanted->config && inputs_.name_exchange.disables().was_enabled_after(name, *wanted->config)) {
+  if (wanted->config && granter_.disables().was_enabled_after(name, *wanted->config)) {
     return on_result(
         conflict("stale_disable",
                  name + " remains enabled because someone enabled it while this request "
@@ -154,9 +154,9 @@ void NameRequests::begin_disable(const AdminRequest& request, OnResult on_result
 
 void NameRequests::await_stop(const std::string& name, Instant until, OnResult on_result) {
   const Instant now = net::Loop::now();
-  if (inputs_.name_exchange.has_stopped(name, now))
+  if (granter_.has_stopped(name, now))
     return on_result(applied(name + " is disabled and has stopped."));
-  if (const auto id = inputs_.name_exchange.find_failed_stop(name)) {
+  if (const auto id = granter_.find_failed_stop(name)) {
     return on_result(accepted(name + " is disabled, but did not stop cleanly on " +
                               node_.names.name_of(*id) + " and might still be running there."));
   }
@@ -175,7 +175,7 @@ void NameRequests::await_stop(const std::string& name, Instant until, OnResult o
 std::string NameRequests::placement_text(const std::string& name,
                                          std::optional<NodeId> last) const {
   const auto view = view_of(name);
-  if (!view && !inputs_.name_exchange.sync().services().contains(name)) {
+  if (!view && !granter_.services().contains(name)) {
     return "No reachable machine has a runner for it.";
   }
   if (!last) return "The goose does not know where it was running, so it can start on any spare.";
@@ -195,11 +195,11 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
   if (!node_.engine.leads(net::Loop::now())) return on_result(not_goose());
   const auto wanted = wire::parse_request<wire::EnableRequest>(request.body);
   if (!wanted) return on_result(invalid_request(wanted.error().reason));
-  if (inputs_.name_exchange.is_job(name)) return on_result(not_a_service(name));
+  if (granter_.is_job(name)) return on_result(not_a_service(name));
   if (!known_delay(name)) return on_result(no_runner_for("enable", name));
   const ConfigVersion seen = wanted->config.value_or(node_.engine.config().stamp);
   const bool was_disabled = node_.engine.config().find_disabled(name) != nullptr;
-  const std::optional<NodeId> last = inputs_.name_exchange.last_holder_of(name);
+  const std::optional<NodeId> last = granter_.last_holder_of(name);
   node_.edit(
       [=, this]() -> Edit {
         // A `disable` might still be in flight. Only a new stamp can mark it as stale.
@@ -210,7 +210,7 @@ void NameRequests::begin_enable(const AdminRequest& request, OnResult on_result)
         if (answer.outcome != Outcome::in_force)
           return on_result(node_.edit_refusal(answer, "Cannot enable " + name + ": "));
         if (node_.engine.config().find_disabled(name) == nullptr) {
-          inputs_.name_exchange.disables().record_enabled(name, node_.engine.config().stamp);
+          granter_.disables().record_enabled(name, node_.engine.config().stamp);
           const std::string place = was_disabled ? " " + placement_text(name, last) : "";
           return on_result(applied(name + " is enabled." + place));
         }

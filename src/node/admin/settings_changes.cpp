@@ -64,10 +64,10 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
   const auto answer = [this, wanted](Result result) {
     // On failure, restore full-length grants.
     if (result.status >= 400)
-      static_cast<void>(name_exchange_.next_promise(node_.engine.config().promise));
+      static_cast<void>(granter_.next_promise(node_.engine.config().promise));
     if (wanted->on_result) std::exchange(wanted->on_result, nullptr)(std::move(result));
   };
-  if (wanted->promise > names::promise_max_with_names && name_exchange_.has_names()) {
+  if (wanted->promise > names::promise_max_with_names && granter_.has_names()) {
     return answer(bad_request(
         "This cluster has services or jobs, so the election timeout (promise) must be at most " +
         wire::to_text(names::promise_max_with_names) + "."));
@@ -75,8 +75,7 @@ void SettingsChanges::set_in_steps(const std::shared_ptr<NewSettings>& wanted) {
   const auto edit = [this, wanted] {
     const Limits limits = limits_of(wanted->request, node_.engine.config().limits);
     const bool sets_promise = wanted->promise && wanted->serial == promise_requests_;
-    const auto promise =
-        sets_promise ? name_exchange_.next_promise(*wanted->promise) : std::nullopt;
+    const auto promise = sets_promise ? granter_.next_promise(*wanted->promise) : std::nullopt;
     return ChangeSettings{.promise = promise, .limits = limits};
   };
   node_.edit(edit, [this, wanted, answer](const Answer& done) {

@@ -153,12 +153,13 @@ auto at_once(auto function, const auto& bound) {
 
 }  // namespace
 
-Api::Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
-         NameFinder& finder, const OnDeath& on_death)
+Api::Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LocalServices& local,
+         LeaderForwarder& forwarder, NameFinder& finder, const OnDeath& on_death)
     : inputs_{inputs},
-      status_{inputs, engine, forwarder, finder},
+      status_{inputs, engine, local, forwarder, finder},
       relay_{inputs, peers, status_, finder},
       admin_{engine, forwarder},
+      metrics_{inputs, local},
       events_{inputs.context.loop, inputs.context.history,
               std::bind_front(&NameFinder::find_or_explain, &finder)} {
   using std::bind_front;

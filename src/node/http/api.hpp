@@ -14,8 +14,8 @@ class Api {
  public:
   /// Receives the body of POST /death, in which a keeper proves that its node is dead.
   using OnDeath = std::function<void(const wire::DeathRequest& request)>;
-  Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LeaderForwarder& forwarder,
-      NameFinder& finder, const OnDeath& on_death);
+  Api(const StatusInputs& inputs, Engine& engine, Peers& peers, LocalServices& local,
+      LeaderForwarder& forwarder, NameFinder& finder, const OnDeath& on_death);
 
   void handle(const net::Request& request, net::Responder responder);
   [[nodiscard]] StatusRelay& relay() { return relay_; }
@@ -48,7 +48,7 @@ class Api {
   StatusEndpoints status_;
   StatusRelay relay_;
   AdminEndpoints admin_;
-  MetricsPage metrics_{inputs_};
+  MetricsPage metrics_;
   EventStream events_;
   std::vector<Route> routes_;
   std::vector<std::string> hosts_;  ///< The hosts at which callers reach this node.

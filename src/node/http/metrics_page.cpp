@@ -133,9 +133,9 @@ void show_traffic(wire::MetricsWriter& out, const StatusInputs& inputs) {
 }
 
 /// Writes nothing if the node has no runners and the cluster has no names.
-void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
+void show_names(wire::MetricsWriter& out, const LocalServices& local,
                 const NameHistory::MoveCounts& changes, Instant now) {
-  const names::NameAgent& agent = exchange.agent();
+  const names::NameAgent& agent = local.agent();
   if (!changes.empty()) {
     out.counter(
         "duckduckgoose_name_changes_total",
@@ -144,7 +144,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   for (const auto& [name, causes] : changes) {
     for (const auto& [cause, count] : causes) out.add(count, {{"name", name}, {"cause", cause}});
   }
-  const RunnerSync::MachineRunners runners = exchange.local_runners();
+  const RunnerSync::MachineRunners runners = local.local_runners();
   if (runners.empty()) return;
   using enum names::ServiceState;
   // `value_of` returns the value for one runner, or none if the runner does not report it.
@@ -157,7 +157,7 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   };
   const auto is_here = [&](const auto& it) { return local_turn(agent, it.name, now) != nullptr; };
   each(wire::is_goose_metric, is_here);
-  each(wire::healthy_metric, [&](const auto& it) { return !exchange.needs_attention(it); });
+  each(wire::healthy_metric, [&](const auto& it) { return !local.needs_attention(it); });
   each(wire::running_metric, [&](const auto& it) {
     return it.state == unknown ? std::nullopt : std::optional{it.state == running && is_here(it)};
   });
@@ -180,12 +180,12 @@ void show_names(wire::MetricsWriter& out, const NameExchange& exchange,
   out.counter("duckduckgoose_name_failures_total",
               "Number of times the service has entered the failing state on this machine since "
               "its runner connected to this node.");
-  for (const auto& [name, runner] : runners) out.add(exchange.failures_of(name), {{"name", name}});
+  for (const auto& [name, runner] : runners) out.add(local.failures_of(name), {{"name", name}});
   out.counter("duckduckgoose_name_lapses_total",
               "Number of times the service was stopped on this machine only because its lease was "
               "not renewed in time.");
   for (const auto& [name, runner] : runners)
-    out.add(exchange.lapses().count_of(name), {{"name", name}});
+    out.add(local.lapses().count_of(name), {{"name", name}});
 }
 
 /// Every voter exports each job's last success, so that alerts on that metric keep working without
@@ -245,7 +245,7 @@ net::Response MetricsPage::render(wire::MetricsFormat format) {
   const Instant now = net::Loop::now();
   if (now >= usage_until_) {
     usage_ = os::usage();
-    inputs_.name_exchange.units().refresh();
+    local_.refresh_units();
     usage_until_ = now + usage_ttl;
   }
   const wire::Status status = status_of(inputs_, now);
@@ -256,7 +256,7 @@ net::Response MetricsPage::render(wire::MetricsFormat format) {
   if (status.config) show_cluster(out, config, status);
   show_history(out, inputs_.metrics, config, now);
   show_traffic(out, inputs_);
-  show_names(out, inputs_.name_exchange, inputs_.context.history.names().changes(), now);
+  show_names(out, inputs_.local, inputs_.context.history.names().changes(), now);
   show_jobs(out, inputs_);
   show_process(out, inputs_.context, usage_);
   net::Response answer{.body = std::move(out).finish(), .content_type = content_type_of(format)};

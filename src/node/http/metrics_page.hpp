@@ -8,7 +8,7 @@ namespace duckduckgoose::node {
 /// Serves GET /metrics. The metrics are documented in docs/api.md.
 class MetricsPage {
  public:
-  explicit MetricsPage(const StatusInputs& inputs) : inputs_{inputs} {}
+  MetricsPage(const StatusInputs& inputs, LocalServices& local) : inputs_{inputs}, local_{local} {}
 
   [[nodiscard]] net::Response get(const net::Request& request);
 
@@ -20,6 +20,7 @@ class MetricsPage {
   static constexpr Duration usage_ttl = std::chrono::seconds{1};
 
   const StatusInputs& inputs_;
+  LocalServices& local_;
   os::Usage usage_;      ///< This process's CPU time, memory and open files.
   Instant usage_until_;  ///< When `usage_` expires.
 };

@@ -21,7 +21,7 @@ std::expected<wire::NamesPage, Result> page_in(Result result) {
 void NameFinder::list_all(OnNames on_names) {
   query_goose([this, on_names = std::move(on_names)](NamesResult names) mutable {
     if (!names) return on_names(names);
-    for (const auto& [name, runner] : inputs_.name_exchange.local_runners()) {
+    for (const auto& [name, runner] : inputs_.local.local_runners()) {
       const auto at = std::ranges::lower_bound(*names, name, {}, &wire::ServiceStatus::name);
       if (at != names->end() && at->name == name) continue;
       if (auto here = blocked_service(inputs_, name)) names->insert(at, *std::move(here));

@@ -75,17 +75,16 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
   }
   figures.lacks_address = config.has(inputs.engine.id()) && lacks_own_address(inputs.context);
   for (const Member& it : config.members) {
-    if (inputs.name_exchange.member_addresses().is_seen_directly(it.id))
+    if (inputs.local.member_addresses().is_seen_directly(it.id))
       figures.seen_directly.push_back(it.id);
   }
-  inputs.name_exchange.units().refresh();
-  figures.foreign_names = inputs.name_exchange.units().foreign();
-  figures.lapses = inputs.name_exchange.lapses().recent();
+  figures.foreign_names = inputs.local.units().foreign();
+  figures.lapses = inputs.local.lapses().recent();
   figures.disk_full = os::is_disk_full(inputs.context.directory.path());
-  for (const auto& [name, runner] : inputs.name_exchange.local_runners()) {
+  for (const auto& [name, runner] : inputs.local.local_runners()) {
     figures.runners.push_back(runner.at(net::Loop::now()));
     // Older versions of `status --all` read only `ill_names`.
-    if (inputs.name_exchange.needs_attention(runner.status)) figures.ill_names.push_back(name);
+    if (inputs.local.needs_attention(runner.status)) figures.ill_names.push_back(name);
   }
   for (const DisabledName& it : config.disabled) figures.disabled.push_back(it.name);
   const auto& other = inputs.observed.foreign_cluster;
@@ -93,14 +92,14 @@ wire::Diagnostics figures_of(const StatusInputs& inputs) {
     figures.foreign_node = wire::ForeignNode{other->what.address, other->what.their_id};
   }
   const auto old_kernel = os::old_kernel_warning();
-  for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
-    if (entry.runners.empty() || inputs.name_exchange.is_local_job(name)) continue;
+  for (const auto& [name, entry] : inputs.local.agent().entries()) {
+    if (entry.runners.empty() || inputs.local.is_local_job(name)) continue;
     figures.names.push_back(name);
-    const names::Report report = inputs.name_exchange.report_for(name);
+    const names::Report report = inputs.local.report_for(name);
     for (const std::string& it : report.notes) {
       if (it != old_kernel) figures.notes.push_back({name, it});  // once per machine is enough
     }
-    if (std::string note = inputs.name_exchange.units().warning_for(name); !note.empty()) {
+    if (std::string note = inputs.local.units().warning_for(name); !note.empty()) {
       figures.notes.push_back({name, std::move(note)});
     }
   }
@@ -178,7 +177,7 @@ void StatusEndpoints::respond_for_name(const std::string& name, net::Responder r
 net::Response StatusEndpoints::holder_response(const wire::NameStatus& status) const {
   net::Response answer{.body = wire::to_json(status)};
   const Instant now = net::Loop::now();
-  const auto* const turn = local_turn(inputs_.name_exchange.agent(), status.name, now);
+  const auto* const turn = local_turn(inputs_.local.agent(), status.name, now);
   answer.valid_until = turn == nullptr ? now : turn->until;
   answer.refresh = [name = status.name] {
     return response_of(
@@ -196,8 +195,7 @@ std::uint64_t StatusEndpoints::grant_hold(const std::string& name, std::uint64_t
   if (wanted == Duration{0}) return 0;
   const Instant asked = net::Loop::now();
   const Duration to_give = wanted * 101 / 99 + 1ms;
-  const auto until =
-      name.empty() ? engine_.hold(to_give) : inputs_.name_exchange.hold(name, to_give);
+  const auto until = name.empty() ? engine_.hold(to_give) : local_.hold(name, to_give);
   const Duration given = until.value_or(asked) - asked;
   return static_cast<std::uint64_t>(std::clamp(given * 99 / 101, Duration{0}, wanted) / 1ms);
 }
@@ -208,7 +206,10 @@ net::Response StatusEndpoints::uncached_status(std::optional<std::uint64_t> held
   const Instant now = net::Loop::now();  // read once, or the claim could expire between its uses
   wire::Status status = status_of(inputs_, now);
   status.held_for_ms = hold_to_report(status.mode, held_for_ms);
-  if (with_diagnostics && status.promise_ms) status.figures = figures_of(inputs_);
+  if (with_diagnostics && status.promise_ms) {
+    local_.refresh_units();
+    status.figures = figures_of(inputs_);
+  }
   net::Response answer{.body = wire::to_json(status)};
   answer.valid_until = claim_deadline(engine_, now);
   if (held_for_ms) held_for_ms = 0;  // a refreshed response guarantees no hold

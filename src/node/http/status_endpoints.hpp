@@ -12,9 +12,9 @@ namespace duckduckgoose::node {
 /// server calls its `refresh` callback to build a new one.
 class StatusEndpoints {
  public:
-  StatusEndpoints(const StatusInputs& inputs, Engine& engine, LeaderForwarder& forwarder,
-                  NameFinder& finder)
-      : inputs_{inputs}, engine_{engine}, forwarder_{forwarder}, finder_{finder} {}
+  StatusEndpoints(const StatusInputs& inputs, Engine& engine, LocalServices& local,
+                  LeaderForwarder& forwarder, NameFinder& finder)
+      : inputs_{inputs}, engine_{engine}, local_{local}, forwarder_{forwarder}, finder_{finder} {}
 
   void status(const net::Request& request, net::Responder responder);
   void hold(const net::Request& request, net::Responder responder);
@@ -56,6 +56,7 @@ class StatusEndpoints {
 
   const StatusInputs& inputs_;
   Engine& engine_;  ///< Grants holds.
+  LocalServices& local_;
   LeaderForwarder& forwarder_;
   NameFinder& finder_;
   CachedBody cached_;

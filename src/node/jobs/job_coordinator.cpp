@@ -55,7 +55,7 @@ wire::JobList JobCoordinator::list() {
   wire::JobList list;
   for (const jobs::JobRecord& it : all.jobs) {
     if (it.is_unused(all.clock)) continue;
-    list.jobs.push_back(status_of(it, all.clock, exchange_.lease_on_job(it.name)));
+    list.jobs.push_back(status_of(it, all.clock, granter_.lease_on_job(it.name)));
   }
   return list;
 }
@@ -124,7 +124,7 @@ std::string JobCoordinator::why_refused(const std::optional<jobs::JobRequest>& r
     return "too many voters run an older version that does not support jobs; upgrade them";
   if (!request || request->run != 0) return {};  // A run that has begun is allowed to finish.
   if (auto why = why_promise_is_too_long("jobs", engine_.config().promise)) return *std::move(why);
-  if (exchange_.is_service(request->name))
+  if (granter_.is_service(request->name))
     return "a service already has this name; choose another name for the job";
   return {};
 }
@@ -139,7 +139,7 @@ void JobCoordinator::apply(Pending& pending) {
   pending.response = {.verdict = JobVerdict::waiting};
   if (!pending.request) return;
   const std::vector<jobs::JobRecord> before = table().jobs;
-  pending.response = table_.decide(*pending.request, exchange_.lease_on_job(pending.request->name));
+  pending.response = table_.decide(*pending.request, granter_.lease_on_job(pending.request->name));
   if (pending.response->verdict == JobVerdict::stale) return;
   // The table that was read might be on only one voter, so it has to be written back as well.
   if (table_.jobs != before || table_.stamp.term != term_)

@@ -3,7 +3,7 @@
 #include <list>
 
 #include "node/jobs/job_replica.hpp"
-#include "node/names/name_exchange.hpp"
+#include "node/names/name_granter.hpp"
 
 namespace duckduckgoose::node {
 
@@ -13,8 +13,8 @@ namespace duckduckgoose::node {
 class JobCoordinator {
  public:
   JobCoordinator(const Context& context, const Engine& engine, Peers& peers,
-                 const NameExchange& exchange)
-      : context_{context}, engine_{engine}, peers_{peers}, exchange_{exchange} {}
+                 const NameGranter& granter)
+      : context_{context}, engine_{engine}, peers_{peers}, granter_{granter} {}
 
   /// The callback receives no response if this node is no longer the goose.
   using OnResponse = std::move_only_function<void(std::optional<jobs::JobResponse>)>;
@@ -60,7 +60,7 @@ class JobCoordinator {
   const Context& context_;
   const Engine& engine_;
   Peers& peers_;
-  const NameExchange& exchange_;
+  const NameGranter& granter_;
   JobReplica replica_{context_, engine_};
   Term term_;  ///< The term to which the next five members belong.
   std::map<NodeId, Voter> voters_;

@@ -68,18 +68,18 @@ void HistorySync::ask_for_newest_tenure(
 }
 
 void HistorySync::poll_names() {
-  if (!inputs_.name_exchange.has_names()) return history_.names().forget_holders();
+  if (!inputs_.granter.has_names()) return history_.names().forget_holders();
   if (net::Loop::now() >= names_due_at_) update_names();
 }
 
 void HistorySync::send_last_turns(const std::vector<Member>& voters) {
-  if (inputs_.name_exchange.has_names()) send_turns(history_.names().last_turns(), voters);
+  if (inputs_.granter.has_names()) send_turns(history_.names().last_turns(), voters);
 }
 
 void HistorySync::update_names() {
   const Instant now = net::Loop::now();
   names_due_at_ = now + NameHistory::poll_interval;
-  const auto views = inputs_.name_exchange.view(now);
+  const auto views = inputs_.granter.view(now);
   if (!views) return;
   std::vector<wire::ServiceStatus> names;
   names.reserve(views->size());
@@ -94,7 +94,7 @@ void HistorySync::update_names() {
   auto last_goose = history_.last_goose();
   // service_status() reports a name's holder as silent after this long without contact.
   if (last_goose) last_goose->detection_delay = inputs_.engine.config().promise * 5 / 4;
-  for (const auto& [name, runners] : inputs_.name_exchange.sync().services()) {
+  for (const auto& [name, runners] : inputs_.granter.services()) {
     for (const auto& [id, runner] : runners) {
       if (const auto token = runner.status.unhealthy_token) turns.record_failed_check(name, *token);
     }

@@ -25,14 +25,14 @@ wire::NameStatus of_this_node(const StatusInputs& inputs, const std::string& nam
   wire::NameStatus status{node_status(inputs), name};
   status.cluster_id = record.cluster.id;
   status.promise_ms = ms_of(record.config.promise);
-  if (const auto own = inputs.name_exchange.local_runner(name);
+  if (const auto own = inputs.local.local_runner(name);
       own && own->status.state == names::ServiceState::failed) {
     status.cause = own->status.why;
     status.healthy = false;
     if (own->status.stop_failed)
       status.on_duck_failure = "the runner exited without confirming a stop";
   }
-  const auto& entries = inputs.name_exchange.agent().entries();
+  const auto& entries = inputs.local.agent().entries();
   const auto last = entries.find(name);
   if (last == entries.end()) return status;
   if (last->second.is_over && !last->second.is_inherited) {
@@ -40,7 +40,7 @@ wire::NameStatus of_this_node(const StatusInputs& inputs, const std::string& nam
   }
   if (last->second.runners.empty()) return status;
   status.priority = last->second.runners.front().priority;
-  names::Report report = inputs.name_exchange.report_for(name);
+  names::Report report = inputs.local.report_for(name);
   status.cause = std::move(report.trouble);
   status.on_duck_failure = std::move(report.on_duck_failure);
   status.healthy = status.cause.empty();
@@ -76,7 +76,7 @@ void add_machines(const StatusInputs& inputs, wire::ServiceStatus& shown,
   using names::ServiceState;
   const bool is_held = shown.goose && !shown.free_in_ms;
   if (is_held) shown.state = ServiceState::unknown;
-  const auto& services = inputs.name_exchange.sync().services();
+  const auto& services = inputs.granter.services();
   const auto service = services.find(shown.name);
   if (service == services.end()) return;
   std::vector<std::string> identity;
@@ -126,7 +126,7 @@ std::string why_blocked(const StatusInputs& inputs, const wire::ServiceStatus& n
     return "waiting for the service to finish stopping on " + machine;
   }
   // For a systemd unit, the hook is built in, so the runner knows what the operator has to do.
-  const auto& runner = inputs.name_exchange.sync().services().at(name.name).at(id).status;
+  const auto& runner = inputs.granter.services().at(name.name).at(id).status;
   if (state->why && std::ranges::count(runner.job, "kind=unit") > 0) {
     return machine + " has not confirmed that the service has stopped: " + *state->why;
   }
@@ -142,14 +142,14 @@ void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Insta
   const DisabledName* const entry = inputs.engine.config().find_disabled(shown.name);
   if (entry == nullptr) return;
   shown.disabled = disabled_of(*entry);
-  shown.disabled->stopped = inputs.name_exchange.has_stopped(shown.name, now);
-  if (const auto id = inputs.name_exchange.last_holder_of(shown.name)) {
+  shown.disabled->stopped = inputs.granter.has_stopped(shown.name, now);
+  if (const auto id = inputs.granter.last_holder_of(shown.name)) {
     shown.disabled->ran_on = {.id = *id, .address = display_address_of(inputs, *id)};
   }
   if (ms_of(entry->delay) > shown.delay_ms.value_or(0)) shown.delay_ms = ms_of(entry->delay);
   if (shown.goose || shown.stopping) return;
   // Without a takeover delay, a failed stop does not block the name, but the operator must know.
-  if (const auto id = inputs.name_exchange.find_failed_stop(shown.name)) {
+  if (const auto id = inputs.granter.find_failed_stop(shown.name)) {
     shown.stopping = {.id = *id, .address = display_address_of(inputs, *id)};
     shown.cause = "it did not stop cleanly on " + inputs.names.name_of(*id);
     shown.free_in_ms.reset();
@@ -162,8 +162,8 @@ void show_disabled(const StatusInputs& inputs, wire::ServiceStatus& shown, Insta
 }  // namespace
 
 bool knows_names(const StatusInputs& inputs, Instant now) {
-  const auto all = inputs.name_exchange.view(now);
-  return !inputs.name_exchange.local_runners().empty() || (all && !all->empty());
+  const auto all = inputs.granter.view(now);
+  return !inputs.local.local_runners().empty() || (all && !all->empty());
 }
 
 wire::ServiceStatus service_status(const StatusInputs& inputs,
@@ -214,8 +214,7 @@ std::optional<wire::ServiceStatus> unclaimed_service(const StatusInputs& inputs,
   wire::ServiceStatus shown{.name = name};
   add_machines(inputs, shown, {}, now);
   for (const wire::MachineState& it : shown.machines) {
-    const wire::RunnerStatus& runner =
-        inputs.name_exchange.sync().services().at(name).at(it.id).status;
+    const wire::RunnerStatus& runner = inputs.granter.services().at(name).at(it.id).status;
     if (!it.why || (shown.cause && !runner.cordoned)) continue;
     shown.cause = why_not_taken(it.address.value_or(wire::short_id(it.id)), runner);
   }
@@ -234,8 +233,8 @@ const names::NameAgent::Entry* local_turn(const names::NameAgent& agent, const s
 
 std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
                                                   const std::string& name, Instant now) {
-  const names::NameAgent::Entry* const turn = local_turn(inputs.name_exchange.agent(), name, now);
-  if (turn == nullptr || inputs.name_exchange.is_local_job(name)) return std::nullopt;
+  const names::NameAgent::Entry* const turn = local_turn(inputs.local.agent(), name, now);
+  if (turn == nullptr || inputs.local.is_local_job(name)) return std::nullopt;
   wire::NameStatus status = of_this_node(inputs, name, now);
   if (const auto* const entry = inputs.engine.config().find_disabled(name))
     status.disabled = disabled_of(*entry);
@@ -251,13 +250,13 @@ std::optional<wire::NameStatus> local_name_status(const StatusInputs& inputs,
              ms_of(now - (longer ? turn->runners.front().attached_at : turn->first_granted_at)),
              longer);
   status.goose->since = status.since;
-  show_state(status, inputs.name_exchange.local_runner(name).value_or(TimedStatus{}).status);
+  show_state(status, inputs.local.local_runner(name).value_or(TimedStatus{}).status);
   return status;
 }
 
 std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
                                                    const std::string& name) {
-  auto runner = inputs.name_exchange.local_runner(name);
+  auto runner = inputs.local.local_runner(name);
   if (!runner) return std::nullopt;
   wire::RunnerStatus& status = runner->status;
   // A runner on an older version does not report that it is waiting.
@@ -271,10 +270,10 @@ std::optional<wire::ServiceStatus> blocked_service(const StatusInputs& inputs,
 std::vector<wire::ServiceStatus> local_services(const StatusInputs& inputs,
                                                 const std::string& cause, Instant now) {
   std::vector<wire::ServiceStatus> names;
-  for (const auto& [name, entry] : inputs.name_exchange.agent().entries()) {
+  for (const auto& [name, entry] : inputs.local.agent().entries()) {
     // The command can keep running until the last grant expires.
     const auto here = local_name_status(inputs, name, now);
-    if ((!here && entry.runners.empty()) || inputs.name_exchange.is_local_job(name)) continue;
+    if ((!here && entry.runners.empty()) || inputs.local.is_local_job(name)) continue;
     wire::ServiceStatus& shown = names.emplace_back(name);
     shown.cause = cause;
     shown.runners = 1;

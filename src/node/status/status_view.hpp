@@ -7,7 +7,8 @@
 
 #include "membership/address_book.hpp"
 #include "node/jobs/job_coordinator.hpp"
-#include "node/names/name_exchange.hpp"
+#include "node/names/local_services.hpp"
+#include "node/names/name_granter.hpp"
 #include "node/peers/joiner.hpp"
 #include "node/status/metrics.hpp"
 #include "supervise/driver/supervisor_driver.hpp"
@@ -97,7 +98,8 @@ struct StatusInputs {
   StatusSequence& sequence;  ///< Numbers each status that status_of() builds.
   /// The search for a cluster, or null. Meaningful only while the node is not in a cluster.
   const std::unique_ptr<Joiner>& joiner;
-  NameExchange& name_exchange;  ///< Tracks which machine holds each name.
+  const LocalServices& local;
+  const NameGranter& granter;
   JobCoordinator& jobs;
   std::function<bool()> is_draining;  ///< True while this node is leaving or shutting down.
 };

@@ -1,19 +1,22 @@
+#include "node/names/grant_witness.hpp"
+
 #include <variant>
 
-#include "node/names/name_exchange.hpp"
-
-/// The parts of NameExchange by which the voters tell a new goose about earlier grants
-/// (docs/protocol.md, rules N14, N15, N17 and N18).
 namespace duckduckgoose::node {
 
-bool NameExchange::is_vote(const Message& message) {
+bool is_vote(const Message& message) {
   const auto* const reply = std::get_if<VoteReply>(&message.body);
   return reply != nullptr && !reply->pre && reply->ballot == Ballot::granted;
 }
 
+bool lacks_grant_limit(const Peers& peers, NodeId peer) {
+  const auto link = peers.find(peer);
+  return !link || link->hello.protocol.max < wire::grant_limit_min_version;
+}
+
 /// The candidate needs the turns even in an ordinary failover: it might have been paused while its
 /// own service moved (N18).
-wire::NamePayload NameExchange::vote_payload(Instant now) {
+wire::NamePayload GrantWitness::vote_payload(Instant now) {
   const Duration promise = engine_.config().promise;
   wire::NamePayload about{.grants_left = grant_history_.grants_left(now, promise)};
   grant_history_.on_vote(engine_.raft().barred_until().value_or(now));
@@ -22,7 +25,7 @@ wire::NamePayload NameExchange::vote_payload(Instant now) {
   return about;
 }
 
-void NameExchange::before_step(const Message& message, const wire::NamePayload& name_payload) {
+void GrantWitness::before_step(const Message& message, const wire::NamePayload& name_payload) {
   const Term term = engine_.record().term;
   if (!is_vote(message) || message.term != term || !engine_.config().has(message.from.id)) return;
   grant_history_.on_elector(net::Loop::now(), term, message.from.id, name_payload.grants_left);
@@ -30,9 +33,9 @@ void NameExchange::before_step(const Message& message, const wire::NamePayload& 
   voter_turns_[message.from.id] = name_payload.turns;
 }
 
-names::EarlierGrants NameExchange::earlier_grants(const Cause& election, Instant now) const {
+names::EarlierGrants GrantWitness::earlier_grants(const Cause& election, Term term) const {
   names::EarlierGrants earlier{
-      .end = grant_history_.grants_end(now, engine_.config().promise, tenure_->term,
+      .end = grant_history_.grants_end(net::Loop::now(), engine_.config().promise, term,
                                        election.electors, engine_.id()),
       .is_first_goose = election.code == CauseCode::founded && !election.previous,
       .turns = context_.history.names().last_tokens(),
@@ -49,18 +52,13 @@ names::EarlierGrants NameExchange::earlier_grants(const Cause& election, Instant
   return earlier;
 }
 
-void NameExchange::after_heartbeat(const Incarnation& from, Term term, Round round,
+void GrantWitness::after_heartbeat(const Incarnation& from, Term term, Round round,
                                    ConfigVersion stamp, bool cautious) {
   const auto* const follower = std::get_if<Follower>(&engine_.raft().role());
   if (follower == nullptr || follower->leader != from || engine_.record().term != term) return;
-  grant_history_.on_heartbeat(term, round, cautious || lacks_grant_limit(from.id),
+  grant_history_.on_heartbeat(term, round, cautious || lacks_grant_limit(peers_, from.id),
                               engine_.raft().barred_until().value_or(net::Loop::now()),
                               stamp < engine_.config().stamp);
-}
-
-bool NameExchange::lacks_grant_limit(NodeId peer) const {
-  const auto link = peers_.find(peer);
-  return !link || link->hello.protocol.max < wire::grant_limit_min_version;
 }
 
 }  // namespace duckduckgoose::node
