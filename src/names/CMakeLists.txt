@@ -1,3 +1,3 @@
 add_library(ddg_names STATIC name_agent.cpp name_allocator.cpp grant_authority.cpp grant_limit.cpp
-  grant_history.cpp name_lapses.cpp name_placement.cpp messages.cpp runner_lease.cpp)
+  grant_history.cpp messages.cpp runner_lease.cpp)
 target_link_libraries(ddg_names PUBLIC ddg_raft)

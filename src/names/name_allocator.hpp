@@ -234,7 +234,7 @@ class NameAllocator {
   void update_caution(Instant now, const Node& node);
   [[nodiscard]] bool is_responsive(Instant now, const Node& node) const;
   [[nodiscard]] static const Claim* find_claim(const Node& node, const std::string& name);
-  // name_placement.cpp: which node gets a name, and when a name moves (rule N9).
+  // Which node gets a name, and when a name moves (rule N9).
   [[nodiscard]] const Claim* waiting_claim(Instant now, const Node& node, const std::string& name,
                                            bool or_last_resort = false) const;
   [[nodiscard]] bool has_other_waiter(Instant now, const std::string& name, NodeId except,
@@ -243,7 +243,7 @@ class NameAllocator {
   [[nodiscard]] Node* choose_holder(Instant now, const std::string& name);
   [[nodiscard]] std::ptrdiff_t held_name_count(NodeId id) const;
   [[nodiscard]] bool grant_free_names(Instant now);
-  // name_lapses.cpp: what follows from the latest turn of a name (rules N9, N17 and N18).
+  // What follows from the latest turn of a name (rules N9, N17 and N18).
   void remember_turn(const std::string& name, std::optional<Token> token);
   [[nodiscard]] bool has_later_turn(const std::string& name, Token token) const;
   [[nodiscard]] bool is_superseded(const Claim& claim) const;

@@ -6,6 +6,7 @@ Prints one `path:line: problem` per line, and exits with 1 if there are any. The
 functions marked @rule. tree_test.py tests each of them with a tree that violates it.
 """
 
+import collections
 import fnmatch
 import pathlib
 import re
@@ -74,6 +75,10 @@ KEPT_IN = {"boost/asio": "net", "boost/beast": "net", "boost/system": "net",
 # Limits on lines of code. Comments and blank lines are excluded, so that the limits never
 # discourage a comment.
 FILE_LINES_MAX = 400
+# In src/, the member functions of a class count towards that class instead of their file, so moving
+# them to a second file gains nothing. No part of the classes listed here has a job of its own.
+CLASS_LINES_MAX = 400
+LARGE_CLASSES = {"NameAllocator": 570, "Peers": 510, "Raft": 930, "RunnerProcess": 410}
 # The library stays a single file, so that other projects can copy it.
 LIBRARY_LINES_MAX = 604
 CORE_LINES_MAX = 1625
@@ -265,10 +270,33 @@ def libraries_stay_in_their_folder(tree):
                     yield path, number, f'"{target}" leaks <{leaked}> into this directory'
 
 
+def member_functions(path, lines):
+    """Yields the class and the number of code lines of each member function in a file in src/."""
+    if path.parts[0] != "src" or path.suffix != ".cpp":
+        return
+    head = r"^(?:[\w\[][^(\n]*?\s)?((?:[A-Z]\w*::)+)~?\w+\("
+    body = r"(?:.*\}$|.*\n(?:.+\n|\n(?= ))*?(?:\}|.*\{\})$(?=\n\n))"
+    for found in re.finditer(head + body, "\n".join(lines) + "\n", re.MULTILINE):
+        yield found[1][:-2], number_of_code_lines(path, found[0].split("\n"))
+
+
+@rule
+def classes_are_small(tree):
+    sizes = collections.Counter()
+    for path, lines in tree.cpp("src"):
+        for name, number in member_functions(path, lines):
+            sizes[path.parent, name] += number
+    for (folder, name), number in sizes.items():
+        most = LARGE_CLASSES.get(name, CLASS_LINES_MAX)
+        if number > most:
+            yield folder, 1, f"{name} has {number} lines of code; limit: {most}"
+
+
 @rule
 def files_are_short(tree):
     for path, lines in tree.under(*PROGRAMS):
         number = number_of_code_lines(path, lines)
+        number -= sum(it for _, it in member_functions(path, lines))
         most = LIBRARY_LINES_MAX if path.suffix == ".c" else FILE_LINES_MAX
         if number > most:
             yield path, 1, f"{number} lines of code; limit: {most}"

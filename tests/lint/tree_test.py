@@ -46,6 +46,7 @@ BREAKS = [
     ("libraries_stay_in_their_folder", "src/net/link.cpp", "#include <boost/spirit.hpp>\n"),
     ("files_are_short", "scripts/build", "true\n" * 401),
     ("files_are_short", "src/raft/vote.cpp", "int vote;\n" * 401),
+    ("classes_are_small", "src/raft/vote.cpp", "void Vote::count() {\n" + "  a();\n" * 399 + "}\n"),
     ("lines_are_short", "src/raft/vote.cpp", "// " + "a" * 98 + "\n"),
     ("nothing_is_left_to_do", "scripts/build", "# TO" + "DO: all of it\n"),
     ("references_lead_to_a_page", "src/raft/vote.cpp", "// as DES" + "IGN says\n"),
@@ -109,6 +110,17 @@ class Rules(unittest.TestCase):
         for path, text in ALLOWED:
             with self.subTest(text=text[:60]):
                 self.assertEqual(broken_rules({path: text}), set())
+
+    def test_size_limit_applies_to_a_class_however_it_is_spread_over_files(self):
+        def member(name, lines):
+            return f"void {name}::run() {{\n" + "  step();\n" * (lines - 2) + "}\n\n"
+
+        two_files = {"src/node/a.cpp": member("Node", 200), "src/node/b.cpp": member("Node", 200)}
+        self.assertNotIn("classes_are_small", broken_rules(two_files))
+        two_files["src/node/b.cpp"] += "int Node::size() const { return 1; }\n\n"
+        self.assertIn("classes_are_small", broken_rules(two_files))
+        one_file = {"src/node/node.cpp": member("Peers", 450)}
+        self.assertEqual(broken_rules(one_file), set())
 
     def test_raft_size_limit_does_not_count_comments_or_text_formatting_code(self):
         lines = "int line;\n" * 400

@@ -12,12 +12,10 @@ class NameRequests {
   NameRequests(AdminContext& node, const StatusInputs& inputs, NameGranter& granter)
       : node_{node}, inputs_{inputs}, granter_{granter} {}
 
-  void list(const AdminRequest& request, OnResult on_result);     ///< GET /names?after=NAME.
-  void move(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/handover.
-  void disable(const AdminRequest& request, OnResult on_result);  ///< POST /names/NAME/disable.
-  void enable(const AdminRequest& request, OnResult on_result);   ///< POST /names/NAME/enable.
-
-  // job_requests.cpp
+  void list(const AdminRequest& request, OnResult on_result);        ///< GET /names?after=NAME.
+  void move(const AdminRequest& request, OnResult on_result);        ///< POST /names/NAME/handover.
+  void disable(const AdminRequest& request, OnResult on_result);     ///< POST /names/NAME/disable.
+  void enable(const AdminRequest& request, OnResult on_result);      ///< POST /names/NAME/enable.
   void list_jobs(const AdminRequest& request, OnResult on_result);   ///< GET /jobs.
   void decide_job(const AdminRequest& request, OnResult on_result);  ///< POST /jobs/request.
 
@@ -32,8 +30,6 @@ class NameRequests {
   [[nodiscard]] Result page_after(std::string_view name) const;
   void begin_move(const AdminRequest& request, OnResult on_result);
   void await_move(const MovingName& moving, Instant until, OnResult on_result);
-
-  // name_switches.cpp
   [[nodiscard]] std::optional<Duration> known_delay(const std::string& name) const;
   [[nodiscard]] std::optional<names::NameAllocator::View> view_of(const std::string& name) const;
   [[nodiscard]] std::optional<Result> disable_refusal(const std::string& name) const;
