@@ -17,8 +17,9 @@ file(GLOB sources CONFIGURE_DEPENDS cluster/*.cpp)
 add_library(ddg_cluster STATIC ${sources})
 target_link_libraries(ddg_cluster PUBLIC ddg_sim ddg_runner ddg_node ddg_keeper ddg_fake)
 
-# The commands, and the search through every order of events for a supervisor and its keeper.
-file(GLOB sources CONFIGURE_DEPENDS explore/supervisor/*.cpp program/command_*.cpp)
+# The commands, and the searches that need more than value types from the lower layers.
+file(GLOB sources CONFIGURE_DEPENDS explore/supervisor/*.cpp explore/turn/*.cpp
+  program/command_*.cpp)
 add_library(ddg_sim_commands STATIC ${sources})
 target_link_libraries(ddg_sim_commands PUBLIC ddg_cluster)
 add_executable(duckduckgoose-sim program/main.cpp)

@@ -9,6 +9,7 @@
 #include "explore/search.hpp"
 #include "explore/supervisor/coverage.hpp"
 #include "explore/supervisor/search.hpp"
+#include "explore/turn/turn_search.hpp"
 #include "explore/voter_search.hpp"
 #include "program/commands.hpp"
 
@@ -65,6 +66,7 @@ int search(std::size_t states_max, const std::optional<std::string>& only) {
   search_each(small_worlds(), std::type_identity<Search>{});
   search_each(holder_worlds(), std::type_identity<HolderSearch>{});
   search_each(voter_worlds(), std::type_identity<VoterSearch>{});
+  search_each(turn_worlds(), std::type_identity<TurnSearch>{});
   search_each(supervisor_worlds(), std::type_identity<SupervisorSearch>{});
   if (only.value_or("work") == "work" && states_max >= states_for_all_transitions) {
     all_held &= has_exercised_all_transitions();

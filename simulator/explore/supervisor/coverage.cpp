@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "runner/turn.hpp"
 #include "supervise/keeper/keeper.hpp"
 #include "supervise/supervisor/supervisor.hpp"
 
@@ -45,11 +46,20 @@ std::optional<std::string> TransitionCoverage::take_unlisted() {
 }
 
 std::vector<std::string> TransitionCoverage::unexercised() const {
+  return missing_from(
+      listed_transitions<supervise::SupervisorStates, supervise::ServiceStates,
+                         supervise::HealthCheckStates, supervise::LastHookStates,
+                         supervise::FallbackStates, keeper::WorkStages, keeper::CleanupStates>());
+}
+
+std::vector<std::string> TransitionCoverage::unexercised_by_turns() const {
+  return missing_from(listed_transitions<runner::TurnStates>());
+}
+
+std::vector<std::string> TransitionCoverage::missing_from(
+    const std::vector<Transition>& listed) const {
   std::vector<std::string> texts;
-  for (const Transition& it :
-       listed_transitions<supervise::SupervisorStates, supervise::ServiceStates,
-                          supervise::HealthCheckStates, supervise::LastHookStates,
-                          supervise::FallbackStates, keeper::WorkStages, keeper::CleanupStates>()) {
+  for (const Transition& it : listed) {
     if (!seen_.contains(it)) texts.push_back(text_of_transition(it));
   }
   return texts;
