@@ -103,7 +103,7 @@ void StoreLeaseSource::on_read(bool has_response) {
 void StoreLeaseSource::set_failures(bool is_failing, Instant /*failed_until*/) {
   const bool begins = is_failing && !turn_.is_failing();
   turn_.set_failing(is_failing);
-  if (begins && turn_.goes_on() && elector_->sought_successor().empty())
+  if (begins && turn_.is_active() && elector_->sought_successor().empty())
     elector_->seek_successor(elector::any_machine);
 }
 

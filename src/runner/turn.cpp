@@ -11,7 +11,7 @@ Turn::Effects Turn::on_lease(Instant now, const Lease& lease) {
     if (restart_at_ <= now) restart_at_.reset();
     enter(State::granted, out);
   }
-  if (!lease.has_successor || !goes_on()) return out;
+  if (!lease.has_successor || !is_active()) return out;
   if (options_.keeps_handover_reason) reason_ = offer_.value_or(ReleaseReason::handover);
   wait_end_.reset();
   is_working() ? enter(State::stopping, out) : end(now, out);
@@ -19,7 +19,7 @@ Turn::Effects Turn::on_lease(Instant now, const Lease& lease) {
 }
 
 void Turn::await_successor(Instant until) {
-  if (goes_on() && !wait_end_) wait_end_ = until;
+  if (is_active() && !wait_end_) wait_end_ = until;
 }
 
 /// Work that is already stopping has to hurry too.
@@ -34,7 +34,7 @@ Turn::Effects Turn::begin_work() {
   Effects out;
   if (state_.is(State::granted)) enter(offer_ ? State::offering : State::working, out);
   if (state_.is(State::handed_over)) enter(State::stopping, out);
-  if (state_.is(State::expiring)) enter(State::retrying_hook, out);
+  if (state_.is(State::hook_failed)) enter(State::retrying_hook, out);
   return out;
 }
 
@@ -48,7 +48,7 @@ Turn::Effects Turn::on_work_ended(Instant now, bool ok) {
   const bool has_expired = now >= lease_->until;
   if (!ok) {
     // If the machine was frozen past its lease, the watchdog thread has probably killed the hook.
-    if (goes_on() && has_expired) {
+    if (is_active() && has_expired) {
       note_lapse(now, out);
       reason_ = ReleaseReason::lease_ran_low;
     }
@@ -57,18 +57,18 @@ Turn::Effects Turn::on_work_ended(Instant now, bool ok) {
     wait_end_.reset();
     out.request = Request::stop_renewing;
     out.has_changed = true;
-    enter(State::expiring, out);
+    enter(State::hook_failed, out);
   } else if (out.is_offer_taken) {
     enter(State::handed_over, out);
   } else {
-    goes_on() && !has_expired ? enter(State::granted, out) : end(now, out);
+    is_active() && !has_expired ? enter(State::granted, out) : end(now, out);
   }
   return out;
 }
 
 Turn::Effects Turn::give_back(Instant now, ReleaseReason why) {
   Effects out;
-  if (!goes_on()) return out;
+  if (!is_active()) return out;
   if (why == ReleaseReason::lease_ran_low) note_lapse(now, out);
   revoke(now, why, out);
   return out;
@@ -76,7 +76,7 @@ Turn::Effects Turn::give_back(Instant now, ReleaseReason why) {
 
 Turn::Effects Turn::offer(Instant now, ReleaseReason why) {
   Effects out;
-  if (!goes_on()) return out;
+  if (!is_active()) return out;
   if (why == ReleaseReason::handover && options_.ends_with_command) {
     // The command exited successfully, and all its children are dead. If there is no spare, the
     // lease returns to this machine. The next beat tells the keeper that the turn has ended.
@@ -160,7 +160,7 @@ std::optional<supervise::LeaseSource::WorkLease> Turn::lease(Instant now) const 
   if (options_.needs_permit && permitted_ != lease_->token) return std::nullopt;
   supervise::LeaseSource::WorkLease lease{.until = std::min(lease_->until, work_limit_),
                                           .token = lease_->token};
-  if (goes_on()) return lease;
+  if (is_active()) return lease;
   const ReleaseReason why = reason_.value_or(offer_.value_or(ReleaseReason::handover));
   lease.revocation = {.why = why,
                       .is_for_failure = is_failing_ && !offer_ && why == ReleaseReason::handover};
@@ -203,7 +203,7 @@ void Turn::enter(State state, Effects& out) {
     check_invariant(holds, what, out.violations);
   };
   check(has_lease() != state_.is(waiting, releasing, released), "only a turn has a lease");
-  check(!goes_on() || !(reason_ || is_exiting_), "a lease that is being given up is revoked");
+  check(!is_active() || !(reason_ || is_exiting_), "a lease that is being given up is revoked");
   check(!offer_ || state_.is(granted, offering, stopping), "an offer ends with the work");
   check(!state_.is(offering) || offer_, "a turn that is offering has an offer");
   check(is_exiting_ || !state_.is(releasing, released), "only a stopping runner exits");

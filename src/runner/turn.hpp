@@ -23,7 +23,7 @@ struct TurnStates {
     offering,
     stopping,
     handed_over,
-    expiring,
+    hook_failed,
     retrying_hook,
     releasing,
     released
@@ -31,30 +31,33 @@ struct TurnStates {
   using enum State;
   static constexpr std::string_view machine = "turn";
   static constexpr auto table = std::to_array<StateRow<State>>({
-      // There is no lease. The runner gets one, or is told to stop.
+      // There is no lease. on_lease() grants one, and stop() leads to `releasing`.
       {waiting, "waiting", {granted, releasing}},
-      // There is a lease but no work, so the turn ends as soon as the lease expires, is given back
-      // or has a successor. The work of the previous turn can still report a failed cleanup.
-      {granted, "granted", {working, offering, expiring, waiting, releasing}},
-      // The work runs until the lease is offered or revoked. It can also end unasked, because the
-      // keeper stops it in time even if this process is frozen.
-      {working, "working", {offering, stopping, granted, expiring, waiting}},
-      // Like `working`, while a successor is sought. If none is found in time, the offer is
-      // declined. If the lease runs low or the runner stops, the offer is dropped without an
-      // answer.
-      {offering, "offering", {working, stopping, granted, expiring, waiting}},
-      // The lease is revoked, because it was given back or has a successor, or because the runner
-      // is stopping. The lease is still renewed until the work has ended.
-      {stopping, "stopping", {handed_over, expiring, waiting, releasing}},
-      // The work has ended and the offer is accepted. The release waits for one loop iteration, so
-      // that the supervisor can stand aside before the runner asks for the next lease.
+      // There is a lease but no work, so expiry, a successor, give_back() or stop() ends the turn.
+      // begin_work() leads to `working`, or to `offering` if an offer is pending. After a turn that
+      // ended with its command (Options::ends_with_command), a failed cleanup can be reported late.
+      {granted, "granted", {working, offering, hook_failed, waiting, releasing}},
+      // The work runs until offer(), or until a successor, give_back() or stop() revokes the lease.
+      // It can also end unasked, because the keeper stops it in time even if this process is
+      // frozen.
+      // The turn then ends if the lease has expired, and otherwise returns to `granted`.
+      {working, "working", {offering, stopping, granted, hook_failed, waiting}},
+      // Like `working`, while a successor is sought. If the deadline passes first, the offer is
+      // declined. give_back() and stop() drop the offer without an answer.
+      {offering, "offering", {working, stopping, granted, hook_failed, waiting}},
+      // The work is being stopped, and the lease is renewed meanwhile. on_work_ended() ends the
+      // turn, unless the hook has failed or an offer has found a successor.
+      {stopping, "stopping", {handed_over, hook_failed, waiting, releasing}},
+      // The offer is accepted. The turn ends in the next loop iteration, so that the supervisor can
+      // first stand aside. If begin_work() retries a hook before that, the turn waits for the hook.
       {handed_over, "handed_over", {stopping, waiting, releasing}},
-      // The on-duck hook failed, so the lease is neither renewed nor released before it expires. A
-      // runner that is told to stop stays in this state, and exits without waiting for the expiry.
-      {expiring, "expiring", {retrying_hook, waiting, releasing}},
-      // Like `expiring`, but the hook is running again. Its success ends the turn.
-      {retrying_hook, "retrying_hook", {expiring, waiting, releasing}},
-      // A stopping runner has no lease, and waits briefly for the release to be confirmed.
+      // The on-duck hook failed, so the lease is not renewed, and the turn ends when it expires.
+      // stop() changes nothing here, but lets the runner exit without releasing the lease.
+      {hook_failed, "hook_failed", {retrying_hook, waiting, releasing}},
+      // begin_work() is running the hook again. Its success ends the turn, and expiry does not. As
+      // in `hook_failed`, the runner can exit after stop(); the keeper then sees the hook through.
+      {retrying_hook, "retrying_hook", {hook_failed, waiting, releasing}},
+      // The runner is exiting and has no lease. It waits for the deadline from await_release().
       {releasing, "releasing", {released}},
       // The release is confirmed, or the runner has given up waiting. The runner exits.
       {released, "released", {}},
@@ -92,8 +95,8 @@ class Turn {
     std::vector<Transition> transitions{};
     std::vector<std::string_view> violations{};  ///< See check_invariant().
     bool confirms_stop = false;  ///< The work has ended cleanly (docs/protocol.md, rule N11).
-    /// When the turn lapsed: it is ending only because its lease was not renewed in time. A turn
-    /// that was failing or on offer never counts as lapsed.
+    /// The time of a lapse, which ends a turn only because its lease was not renewed in time. None
+    /// if the work was failing or on offer at that time.
     std::optional<Instant> lapsed_at{};
     Request request = Request::none;
     /// With `release`: why the turn has ended. None: its on-duck hook failed.
@@ -127,6 +130,7 @@ class Turn {
   [[nodiscard]] Effects give_back(Instant now, ReleaseReason why);
   /// Another machine should take over, but the turn continues if there is none.
   [[nodiscard]] Effects offer(Instant now, ReleaseReason why);
+  /// This machine does not want a new lease before `until`.
   [[nodiscard]] Effects stand_aside(Instant until);
   /// `is_failing`: the work is failing here, and no other machine has taken it over.
   void set_failing(bool is_failing) { is_failing_ = is_failing; }
@@ -143,7 +147,7 @@ class Turn {
   [[nodiscard]] Effects limit_work(Instant until);
   /// The runner must exit, for example because of SIGTERM. It takes no further lease.
   [[nodiscard]] Effects stop(Instant now, ReleaseReason why);
-  /// A stopping runner waits until `until` at the latest for its release to be confirmed.
+  /// After stop(), limits the wait for the release to be confirmed. Pass `now` once it is.
   [[nodiscard]] Effects await_release(Instant now, Instant until);
   /// Call this at deadline().
   [[nodiscard]] Effects on_deadline(Instant now);
@@ -163,21 +167,21 @@ class Turn {
     return state_.is(State::working, State::offering, State::stopping, State::retrying_hook);
   }
   /// True if the turn has a lease that is not revoked.
-  [[nodiscard]] bool goes_on() const {
+  [[nodiscard]] bool is_active() const {
     return state_.is(State::granted, State::working, State::offering);
   }
   [[nodiscard]] bool stop_has_failed() const {
-    return state_.is(State::expiring, State::retrying_hook);
+    return state_.is(State::hook_failed, State::retrying_hook);
   }
+  /// After stop(): true if the turn no longer delays the runner's exit.
   [[nodiscard]] bool can_exit() const { return stop_has_failed() || state_.is(State::released); }
   [[nodiscard]] bool is_failing() const { return is_failing_; }
   [[nodiscard]] bool is_superseded() const { return is_superseded_; }
   [[nodiscard]] bool is_unchecked() const { return readiness_ == Readiness::unchecked; }
-  /// This machine does not want a new lease before this time.
   [[nodiscard]] Instant aside_until() const {
     return is_exiting_ || readiness_ == Readiness::unready ? Instant::max() : aside_until_;
   }
-  /// All members that the search varies.
+  /// All members that the state-space search varies.
   [[nodiscard]] auto state() const {
     return std::tuple{state_.get(), lease_,      reason_,       offer_,
                       wait_end_,    restart_at_, permitted_,    work_limit_,

@@ -112,7 +112,7 @@ bool TurnSearch::is_possible(const State& state, Event event) const {
     case Event::start_work:
       return !state.owes_report && may_run(state.turn, now);
     case Event::start_hook:
-      return !state.owes_report && !state.turn.goes_on();
+      return !state.owes_report && !state.turn.is_active();
     case Event::end_work:
     case Event::fail_work:
       return state.owes_report;
@@ -169,7 +169,7 @@ void TurnSearch::apply(State& state, Event event) {
       state.has_programs = !turn_kinds.at(state.kind).ends_with_command;
       [[fallthrough]];
     case Event::offer_failure:
-      state.awaits_answer = state.awaits_answer || turn.goes_on();
+      state.awaits_answer = state.awaits_answer || turn.is_active();
       return observe(state,
                      turn.offer(now, event == Event::exit_command ? ReleaseReason::handover
                                                                   : ReleaseReason::unhealthy));
