@@ -25,7 +25,7 @@ constexpr auto all_holder_worlds = std::to_array<HolderWorld>({
      .limits = {.time = 6, .questions = 1, .elections = 1},
      .hears_the_old = true},
     {.name = "names_old_questions",
-     .limits = {.questions = 2, .elections = 1, .ends = 1, .handovers = 1},
+     .limits = {.questions = 3, .elections = 1, .ends = 1, .handovers = 1},
      .hears_the_old = true},
     {.name = "names_three",
      .machines = 3,
