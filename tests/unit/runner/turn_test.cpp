@@ -4,6 +4,7 @@
 #include <functional>
 #include <initializer_list>
 
+#include "cluster/sim_store.hpp"
 #include "machine.hpp"
 
 /// A turn is the period during which this machine holds a name. These tests cover when it starts,
@@ -290,6 +291,79 @@ TEST(Turn, can_start_after_the_node_first_refused_the_runner) {
   EXPECT_EQ(it.said.size(), 0U);
   it.until_runs();
   EXPECT_EQ(it.hellos, 2) << "expected the runner to connect exactly once more after being refused";
+}
+
+Turn working_turn() {
+  Turn turn{{}};
+  static_cast<void>(turn.on_lease(Instant{1s}, {.until = Instant{5s}, .token = Token{7}}));
+  static_cast<void>(turn.begin_work());
+  return turn;
+}
+
+// Nothing else wakes the supervisor of a job whose service has been taken over.
+TEST(Turn, that_is_already_stopping_announces_that_it_has_been_superseded) {
+  Turn turn = working_turn();
+  static_cast<void>(turn.stop(Instant{2s}, ReleaseReason::stopped));
+  EXPECT_TRUE(turn.supersede(Instant{3s}).has_changed);
+}
+
+// After a lapse, the service would return to the machine on which it fails.
+TEST(Turn, does_not_count_as_lapsed_if_its_work_was_failing) {
+  for (const bool is_failing : {false, true}) {
+    Turn turn = working_turn();
+    turn.set_failing(is_failing);
+    EXPECT_EQ(turn.give_back(Instant{4s}, ReleaseReason::lease_ran_low).lapsed_at.has_value(),
+              !is_failing);
+  }
+}
+
+// With an external store, the next machine gets this reason as DUCK_CAUSE.
+TEST(Turn, ends_for_its_first_reason_even_if_the_runner_is_then_stopped) {
+  Turn turn = working_turn();
+  static_cast<void>(turn.give_back(Instant{2s}, ReleaseReason::keeper_silent));
+  static_cast<void>(turn.stop(Instant{3s}, ReleaseReason::stopped));
+  EXPECT_EQ(turn.on_work_ended(Instant{4s}, true).why, ReleaseReason::keeper_silent);
+}
+
+/// The only runner of an external store. Its command fails three times, and then stays up.
+struct FailingStoreRunner {
+  FailingStoreRunner() {
+    cluster.world.programs.behaviour = [this](const fake::Program& /*program*/) {
+      return ++starts <= 3 ? badly : fake::Behaviour{};
+    };
+    auto& runner = cluster.add_runner(cluster.world.add_machine("10.0.0.1"), "mail");
+    runner.on_line = [](std::string_view /*line*/) {};
+    runner.settings.external_store = StoreSettings{
+        .location = "the store",
+        .machine = "n1",
+        .ttl = 15s,
+        .open = [this](net::Loop& loop, const auto& /*listener*/) { return store.open(loop, 1s); },
+        .release_address = sim::SimKeeper::mailbox};
+    runner.start();
+  }
+  [[nodiscard]] bool seeks_successor() const {
+    const auto record = elector::parse_record(store.text());
+    return record && record->handover_to == elector::any_machine;
+  }
+
+  int starts = 0;
+  sim::SimStore store{cluster.world, Prng{1}};  ///< It must outlive the runner's connection.
+  sim::SimCluster cluster{1};
+};
+
+TEST(Turn, in_a_store_continues_if_no_other_machine_takes_over_a_failing_command) {
+  FailingStoreRunner it;
+  ASSERT_TRUE(it.cluster.run_until([&] { return it.seeks_successor(); }, 60s));
+  EXPECT_TRUE(it.cluster.run_until([&] { return it.starts == 4; }, 2 * elector::successor_timeout))
+      << "expected the command to restart once the search for a successor had timed out";
+}
+
+TEST(Turn, in_a_store_stays_on_offer_while_its_command_counts_as_failing) {
+  FailingStoreRunner it;
+  ASSERT_TRUE(it.cluster.run_until([&] { return it.starts == 4 && it.seeks_successor(); }, 60s));
+  EXPECT_FALSE(
+      it.cluster.run_until([&] { return !it.seeks_successor(); }, elector::successor_timeout + 3s))
+      << "expected the record to keep asking for a successor, because a spare might still appear";
 }
 
 }  // namespace
