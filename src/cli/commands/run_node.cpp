@@ -21,6 +21,7 @@
 #include "datadir/reading.hpp"
 #include "datadir/system_files.hpp"
 #include "log/log.hpp"
+#include "net/local.hpp"
 #include "node/context/preflight.hpp"
 #include "node/node.hpp"
 #include "os/memory.hpp"
@@ -139,19 +140,34 @@ Expected<std::vector<std::string>> check_node(const ParsedCommand& call,
 
 namespace {
 
+/// Where the installed node is running on the default port. None: it is not, or on all addresses.
+std::optional<std::string> installed_node_place() {
+  const std::string port = std::to_string(wire::port_default);
+  // Even if the configuration file is private, anyone can connect to the node's runner socket.
+  if (access(std::string{config::settings_file}.c_str(), R_OK) != 0 && errno == EACCES) {
+    const std::string socket = net::runner_socket_paths(wire::port_default, {}).front();
+    net::Loop loop;
+    return net::LocalConnection::connect(loop, socket, {}) ? std::optional{"port " + port}
+                                                           : std::nullopt;
+  }
+  const auto host = installed_setting("DUCK_LISTEN");
+  if (!host || installed_port() != wire::port_default) return {};
+  const std::string address = bracket_ipv6(*host) + ":" + port;
+  if (!fetch_status({.address = address, .timeout = std::chrono::seconds{1}})) return {};
+  return address;
+}
+
 /// If the installed node listens on a single address, its port is still free on localhost. A node
 /// started there by mistake would receive the commands that are meant for the installed node.
 Expected<void> check_installed_node(const ParsedCommand& call) {
   const auto is_set = [&call](Opt opt) { return call.values.find(opt).has_value(); };
   if (call.main_args.size() > 1 || std::ranges::any_of(config::node_options(), is_set)) return {};
-  const auto host = installed_setting("DUCK_LISTEN");
-  if (!host || installed_port() != wire::port_default) return {};
-  const std::string address = bracket_ipv6(*host) + ":" + std::to_string(wire::port_default);
-  if (!fetch_status({.address = address, .timeout = std::chrono::seconds{1}})) return {};
+  const auto place = installed_node_place();
+  if (!place) return {};
   return refuse(exit_code::in_use,
                 "cannot start a node: the installed node is already running at {}; run "
                 "`duckduckgoose status` or `duckduckgoose help`, or choose another --port",
-                address);
+                *place);
 }
 
 }  // namespace

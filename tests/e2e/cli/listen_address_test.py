@@ -1,6 +1,7 @@
 """Commands find a node that listens on a single address, by reading its configuration."""
 
 import pathlib
+import subprocess
 
 from tests.support import harness, sandbox
 
@@ -35,6 +36,11 @@ class ListenAddress(harness.ClusterTest):
                       installed.start(DUCK_LISTEN="127.0.0.9").is_goose)
         env = harness.environment(XDG_STATE_HOME=self.folder)
         self.assert_refused(harness.call(env=env), 73, "already running at 127.0.0.9:4001")
+        self.settings.chmod(0)
+        done = subprocess.run(
+            ["setpriv", "--bounding-set=-dac_override,-dac_read_search", harness.PROGRAM],
+            env=env, capture_output=True, text=True, timeout=harness.LIMIT, check=False)
+        self.assert_refused((done.returncode, done.stdout, done.stderr), 73, "running at port 4001")
         deliberate = self.node(port=4001)
         deliberate.data = pathlib.Path(self.folder, "deliberate")
         harness.until("a node with settings is the goose", deliberate.start().is_goose)
