@@ -102,10 +102,13 @@ void note_lost_addresses(const ProbedNodes& members, Findings& found) {
       return it != member && listed != nullptr && listed->connected &&
              std::ranges::count(it->diagnostics.seen_directly, member->id) == 0;
     };
-    if (!member->diagnostics.lacks_address || std::ranges::any_of(members, sees_nat)) continue;
+    const bool is_reachable = !member->relay && dial_address_of(*member) == member->address;
+    if (!member->diagnostics.lacks_address || is_reachable) continue;
+    if (std::ranges::any_of(members, sees_nat)) continue;
     found.add("settings", member->address,
               "announces an address that its machine does not have, so other nodes might be unable "
-              "to connect to it; set DUCK_ADVERTISE to its current address, and restart the node",
+              "to connect to it; set DUCK_ADVERTISE to its current HOST:PORT, restart the node, "
+              "and update DUCK_JOIN on all machines",
               {});
   }
 }

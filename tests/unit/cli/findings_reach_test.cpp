@@ -281,9 +281,14 @@ TEST(Reach, address_that_a_machine_lacks_is_a_note_unless_the_node_is_behind_nat
   results.nodes[2].diagnostics.lacks_address = true;
   results.nodes[0].diagnostics.seen_directly = {b, c};
   results.nodes[1].status->members[2].connected = false;
+  EXPECT_THAT(collect_notes(results), IsEmpty()) << "expected no note, because the address works";
+  results.nodes[2].dial_address = "localhost:4001";
+  EXPECT_THAT(collect_notes(results), testing::SizeIs(1));
+  results.nodes[2].dial_address.clear();
+  results.nodes[2].relay = Relay{};
   EXPECT_THAT(collect_notes(results),
               ElementsAre(testing::Field(&wire::Finding::what,
-                                         testing::ContainsRegex("^c:4001 .* DUCK_ADVERTISE"))));
+                                         testing::ContainsRegex("^c:4001 .* HOST:PORT"))));
   results.nodes[0].diagnostics.seen_directly = {b};
   EXPECT_THAT(collect_notes(results), IsEmpty());
 }
