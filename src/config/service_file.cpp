@@ -138,6 +138,10 @@ std::string why_ignored_here(const std::string& key, std::string_view value) {
   const std::string inner = wire::to_upper(value.substr(0, value.find('=')));
   const std::string meant = setting_meant_by(key == "ENVIRONMENT" ? inner : key);
   if (!key.starts_with(duck_prefix)) {
+    // Anyone can read this warning, and the "key" might be a Base64 password from a wrapped
+    // command.
+    if (meant.empty() && value.find_first_not_of('=') == std::string_view::npos)
+      return "ignoring this line: it is not a setting; to continue a line, end it with a backslash";
     return "ignoring unknown setting " + key +
            (meant.empty() ? "" : " (did you mean " + meant + "?)") +
            "; to pass an environment variable to the command, set it with "

@@ -87,6 +87,7 @@ TEST(ServiceFile, suggests_the_right_name_for_a_setting_without_its_prefix) {
                                     {"HEALHT=true", "did you mean DUCK_HEALTH?"},
                                     {"Environment=\"DUCK_GRACE=3s\"", "did you mean DUCK_GRACE?"},
                                     {"TZ=UTC", "ignoring unknown setting TZ;"},
+                                    {"  Tok3nAbCd==", "mail: ignoring this line: it is not"},
                                     {"DUCKVIP=10.0.0.7", "did you mean DUCK_VIP?"},
                                     {"DUCK_CMD=y", "did you mean CMD?"}}) {
     EXPECT_NE(warning(line).find(meant), std::string::npos) << warning(line);
