@@ -153,7 +153,8 @@ class NewCluster(RoleTest):
         self.assertEqual(len(set(stamps)), len(stamps), "expected at most one run per minute")
 
     def refuses_bad_input(self):
-        web = {"CMD": "a \\\n b \\ \r\n c\n", "UNIT": ["a\n", "b\n"], "DUCK_ON_DUCK": "a\nb"}
+        web = {"CMD": "a \\\n b \\ \r\n c\n", "UNIT": ["a\n", "b\n"], "DUCK_ON_DUCK": "a\nb",
+               "DUCK_HEALTH": "a\n# a comment\n"}
         settings = {"DUCK_ON_CHANGE": "a;\nb\n", "DUCK_ON_GOOSE": "a\rb", "DUCK_VIP": ["a\nb"]}
         bad = {"duckduckgoose_services": {"Web": web},
                "duckduckgoose_settings": settings, "duckduckgoose_jobs": {
