@@ -13,7 +13,8 @@ import re
 import subprocess
 import tempfile
 
-UNLISTED = re.compile(rb"(\w+ changed from \S+ to \S+|the invariant .+ failed) unexpectedly")
+# The pattern must not match the format strings, because some tests copy the binary to their folder.
+UNLISTED = re.compile(rb"(\w+ changed from \S+ to \S+|the invariant [^{\n]+ failed) unexpectedly")
 SANDBOXED = "OWN_MACHINE_INSIDE"  # This variable is set if all of /run is private already.
 CLONE_NEWNS = 0x20000
 

@@ -152,7 +152,7 @@ std::optional<std::string> installed_node_place() {
   }
   const auto host = installed_setting("DUCK_LISTEN");
   if (!host || installed_port() != wire::port_default) return {};
-  const std::string address = bracket_ipv6(*host) + ":" + port;
+  std::string address = bracket_ipv6(*host) + ":" + port;
   if (!fetch_status({.address = address, .timeout = std::chrono::seconds{1}})) return {};
   return address;
 }

@@ -147,7 +147,7 @@ class Tables(unittest.TestCase):
         # The event is the first string in a call such as log.warn("hook", "the hook failed").
         call = re.compile(r"(?:(?:\b(?:log_?|words|step)|[)}])\s*\."
                           r"(?:write|debug|info|warn|error|repeat)|\bnote|\btext_of"
-                          r"|\blog\.emplace_back|\bwrite(?=\(level))"
+                          r"|\blog\.emplace_back|\bwrite(?=\(level)|\brepeat(?=\(LogLevel))"
                           r'\(([^";{]*)"(\w+)",')
         sources = [it.read_text(encoding="utf-8") for it in (ROOT / "src").rglob("*.cpp")]
         events = {found[1] for text in sources for found in call.findall(text)}
