@@ -164,6 +164,25 @@ std::vector<Held> held_by(TargetNode target, NodeId node) {
   return held;
 }
 
+/// Fails if an on-duck hook has failed for any of `held`. The node rations lookups of single
+/// services, so those that its own status shows to be fine are skipped.
+Expected<void> check_on_duck_hooks(const Values& values, const std::vector<Held>& held) {
+  if (held.empty()) return {};
+  std::set<std::string> fine;
+  if (const auto there = make_target(values, held.front().address, goose_query_timeout)) {
+    const auto response = fetch(*there, "/status?figures", wire::parse_status);
+    const auto figures = response ? response->second.figures : std::nullopt;
+    for (const wire::RunnerStatus& it : figures.value_or(wire::Diagnostics{}).runners) {
+      if (!it.stop_failed) fine.insert(it.name);
+    }
+  }
+  for (const Held& it : held) {
+    if (fine.contains(it.name)) continue;
+    if (auto undone = check_on_duck_hook(values, it.address, it.name); !undone) return undone;
+  }
+  return {};
+}
+
 /// The services that the node holds or used to hold, and for which there is no other holder and no
 /// spare.
 std::vector<std::string> stranded(const NameList& names, const std::vector<Held>& held,
@@ -340,10 +359,7 @@ Expected<int> run_cordon(const ParsedCommand& call) {
   if (!done || !is_cordon) return done;
   const auto obstacles = await_drain(call, *target, node, held, end);
   if (!obstacles) return std::unexpected(obstacles.error());
-  for (const Held& it : held) {
-    const auto undone = check_on_duck_hook(call.values, it.address, it.name);
-    if (!undone) return std::unexpected(undone.error());
-  }
+  if (auto can = check_on_duck_hooks(call.values, held); !can) return std::unexpected(can.error());
   if (!obstacles->empty()) return refuse_drain(*obstacles);
   if (auto can = await_jobs(call, *target, node, end); !can) return std::unexpected(can.error());
   return done;
