@@ -22,6 +22,15 @@ void stop(names::RunnerLease& runner) {
   runner.set_state(names::ClaimState::waits);
 }
 
+/// Delivers the node's repeated answers. True if the runner has no reason to ask.
+bool follow_repeats(HolderMachine& machine, std::size_t name, Instant now) {
+  names::RunnerLease& runner = machine.runners.at(name);
+  const names::NameAgent::Effects effects = machine.agent->effects(now, {});
+  for (const auto& [to, response] : effects.repeats) runner.on_response(response);
+  return runner.until() && effects.wakeups.empty() &&
+         machine.agent->entries().at(holder_name(name)).repeats_left > 0;
+}
+
 }  // namespace
 
 std::string holder_name(std::size_t index) { return index == 0 ? "mail" : "web"; }
@@ -110,7 +119,9 @@ void HolderMachines::talk(HolderMachine& machine, Instant now) const {
       if (!machine.is_linked.at(name)) continue;
     }
     if (world_.stops_silently && runner.until() && now >= *runner.until()) continue;
+    if (world_.repeats_answers && follow_repeats(machine, name, now)) continue;
     names::RunnerRequest request = runner.request(now);
+    request.repeat = world_.repeats_answers;
     if (world_.has_last_resorts) {
       request.link = names::CarrierState::down;
       request.last_resort =

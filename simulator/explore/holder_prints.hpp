@@ -53,7 +53,7 @@ inline auto parts(const names::NameAgent::Entry& it) {
   return std::tie(it.runners, it.is, it.last_request_at, it.turn, it.token, it.until,
                   it.first_granted_at, it.late, it.must_end, it.is_over, it.ended_at, it.held_until,
                   it.is_end_deferred, it.delay, it.blocks, it.is_stopped, it.is_inherited, it.link,
-                  it.last_resort, it.keeps_vip_after, it.is_superseded);
+                  it.last_resort, it.keeps_vip_after, it.is_superseded, it.repeats_left);
 }
 inline auto parts(const names::NameAgent::SentRequest& it) { return std::tie(it.number, it.at); }
 inline auto parts(const HolderMail& it) { return std::tie(it.node, it.step, it.content); }

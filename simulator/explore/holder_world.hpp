@@ -68,6 +68,9 @@ struct HolderWorld {
   /// Every waiting node claims that the latest turn lapsed on its machine, whether or not that is
   /// true (docs/protocol.md, rule N17).
   bool claims_lapses = false;
+  /// A holder asks only when it is woken, and lets its node answer each request repeatedly.
+  /// Requires a world with one name.
+  bool repeats_answers = false;
 };
 [[nodiscard]] const std::vector<HolderWorld>& holder_worlds();
 

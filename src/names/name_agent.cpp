@@ -70,6 +70,8 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
     return response;
   }
   entry->last_request_at = now;
+  entry->request_number = request.number;
+  entry->repeats_left = 0;
   entry->has_new_renewal = false;
   entry->is = request.is;
   entry->frees_vip = request.frees_vip;
@@ -110,17 +112,25 @@ RunnerResponse NameAgent::on_request(Instant now, RunnerId runner, const RunnerR
       return response;
     entry->turn = TurnState::runs;
   }
-  response.token = entry->token;
-  response.lasts = entry->until - now;
-  response.promise = promise_;
-  response.cluster_id = cluster_;
-  response.late = entry->late;
-  response.after_lapse = entry->after_lapse;
+  if (request.repeat && request.is == ClaimState::runs) entry->repeats_left = repeats_max;
+  response = grant_of(*entry);
   // No other node can get the name during a hold, so the command keeps running until the hold
   // expires. That does not apply to a runner that is giving up the name itself.
   response.end = entry->must_end && (request.is == ClaimState::leaves || now >= entry->held_until);
   entry->is_end_deferred = entry->must_end && !response.end;
   return response;
+}
+
+/// The runner measures its lease from when it sent its last request, which was no later than when
+/// this node read it (N2).
+RunnerResponse NameAgent::grant_of(const Entry& entry) const {
+  return {.number = entry.request_number,
+          .token = entry.token,
+          .lasts = entry.until - entry.last_request_at,
+          .promise = promise_,
+          .cluster_id = cluster_,
+          .late = entry.late,
+          .after_lapse = entry.after_lapse};
 }
 
 /// Adopts a command that kept running while this node restarted. Its grant remains valid, and this
@@ -342,11 +352,17 @@ void NameAgent::on_response(Instant now, const RenewResponse& response) {
       if (entry.is != ClaimState::waits) confirm_stop(now, entry);  // it no longer wants the name
     }
     if (entry.turn == TurnState::none || grant.token != entry.token) continue;
-    // The runner rides out a disturbance only on the part of the lease that it knows about. One
-    // wake-up at a time is enough, and more would make a slow runner discard its responses.
-    const bool is_news = until > entry.until && !std::exchange(entry.has_new_renewal, true);
+    const bool is_extended = until > entry.until;
     entry.until = std::max(entry.until, until);
     const bool must_end = std::ranges::find(response.end, grant.name) != response.end.end();
+    // The runner rides out a disturbance only on the part of the lease that it knows about. One
+    // wake-up at a time is enough, and more would make a slow runner discard its responses.
+    const bool can_repeat = entry.turn == TurnState::runs && entry.repeats_left > 0 && !must_end;
+    if (is_extended && can_repeat) {
+      --entry.repeats_left;
+      repeats_.emplace_back(entry.runners.front().id, grant_of(entry));
+    }
+    const bool is_news = is_extended && !can_repeat && !std::exchange(entry.has_new_renewal, true);
     const bool must_wake = is_news || (must_end && !entry.must_end);
     if (must_wake && entry.turn == TurnState::runs) to_wake_.push_back(entry.runners.front().id);
     entry.must_end = must_end;
@@ -390,6 +406,7 @@ NameAgent::Effects NameAgent::effects(Instant now, std::optional<Term> term) {
   expire(now);
   Effects effects;
   std::swap(effects.wakeups, to_wake_);
+  std::swap(effects.repeats, repeats_);
   const auto wake_at = [&](Instant at) {
     effects.wake_at = std::min(at, effects.wake_at.value_or(at));
   };

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "names/messages.hpp"
@@ -61,6 +62,8 @@ class NameAgent {
   struct Effects {
     /// The runners that need a RunnerWakeup, because something has changed for them.
     std::vector<RunnerId> wakeups{};
+    /// Responses that tell runners of a renewal by answering their last request again.
+    std::vector<std::pair<RunnerId, RunnerResponse>> repeats{};
     bool must_send =
         false;  ///< The node must send request() to the goose now, in a frame of its own.
     /// When to call effects() next. An early call is harmless.
@@ -147,7 +150,9 @@ class NameAgent {
     bool flaky = false;             ///< Claim::flaky, from the runner's last request.
     bool unchecked = false;         ///< Claim::unchecked, from the runner's last request.
     bool after_lapse = false;       ///< See Grant::after_lapse.
-    bool has_new_renewal = false;   ///< `until` has been extended since the runner's last request.
+    bool has_new_renewal = false;   ///< `until` has been extended since the runner's last response.
+    std::uint64_t request_number = 0;  ///< The number of the runner's last request.
+    int repeats_left = 0;              ///< How many more times that request can be answered.
     bool operator==(const Entry&) const = default;
   };
   /// The state of each name on this machine. An entry can be stale: the machine holds a name only
@@ -176,6 +181,9 @@ class NameAgent {
   /// After this many consecutive unanswered requests, the node resends its full list of claims
   /// instead of referring to the last list that it sent.
   static constexpr int unanswered_max = 8;
+  /// How many renewals are passed on by answering the same request again. The runner then has to
+  /// ask, which shows that it is alive and keeps a slow runner from being flooded.
+  static constexpr int repeats_max = 4;
 
  private:
   void expire(Instant now);
@@ -185,6 +193,7 @@ class NameAgent {
   void on_other_turn(Instant now, const OtherTurn& other);
   void inherit_stop(Instant now, Entry& entry, const RunnerRequest& request) const;
   [[nodiscard]] Entry* entry_of(RunnerId runner);
+  [[nodiscard]] RunnerResponse grant_of(const Entry& entry) const;
   void adopt_turn(Entry& entry, const RunnerRequest& request);
   [[nodiscard]] std::optional<Claim> claim_of(Instant now, const std::string& name,
                                               const Entry& entry) const;
@@ -197,6 +206,7 @@ class NameAgent {
   Instant started_at_;
   std::map<std::string, Entry> entries_;
   std::vector<RunnerId> to_wake_;  ///< The runners for the next Effects::wakeups.
+  std::vector<std::pair<RunnerId, RunnerResponse>> repeats_;  ///< The next Effects::repeats.
 
   std::deque<SentRequest> sent_requests_;  ///< The most recent requests, in ascending order.
   std::uint64_t last_number_;              ///< The number of the last request.

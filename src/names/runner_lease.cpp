@@ -29,12 +29,16 @@ RunnerRequest RunnerLease::request(Instant now) {
   if (has_unconfirmed_stop_ && left == Duration{0}) {
     return {.number = ++last_number_, .is = ClaimState::over, .blocks = true};
   }
-  if (until_) request_at_ = now + std::max(delay_min, left / questions_in_grant);
+  postpone_request(now);
   return {.number = ++last_number_,
           .is = claim_state_,
           .token = token_,
           .cluster_id = cluster_,
           .left = left};
+}
+
+void RunnerLease::postpone_request(Instant now) {
+  if (until_) request_at_ = now + std::max(delay_min, (*until_ - now) / questions_in_grant);
 }
 
 void RunnerLease::on_response(const RunnerResponse& response) {

@@ -31,6 +31,8 @@ class RunnerLease {
   [[nodiscard]] RunnerRequest request(Instant now);
   /// Handles the node's response. If it grants the name, until() has a value afterwards.
   void on_response(const RunnerResponse& response);
+  /// Postpones request_at(). Call it if the node has renewed the lease without a new request.
+  void postpone_request(Instant now);
 
   /// When the lease expires. None: the runner does not hold the name.
   [[nodiscard]] std::optional<Instant> until() const { return until_; }

@@ -102,6 +102,9 @@ struct RunnerRequest {
   std::optional<Duration> lapsed{};
   bool flaky = false;      ///< The node passes this on as Claim::flaky.
   bool unchecked = false;  ///< The node passes this on as Claim::unchecked.
+  /// With `runs`: when the grant is renewed, the node can answer this request again instead of
+  /// sending a RunnerWakeup.
+  bool repeat = false;
   bool operator==(const RunnerRequest&) const = default;
 };
 

@@ -32,8 +32,12 @@ TimerId Loop::Impl::wake_at(Instant at, std::move_only_function<void()> f) {
   return id;
 }
 
-// The timer is armed for the next wake-up or earlier. It is not re-armed when that wake-up is
-// cancelled or moved, because a spurious wake-up is cheaper than a system call per change.
+// A runner postpones its next wake-up with each renewal. Re-arming the timer is much cheaper than
+// the spurious wake-up that would otherwise follow.
+void Loop::Impl::cancel(TimerId timer) {
+  if (timers.erase(timer) > 0 && timer.at == armed_at_) arm();
+}
+
 void Loop::Impl::arm() {
   armed_at_ = timers.empty() ? Instant::max() : timers.begin()->first.at;
   due_at_ = std::max(armed_at_, Loop::now());
@@ -98,7 +102,7 @@ TimerId Loop::wake_at(Instant at, std::move_only_function<void()> f) {
   return impl_->wake_at(at, std::move(f));
 }
 
-void Loop::cancel(TimerId timer) { impl_->timers.erase(timer); }
+void Loop::cancel(TimerId timer) { impl_->cancel(timer); }
 
 void Loop::post(std::move_only_function<void()> f) { asio::post(impl_->io, std::move(f)); }
 

@@ -68,7 +68,7 @@ class Loop {
 
   /// Calls `f` once from run(), at `at` or soon after, and never from inside this call. Scheduling
   /// and cancelling are cheap, because the kernel's timer is re-armed only if the next wake-up
-  /// moves earlier.
+  /// changes.
   TimerId wake_at(Instant at, std::move_only_function<void()> f);
 
   /// Like wake_at(), but returns a handle that cancels the wake-up on destruction.

@@ -29,6 +29,7 @@ struct Loop::Impl {
   FairScheduler scheduler{io};
 
   TimerId wake_at(Instant at, std::move_only_function<void()> f);
+  void cancel(TimerId timer);
   void wait_for_signal();
 
   std::function<void(int)> on_signal;

@@ -113,6 +113,10 @@ void NameLeaseSource::on_node_hello(const names::NodeHello& hello) {
   listener_.on_change();
 }
 
+bool NameLeaseSource::may_renew(Instant now) const {
+  return now < lease_state_.until() && !turn_.stop_has_failed();
+}
+
 /// An expired lease is never renewed, so no request is sent until its processes are dead, except
 /// for a request that blocks the name.
 void NameLeaseSource::send_request() {
@@ -128,6 +132,7 @@ void NameLeaseSource::send_request() {
     if (standing_.has_lapsed) request.lapsed = now - lapses_.back();
     request.flaky = standing_.has_lapsed && lapses_.size() > lapses_tolerated;
     request.unchecked = turn_.is_unchecked();
+    request.repeat = request.is == names::ClaimState::runs;
     if (hello_.delay > Duration{0} && has_lease())
       request.stop = settings_.workload->planned_stop_time(promise());
     request_number_ = request.number;
@@ -156,6 +161,8 @@ void NameLeaseSource::set_unconfirmed_stop(bool has_unconfirmed_stop) {
 
 void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (!response.conflict.empty()) return log_.error("name_twice", response.conflict);
+  const bool is_repeat = has_response_ && response.number == request_number_ && response.token;
+  if (is_repeat && !may_renew(net::Loop::now())) return;
   has_response_ = has_response_ || response.number == request_number_;
   if (response.number == request_number_) standing_.vip_refusal = response.vip_refused;
   was_vip_refused_ = was_vip_refused_ || !standing_.vip_refusal.empty();
@@ -163,6 +170,7 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
   if (response.superseded) supersede();
   const Duration promise_before = promise();
   lease_state_.on_response(response);
+  if (is_repeat) lease_state_.postpone_request(net::Loop::now());
   const auto until = lease_state_.until();
   if (until && !has_lease()) {
     cluster_ = response.cluster_id;
@@ -180,11 +188,14 @@ void NameLeaseSource::on_response(const names::RunnerResponse& response) {
     if (!has_lease()) return;
   }
   arm_timer();
-  // Reports also change with time, but rebuilding them for every renewal would waste CPU.
+  // Reports also change with time, but rebuilding them for every renewal would waste CPU. Time
+  // alone never ends the state `running`.
+  const bool is_running = last_report_.state == names::ServiceState::running;
+  const Instant refresh_at = refreshed_at_ + (is_running ? promise() : promise() / 4);
   const bool is_routine = turn_.is_working() && response.token && !response.end &&
                           !response.disabled && standing_.vip_refusal.empty();
-  if (is_routine && net::Loop::now() < refresh_at_) return listener_.on_renewal();
-  refresh_at_ = net::Loop::now() + promise() / 4;
+  if (is_routine && net::Loop::now() < refresh_at) return listener_.on_renewal();
+  refreshed_at_ = net::Loop::now();
   listener_.on_change();
 }
 
@@ -211,8 +222,7 @@ void NameLeaseSource::arm_timer() {
   const Instant now = net::Loop::now();
   if (const auto until = lease_state_.until()) {
     const auto request_at = lease_state_.request_at();
-    const bool may_ask = node_.is_connected() && now < *until && !turn_.stop_has_failed();
-    if (may_ask && request_at) at = std::min(*request_at, *until);
+    if (node_.is_connected() && may_renew(now) && request_at) at = std::min(*request_at, *until);
   } else if (!standing_.vip_refusal.empty()) {
     at = now + vip_retry_delay;
   } else if (is_last_resort_) {
@@ -261,11 +271,12 @@ void NameLeaseSource::report(const names::Report& report) {
   if (report != last_report_ && node_.send(report)) last_report_ = report;
 }
 
-/// The node learns of the failure from the next request. That request is due soon, because work can
-/// fail only under a lease.
+/// A machine that has no lease reports the failure when it next asks for the name.
 void NameLeaseSource::set_failures(bool is_failing, Instant failed_until) {
+  const bool is_news = turn_.is_failing() != is_failing && has_lease();
   turn_.set_failing(is_failing);
   failed_until_ = failed_until;
+  if (is_news && node_.is_connected()) send_request();
 }
 
 void NameLeaseSource::set_carrier(names::CarrierState carrier) {

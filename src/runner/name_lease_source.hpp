@@ -54,6 +54,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
 
   void on_node_hello(const names::NodeHello& hello);
   void on_response(const names::RunnerResponse& response);
+  [[nodiscard]] bool may_renew(Instant now) const;
   void send_request();
   void request_or_decline();
   void arm_timer();
@@ -71,7 +72,7 @@ class NameLeaseSource final : public RunnerLeaseSource {
   bool has_response_ = false;         ///< The node has answered the last request.
   bool was_vip_refused_ = false;      ///< Standing::vip_refusal has been set at some time.
   Instant failed_until_;  ///< Until this time, requests without a lease have `failed` set.
-  Instant refresh_at_;    ///< Until this time, a routine renewal does not count as a change.
+  Instant refreshed_at_;  ///< When a response last counted as a change.
   names::CarrierState carrier_ = names::CarrierState::up;
   bool is_last_resort_ = false;  ///< The last request had RunnerRequest::last_resort set.
   bool is_after_lapse_ = false;  ///< See names::Grant::after_lapse.

@@ -37,7 +37,8 @@ RunnerProcess::RunnerProcess(net::Loop& loop, const Settings& settings,
                      const auto lease = lease_source_->lease();
                      return keeper::Beat{
                          .promise = lease_source_->promise(),
-                         .lease_end = lease ? std::optional{lease->until} : std::nullopt};
+                         .lease_end = lease ? std::optional{lease->until} : std::nullopt,
+                         .is_runner = !settings_.external_store};
                    },
                .on_stop = [this] { stop(); },
                .on_workload_message =

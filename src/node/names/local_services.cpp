@@ -151,6 +151,8 @@ void LocalServices::on_request(names::RunnerId runner, names::RunnerRequest requ
   const std::string name = runners_.name_of(runner);
   const std::string vip_refused = member_addresses_.why_refused(runners_.vips_of(runner));
   if (!vip_refused.empty() && !holds_name(request.is)) request.is = names::ClaimState::over;
+  // A repeated response carries only the grant.
+  if (!vip_refused.empty() || is_disabled(name)) request.repeat = false;
   names::RunnerResponse first = agent_.on_request(net::Loop::now(), runner, request);
   first.disabled = is_disabled(name);
   first.vip_refused = vip_refused;
@@ -205,6 +207,7 @@ void LocalServices::update_soon() {
 names::NameAgent::Effects LocalServices::step(Instant now, std::optional<Term> term) {
   names::NameAgent::Effects effects = agent_.effects(now, term);
   context_.log.violations(effects.violations);
+  for (const auto& [runner, response] : effects.repeats) runners_.respond(runner, response);
   for (const names::RunnerId runner : effects.wakeups) runners_.send(runner, names::RunnerWakeup{});
   is_active_ = !term || effects.must_send || effects.wake_at || !agent_.entries().empty();
   return effects;

@@ -146,6 +146,7 @@ void RunnerServer::read(names::RunnerId from, std::string_view text) {
     return;
   }
   if (request == nullptr || runner.is_report_only) return;
+  runner.asked_at = net::Loop::now();
   runner.is_clean = request->is == names::ClaimState::waits || runner.report.unready;
   runner.frees_vip = runner.frees_vip || request->frees_vip;
   listener_.on_request(from, *request);
@@ -261,7 +262,7 @@ void RunnerServer::respond(names::RunnerId to, const names::RunnerResponse& resp
   Connection& runner = connections_.at(to);
   runner.token = response.token;
   if (!runner.socket) return;
-  if (response.token) runner.until = std::max(runner.until, net::Loop::now() + response.lasts);
+  if (response.token) runner.until = std::max(runner.until, runner.asked_at + response.lasts);
   send(to, response);
   if (!runner.is_library) return;
   using enum names::ServiceState;

@@ -120,6 +120,7 @@ class RunnerServer {
     /// process.
     os::RunMarker run{};
     std::optional<Token> token{};  ///< The token of the turn that the runner might have begun.
+    Instant asked_at{};            ///< When the runner's last request was read.
     Instant until{};               ///< When the runner's last lease expires.
     /// True if no virtual IP can outlive that lease, because the service has no virtual IP or the
     /// address is guarded.

@@ -41,6 +41,7 @@ std::optional<ProcessSample> ProcessInspector::sample() {
            .cpu_time = std::chrono::seconds{cpu_time.tv_sec} +
                        std::chrono::floor<Duration>(std::chrono::nanoseconds{cpu_time.tv_nsec}),
            .major_faults = stat->major_faults};
+  if (std::exchange(is_stale_, false)) baseline_ = last_;
   return ProcessSample{.state = meaning_of(last_.state).first, .cpu_time = last_.cpu_time};
 }
 

@@ -21,6 +21,12 @@ class ProcessInspector {
   /// Takes a sample. None: the process is gone, or /proc does not show it.
   [[nodiscard]] std::optional<ProcessSample> sample();
 
+  /// Call this instead of sample() if no sample is needed. The next one becomes the baseline.
+  std::nullopt_t skip_sample() {
+    is_stale_ = true;
+    return std::nullopt;
+  }
+
   /// Makes the last sample the baseline from which describe() counts CPU time and page faults.
   void set_baseline() { baseline_ = last_; }
 
@@ -38,8 +44,9 @@ class ProcessInspector {
   pid_t process_;
   Descriptor stat_;
   clockid_t cpu_clock_{};
-  Sample last_;      ///< The last sample.
-  Sample baseline_;  ///< The baseline for describe(), set by set_baseline().
+  Sample last_;            ///< The last sample.
+  Sample baseline_;        ///< The baseline for describe(), set by set_baseline().
+  bool is_stale_ = false;  ///< skip_sample() has been called since the last sample.
 };
 
 }  // namespace duckduckgoose::os

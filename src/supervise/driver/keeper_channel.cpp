@@ -70,7 +70,9 @@ void KeeperChannel::publish_liveness(const keeper::Beat& beat) {
   if (beat.lease_end) share_lease(now, *beat.lease_end);
   check_keeper(now, beat);
   const bool polls_often = is_goose_ || is_silent_;
-  const Duration delay = polls_often ? keeper::beat_interval(promise_) : keeper::duck_beat_interval;
+  const auto interval =
+      beat.is_runner && !is_silent_ ? keeper::runner_beat_interval : keeper::beat_interval;
+  const Duration delay = polls_often ? interval(promise_) : keeper::duck_beat_interval;
   timer_at_ = now + delay;
   keep_alive_after_ = now + delay / 2;
   timer_ = loop_.timer_at(timer_at_, [this] {
@@ -104,7 +106,11 @@ void KeeperChannel::send_status(const std::string& message) {
 void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
   const std::uint64_t heard = liveness_->keeper_ticks;
   if (std::exchange(last_ticks_, heard) != heard) {
-    silence_.emplace(now);
+    // The keeper is not sampled while it is expected to sleep. That time must not count, because
+    // the keeper might have been waiting for a CPU instead.
+    const bool sleeps_long = beat.is_runner && beat.lease_end;
+    sleeps_until_ = sleeps_long ? now + keeper::runner_poll_interval(beat.promise) : now;
+    silence_.emplace(sleeps_until_);
     if (!std::exchange(is_silent_, false)) return;
     // The keeper of a duck sleeps until it gets a message. Without this message, it would seem
     // silent again as soon as this node becomes the goose.
@@ -112,7 +118,7 @@ void KeeperChannel::check_keeper(Instant now, const keeper::Beat& beat) {
     if (listener_.on_alive) listener_.on_alive();
     return;
   }
-  if (is_silent_) return;
+  if (is_silent_ || now < sleeps_until_) return;
   const bool was_held_up = now > timer_at_ + keeper::stall_threshold(beat.promise);
   if (!silence_ || was_held_up) silence_.emplace(now);
   silence_->advance(now, inspector_->sample());

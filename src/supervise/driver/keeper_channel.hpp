@@ -98,9 +98,10 @@ class KeeperChannel {
   std::uint64_t last_ticks_ = 0;
   /// Measures the keeper's silence since `last_ticks_` last changed.
   std::optional<keeper::Silence> silence_;
-  bool is_silent_ = false;              ///< The keeper has exceeded its timeout, or is dead.
-  bool has_service_manager_;            ///< $NOTIFY_SOCKET is set.
-  bool is_goose_ = false;               ///< The last Beat had a lease.
+  Instant sleeps_until_;      ///< A runner's keeper is not expected to wake up before this time.
+  bool is_silent_ = false;    ///< The keeper has exceeded its timeout, or is dead.
+  bool has_service_manager_;  ///< $NOTIFY_SOCKET is set.
+  bool is_goose_ = false;     ///< The last Beat had a lease.
   Duration promise_ = promise_default;  ///< The promise in the last Beat.
   bool is_saving_ = false;              ///< Saving has been sent, so Saved must follow.
   /// The request that the keeper sends to the voters if this process dies.

@@ -28,7 +28,8 @@ constexpr Duration unkillable_resend_interval = std::chrono::seconds{1};
 std::string advice_after(const std::optional<Beat>& last) {
   const bool is_promise_short = last && last->lease_end && last->promise < promise_default;
   if (!is_promise_short) return {};
-  return "; the timeout for a response is only " + to_text(leader_hang_timeout(last->promise)) +
+  const auto timeout = last->is_runner ? runner_hang_timeout : leader_hang_timeout;
+  return "; the timeout for a response is only " + to_text(timeout(last->promise)) +
          "; to allow more time, increase the election timeout (currently " +
          to_text(last->promise) + ") with `duckduckgoose set promise`";
 }
@@ -39,6 +40,7 @@ Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, Log
     : host_{host}, phrases_{std::move(phrases)}, node_{node}, inspector_{node} {
   if (!workload) return;
   if (workload->containment.level() == os::ContainLevel::pidns) kill_timer_.emplace();
+  has_kernel_deadline_ = kill_timer_ || !workload->addresses.empty();
   vip_holder_.emplace(host_, *workload);
   workload_processes_.emplace(*std::move(workload));
 }
@@ -46,7 +48,7 @@ Keeper::Keeper(Host& host, pid_t node, std::optional<os::Workload> workload, Log
 void Keeper::run_once() {
   // Sample the node before reading its messages. If it is asleep at this point, it has sent
   // everything, and we are about to read it all.
-  const auto node_sample = inspector_.sample();
+  const auto node_sample = is_runner_on_time() ? inspector_.skip_sample() : inspector_.sample();
   read_signals();
   read_messages();
   reap();
@@ -59,6 +61,14 @@ void Keeper::run_once() {
   poll_release();
   service_manager_.resume();
   step(Tick{node_sample});
+}
+
+/// A runner whose next sign of life is not due yet is expected to be asleep, so reading its state
+/// from /proc would only waste CPU.
+bool Keeper::is_runner_on_time() {
+  if (!last_beat_ || !last_beat_->is_runner) return false;
+  const Instant alive_at = os::Liveness::get(host_.liveness().goose_alive_at);
+  return host_.now() < alive_at + runner_beat_interval(last_beat_->promise);
 }
 
 int Keeper::finish() {
@@ -104,7 +114,7 @@ std::optional<Instant> Keeper::read_liveness() {
   inspector_.set_baseline();
   const Instant lease_end = os::Liveness::get(liveness.lease_end);
   if (last_beat_ && last_beat_->lease_end) {
-    on(Beat{.promise = last_beat_->promise, .lease_end = lease_end, .at = at});
+    on(Beat{last_beat_->promise, lease_end, at, last_beat_->is_runner});
   }
   return lease_end;
 }
@@ -386,6 +396,8 @@ void Keeper::schedule_wakeup(std::optional<Instant> at) {
   };
   also_at(service_manager_.wake_at());
   if (vip_holder_) also_at(vip_holder_->wake_at());
+  if (has_kernel_deadline_ && core_.has_work() && last_beat_ && last_beat_->is_runner)
+    also_at(host_.now() + poll_interval(last_beat_->promise));
   if (is_killing()) also_at(host_.now() + kill_poll_interval(failed_kills_));
   if (!is_killing()) also_at(standby_kill_at_);
   also_at(leftovers_until_);

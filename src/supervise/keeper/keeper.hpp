@@ -84,6 +84,7 @@ class Keeper {
 
   void set_cleanup(Cleanup to);
   [[nodiscard]] bool is_killing() const { return cleanup_.is(Cleanup::killing); }
+  [[nodiscard]] bool is_runner_on_time();
   void read_signals();
   [[nodiscard]] std::optional<Instant> read_liveness();
   void read_messages();
@@ -143,6 +144,9 @@ class Keeper {
   /// Makes the kernel kill the keeper, and with it all programs, at Effects::dead_by. Set only with
   /// --contain pidns.
   std::optional<os::KillTimer> kill_timer_;
+  /// There is a kill timer or a virtual IP. The kernel's deadline for either moves only when the
+  /// keeper reads a renewal, so the keeper of a runner must poll as often as that of a goose.
+  bool has_kernel_deadline_ = false;
   /// When WorkUnkillable was last sent. None: the current cleanup has not exceeded kill_timeout.
   std::optional<Instant> unkillable_sent_at_;
   /// A program exit that has not been reported to the node yet, because the program's leftover

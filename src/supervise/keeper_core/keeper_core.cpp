@@ -26,7 +26,9 @@ Effects KeeperCore::step(Instant now, const Event& event) {
 }
 
 void KeeperCore::on(const Beat& beat) {
-  silence_.emplace(beat.at == Instant{} ? now_ : std::min(beat.at, now_));
+  const Instant at = beat.at == Instant{} ? now_ : std::min(beat.at, now_);
+  silence_.emplace(at);
+  if (beat.is_runner) runner_due_at_ = at + runner_beat_interval(beat.promise);
   is_saving_ = false;
   promise_ = beat.promise;
   grace_ = std::min(grace_, grace_max(promise_));
@@ -127,7 +129,8 @@ void KeeperCore::end_work(Instant limit) {
 std::optional<Instant> KeeperCore::node_hang_deadline() const {
   if (!silence_ || node_killed_ || node_ended_) return {};
   const bool has_long_timeout = is_saving_ || !lease_end_ || voter_count_ == 0;
-  const Duration timeout = has_long_timeout ? follower_hang_timeout : leader_hang_timeout(promise_);
+  const Duration usual = (runner_due_at_ ? runner_hang_timeout : leader_hang_timeout)(promise_);
+  const Duration timeout = has_long_timeout ? follower_hang_timeout : usual;
   const Instant last = silence_->timeout_at(timeout);
   return is_saving_ && lease_end_ ? std::max(last, *lease_end_) : last;
 }
@@ -216,7 +219,9 @@ void KeeperCore::release_when_free() {
 std::optional<Instant> KeeperCore::wake_at() const {
   std::optional<Instant> wake = node_hang_deadline();
   const auto also_at = [&wake](Instant at) { wake = wake ? std::min(*wake, at) : at; };
-  if (wake && lease_end_ && !is_saving_) also_at(now_ + poll_interval(promise_));
+  const Duration interval =
+      (now_ < runner_due_at_ ? runner_poll_interval : poll_interval)(promise_);
+  if (wake && lease_end_ && !is_saving_) also_at(now_ + interval);
   if (const auto kill_at = sigkill_at()) {
     also_at(work_.is(Stage::runs) ? sigterm_at() : *kill_at);
   }

@@ -21,6 +21,9 @@ struct Beat {
   /// When the node's lease expires, as far as the node knows. None: the node is not the goose.
   std::optional<Instant> lease_end{};
   Instant at{};  ///< When the beat was sent. Instant{}: use its arrival time.
+  /// The sender is a service's runner. A machine can have hundreds of those, so a runner and its
+  /// keeper check on each other less often than a goose and its keeper do.
+  bool is_runner = false;
 };
 /// The node is about to write its state file, and sends nothing until the write completes. For
 /// `lease_end`, see Beat.
@@ -114,6 +117,9 @@ struct Effects {
 /// How often a goose gives its keeper a sign of life: twice per heartbeat interval. This lets the
 /// keeper detect a hung goose within a quarter of a promise, even if beats are late.
 [[nodiscard]] constexpr Duration beat_interval(Duration promise) { return promise / 20; }
+/// The longest interval between a runner's signs of life. It gives one with each renewal, and those
+/// arrive slightly more often, so an idle runner needs no timer.
+[[nodiscard]] constexpr Duration runner_beat_interval(Duration promise) { return promise / 8; }
 inline constexpr Duration duck_beat_interval = std::chrono::seconds{2};
 
 /// The keeper kills a goose that has been silent for this long, as measured by Silence. On a busy
@@ -121,6 +127,11 @@ inline constexpr Duration duck_beat_interval = std::chrono::seconds{2};
 [[nodiscard]] constexpr Duration leader_hang_timeout(Duration promise) {
   constexpr Duration shortest = std::chrono::milliseconds{25};
   return std::max<Duration>(promise / 4, shortest);
+}
+/// The same for a runner with a lease. It must exceed the longest pause of the whole machine that
+/// the keeper can miss, plus runner_beat_interval().
+[[nodiscard]] constexpr Duration runner_hang_timeout(Duration promise) {
+  return 2 * leader_hang_timeout(promise);
 }
 /// The keeper kills a duck that has been silent for this long, as measured by Silence. The timeout
 /// is long because a silent duck does no harm. It also applies to a node that is saving: if the
@@ -130,6 +141,8 @@ inline constexpr Duration follower_hang_timeout = std::chrono::seconds{10};
 /// How often the keeper wakes up to check on its goose. A late wake-up shows that the whole machine
 /// was stalled, in which case the goose's silence does not prove that it is hung.
 [[nodiscard]] constexpr Duration poll_interval(Duration promise) { return promise / 10; }
+/// The same for a runner, as long as its signs of life arrive in time.
+[[nodiscard]] constexpr Duration runner_poll_interval(Duration promise) { return promise / 4; }
 
 /// If a wake-up is later than this, the keeper assumes that it was stalled. The node might have
 /// been stalled too, so the keeper restarts its measurement of the node's silence.
@@ -234,7 +247,9 @@ class KeeperCore {
   /// anything yet.
   std::optional<Silence> silence_;
   Duration promise_ = promise_default;  ///< The promise in the node's last Beat.
-  std::optional<Instant> lease_end_;    ///< When the node's lease expires. None: it is a duck.
+  /// When the next Beat from a runner is due. None: the keeper's child is a node.
+  std::optional<Instant> runner_due_at_;
+  std::optional<Instant> lease_end_;  ///< When the node's lease expires. None: it is a duck.
   bool is_saving_ = false;  ///< The node is blocked on its disk, from Saving until Saved or a Beat.
   bool node_killed_ = false;  ///< Effects::kill_node was issued. The node might still be alive.
   bool node_ended_ = false;   ///< NodeEnded has arrived, proving that the node is dead.

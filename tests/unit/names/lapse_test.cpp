@@ -101,5 +101,57 @@ TEST(Renewal, wakes_the_runner_unless_it_has_yet_to_react_to_the_last_one) {
   EXPECT_EQ(wakeups_after_renewal(300ms), 1U);
 }
 
+/// A node whose runner has asked for repeated answers at 50 ms, with request number 77.
+struct RepeatingNode : Node {
+  explicit RepeatingNode(ClaimState is = ClaimState::runs) {
+    hold(0s);
+    static_cast<void>(agent.on_request(
+        at(50ms), r1,
+        {.number = 77, .is = is, .token = first, .cluster_id = cluster, .repeat = true}));
+  }
+  NameAgent::Effects renew(Duration now, std::vector<std::string> end = {}) {
+    ask(now);
+    read(now, {{"mail", first}}, std::move(end));
+    return agent.effects(at(now), term);
+  }
+};
+
+TEST(Renewal, repeats_the_last_answer_measured_from_when_the_request_was_read) {
+  RepeatingNode it;
+  const NameAgent::Effects effects = it.renew(100ms);
+  EXPECT_TRUE(effects.wakeups.empty());
+  ASSERT_EQ(effects.repeats.size(), 1U);
+  const auto& [runner, response] = effects.repeats.front();
+  EXPECT_EQ(runner, r1);
+  EXPECT_EQ(response.number, 77U);
+  EXPECT_EQ(response.token, first);
+  EXPECT_EQ(at(50ms) + response.lasts, it.agent.entries().at("mail").until);
+}
+
+TEST(Renewal, wakes_the_runner_once_it_has_had_four_repeats) {
+  RepeatingNode it;
+  std::string events;
+  for (Duration now = 100ms; now <= 700ms; now += 100ms) {
+    const NameAgent::Effects effects = it.renew(now);
+    events += !effects.repeats.empty() ? 'r' : !effects.wakeups.empty() ? 'w' : '-';
+  }
+  EXPECT_EQ(events, "rrrrw--");
+}
+
+TEST(Renewal, is_not_repeated_if_the_name_is_moving) {
+  RepeatingNode it;
+  const NameAgent::Effects effects = it.renew(100ms, {"mail"});
+  EXPECT_TRUE(effects.repeats.empty());
+  EXPECT_EQ(effects.wakeups, std::vector{r1});
+  EXPECT_TRUE(RepeatingNode{ClaimState::leaves}.renew(100ms).repeats.empty());
+}
+
+// A runner that ignores the request number would measure the lease from a later request.
+TEST(Renewal, is_repeated_only_if_the_last_request_allows_it) {
+  RepeatingNode it;
+  it.run(60ms, r1, first);
+  EXPECT_TRUE(it.renew(100ms).repeats.empty());
+}
+
 }  // namespace
 }  // namespace duckduckgoose::names

@@ -187,5 +187,18 @@ TEST(Loop, sleeps_while_there_is_nothing_to_do) {
       << "expected few wake-ups (voluntary context switches) while the loop was idle";
 }
 
+TEST(Loop, does_not_wake_up_for_a_timer_that_has_been_postponed) {
+  Loop loop;
+  const Instant begin = Loop::now();
+  Timer timer = loop.timer_at(begin + 1ms, [] {});
+  timer = loop.timer_at(begin + 1h, [] {});
+  const std::jthread stopper{[&loop] {
+    std::this_thread::sleep_for(20ms);
+    loop.stop();
+  }};
+  loop.run();
+  EXPECT_EQ(loop.delays().counts(), wire::Histogram{}.counts());
+}
+
 }  // namespace
 }  // namespace duckduckgoose::net

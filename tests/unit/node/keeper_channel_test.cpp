@@ -214,5 +214,27 @@ TEST_F(OneMachine, busy_goose_signals_liveness_between_callbacks) {
   ASSERT_TRUE(until([&] { return turns == 1000; }));
 }
 
+// A runner's keeper sleeps for a quarter of a promise, so its silence counts only after that.
+TEST_F(OneMachine, runner_gives_its_keeper_the_full_timeout_after_the_keeper_is_due) {
+  constexpr int keeper = 3;
+  world.lines[keeper] = {.on_packet = [](std::string_view) {}, .to_node = {}, .end = {}};
+  const auto liveness = std::make_shared<os::Liveness>();
+  const Instant began = net::Loop::now();
+  supervise::KeeperChannel channel{
+      loop,
+      keeper,
+      liveness,
+      {.beat = [&] { return keeper::Beat{.lease_end = began + 2s, .is_runner = true}; },
+       .on_stop = {},
+       .on_workload_message = {},
+       .on_silent = [] {},
+       .on_dead = {}}};
+  ++liveness->keeper_ticks;
+  channel.beat();
+  ASSERT_TRUE(until([&] { return channel.is_silent(); }));
+  EXPECT_GE(net::Loop::now() - began, 500ms);
+  EXPECT_LT(net::Loop::now() - began, 650ms);
+}
+
 }  // namespace
 }  // namespace duckduckgoose::node::testing

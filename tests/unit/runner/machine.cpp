@@ -67,6 +67,12 @@ void Machine::say(const std::string& line) const {
 
 void Machine::call() const { say(wire::encode_line(names::RunnerWakeup{})); }
 
+void Machine::repeat_answer() const {
+  names::RunnerResponse answer = answer_to(last_request);
+  answer.lasts += world.now() - asked_at;
+  say(wire::encode_line(answer));
+}
+
 void Machine::give(std::uint64_t token) {
   told.token = Token{token};
   call();
@@ -86,6 +92,8 @@ void Machine::hear(net::LocalConnection& line, std::string_view text) {
         wire::encode_line(names::NodeHello{.version = "1", .id = NodeId{7}, .refused = refused}));
   } else if (const auto* const ask = std::get_if<names::RunnerRequest>(&*it)) {
     if (said.empty() || said.back() != words_of(*ask)) said.push_back(words_of(*ask));
+    last_request = *ask;
+    asked_at = world.now();
     if (answers) line.send(wire::encode_line(answer_to(*ask)));
   } else if (const auto* const report = std::get_if<names::Report>(&*it)) {
     trouble = report->trouble;

@@ -45,6 +45,8 @@ class Machine {
   /// request.
   void say(const std::string& line) const;
   void call() const;
+  /// Answers the last request again, as a node does when the goose renews the grant.
+  void repeat_answer() const;
   /// Grants the name to this machine under `token`.
   void give(std::uint64_t token);
   /// Tells the runner to give up the name, as in a handover.
@@ -79,6 +81,8 @@ class Machine {
 
   /// The runner's requests, such as "waits" or "runs 7", without consecutive duplicates.
   std::vector<std::string> said;
+  names::RunnerRequest last_request;
+  Instant asked_at;                   ///< When the node read `last_request`.
   int hellos = 0;                     ///< How often the runner has connected.
   std::string trouble;                ///< The problem in the runner's last report.
   std::vector<std::string> programs;  ///< Starts and exits, such as "on-duck ends".

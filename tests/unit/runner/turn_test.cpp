@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -30,6 +31,42 @@ TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_wakes_the_runne
   EXPECT_GT(lasted, 3500ms)
       << "expected the runner to hold the service until its 4 s lease had almost expired";
   EXPECT_LT(lasted, 4500ms);
+}
+
+TEST(Turn, expires_after_a_failed_cleanup_however_often_the_node_repeats_its_answer) {
+  Machine it{with_hook};
+  leave_work_undone(it);
+  Duration lasted{0};
+  for (; it.said.back() == "runs 7" && lasted < 10s; lasted += 100ms) {
+    it.repeat_answer();
+    it.run_for(100ms);
+  }
+  EXPECT_LT(lasted, 4500ms);
+}
+
+TEST(Turn, is_renewed_by_repeated_answers_without_further_requests) {
+  Machine it;
+  it.give(7);
+  it.until_runs();
+  it.until_said("runs 7");
+  const names::RunnerRequest request = it.last_request;
+  EXPECT_TRUE(request.repeat);
+  for (int i = 0; i < 50; ++i) {
+    it.run_for(200ms);
+    it.repeat_answer();
+  }
+  EXPECT_EQ(it.last_request, request);
+  EXPECT_THAT(it.programs, ::testing::ElementsAre("command starts"));
+}
+
+// The goose moves a failing service as soon as a spare appears, so it must not learn of this late.
+TEST(Turn, tells_the_node_immediately_that_its_command_counts_as_failing) {
+  Machine it;
+  it.behaviours["command"] = badly;
+  it.give(7);
+  it.until_said("leaves 7");
+  it.until_said("runs 7");
+  EXPECT_LT(it.until([&] { return it.last_request.failed; }), 10ms);
 }
 
 TEST(Turn, is_renewed_normally_after_an_earlier_turn_failed_to_clean_up) {

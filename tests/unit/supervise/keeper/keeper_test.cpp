@@ -25,7 +25,8 @@ using testing::IsEmpty;
 class Scene final : public Host {
  public:
   /// If `warm` is set, the command is a warm standby (see os::Workload::warm_stop_timeout).
-  explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {}) {
+  explicit Scene(const std::vector<std::string>& command = {}, std::optional<Duration> warm = {},
+                 const std::vector<os::VirtualAddress>& addresses = {}) {
     world_.add_machine("10.0.0.1");
     keeper_process_ = world_.visit(0, [this] { return world_.begin_process(); });
     node_ = world_.visit(0, [this] { return world_.begin_process(); });
@@ -40,6 +41,7 @@ class Scene final : public Host {
                             .on_goose = "on-goose",
                             .on_duck = warm ? "on-duck" : "",
                             .health_check = "",
+                            .addresses = addresses,
                             .containment = *os::Containment::choose({}, "a run"),
                             .warm_stop_timeout = warm};
       keeper_.emplace(*this, static_cast<pid_t>(node_),
@@ -290,6 +292,16 @@ TEST(KeeperOfStandby, kills_a_command_that_ignores_sigterm_after_the_node_exits)
   scene.go_on_for(20ms);
   EXPECT_EQ(scene.programs.back(), "command ends");
   EXPECT_TRUE(scene.has_ended());
+}
+
+TEST(Keeper, of_a_runner_sleeps_longer_unless_it_has_a_virtual_ip_to_renew) {
+  const auto sleep_with = [](const std::vector<os::VirtualAddress>& addresses) {
+    Scene scene{{"command"}, {}, addresses};
+    scene.hear({Beat{.lease_end = scene.now() + 2s, .is_runner = true}, BeginWork{}});
+    return scene.next_wakeup.value() - scene.now();
+  };
+  EXPECT_EQ(sleep_with({}), 250ms);
+  EXPECT_EQ(sleep_with({{.text = "10.0.0.5", .interface = "eth0", .is_guarded = true}}), 100ms);
 }
 
 }  // namespace

@@ -169,6 +169,31 @@ TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_node) 
   }
 }
 
+Beat as_runner(Duration lease_end) {
+  return {.promise = promise, .lease_end = at(lease_end), .is_runner = true};
+}
+
+TEST(KeeperCore, polls_a_runner_rarely_until_it_is_late_and_kills_it_after_half_a_promise) {
+  Scene keeper = with_two_other_voters();
+  keeper.give(100ms, as_runner(2s));
+  EXPECT_EQ(keeper.wake_at(), at(350ms));
+  EXPECT_EQ(keeper.run(350ms), "");
+  EXPECT_EQ(keeper.wake_at(), at(450ms));
+  EXPECT_EQ(keeper.run(5s), "[600] kill node");
+}
+
+// In the worst case, the runner's last sign of life is almost due when the keeper goes to sleep.
+TEST(KeeperCore, does_not_mistake_a_pause_of_the_whole_machine_for_a_hung_runner) {
+  for (Duration pause = 10ms; pause < 1s; pause += 10ms) {
+    Scene keeper = with_two_other_voters();
+    keeper.give(100ms, as_runner(2s));
+    const Duration begin = 99ms + runner_beat_interval(promise);
+    EXPECT_EQ(keeper.give_alone(begin, Tick{}), "");
+    EXPECT_EQ(keeper.give_alone(begin + pause, Tick{}), "") << pause / 1ms;
+    EXPECT_EQ(keeper.run(begin + pause + 60ms), "") << pause / 1ms;
+  }
+}
+
 TEST(KeeperCore, applies_a_minimum_hang_timeout_with_a_very_short_promise) {
   Scene keeper = with_two_other_voters();
   keeper.give(100ms, Beat{.promise = 50ms, .lease_end = at(148ms)});
